@@ -1,4 +1,4 @@
-// What the nodes of a load program need on this machine: a directory, ports and certificates.
+// Local resources for the nodes of a benchmark: a directory, ports and certificates.
 #pragma once
 
 #include "quorate/tls.hpp"
@@ -9,8 +9,8 @@
 
 namespace quorate::bench {
 
-/// A new directory for temporary files, which is gone with this object. Throws `std::runtime_error`
-/// if there can't be one.
+/// A temporary directory that the destructor removes. The constructor throws `std::runtime_error`
+/// on failure.
 class scratch_directory {
 public:
   scratch_directory();
@@ -26,15 +26,15 @@ private:
   std::string path_;
 };
 
-/// A port of loopback that was free a moment ago. Throws `std::runtime_error` if there is none.
+/// Returns a loopback port that was free during the call. Throws `std::runtime_error` on failure.
 std::uint16_t free_port();
 
-/// An authority in `directory`, and certificates for these nodes and for `operator`, valid for two
-/// days. Throws `std::runtime_error` if that fails.
+/// Writes a CA certificate, and certificates for `nodes` and `operator`, to `directory`. They are
+/// valid for two days. Throws `std::runtime_error` on failure.
 void write_certificates(const std::string& directory, const std::string& cluster_name,
                         const std::vector<std::string>& nodes);
 
-/// Where that function has put them.
+/// Returns the paths of the files that `write_certificates` creates for `name`.
 tls_options certificates_of(const std::string& directory, const std::string& name);
 
 } // namespace quorate::bench

@@ -22,8 +22,8 @@ callers::~callers() {
   wait();
 }
 
-/// The answer may come on another thread before this returns, so nothing is touched behind the
-/// call.
+/// The reply may arrive on another thread before this function returns, so no state may be accessed
+/// after sending the call.
 void callers::start_next(caller& sender) {
   sender.started_at = clock::now();
   shards_.call(sender.key, input_, {}, [this, &sender](const result<std::string>& answer) {

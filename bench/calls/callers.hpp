@@ -1,4 +1,4 @@
-// Callers of shards, each of which makes its next call when the one before is answered.
+// Closed-loop load on shards: each caller sends its next call when the previous call completes.
 #pragma once
 
 #include "quorate/shards.hpp"
@@ -15,20 +15,19 @@
 
 namespace quorate::bench {
 
-/// Their calls, each for a key of its own, begin with this object. Its callbacks run on threads of
-/// the library.
+/// The constructor starts the callers, each with a distinct key. Callbacks run on library threads.
 ///
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class callers {
 public:
   callers(const shards& to, std::size_t count, std::size_t input_bytes);
-  /// As `stop`.
+  /// Waits for the calls in flight.
   ~callers();
   callers(const callers&) = delete;
   callers& operator=(const callers&) = delete;
 
-  /// Lets them end their last calls. How long each call has taken, in nanoseconds. Throws
-  /// `std::runtime_error` if one has failed.
+  /// Waits for the calls in flight and returns all latencies in nanoseconds. Throws
+  /// `std::runtime_error` if a call failed.
   histogram stop();
 
 private:

@@ -1,4 +1,4 @@
-// What a call is to be compared with: another process that sends back what it gets by a connection.
+// The baseline for shard calls: a TCP echo server in a child process.
 #pragma once
 
 #include "bench/own_process.hpp"
@@ -9,17 +9,17 @@
 
 namespace quorate::bench {
 
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class echo {
 public:
-  /// To be called while this program has no threads. Throws `std::runtime_error` if there can't be
-  /// a connection.
+  /// Forks, so it must run before any thread starts. Throws `std::runtime_error` if connecting
+  /// fails.
   echo();
   ~echo();
   echo(const echo&) = delete;
   echo& operator=(const echo&) = delete;
 
-  /// Returns once as much is back.
+  /// Sends `bytes` and waits for the complete echo.
   void send_and_wait(const std::string& bytes);
 
 private:

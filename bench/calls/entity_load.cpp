@@ -57,7 +57,8 @@ steady_clock::time_point in_seconds(double count) {
 struct entity_load::state {
   std::shared_ptr<caf::actor_system> system = make_actor_system();
   std::optional<entities> echoes;
-  std::optional<entities> short_deadline_echoes; ///< With `overload_deadline`.
+  /// Echo entities whose requests use `overload_deadline`.
+  std::optional<entities> short_deadline_echoes;
 };
 
 entity_load::entity_load(const client& store, bool hosts_entities)

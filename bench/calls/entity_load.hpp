@@ -10,7 +10,7 @@
 
 namespace quorate::bench {
 
-/// Thread safety: none. Errors: throws `std::runtime_error`.
+/// Thread safety: not thread-safe. Errors: throws `std::runtime_error`.
 class entity_load {
 public:
   /// The process either hosts all entities, which reply with their message, or sends the requests.

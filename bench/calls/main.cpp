@@ -1,7 +1,6 @@
-// calls: what it takes to ask the process that holds a shard. Two processes have a node each, with
-// its data on disk; one of them holds all shards and answers each call with its input. In turns
-// with the calls, what they are to be compared with: 64 bytes there and back by a bare connection
-// between two processes, and puts while there are no calls.
+// calls: measures the cost of a shard call. Two processes each run a node with data on disk; one
+// process owns all shards and echoes each call. Measurements alternate with their baselines: a
+// 64-byte round trip over a plain TCP connection, and puts without concurrent calls.
 #include "bench/calls/callers.hpp"
 #include "bench/calls/echo.hpp"
 #include "bench/calls/entity_load.hpp"
@@ -32,7 +31,7 @@ using clock = std::chrono::steady_clock;
 using seconds = std::chrono::duration<double>;
 
 struct settings {
-  double seconds = 0; ///< Of each measurement.
+  double seconds = 0; ///< Duration of each measurement.
   std::size_t callers = 0;
 };
 
@@ -40,7 +39,7 @@ constexpr int rounds = 10;
 constexpr std::size_t small_bytes = 64;
 constexpr std::size_t large_bytes = std::size_t{1} << 20;
 
-/// Again and again for so long, one after the other.
+/// Runs `action` repeatedly for `for_seconds`, and records each latency.
 void repeat(double for_seconds, histogram& times_ns, const std::function<void()>& action) {
   const auto until = clock::now() + seconds{for_seconds};
   for (auto from = clock::now(); from < until;) {
@@ -51,7 +50,7 @@ void repeat(double for_seconds, histogram& times_ns, const std::function<void()>
   }
 }
 
-/// With one decimal place: more would be noise.
+/// Rounds to one decimal place; further digits would be noise.
 double rounded(double x) {
   return std::round(x * 10) / 10;
 }
@@ -63,7 +62,7 @@ ordered_json summary(const histogram& times_ns) {
   return {{"count", times_ns.count()}, {"p50_us", us(50)}, {"p99_us", us(99)}};
 }
 
-/// How many times as long.
+/// Returns the ratio between the values of `figure` in two summaries.
 double ratio(const ordered_json& of, const ordered_json& to, const char* figure) {
   return rounded(of[figure].get<double>() / to[figure].get<double>());
 }
@@ -117,7 +116,7 @@ ordered_json compare_entities_with_calls(two_nodes& nodes, const settings& optio
           {"overload", load.overload(std::min(options.seconds, 2.0))}};
 }
 
-/// Calls of 1 MiB, a hundred a second: they fill a network of 1 Gbit/s.
+/// Sends 100 calls of 1 MiB per second, enough to saturate a 1 Gbit/s network.
 class large_calls {
 public:
   explicit large_calls(const shards& target) : thread_([this, &target] { send_loop(target); }) {
@@ -131,7 +130,7 @@ public:
   large_calls(const large_calls&) = delete;
   large_calls& operator=(const large_calls&) = delete;
 
-  /// How long each has taken. Throws `std::runtime_error` if one has failed.
+  /// Stops sending and returns the latencies. Throws `std::runtime_error` if a call failed.
   histogram stop() {
     stopping_ = true;
     thread_.join();
@@ -155,7 +154,7 @@ private:
   std::atomic<bool> stopping_{false};
   histogram times_ns_;
   result<void> outcome_;
-  std::thread thread_; ///< The last one: it uses the others.
+  std::thread thread_; ///< Declared last, because the thread uses the other members.
 };
 
 ordered_json measure_puts_during_calls(two_nodes& nodes, const settings& options) {
@@ -178,7 +177,7 @@ ordered_json measure_puts_during_calls(two_nodes& nodes, const settings& options
 }
 
 ordered_json measure(bool with_tls, const settings& options) {
-  echo reference; // Both make processes, so they come before there are threads.
+  echo reference; // Both objects fork, so they are created before any thread starts.
   two_nodes nodes{with_tls};
   return {{"one_caller", measure_one_caller(nodes.shard_set(), reference, options)},
           {"many_callers", measure_many_callers(nodes.shard_set(), options)},

@@ -43,7 +43,7 @@ node start_node(const node_options& options) {
 } // namespace
 
 two_nodes::two_nodes(bool with_tls) {
-  // The first one founds the cluster, and leads it.
+  // The first node bootstraps the cluster and becomes its leader.
   const std::vector<std::string> names{"holder", "caller"};
   node_options holder;
   for (const auto& name : names)

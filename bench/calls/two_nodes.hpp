@@ -1,5 +1,5 @@
-// Two processes that share shards, each with a node and its data on disk. This one makes the calls,
-// the other one has all shards and answers each call with its input.
+// Two processes in one shard set, each running a node with data on disk. This process sends the
+// calls; the child process owns all shards and echoes each call.
 #pragma once
 
 #include "quorate/node.hpp"
@@ -11,11 +11,11 @@
 
 namespace quorate::bench {
 
-/// Thread safety: none; those of `node` and `shards` for what it returns.
+/// Thread safety: not thread-safe. The returned client and shard set have their own guarantees.
 class two_nodes {
 public:
-  /// To be called while this program has no threads. Throws `std::runtime_error` if they don't come
-  /// to work.
+  /// Forks, so it must run before any thread starts. Throws `std::runtime_error` if the cluster
+  /// fails to start.
   explicit two_nodes(bool with_tls);
 
   const shards& shard_set() const noexcept {

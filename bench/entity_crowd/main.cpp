@@ -1,4 +1,4 @@
-// entity_crowd: what many entities cost in one process, most of which are idle, beside bare actors.
+// entity_crowd: compares the cost of many mostly idle entities in one process with plain actors.
 #include "quorate/entities.hpp"
 #include "quorate/local_cluster.hpp"
 #include "actors/framework/mail.hpp"
@@ -28,7 +28,7 @@ using namespace std::chrono_literals;
 using nlohmann::ordered_json;
 using clock = std::chrono::steady_clock;
 
-/// Questions that are under way at once.
+/// Maximum number of requests in flight.
 constexpr std::uint32_t batch_size = 1'000;
 
 double resident_bytes() {
@@ -43,7 +43,7 @@ double seconds_since(clock::time_point from) {
   return std::chrono::duration<double>(clock::now() - from).count();
 }
 
-/// While nobody asks.
+/// Measures CPU usage while no requests are sent.
 double idle_cpu_percent() {
   const auto before = cpu_seconds();
   std::this_thread::sleep_for(2s);
@@ -54,7 +54,7 @@ caf::behavior counter(caf::event_based_actor*, int from) {
   return {[sum = from](int x) mutable { return sum += x; }};
 }
 
-/// Asks the actors of so many keys once each, some at a time.
+/// Sends one request to each of `count` actors, in batches.
 template <class Find>
 void request_all(const caf::scoped_actor& self, std::uint32_t count, const Find& find) {
   for (std::uint32_t from = 0; from < count; from += batch_size) {

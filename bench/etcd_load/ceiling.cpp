@@ -1,5 +1,5 @@
-// etcd_ceiling HOST:PORT: answers what etcd_load asks with bytes that are ready, and stores
-// nothing. So it shows what gRPC's callback interface allows on a machine.
+// etcd_ceiling HOST:PORT: serves etcd_load with precomputed responses and stores nothing. This
+// gives the upper bound on the throughput of gRPC's callback API on a machine.
 #include "etcd/proto/rpc.pb.h"
 
 #include <absl/synchronization/mutex.h>
@@ -25,7 +25,7 @@ namespace pb = ::etcdserverpb;
 namespace internal = ::grpc::internal;
 using bytes = ::grpc::ByteBuffer;
 
-/// More than that wait for the next message.
+/// Further events wait for the next message.
 constexpr std::size_t events_per_message_max = 100;
 
 template <class Message>
@@ -75,7 +75,7 @@ struct canned_responses {
 
 class watcher;
 
-/// Who hears of puts.
+/// The watchers to notify of each put.
 class watcher_set {
 public:
   void add(watcher* x) {
@@ -169,7 +169,7 @@ void watcher_set::notify_all() {
     single->on_put();
 }
 
-/// Entered as gRPC's generator does it.
+/// Registers its methods in the same way as gRPC's generated code.
 class service final : public ::grpc::Service {
 public:
   service() {
@@ -215,7 +215,7 @@ int main(int argc, char** argv) {
     std::cerr << "usage: etcd_ceiling HOST:PORT\n";
     return 2;
   }
-  // Debian's build looks for deadlocks at each lock otherwise.
+  // Debian's build of Abseil otherwise runs deadlock detection on every lock.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   quorate::bench::service service;
   grpc::ServerBuilder builder;

@@ -20,7 +20,7 @@ using namespace std::chrono_literals;
 constexpr auto rpc_timeout = 10s;
 constexpr std::uint64_t error_backoff_ns = 1'000'000;
 
-/// What they have in common.
+/// State shared by all clients.
 struct shared_client_state {
   const etcd_load_options& options;
   const measurement_window window;
@@ -54,7 +54,7 @@ public:
   }
 
 private:
-  /// Until its next question is due.
+  /// Sends the next request when it is due.
   void schedule_request() {
     const auto now = now_ns();
     if (due_ > now) {
@@ -101,7 +101,7 @@ private:
   event_loop& loop_;
   ::grpc::GenericStub& stub_;
   std::mt19937_64 random_;
-  std::uint64_t due_; ///< From when on the latency counts.
+  std::uint64_t due_; ///< Scheduled send time, from which latency is measured.
   std::uint64_t interval_ = 0;
   ::grpc::Alarm alarm_;
   std::optional<::grpc::ClientContext> context_;

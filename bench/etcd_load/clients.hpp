@@ -1,4 +1,4 @@
-// Clients that ask one question after the other.
+// Load clients, each with at most one request in flight.
 #pragma once
 
 #include "bench/etcd_load/connections.hpp"
@@ -12,22 +12,23 @@
 namespace quorate::bench {
 
 struct clients_report {
-  histogram latencies; ///< In nanoseconds, of what ended in the measured time or later.
-  std::uint64_t completed_in_window = 0; ///< What ended in that time.
+  histogram latencies; ///< In nanoseconds, for requests completed after the warm-up.
+  std::uint64_t completed_in_window = 0; ///< Requests completed within the measurement window.
   std::uint64_t errors = 0;
   std::string first_error;
 };
 
-/// Nanoseconds of the clock by which all of it is measured.
+/// Returns the steady clock's time, which all measurements use.
 std::uint64_t now_ns() noexcept;
 
-/// When that time begins and ends; `fill` ends by itself.
+/// Start and end of the measurement, as `now_ns()` values. `fill` instead runs until all keys are
+/// written.
 struct measurement_window {
   std::uint64_t from = 0;
   std::uint64_t until = 0;
 };
 
-/// Runs them on this thread to their end.
+/// Runs all clients to completion on the calling thread.
 clients_report run_clients(const etcd_load_options& options, connections& pool,
                            measurement_window window);
 

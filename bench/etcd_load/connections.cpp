@@ -16,15 +16,15 @@ constexpr std::chrono::seconds connect_timeout{20};
 } // namespace
 
 connections::connections(const std::vector<std::string>& endpoints, std::size_t count) {
-  // Debian's build looks for deadlocks at each lock otherwise.
+  // Debian's build of Abseil otherwise runs deadlock detection on every lock.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   ::grpc::ChannelArguments arguments;
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1); // Otherwise they share sockets.
+  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1); // Prevents socket sharing.
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0); // They cost each call something.
+  arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0); // Retry support adds overhead to every RPC.
   arguments.SetInt(GRPC_ARG_ENABLE_CHANNELZ, 0);
   arguments.SetInt(GRPC_ARG_ENABLE_CENSUS, 0);
-  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 20); // As soon as a server is back.
+  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 20); // Reconnect quickly.
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 20);
   arguments.SetMaxReceiveMessageSize(-1);
   for (std::size_t i = 0; i < count; ++i) {

@@ -1,4 +1,4 @@
-// Connections to endpoints, and what happens on them.
+// gRPC connections to the endpoints, and their event loop.
 #pragma once
 
 #include <grpcpp/completion_queue.h>
@@ -10,13 +10,13 @@
 
 namespace quorate::bench {
 
-/// Each has a socket of its own. Messages are bytes, which costs least.
+/// A pool of connections, each with its own socket. Messages are raw bytes to minimize overhead.
 class connections {
 public:
-  /// Throws `std::runtime_error` if an endpoint doesn't take one.
+  /// Throws `std::runtime_error` if an endpoint is unreachable.
   connections(const std::vector<std::string>& endpoints, std::size_t count);
 
-  /// Dealt out in turn.
+  /// Assigns connections to clients round-robin.
   ::grpc::GenericStub& stub_for(std::size_t client) {
     return stubs_[client % stubs_.size()];
   }
@@ -25,7 +25,7 @@ private:
   std::vector<::grpc::GenericStub> stubs_;
 };
 
-/// What waits for something on a `loop`, as a client for its answer.
+/// Receives the completions of asynchronous gRPC operations from an `event_loop`.
 class completion_handler {
 public:
   completion_handler() = default;
@@ -33,11 +33,11 @@ public:
   completion_handler& operator=(const completion_handler&) = delete;
   virtual ~completion_handler() = default;
 
-  /// On the loop's thread.
+  /// Called on the event loop's thread.
   virtual void on_completion(bool ok) = 0;
 };
 
-/// One thread on which all of them go on.
+/// Dispatches gRPC completions on a single thread.
 class event_loop {
 public:
   ::grpc::CompletionQueue& queue() noexcept {
@@ -51,7 +51,7 @@ public:
     --active_handlers_;
   }
 
-  /// Returns when all that entered have left.
+  /// Runs until every `enter` has been matched by a `leave`.
   void run() {
     void* tag = nullptr;
     for (bool ok = false; active_handlers_ > 0 && queue_.Next(&tag, &ok);)

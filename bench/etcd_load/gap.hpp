@@ -1,4 +1,4 @@
-// One writer that wants to go on while a server dies.
+// Measures how long a single writer is interrupted when a server fails.
 #pragma once
 
 #include "bench/etcd_load/options.hpp"
@@ -8,7 +8,7 @@
 namespace quorate::bench {
 
 struct gap_report {
-  double longest_ms = 0; ///< Between two writes that were answered.
+  double longest_ms = 0; ///< Longest interval between two acknowledged writes.
   std::uint64_t written = 0;
 };
 

@@ -1,5 +1,5 @@
-// etcd_load: the same load for whatever speaks etcd's v3 protocol. Its last line is JSON, with the
-// names that kv_load gives its figures.
+// etcd_load: a load generator for any server of etcd's v3 protocol. The last output line is JSON
+// with the same field names as kv_load's.
 #include "bench/etcd_load/clients.hpp"
 #include "bench/etcd_load/connections.hpp"
 #include "bench/etcd_load/gap.hpp"

@@ -46,7 +46,7 @@ std::optional<std::string> check_limits(const etcd_load_options& options) {
     {"try-ms", double(options.attempt_timeout_ms), 1, 60'000},
   };
   for (const auto& range : limits) {
-    if (range.value >= range.min && range.value <= range.max) // So that NaN is refused, too.
+    if (range.value >= range.min && range.value <= range.max) // This form also rejects NaN.
       continue;
     std::ostringstream out;
     out << "--" << range.option << " is " << std::fixed;

@@ -1,4 +1,4 @@
-// What `etcd_load` is asked for.
+// Command-line options of `etcd_load`.
 #pragma once
 
 #include <chrono>
@@ -14,7 +14,7 @@ enum class etcd_operation { put, get, txn, fill, watch, gap };
 struct etcd_load_options {
   std::vector<std::string> endpoints{"127.0.0.1:2379"};
   etcd_operation operation = etcd_operation::put;
-  bool use_restate = false; ///< The protocol of Restate's metadata server, for put and get.
+  bool use_restate = false; ///< Use the protocol of Restate's metadata server for put and get.
   std::int64_t clients = 64;
   std::int64_t connections = 16;
   std::int64_t watchers = 100;
@@ -26,7 +26,7 @@ struct etcd_load_options {
   std::int64_t attempt_timeout_ms = 50;
 };
 
-/// Text for people, and how the process ends.
+/// A help or error message to print, and the exit code.
 struct etcd_load_exit {
   std::string text;
   int exit_code = 0;

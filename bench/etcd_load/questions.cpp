@@ -59,7 +59,7 @@ pb::PutRequest put_of(std::string key, std::string value) {
   return x;
 }
 
-/// Writes the key if it is there, and makes it otherwise.
+/// Builds a transaction that updates the key if it exists, and creates it otherwise.
 pb::TxnRequest txn_of(const std::string& key, const std::string& value) {
   pb::TxnRequest request;
   auto& there = *request.add_compare();

@@ -1,4 +1,4 @@
-// The requests of a load, as bytes.
+// Builds the serialized requests of a workload.
 #pragma once
 
 #include "bench/etcd_load/options.hpp"
@@ -14,31 +14,32 @@ class request_builder {
 public:
   explicit request_builder(const etcd_load_options& options);
 
-  /// By which gRPC calls it.
+  /// Returns the full gRPC method name.
   const std::string& method() const noexcept {
     return method_;
   }
 
-  /// Its value begins with `marked`, so that whoever hears of a put knows when it began.
+  /// Builds a request for `key`. Written values start with `sent_at_ns`, so that watchers can
+  /// compute the event's delay.
   ::grpc::ByteBuffer build(std::uint64_t key, std::uint64_t sent_at_ns) const;
 
-  /// To hear of all keys.
+  /// Builds a request to watch all keys.
   static ::grpc::ByteBuffer watch();
 
 private:
   const etcd_operation operation_;
   const bool use_restate_;
   const std::string method_;
-  const std::string padding_; ///< Of each value.
+  const std::string padding_; ///< Follows the timestamp in each value.
 };
 
-/// What an answer to a watch has in it.
+/// Summary of the events in a watch response.
 struct event_summary {
   std::uint64_t count = 0;
-  std::uint64_t sent_at_ns = 0; ///< Of the first put, if that was asked for.
+  std::uint64_t sent_at_ns = 0; ///< Timestamp of the first put, if requested.
 };
 
-/// Counts without reading them, which is cheap.
+/// Counts the events in a watch response. Parses them only if the timestamp is requested.
 event_summary events_in(const ::grpc::ByteBuffer& answer, bool with_timestamp);
 
 } // namespace quorate::bench

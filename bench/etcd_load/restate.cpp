@@ -12,7 +12,7 @@ namespace {
 
 using wire = google::protobuf::internal::WireFormatLite;
 
-/// A message of protobuf, field by field: there are too few to generate code for.
+/// Encodes a protobuf message field by field; so few messages don't justify generated code.
 class message {
 public:
   message& text(int field, std::string_view x) {

@@ -1,4 +1,4 @@
-// What Restate's own metadata server is asked, which speaks another protocol by gRPC than etcd.
+// Requests for Restate's metadata server, whose gRPC protocol differs from etcd's.
 #pragma once
 
 #include <string>
@@ -9,10 +9,10 @@ namespace quorate::bench::restate {
 inline constexpr std::string_view get_method = "/restate.metadata_server_svc.MetadataServerSvc/Get";
 inline constexpr std::string_view put_method = "/restate.metadata_server_svc.MetadataServerSvc/Put";
 
-/// Answered by the leader, after a quorum has confirmed it.
+/// Encodes a get, which the leader serves after a quorum has confirmed its leadership.
 std::string encode_get(std::string_view key);
 
-/// Without a precondition.
+/// Encodes a put without a precondition.
 std::string encode_put(std::string_view key, std::string_view value);
 
 } // namespace quorate::bench::restate

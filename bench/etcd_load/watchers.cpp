@@ -13,7 +13,8 @@ namespace quorate::bench {
 
 namespace {
 
-constexpr std::uint64_t sample_interval = 64; ///< Of so many answers, one tells its delay.
+/// The delay is sampled once per this many responses.
+constexpr std::uint64_t sample_interval = 64;
 
 struct shared_watcher_state {
   std::atomic<std::uint64_t> from{std::numeric_limits<std::uint64_t>::max()};
@@ -42,7 +43,7 @@ public:
       return stream_->Write(request_builder::watch(), this);
     case 1:
       break;
-    case 2: // It is told that the watch is there.
+    case 2: // The server confirmed the watch's creation.
       ++shared_.listening;
       break;
     default:
@@ -51,7 +52,7 @@ public:
     stream_->Read(&response_, this);
   }
 
-  /// On any thread.
+  /// May be called from any thread.
   void cancel() {
     context_.TryCancel();
   }
@@ -69,7 +70,7 @@ private:
 
   void on_closed() {
     shared_.report.lost += shared_.stopping ? 0 : 1;
-    ++shared_.listening; // Nobody waits for it.
+    ++shared_.listening; // Startup must not wait for a failed watch.
     loop_.leave();
   }
 

@@ -1,4 +1,4 @@
-// Watchers of all keys, on a thread of their own.
+// Watchers of all keys, which run on a dedicated thread.
 #pragma once
 
 #include "bench/etcd_load/clients.hpp"
@@ -10,22 +10,22 @@
 namespace quorate::bench {
 
 struct watchers_report {
-  std::uint64_t events = 0; ///< That came in the measured time.
-  histogram delays;         ///< From the begin of a write to its event, of some of them.
+  std::uint64_t events = 0; ///< Events received within the measurement window.
+  histogram delays;         ///< Sampled delays from the start of a write to its event.
   std::uint64_t lost = 0;   ///< Watches that ended early.
 };
 
 class watchers {
 public:
-  /// Returns when all of them listen.
+  /// Blocks until all watches are established.
   watchers(connections& on, std::size_t count);
   watchers(const watchers&) = delete;
   watchers& operator=(const watchers&) = delete;
   ~watchers();
 
-  /// Only what comes then counts.
+  /// Sets the window in which events are counted.
   void measure(measurement_window window);
-  /// Ends them.
+  /// Cancels the watches and returns their statistics.
   watchers_report stop();
 
 private:

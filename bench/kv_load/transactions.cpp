@@ -11,10 +11,10 @@ namespace {
 
 using nlohmann::ordered_json;
 
-/// Names are unique, and shorter than values.
+/// Returns the name encoded in `value`, which is unique and shorter than the value.
 ordered_json value_name_of(const std::string& value, const workload_shape& shape) {
   if (value.empty())
-    return nullptr; // It wasn't asked for.
+    return nullptr; // The value was not requested.
   const auto name = parse_value(value, shape.value_bytes);
   return name ? to_string(*name) : "strange: " + value;
 }
@@ -90,18 +90,18 @@ ordered_json list_of(const std::vector<T>& all, const workload_shape& shape) {
   return out;
 }
 
-/// Any bytes: a value that nobody put may be anything.
+/// Tolerates invalid UTF-8, because a corrupt value may contain arbitrary bytes.
 std::string text_of(const ordered_json& x) {
   return x.dump(-1, ' ', true, ordered_json::error_handler_t::replace);
 }
 
 } // namespace
 
-// -- what is asked --------------------------------------------------------------------------------
+// -- requests -------------------------------------------------------------------------------------
 
 key_range keys_from(std::uint32_t key, std::uint32_t count, const workload_shape& shape) {
   if (key == 0 && count >= shape.keys)
-    return {"k", "l"}; // What all of them begin with.
+    return {"k", "l"}; // All keys start with "k".
   auto from = key_text(key, shape.key_bytes);
   if (count == 1)
     return only(from);
@@ -133,7 +133,7 @@ txn txn_of(const operation& op, std::uint32_t client, const workload_shape& shap
   }
   const bool has_other = op.other != op.key;
   switch (op.form) {
-  case txn_kind::plain: // No key hangs on a lease.
+  case txn_kind::plain: // Always true: no key is attached to a lease.
     out.when = {{only(key), compared_field::lease, relation::equal, 0, {}}};
     out.then = {put(key, 0, false)};
     if (has_other)
@@ -146,7 +146,7 @@ txn txn_of(const operation& op, std::uint32_t client, const workload_shape& shap
       out.then.emplace_back(erase_request{only(other), true});
     out.otherwise = {range_request{near, last}, put(other, 1, true)};
     break;
-  case txn_kind::by_value: // Half of all clients have put a higher one.
+  case txn_kind::by_value: // Half of the clients write greater values.
     out.when = {{only(other), compared_field::value, relation::greater, 0,
                  value_text({5, 1}, shape.value_bytes)}};
     out.then = {erase_request{only(other), true}, range_request{near, last}};

@@ -1,4 +1,4 @@
-// Ranges and transactions of the load, and their lines in a history. Pure.
+// Builds the workload's ranges and transactions, and formats their history lines. No I/O.
 #pragma once
 
 #include "quorate/txn.hpp"
@@ -11,18 +11,19 @@
 
 namespace quorate::bench {
 
-/// So many keys from that one on, as far as there are any.
+/// Returns the range of up to `count` keys that starts at `key`.
 key_range keys_from(std::uint32_t key, std::uint32_t count, const workload_shape& shape);
 
-/// What an operation of the kind `txn` asks for, or a `range` as the only step of one.
+/// Builds the transaction for a `txn` operation. A `range` operation becomes a single-step
+/// transaction.
 txn txn_of(const operation& op, std::uint32_t client, const workload_shape& shape);
 
-/// One line, without its end; its members are described in tests/history/replay/account_reader.hpp.
-/// `found` means something only if the outcome is `ok`.
+/// Formats a history line without the newline; see tests/history/replay/txn_history_reader.hpp for
+/// the fields. `found` is used only if the outcome is `ok`.
 std::string txn_line(std::uint32_t client, const record& entry, const txn& request,
                      const txn_result& found, const workload_shape& shape);
 
-/// Likewise of a watch.
+/// These functions format the history lines of a watch.
 std::string watch_line(std::uint32_t watch, const key_range& keys, std::int64_t call_ns,
                        std::int64_t return_ns, revision first);
 std::string watch_update_line(std::uint32_t watch, std::int64_t at_ns, const watch_update& update,

@@ -1,4 +1,4 @@
-// What the store costs with its history: puts, transactions, ranges, compaction and images.
+// Benchmarks of the store with history: puts, transactions, ranges, compaction and snapshots.
 #include "runtime/base/check.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/kv/key_ranges.hpp"
@@ -13,7 +13,7 @@ namespace quorate::micro {
 
 namespace {
 
-/// As `kv_apply`, with as much history as is kept by default.
+/// Like `kv_apply`, with the default amount of retained history.
 void kv_apply_with_history(benchmark::State& state) {
   populated_store store{true};
   store.fill_history();
@@ -33,7 +33,7 @@ kv::txn puts_of(std::uint64_t first, std::int64_t count) {
   return out;
 }
 
-/// So many puts if a key is there.
+/// Measures a transaction with one existence check and `state.range(0)` puts.
 void kv_txn(benchmark::State& state) {
   populated_store store{true};
   std::uint64_t iteration = 0;
@@ -52,7 +52,7 @@ void kv_txn(benchmark::State& state) {
 
 // -- ranges ---------------------------------------------------------------------------------------
 
-/// What any range has to do: to look at each key and value.
+/// The baseline for range reads: visits every key and value.
 void kv_walk(benchmark::State& state) {
   const populated_store store{true};
   for (auto _ : state) {
@@ -66,7 +66,7 @@ void kv_walk(benchmark::State& state) {
   state.SetItemsProcessed(state.iterations() * static_cast<std::int64_t>(keys));
 }
 
-/// All keys, in pages.
+/// Reads all keys page by page.
 void kv_range_all(benchmark::State& state) {
   const populated_store store{true};
   for (auto _ : state) {
@@ -97,7 +97,7 @@ void kv_range_100(benchmark::State& state) {
   state.SetItemsProcessed(state.iterations() * 100);
 }
 
-/// As they were before all of them were written once more.
+/// Reads 100 keys at a past revision, after all keys have been overwritten.
 void kv_range_100_before(benchmark::State& state) {
   populated_store store{true};
   const auto past = store.content().current();
@@ -112,12 +112,12 @@ void kv_range_100_before(benchmark::State& state) {
   state.SetItemsProcessed(state.iterations() * 100);
 }
 
-// -- the end of history ---------------------------------------------------------------------------
+// -- compaction -----------------------------------------------------------------------------------
 
 /// 1,000 events are compacted and freed.
 void kv_compact_1000(benchmark::State& state) {
   constexpr std::uint64_t events = 1'000;
-  constexpr std::uint64_t batches = 100; // As many as are made at once, because that takes longer.
+  constexpr std::uint64_t batches = 100; // Events are generated in bulk, because that is slow.
   populated_store store{true};
   auto& content = store.content();
   revision compact_to;
@@ -125,12 +125,12 @@ void kv_compact_1000(benchmark::State& state) {
     compact_to = content.current();
     content.execute(kv::housekeeping{compact_to, {}});
     while (content.free_compacted(events)) {
-      // What was there before.
+      // Free the older events.
     }
     for (std::uint64_t i = 0; i < batches * events; ++i)
       store.put();
   };
-  make_events(); // Not in the loop: whoever counts instructions counts pauses, too.
+  make_events(); // Outside the loop: instruction counts include paused sections.
   for (auto _ : state) {
     if (compact_to == content.current()) {
       state.PauseTiming();
@@ -144,9 +144,9 @@ void kv_compact_1000(benchmark::State& state) {
   state.SetItemsProcessed(state.iterations() * static_cast<std::int64_t>(events));
 }
 
-// -- images ---------------------------------------------------------------------------------------
+// -- snapshots ------------------------------------------------------------------------------------
 
-/// Each key has been written several times.
+/// Returns a store in which each key has been written several times.
 kv::store store_with_events(std::int64_t events) {
   kv::store out;
   out.begin_history();

@@ -1,4 +1,4 @@
-// What watches cost those who write.
+// Benchmarks of the overhead that watches add to writes.
 #include "messages/watch.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/watches.hpp"
@@ -24,7 +24,7 @@ void start_watch(kv::watches& watches, std::uint64_t number, const std::string& 
   watches.start(kv::watcher_id{number % watchers + 1}, std::move(request), store);
 }
 
-/// As `kv_apply_with_history`, with so many watches of other keys.
+/// Like `kv_apply_with_history`, with `state.range(0)` watches on unrelated keys.
 void kv_apply_watched(benchmark::State& state) {
   populated_store store{true};
   kv::watches watches;
@@ -40,7 +40,7 @@ void kv_apply_watched(benchmark::State& state) {
   state.SetItemsProcessed(state.iterations());
 }
 
-/// A write of a key that so many watch, until all of them have taken it.
+/// Measures a write to a key with `state.range(0)` watches, including their acknowledgements.
 void kv_fan_out(benchmark::State& state) {
   kv::store store;
   store.begin_history();

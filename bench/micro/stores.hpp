@@ -1,4 +1,4 @@
-// The store that its benchmarks work on: 100,000 keys with values of 256 bytes, and a writer.
+// The fixture for store benchmarks: 100,000 keys with values of 256 bytes, and a writer.
 #pragma once
 
 #include "messages/txn.hpp"
@@ -14,23 +14,23 @@ inline constexpr std::uint64_t keys = 100'000;
 
 std::string key_of(std::uint64_t number);
 
-/// Keys far from each other, in an order that is always the same.
+/// Maps consecutive sequence numbers deterministically to widely spaced keys.
 std::uint64_t next_key(std::uint64_t sequence);
 
-/// A put of the next key, as a client makes it.
+/// Returns an encoded put of the next key, as a client would send it.
 shared_bytes command_of(std::uint64_t sequence);
 
-/// A store as a replica has it: what is written comes encoded, through a session.
+/// A store that receives writes as a replica does: encoded, and through a session.
 class populated_store {
 public:
-  /// All keys are there. `with_history`: everything since the first one, too.
+  /// Creates all keys. If `with_history` is set, records history from the first write.
   explicit populated_store(bool with_history);
 
   kv::write_result put();
   kv::change_result change(kv::txn transaction);
 
-  /// Writes until there is as much history as is kept by default, and then a write frees as much as
-  /// it makes. From then on, `put_and_compact` keeps it so, as a leader does.
+  /// Writes until the history reaches its default size limit. `put_and_compact` then keeps the size
+  /// steady, as a leader does.
   void fill_history();
   kv::write_result put_and_compact();
 

@@ -1,5 +1,5 @@
-// procedures: how often many clients change the same keys by a procedure, beside how often they do
-// by reading, computing and comparing, and beside transactions that don't meet at all.
+// procedures: measures the throughput of contended updates through procedures, compared with
+// compare-and-swap loops and with conflict-free transactions.
 #include <boost/program_options.hpp>
 #include <nlohmann/json.hpp>
 #include <quorate/quorate.hpp>
@@ -45,7 +45,7 @@ std::string transfer(procedure_call& call) {
   return {};
 }
 
-// -- what a client does once ----------------------------------------------------------------------
+// -- client operations ----------------------------------------------------------------------------
 
 struct load_client {
   quorate::client store;
@@ -54,7 +54,7 @@ struct load_client {
   std::promise<errc> ended;
 };
 
-/// `none`: it is done. `precondition_failed`: it has to be tried again.
+/// Receives `none` on success, or `precondition_failed` if the step must be retried.
 using step_done = std::function<void(errc)>;
 using step = void (*)(load_client&, const step_done&);
 
@@ -77,7 +77,7 @@ void increment_by_cas(load_client& caller, const step_done& then) {
   });
 }
 
-/// No write is cheaper, so no call of a procedure can be.
+/// A plain put is the cheapest write, so it bounds the throughput of procedure calls.
 void overwrite(load_client& caller, const step_done& then) {
   caller.store.put("overwritten", std::to_string(caller.done), {},
                    forward_error_code<revision>(then));
@@ -106,7 +106,7 @@ struct measurement {
   double per_second = 0;
 };
 
-/// Each client takes the next step as soon as the last one is answered.
+/// Runs `count` clients, each starting its next step when the previous step completes.
 measurement measure(local_cluster& cluster, std::size_t count, double seconds, step run_step) {
   std::vector<load_client> clients;
   std::vector<step_done> next(count);
@@ -139,7 +139,7 @@ measurement measure(local_cluster& cluster, std::size_t count, double seconds, s
     out.done += clients[i].done;
   }
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
-  static_cast<void>(cluster.client().status()); // Behind the last callback, which uses `next`.
+  static_cast<void>(cluster.client().status()); // Waits for the last callback, which uses `next`.
   if (failure != errc::none)
     throw std::runtime_error{to_string(make_error(failure))};
   out.per_second = static_cast<double>(out.done) / took.count();

@@ -1,4 +1,4 @@
-// How these programs fill a queue.
+// Helpers that fill a queue for the benchmarks.
 #pragma once
 
 #include "quorate/queue.hpp"
@@ -17,10 +17,10 @@ T require_ok(result<T> x) {
   return std::move(x).value();
 }
 
-/// Returns when so many jobs are there, some hundred of which were under way at a time. Their names
-/// begin with `name`. Throws `std::runtime_error` if one can't be added.
+/// Adds `count` jobs concurrently and waits for completion. Job names start with `name`. Throws
+/// `std::runtime_error` on failure.
 void add_jobs(queue& target, const std::string& name, std::size_t count);
-/// Likewise, schedules with a turn a day.
+/// Adds `count` daily schedules. Throws `std::runtime_error` on failure.
 void add_timers(queue& target, std::size_t count);
 
 } // namespace quorate::bench

@@ -26,7 +26,7 @@ namespace {
 using namespace std::chrono_literals;
 using clock = std::chrono::steady_clock;
 
-constexpr std::size_t measured_jobs = 300; ///< Jobs that are done one after the other.
+constexpr std::size_t measured_jobs = 300; ///< Number of jobs that are run sequentially and timed.
 
 std::uint64_t memory_in_use() {
   std::ifstream from{"/proc/self/statm"};
@@ -36,7 +36,7 @@ std::uint64_t memory_in_use() {
   return resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
 }
 
-/// Lets so many jobs go through, and holds the next one until there may be more.
+/// Admits a given number of jobs and blocks the next job until more are admitted.
 class gate {
 public:
   void pass() {
@@ -45,7 +45,7 @@ public:
     changed_.notify_all();
     changed_.wait(lock, [this] { return arrived_ <= admitted_; });
   }
-  /// Returns when the next one behind them waits.
+  /// Admits `count` more jobs, and returns when the following job is blocked.
   void let_through(std::size_t count) {
     std::unique_lock lock{mutex_};
     admitted_ += count;
@@ -61,13 +61,12 @@ public:
   }
 
 private:
-  std::mutex mutex_; ///< Guards what follows.
+  std::mutex mutex_; ///< Guards the members below.
   std::condition_variable changed_;
   std::size_t arrived_ = 0;
   std::size_t admitted_ = 0;
 };
 
-/// While nothing happens.
 double measure_idle_cpu_percent() {
   std::this_thread::sleep_for(2s);
   const auto before = cpu_seconds();

@@ -1,5 +1,4 @@
-// A queue in which many jobs wait and many schedules have a turn to come, in a cluster within this
-// process.
+// Benchmark of a queue with many pending jobs and schedules, on an in-process cluster.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -13,8 +12,8 @@ struct backlog {
   std::size_t timers = 0;
 };
 
-/// What they take of memory, what they cost while nothing happens, and what the next job costs.
-/// Throws `std::runtime_error` if the queue doesn't work.
+/// Measures a backlog's memory use, idle CPU usage and cost per job. Throws `std::runtime_error` if
+/// a queue operation fails.
 nlohmann::ordered_json measure_backlog(const backlog& size);
 
 } // namespace quorate::bench

@@ -1,5 +1,4 @@
-// queue: how many jobs a second a cluster takes, does and records, what each costs the store, and
-// what many jobs cost that only wait.
+// queue: measures job throughput, the store's cost per job, and the cost of a large backlog.
 #include "bench/own_process.hpp"
 #include "bench/queue/backlog.hpp"
 #include "bench/queue/throughput.hpp"
@@ -36,7 +35,7 @@ void print(const std::string& title, const ordered_json& x) {
     std::cout << "  " << name << ": " << value << '\n';
 }
 
-/// A few waiting jobs are what many are to be compared with.
+/// Runs the benchmarks. A small backlog is the baseline for the large one.
 int run(std::size_t jobs, const backlog& many, bool json) {
   const backlog few{1'000, 0};
   ordered_json report;

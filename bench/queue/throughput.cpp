@@ -26,7 +26,7 @@ using namespace std::chrono_literals;
 using clock = std::chrono::steady_clock;
 
 constexpr std::size_t processes = 3;
-constexpr std::size_t workers = 64; ///< Of each.
+constexpr std::size_t workers = 64; ///< Workers per process.
 constexpr const char* start_key = "begins";
 constexpr const char* queue_name = "jobs";
 
@@ -58,7 +58,7 @@ private:
   std::unique_ptr<queue_workers> workers_;
 };
 
-/// Adds its part when the key says so.
+/// Runs a child process, which adds its share of the jobs once `start_key` is written.
 [[noreturn]] void run_child_worker(const node_options& options, std::size_t jobs) {
   worker_process self{options};
   auto client = self.client();
@@ -72,7 +72,7 @@ private:
     ::pause();
 }
 
-/// Looks at no more keys than that, so that it costs the cluster next to nothing.
+/// Polls until exactly `count` keys have the prefix. The read limit keeps polling cheap.
 void wait_for_keys(quorate::client store, const std::string& key_prefix, std::size_t count) {
   range_options options;
   options.limit = count + 1;
@@ -160,7 +160,7 @@ nlohmann::ordered_json measure_throughput(std::size_t jobs) {
   self.add(part);
   wait_for_keys(client, "added/", processes - 1);
   const std::chrono::duration<double> added = clock::now() - from;
-  wait_for_keys(client, "_quorate/1/jobs/jobs/0", 0); // Shards of waiting jobs begin so.
+  wait_for_keys(client, "_quorate/1/jobs/jobs/0", 0); // The key prefix of pending jobs.
   const std::chrono::duration<double> done = clock::now() - from;
   const auto after = self.status();
   const auto count = static_cast<double>(part * processes);

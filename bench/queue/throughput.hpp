@@ -1,4 +1,4 @@
-// Three processes with a node each, on disk, that add jobs and do them.
+// Three processes, each with an on-disk node, that enqueue and run jobs.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -7,9 +7,8 @@
 
 namespace quorate::bench {
 
-/// How many jobs a second they add, do and record, and what each costs the store. To be called
-/// while this program has no threads. Throws `std::runtime_error` if the cluster doesn't come to
-/// work.
+/// Measures jobs completed per second and the store's cost per job. Forks, so it must run before
+/// any thread starts. Throws `std::runtime_error` if the cluster fails to start.
 nlohmann::ordered_json measure_throughput(std::size_t jobs);
 
 } // namespace quorate::bench

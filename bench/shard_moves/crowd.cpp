@@ -43,7 +43,7 @@ public:
     // nop
   }
   ~process_group() {
-    cluster_ = {}; // At once: nobody waits for what each of them gives back.
+    cluster_ = {}; // Stop the cluster first, to skip the graceful hand-offs.
   }
   process_group(const process_group&) = delete;
   process_group& operator=(const process_group&) = delete;
@@ -59,7 +59,7 @@ public:
     participants_.push_back(std::move(*joined));
   }
 
-  /// Until each shard is somebody's, and the last process has its part.
+  /// Waits until every shard has an owner and the newest process has its share.
   void wait_until_balanced() {
     const auto until = clock::now() + 2min;
     const auto part = shard_count / participants_.size();
@@ -73,7 +73,7 @@ public:
   std::uint64_t moves() const {
     return moves_;
   }
-  /// How many changes the store has had.
+  /// Returns the store's revision, which counts its writes.
   std::uint64_t changes() {
     const auto now = cluster_->client().status();
     return now ? now->current.value : 0;
@@ -96,7 +96,6 @@ private:
   std::vector<shards> participants_;
 };
 
-/// While nothing happens.
 double idle_cpu_percent() {
   std::this_thread::sleep_for(1s);
   const auto before = cpu_seconds();

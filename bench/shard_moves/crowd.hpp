@@ -1,4 +1,4 @@
-// Many processes that share 4,096 shards, played by one: each has a client of a cluster within it.
+// Simulates many processes that share 4,096 shards, each as a client of an in-process cluster.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -7,8 +7,8 @@
 
 namespace quorate::bench {
 
-/// What they cost, what one more costs, and what all of them cost while nothing happens. Throws
-/// `std::runtime_error` if they don't come to share the shards.
+/// Measures the cost of joining all processes, of adding one more, and of idling. Throws
+/// `std::runtime_error` if the shards do not get distributed.
 nlohmann::ordered_json measure_many_processes(std::uint32_t processes);
 
 } // namespace quorate::bench

@@ -1,6 +1,6 @@
-// shard_moves: how long shards are nobody's when their process ends, and what many processes cost.
-// Three nodes are processes of `quorate serve` with TLS and data on disk; those that share the work
-// are beside them. The last figures are of a thousand processes that are played by one.
+// shard_moves: measures how long shards have no owner after their process exits, and the cost of
+// many participants. The cluster is three `quorate serve` processes with TLS and data on disk; the
+// participants are its clients. The last figures come from 1,000 participants in one process.
 #include "bench/failover/processes.hpp"
 #include "bench/own_process.hpp"
 #include "bench/shard_moves/crowd.hpp"
@@ -53,7 +53,7 @@ ordered_json summary(std::string name, std::vector<double> gaps_ms) {
           {"max_ms", gaps_ms.back()}};
 }
 
-/// One process that joins again and again.
+/// A participant that can join and leave repeatedly.
 class worker {
 public:
   explicit worker(const remote_options& to)
@@ -87,7 +87,7 @@ private:
   std::optional<shards> shard_set_;
 };
 
-/// From the end of a shard at one process to its begin at the next one.
+/// Measures the time from a shard's release to its acquisition by the next owner.
 ordered_json measure_single_handoff(const remote_options& to, int repetitions) {
   std::array<worker, 2> pair{worker{to}, worker{to}};
   std::vector<double> gaps;
@@ -97,7 +97,7 @@ ordered_json measure_single_handoff(const remote_options& to, int repetitions) {
     auto& has = pair[static_cast<std::size_t>(i % 2)];
     auto& next = pair[static_cast<std::size_t>((i + 1) % 2)];
     next.join("one", 1);
-    std::this_thread::sleep_for(500ms); // It is settled, and nobody is busy any more.
+    std::this_thread::sleep_for(500ms); // Let the join settle.
     has.leave();
     const auto begun = next.wait_until_owns(1);
     gaps.push_back(ms_between(has.last_release(), begun));
@@ -105,7 +105,7 @@ ordered_json measure_single_handoff(const remote_options& to, int repetitions) {
   return summary("a shard that is given back has its next process", std::move(gaps));
 }
 
-/// From the moment when a process ends in order to the last begin of what it had.
+/// Measures the time from a graceful leave until all of the process's shards have a new owner.
 ordered_json measure_bulk_handoff(const remote_options& to, int repetitions) {
   worker stays{to};
   worker goes{to};
@@ -123,7 +123,7 @@ ordered_json measure_bulk_handoff(const remote_options& to, int repetitions) {
   return summary("1,024 shards of a process that ends have their next one", std::move(gaps));
 }
 
-/// What the others are to be compared with: a move takes several writes, one after the other.
+/// Measures put latency as the baseline: a shard move takes several sequential writes.
 ordered_json measure_put(const remote_options& to) {
   auto cluster = value_or_throw(remote_cluster::connect(to));
   auto client = cluster.client();

@@ -14,7 +14,7 @@ namespace quorate::bench {
 
 using namespace std::chrono_literals;
 
-// -- a process that measures ----------------------------------------------------------------------
+// -- ownership_tracker ----------------------------------------------------------------------------
 
 shard_callbacks ownership_tracker::callbacks() {
   return {[this](const shard&) {
@@ -42,11 +42,11 @@ ownership_tracker::clock::time_point ownership_tracker::last_release() const {
   return last_release_;
 }
 
-// -- one that is killed ---------------------------------------------------------------------------
+// -- victim ---------------------------------------------------------------------------------------
 
 namespace {
 
-/// Ends with its process.
+/// The main function of the child process.
 [[noreturn]] void work_until_killed(int orders) {
   std::string text;
   char buffer[4096];

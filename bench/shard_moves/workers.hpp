@@ -1,5 +1,5 @@
-// Processes that share shards, as far as their times matter. Two of them are in this program, each
-// with a connection of its own; a third one is there to be killed.
+// Participants for timing shard moves. Two run in this process with separate connections; a third
+// runs in a child process that gets killed.
 #pragma once
 
 #include "quorate/remote_cluster.hpp"
@@ -18,7 +18,7 @@
 
 namespace quorate::bench {
 
-/// What one process works on, and when that changed last.
+/// Tracks how many shards a participant owns, and when that number last changed.
 ///
 /// Thread safety: all methods may be called from any thread.
 class ownership_tracker {
@@ -27,7 +27,8 @@ public:
 
   shard_callbacks callbacks();
 
-  /// When the last of so many shards had begun; zero if they haven't within a minute.
+  /// Waits until exactly `count` shards are owned. Returns the time of the last acquisition, or
+  /// zero after a one-minute timeout.
   clock::time_point wait_until_owns(std::size_t count);
   clock::time_point last_release() const;
 
@@ -39,12 +40,12 @@ private:
   clock::time_point last_release_;
 };
 
-/// A process without threads, which later takes its part of the shards until it is killed.
+/// A child process that joins a shard set on request and owns shards until it is killed.
 ///
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class victim {
 public:
-  /// To be called while this program has no threads.
+  /// Forks, so it must run before any thread starts.
   victim();
   ~victim();
   victim(const victim&) = delete;

@@ -1,4 +1,4 @@
-// Whether watches heard all that was written, and how long it took. Pure.
+// Checks that watches received every write, and measures their latency. No I/O.
 #pragma once
 
 #include "bench/kv_load/histogram.hpp"
@@ -8,21 +8,21 @@
 
 namespace quorate::bench {
 
-/// A key as it changed at a revision: when the write was sent, or when a watch heard of it.
+/// A change of a key. `at_ns` is the time when the write was sent or the event was received.
 struct change {
   std::uint64_t revision = 0;
   std::int64_t at_ns = 0;
   std::uint32_t key = 0;
 };
 
-/// What one watch heard, in that order.
+/// The events that one watch received, in arrival order.
 struct watch_log {
-  std::uint32_t from = 0; ///< Its keys: this one, and those below `to`.
+  std::uint32_t from = 0; ///< The watched keys are [from, to).
   std::uint32_t to = 0;
-  std::uint64_t first = 0; ///< The first revision that it looked at.
-  std::uint64_t until = 0; ///< It had to come as far as this one.
+  std::uint64_t first = 0; ///< The watch's start revision.
+  std::uint64_t until = 0; ///< The revision that the watch must reach.
   std::vector<change> events;
-  /// Up to the second revision, everything from the first one on was compacted.
+  /// An inclusive range of revisions that the watch lost to compaction.
   struct gap {
     std::uint64_t from = 0;
     std::uint64_t to = 0;
@@ -33,23 +33,23 @@ struct watch_log {
 struct watch_counts {
   std::uint64_t watches = 0;
   std::uint64_t events = 0;
-  std::uint64_t events_in_window = 0; ///< Within the measured time.
-  std::uint64_t missed = 0;           ///< Acknowledged changes that a watch didn't hear of.
-  std::uint64_t repeated = 0;         ///< Events that came again, or after later ones.
-  std::uint64_t compacted = 0;        ///< How often a watch came too late.
-  histogram latencies;                ///< From the call of the write to the event, of the same.
+  std::uint64_t events_in_window = 0; ///< Events received within the measurement window.
+  std::uint64_t missed = 0;           ///< Acknowledged changes that a watch did not receive.
+  std::uint64_t repeated = 0;         ///< Duplicate or out-of-order events.
+  std::uint64_t compacted = 0;        ///< Number of times a watch fell behind compaction.
+  histogram latencies;                ///< From write to event, within the measurement window.
 
   bool good() const noexcept {
     return missed == 0 && repeated == 0;
   }
 };
 
-/// Changes that are known for certain, in the order of their revisions. A watch may hear of others,
-/// whose writers don't know what became of them. O(changes + events) for each watch.
+/// Checks a watch's events against `acknowledged`, which must be sorted by revision. Extra events
+/// are allowed, because some writes have an unknown outcome. O(changes + events) per watch.
 void check_watch(watch_counts& into, const watch_log& log, const std::vector<change>& acknowledged,
                  std::int64_t from_ns, std::int64_t until_ns);
 
-/// Brings them into that order.
+/// Sorts by revision, then by key.
 void sort_by_revision(std::vector<change>& all);
 
 } // namespace quorate::bench

@@ -14,12 +14,12 @@ namespace {
 using clock = std::chrono::steady_clock;
 using namespace std::chrono_literals;
 
-/// Writes behind the end of a load, while a cluster may still recover.
+/// Attempts per final write; the cluster may still be recovering after the load.
 constexpr int attempts_max = 50;
 
 } // namespace
 
-// -- one ------------------------------------------------------------------------------------------
+// -- watcher --------------------------------------------------------------------------------------
 
 watcher::watcher(std::uint32_t number, std::uint32_t first_key, std::uint32_t keys, client cluster,
                  const setup& config)
@@ -40,7 +40,7 @@ void watcher::start() {
   open({});
 }
 
-/// The one before it may be what calls this, and ends when it returns.
+/// May be called from the previous watch's callback. That watch is destroyed on return.
 void watcher::open(revision from) {
   watch_options options;
   options.from = from;
@@ -102,9 +102,9 @@ std::vector<std::string> watcher::lines() const {
   return out;
 }
 
-// -- all ------------------------------------------------------------------------------------------
+// -- watchers -------------------------------------------------------------------------------------
 
-/// The first one hears of everything, so that no change goes unseen.
+/// The first watcher covers all keys, so that every change is observed.
 watchers::watchers(std::uint32_t count, std::uint32_t keys_each, const client& cluster,
                    const watcher::setup& config)
   : setup_(config) {
@@ -135,7 +135,7 @@ result<void> watchers::start(std::chrono::milliseconds timeout) {
   return {};
 }
 
-/// False: nobody knows whether it has happened, or it hasn't.
+/// Returns false if the write failed or its outcome is unknown.
 bool watchers::write(client& cluster, std::uint32_t key) {
   const auto now_ns = [this] {
     return std::chrono::nanoseconds{clock::now() - setup_.epoch}.count();

@@ -19,15 +19,15 @@
 
 namespace quorate::bench {
 
-/// One watch, which goes on by itself behind what was compacted.
+/// A watch that resumes automatically after a compaction.
 ///
-/// Thread safety: `begin` and the questions may be asked by one thread while it hears; `heard` and
-/// `lines` when the cluster has ended.
+/// Thread safety: one thread may call `start` and the status accessors while events arrive. Call
+/// `log` and `lines` only after the cluster has stopped.
 class watcher {
 public:
   struct setup {
     workload_shape shape;
-    const std::chrono::steady_clock::time_point& epoch; ///< Is set when the load begins.
+    const std::chrono::steady_clock::time_point& epoch; ///< Set when the load starts.
     bool keeps_lines = false;
   };
 
@@ -37,9 +37,9 @@ public:
   watcher& operator=(const watcher&) = delete;
 
   void start();
-  /// Whether it looks at all that is written from now on; or why it never will.
+  /// Returns whether the watch is established, or the error that made it fail.
   result<bool> has_started();
-  /// It has to come as far as this revision.
+  /// Sets the revision that the watch must reach.
   void expect(revision until) noexcept {
     log_.until = until.value;
   }
@@ -53,7 +53,7 @@ public:
   const bench::watch_log& log() const noexcept {
     return log_;
   }
-  /// For a history; empty unless they are kept.
+  /// Returns the history lines. Events are included only with `keeps_lines`.
   std::vector<std::string> lines() const;
 
 private:
@@ -68,11 +68,12 @@ private:
   client cluster_;
   bench::watch_log log_;
   std::vector<std::string> lines_;
-  watch_update partial_update_; ///< Of a large write, whose other events are still to come.
+  /// Events received so far of a large write that spans several updates.
+  watch_update partial_update_;
   std::chrono::steady_clock::time_point requested_at_;
   std::chrono::steady_clock::time_point started_at_;
-  std::atomic<std::uint64_t> reached_{0}; ///< All up to that revision was heard.
-  std::mutex mutex_;                      ///< Of what follows.
+  std::atomic<std::uint64_t> reached_{0}; ///< All events up to this revision were received.
+  std::mutex mutex_;                      ///< Guards the members below.
   std::optional<watch> watch_;
   error failure_;
 };
@@ -80,20 +81,21 @@ private:
 /// Thread safety: all methods from one thread.
 class watchers {
 public:
-  /// So many, of so many keys each; 0: of all.
+  /// Creates `count` watchers of `keys_each` keys each; 0 means all keys.
   watchers(std::uint32_t count, std::uint32_t keys_each, const client& cluster,
            const watcher::setup& config);
 
-  /// Returns when all have begun. Errors: what keeps one from that.
+  /// Starts all watches and waits until they are established. Returns the first error.
   result<void> start(std::chrono::milliseconds timeout);
-  /// Writes the first key of each once more, in the name of that client, and waits until all have
-  /// heard of it. They needn't.
+  /// Writes each watch's first key once more as client `writer`, and waits for the events. A
+  /// timeout is not an error.
   void finish(client cluster, std::uint32_t writer, std::chrono::milliseconds timeout);
 
-  /// When the cluster has ended. `acknowledged` are those of the other clients.
+  /// Checks all watches after the cluster has stopped. `acknowledged` holds the other clients'
+  /// writes.
   watch_counts check(std::vector<change> acknowledged, std::int64_t from_ns,
                      std::int64_t until_ns) const;
-  /// What watches heard, and the writes of `finish`.
+  /// Writes the received events and the writes made by `finish`.
   void write_history_to(std::ostream& out) const;
 
 private:
