@@ -1,4 +1,4 @@
-// A stream whose client isn't known yet: its requests wait until its token has been looked up.
+// A stream wrapper that buffers requests until the client's token has been verified.
 #pragma once
 
 #include "etcd/rpc/calls.hpp"
@@ -14,8 +14,8 @@
 
 namespace quorate::etcd {
 
-/// Thread safety: as `stream`. `take` and `final_outcome` don't wait for the lock, because whoever
-/// holds it may be waiting for their thread.
+/// Thread safety: same as `stream`. `take` and `final_outcome` do not lock the mutex, because its
+/// holder may be waiting for their thread.
 template <class Request, class Response>
 class admitted_stream final : public stream<Request, Response> {
 public:
@@ -23,7 +23,7 @@ public:
 
   static stream_ptr<Request, Response> open(rpc_service& service, method make,
                                             const credentials& presented, ready_callback on_ready) {
-    if constexpr (std::is_same_v<Request, health::HealthCheckRequest>) // It is for everybody.
+    if constexpr (std::is_same_v<Request, health::HealthCheckRequest>) // Needs no authentication.
       return (service.*make)(std::move(on_ready), presented.needs_leader);
     auto out = std::make_shared<admitted_stream>();
     out->on_ready_ = std::move(on_ready);
@@ -105,8 +105,8 @@ private:
 
   stream_ptr<Request, Response> inner_;
   std::shared_ptr<const outcome> refused_;
-  std::mutex mutex_;        ///< Of what follows, and of changing the two above.
-  ready_callback on_ready_; ///< Empty: the client has gone, or was refused.
+  std::mutex mutex_;        ///< Guards the members below, and writes to the two above.
+  ready_callback on_ready_; ///< Empty once the client has disconnected or been refused.
   std::vector<Request> buffered_;
   std::size_t buffered_bytes_ = 0;
   bool is_half_closed_ = false;

@@ -1,5 +1,4 @@
-// Hands a request to `calls`, whether it came by gRPC or JSON: who may send it, and how long it may
-// be.
+// Checks the size and authorization of a gRPC or JSON request, and passes it to `rpc_service`.
 #pragma once
 
 #include "etcd/rpc/calls.hpp"
@@ -13,23 +12,24 @@
 
 namespace quorate::etcd {
 
-/// What etcd takes, and 512 KiB more: a request that is slightly too long is refused by `calls`,
-/// with etcd's own text.
+/// etcd's limit plus 512 KiB, so that a slightly oversized request reaches `rpc_service` and gets
+/// etcd's error message.
 inline constexpr std::size_t request_bytes_max = (std::size_t{1'536} + 512) << 10;
 
-/// Clients go on at another member then.
+/// Returns an error that makes clients fail over to another member.
 inline outcome too_many_streams() {
   return {status_code::unavailable, "etcdserver: too many long-lived client connections"};
 }
 
-/// Clients know gRPC's own text for this.
+/// Uses gRPC's exact message, which clients recognize.
 inline outcome request_too_long(std::size_t bytes) {
   return {status_code::resource_exhausted, "grpc: received message larger than max ("
                                              + std::to_string(bytes) + " vs. "
                                              + std::to_string(request_bytes_max) + ")"};
 }
 
-/// Of the metadata `token`, or the field `Authorization`. A password for a proxy is none.
+/// Extracts the token from `token` metadata or an `Authorization` header. Returns an empty string
+/// for other schemes, such as a proxy's Basic credentials.
 inline std::string extract_token(std::string_view value) {
   constexpr std::string_view bearer = "Bearer ";
   if (value.substr(0, bearer.size()) == bearer)
@@ -40,7 +40,7 @@ inline std::string extract_token(std::string_view value) {
 template <class Request, class... Kinds>
 inline constexpr bool is_one_of = (std::is_same_v<Request, Kinds> || ...);
 
-/// A request that isn't named here is root's or an operator's.
+/// Returns the access level that a request needs. Unlisted requests need root or an operator.
 template <class Request>
 admission admission_for([[maybe_unused]] const Request& request) {
   if constexpr (is_one_of<Request, pb::RangeRequest, pb::PutRequest, pb::DeleteRangeRequest,
@@ -65,10 +65,11 @@ admission admission_for([[maybe_unused]] const Request& request) {
     return admission::root_or_operator;
 }
 
-/// A member that is cut off says so in time for a client with the usual 8 s to ask another one.
+/// Lets a partitioned member fail early enough for a client with the usual 8 s timeout to try
+/// another member.
 inline constexpr std::chrono::milliseconds response_time_max{6'500};
 
-/// `client`: when it gives up.
+/// Authorizes and handles a unary request. `client` holds the client's deadline.
 template <class Request, class Response>
 void dispatch(rpc_service& service, const credentials& presented, call_limits client,
               const Request& request, Response& response, done_callback on_done) {

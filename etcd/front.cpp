@@ -29,19 +29,19 @@ namespace {
 using clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
-/// How long calls that aren't answered yet may take when the front stops.
+/// How long shutdown waits for RPCs in flight.
 constexpr milliseconds shutdown_grace{1'000};
 
 web::server_limits limits() {
   web::server_limits out;
-  out.connections_max = 65'536; // Services hold these connections open, so more than for health.
-  out.body_bytes_max = 4 << 20; // Base64 of the longest request, and some blanks.
+  out.connections_max = 65'536; // High, because clients keep their connections open.
+  out.body_bytes_max = 4 << 20; // The largest request in Base64, plus whitespace.
   out.request_timeout = milliseconds{30'000};
   out.write_timeout = milliseconds{30'000};
   return out;
 }
 
-/// What clients are told to connect to.
+/// Returns the URL that is advertised to clients.
 std::string url_of(const front_options& options, std::uint16_t port) {
   auto address = *parse_endpoint(options.advertise.empty() ? options.listen : options.advertise);
   if (address.port == 0)
@@ -98,8 +98,8 @@ result<void> front_options::validate() const {
   return {};
 }
 
-/// The server listens before there are calls, because the port that it gets is in the URL that they
-/// tell clients. Whoever connects meanwhile waits.
+/// The server starts listening before the RPC service exists, because the service needs the bound
+/// port for its advertised URL. Early requests wait for `ready_`.
 class front::state {
 public:
   state(node& local_node, front_options options) : node_(local_node), options_(std::move(options)) {
@@ -111,7 +111,7 @@ public:
     stop();
     streams_.clear();
     tasks_.reset();
-    service_.reset(); // Answers the calls that are open, for which the gateway has to be there.
+    service_.reset(); // Completes pending RPCs, which requires a live gateway.
   }
 
   result<void> open() {
@@ -151,7 +151,7 @@ public:
     const std::lock_guard guard{stop_mutex_};
     if (!service_ || std::exchange(stopped_, true))
       return;
-    node_.serves("etcd", {}); // First: other nodes tell this URL to their clients.
+    node_.serves("etcd", {}); // First stop other nodes from advertising this URL.
     const auto deadline = clock::now() + shutdown_grace;
     streams_.cancel_all();
     pending_rpcs_.wait_until(deadline);
@@ -176,7 +176,7 @@ private:
     out.accept_http2 = [this](web::server_context& server, web::http2_handoff&& handoff) {
       return std::make_shared<grpc_connection>(server, std::move(handoff), handle_grpc_);
     };
-    out.keep_streams_open = false; // The gateway knows which of them last.
+    out.keep_streams_open = false; // The gateway decides which streams are long-lived.
     out.tls = options_.tls;
     out.on_tls_failure = options_.on_tls_failure;
     out.allows_anonymous = options_.certificate_optional;
@@ -219,12 +219,12 @@ private:
   std::string url_;
   std::promise<void> opened_;
   const std::shared_future<void> ready_{opened_.get_future()};
-  std::mutex stop_mutex_; ///< Of `stopped_`, until the server has stopped.
+  std::mutex stop_mutex_; ///< Guards `stopped_`; held until the server has stopped.
   bool stopped_ = false;
   std::optional<rpc_service> service_;
   pending_rpcs pending_rpcs_;
   open_streams streams_;
-  std::optional<platform::task_thread> tasks_; ///< May block, which the server's thread mustn't.
+  std::optional<platform::task_thread> tasks_; ///< Keeps blocking work off the server's thread.
   std::optional<status_pages> status_pages_;
   std::optional<gateway> gateway_;
   std::optional<grpc_server> grpc_;

@@ -1,4 +1,4 @@
-// A port beside a node at which etcd's v3 clients find a quorate cluster: gRPC and JSON over HTTP.
+// Serves etcd's v3 API for a quorate node, over gRPC and as JSON over HTTP.
 //
 //   auto node = quorate::node::start(options);
 //   quorate::etcd::front_options at;
@@ -21,31 +21,31 @@
 
 namespace quorate::etcd {
 
-/// What users get for their passwords (docs/security.md).
+/// Options for the auth tokens that are issued at login (docs/security.md).
 struct token_options {
-  /// How long a simple token lives after its last use, and a signed one after it was made; 1 s to
-  /// 7 days.
+  /// Token lifetime, counted from the last use of a simple token or the creation of a JWT; 1 s to 7
+  /// days.
   std::chrono::milliseconds ttl{300'000};
-  /// With one of these files, tokens are JWTs. The first signs them: a private key in PEM, or the
-  /// secret of `HS256`. The second checks them, unless there is a secret.
+  /// Setting either file enables JWTs. The first holds the signing key: a PEM private key or an
+  /// HMAC secret. The second holds the verification key, which HMAC does not need.
   std::string jwt_key_file{};
   std::string jwt_public_key_file{};
-  std::string jwt_method = "RS256"; ///< `RS`, `ES` or `HS`, and `256`, `384` or `512`.
+  std::string jwt_method = "RS256"; ///< `RS`, `ES` or `HS`, followed by `256`, `384` or `512`.
 };
 
 struct front_options {
-  /// `host:port`, `[ipv6]:port` or `:port` for all addresses of the machine; port 0: any that is
-  /// free.
+  /// The listen address: `host:port`, `[ipv6]:port`, or `:port` for all interfaces. Port 0 picks a
+  /// free port.
   std::string listen = "127.0.0.1:2379";
-  /// Where clients reach it, if that isn't `listen`; port 0: the one listened on. Members tell it
-  /// to clients, which follow it.
+  /// The address advertised to clients, if different from `listen`. Port 0 means the listening
+  /// port.
   std::string advertise;
-  /// As those of the node: who connects shows a certificate of the cluster. None: plain.
+  /// TLS files, as for the node: clients must present a cluster certificate. Empty means plaintext.
   tls_options tls;
-  /// For `/metrics`, beside what the front says by itself; may be empty.
+  /// Optional source of additional text for `/metrics`.
   std::function<std::string()> metrics;
-  /// With `tls`: who has a user's password needs no certificate. Without either, nothing is
-  /// allowed.
+  /// With `tls`: clients may authenticate by password instead of by certificate. Clients with
+  /// neither are denied.
   bool certificate_optional = false;
   token_options tokens{};
   /// How often a watch without events reports its progress, if its client has asked for that;
@@ -72,28 +72,29 @@ struct front_options {
   /// not block.
   std::function<void(const error&)> on_tls_failure{};
 
-  /// `invalid_argument`, naming the option and what is allowed.
+  /// Returns `invalid_argument`, with the option's name and allowed values, if an option is
+  /// invalid.
   result<void> validate() const;
 };
 
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.
 class front {
 public:
-  /// The node has to outlive it, and to stay where it is. Errors: `invalid_argument`;
-  /// `address_unusable`; `tls_unusable`.
+  /// Starts serving. The node must outlive the front and must not be moved. Errors:
+  /// `invalid_argument`; `address_unusable`; `tls_unusable`.
   static result<front> start(node& local_node, front_options options);
 
   front(front&&) noexcept;
   front& operator=(front&&) noexcept;
-  /// Stops.
+  /// Calls `stop`.
   ~front();
 
-  /// `host:port` that it listens on, in numbers.
+  /// Returns the numeric listen address as `host:port`.
   const std::string& address() const noexcept;
-  /// What it tells clients: `http://host:port`, or `https`.
+  /// Returns the advertised URL: `http://host:port` or `https://host:port`.
   const std::string& url() const noexcept;
 
-  /// Ends all connections; what is under way is answered first, for a second at most. Idempotent.
+  /// Waits up to one second for requests in flight, then closes all connections. Idempotent.
   void stop();
 
 private:

@@ -30,7 +30,7 @@ public:
     name_ = name;
     text_ << "# HELP " << name << ' ' << help << "\n# TYPE " << name << ' ' << type << '\n';
   }
-  /// `rest`: what stands behind the name.
+  /// Writes a sample of the current metric. `suffix`, including any labels, follows the name.
   template <class Number>
   void add_sample(const std::string& suffix, Number value) {
     text_ << name_ << suffix << ' ' << value << '\n';
@@ -120,7 +120,8 @@ void add_store_metrics(metrics_page& page, const node_status& node) {
                  counter_value(node, "kv_readable_revision"), "The oldest readable revision.");
 }
 
-/// A node has one kind of sync, where etcd has those of its log and of its database.
+/// Adds the sync latency histogram. etcd distinguishes WAL and backend syncs; a node has only one
+/// kind.
 void add_sync_histogram(metrics_page& page, const node_status& node, std::string_view name) {
   page.start_metric(name, "histogram", "Latency of disk syncs.");
   for (const auto& each : node.counters) {

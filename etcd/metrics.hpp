@@ -1,6 +1,6 @@
-// The metrics by which dashboards and alarms for etcd watch a member, under etcd's names.
+// Exports metrics under etcd's names, for existing dashboards and alerts.
 //
-// Thread safety: a function without state; it reads /proc.
+// Thread safety: stateless; reads /proc.
 #pragma once
 
 #include "etcd/grpc/call_counts.hpp"
@@ -12,7 +12,7 @@
 
 namespace quorate::etcd {
 
-/// What the endpoint has counted itself.
+/// Statistics that the endpoint collects, as opposed to the node.
 struct endpoint_stats {
   const rpc_counts& calls;
   std::uint64_t pending_calls = 0;
@@ -21,7 +21,7 @@ struct endpoint_stats {
   std::uint64_t health_failures = 0;
 };
 
-/// In the text form of Prometheus.
+/// Returns the metrics in the Prometheus text format.
 std::string metrics_text(const node_status& node, const endpoint_stats& endpoint);
 
 } // namespace quorate::etcd

@@ -1,4 +1,4 @@
-// All streams that are open, so that the server can end them when it stops.
+// Tracks open streams, so that the server can cancel them at shutdown.
 #pragma once
 
 #include "etcd/stream_sender.hpp"
@@ -22,7 +22,7 @@ public:
     streams_.emplace(&stream, std::move(kept_by));
   }
 
-  /// The stream can't be cancelled from here any more. The caller destroys what is returned.
+  /// Unregisters the stream and returns the owning pointer for the caller to release.
   owner remove(cancellable& stream) {
     const std::lock_guard guard{mutex_};
     auto found = streams_.extract(&stream);
@@ -37,7 +37,7 @@ public:
       stream->cancel(server_stopped());
   }
 
-  /// Destroys the streams that nobody else owns.
+  /// Releases the references to all streams.
   void clear() {
     decltype(streams_) dropped;
     const std::lock_guard guard{mutex_};

@@ -1,4 +1,4 @@
-// Counts the calls that aren't answered yet, so that a server that stops can wait for them.
+// Counts RPCs in flight, so that shutdown can wait for them.
 #pragma once
 
 #include <chrono>
@@ -27,7 +27,7 @@ public:
     return count_;
   }
 
-  /// Returns when there are none, or at the deadline.
+  /// Blocks until no RPC is in flight or the deadline passes.
   void wait_until(std::chrono::steady_clock::time_point deadline) {
     std::unique_lock guard{mutex_};
     drained_.wait_until(guard, deadline, [this] { return count_ == 0; });

@@ -1,4 +1,4 @@
-// Every call of the protocol, by its name in gRPC and its path in the gateway, if it has one.
+// Lists every RPC of the protocol, with its gRPC method name and optional gateway path.
 #pragma once
 
 #include "etcd/rpc/calls.hpp"
@@ -7,8 +7,7 @@
 
 namespace quorate::etcd {
 
-/// Calls `to.add_call<Request, Response>(name, path)` for each call with one request and one
-/// response.
+/// Calls `visitor.add_unary<Request, Response>(name, path)` for each unary RPC.
 template <class Visitor>
 void visit_unary_rpcs(Visitor& visitor) {
   // clang-format off
@@ -63,7 +62,7 @@ void visit_unary_rpcs(Visitor& visitor) {
   // clang-format on
 }
 
-/// Calls `to.add_stream(name, path, &calls::…, responses)` for each stream.
+/// The number of responses of a stream, which `visit_streams` passes to `visitor.add_stream`.
 enum class response_count { many, one };
 template <class Visitor>
 void visit_streams(Visitor& visitor) {
@@ -82,9 +81,8 @@ void visit_streams(Visitor& visitor) {
                      response_count::many);
 }
 
-/// Whether such a stream lasts for as long as its client likes, so that the server limits their
-/// number. Leases have to be kept alive even when that limit is reached, and that takes a moment
-/// only.
+/// Whether the stream counts against the limit on long-lived streams. Keep-alives are exempt: they
+/// are brief, and leases must be renewable even at the limit.
 template <class Request>
 inline constexpr bool is_long_lived = !std::is_same_v<Request, pb::LeaseKeepAliveRequest>;
 

@@ -1,4 +1,4 @@
-// A stream of one client, owned by the list of open streams: the same for gRPC and the gateway.
+// A client's stream, owned by `open_streams`. Shared by gRPC and the gateway.
 #pragma once
 
 #include "etcd/open_streams.hpp"
@@ -17,7 +17,7 @@ class registered_stream
   : public stream_sender<Request, Response>,
     public std::enable_shared_from_this<registered_stream<Request, Response>> {
 public:
-  /// Both have to outlive it.
+  /// `streams` and `tasks` must outlive this object.
   registered_stream(open_streams& streams, platform::task_thread& tasks)
     : streams_(streams),
       tasks_(tasks) {
@@ -36,10 +36,10 @@ public:
   }
 
 protected:
-  /// Ends the call, as `finish`.
+  /// Sends the final status to the client. Called by `finish`.
   virtual void send_final_status(const outcome& result) = 0;
 
-  /// To be called when a response has been sent, or can't be.
+  /// Returns the callback to invoke when sending a response has succeeded or failed.
   std::function<void(bool arrived)> sent_callback() {
     return [self = this->shared_from_this()](bool arrived) { self->on_sent(arrived); };
   }
@@ -47,7 +47,8 @@ protected:
 private:
   void finish(outcome result) final {
     send_final_status(result);
-    // On another thread, because this one may be within a call of the stream that is destroyed.
+    // Unregister on another thread: this thread may be inside a method of the stream being
+    // destroyed.
     tasks_.run([self = this->shared_from_this()] { self->streams_.remove(*self); });
   }
 

@@ -13,7 +13,7 @@ namespace {
 constexpr auto text = "text/plain; charset=utf-8";
 constexpr auto prometheus_text = "text/plain; version=0.0.4; charset=utf-8";
 
-/// Whether the query has `name=value` among its parts.
+/// Returns whether the query string contains the given `name=value` parameter.
 bool has_query_parameter(const web::request& request, const std::string& part) {
   return ('&' + request.query + '&').find('&' + part + '&') != std::string::npos;
 }
@@ -63,7 +63,7 @@ void status_pages::check_health(const web::exchange_ptr& exchange) {
     return send_health(exchange, "ALARM NOSPACE");
   if (known.has_leader || is_local)
     return check_read(exchange, is_local);
-  tasks_.run([this, exchange] { // One may have been elected since the last look.
+  tasks_.run([this, exchange] { // A leader may have been elected since the last poll.
     if (const auto now = sources_.status(); now && now->leader)
       return check_read(exchange, false);
     send_health(exchange, "NO LEADER");
@@ -75,7 +75,7 @@ void status_pages::check_read(const web::exchange_ptr& exchange, bool is_local) 
     pb::RangeRequest request;
     pb::RangeResponse response;
   };
-  const auto kept = std::make_shared<messages>(); // Until the call is answered.
+  const auto kept = std::make_shared<messages>(); // Must live until the RPC completes.
   kept->request.set_key("health");
   kept->request.set_keys_only(true);
   kept->request.set_serializable(is_local);

@@ -1,13 +1,13 @@
-// The pages that monitoring programs and clients read by a GET.
+// HTTP GET endpoints for monitoring systems and clients.
 //
-// | path | answer |
+// | path | response |
 // |---|---|
-// | /version | that of the protocol; some clients decide by it which calls they send |
-// | /health | 200 while the cluster answers reads and has room, else 503 |
-// | /health?serializable=true&exclude=NOSPACE | the node's own answer will do; room doesn't count |
-// | /readyz | 200 while the cluster answers reads; with `?exclude=linearizable_read`, the node |
+// | /version | the etcd version, which some clients use for feature detection |
+// | /health | 200 if the cluster serves reads and has free space, else 503 |
+// | /health?serializable=true&exclude=NOSPACE | uses a local read, and ignores free space |
+// | /readyz | 200 if the cluster serves reads; `?exclude=linearizable_read` uses a local read |
 // | /livez | 200 |
-// | /metrics | for Prometheus |
+// | /metrics | Prometheus metrics |
 #pragma once
 
 #include "etcd/grpc/call_counts.hpp"
@@ -35,21 +35,21 @@ public:
   struct sources {
     std::function<result<node_status>()> status;
     std::function<std::string()> metrics;        ///< May be empty.
-    std::shared_ptr<web::http_authorizer> guard; ///< Of `/metrics`; null: it is for everybody.
+    std::shared_ptr<web::http_authorizer> guard; ///< Authorizes `/metrics`; null if it is public.
   };
 
-  /// All have to outlive it. The sources may block.
+  /// All referenced objects must outlive this object. The sources may block.
   status_pages(rpc_service& service, platform::task_thread& tasks, sources from,
                const rpc_counts& counts, const pending_rpcs& pending);
 
-  /// False: there is no such page.
+  /// Handles the request. Returns false if the path is unknown.
   bool handle(const web::exchange_ptr& exchange);
 
 private:
   static void send_version(const web::exchange_ptr& exchange);
   void check_health(const web::exchange_ptr& exchange);
   void check_read(const web::exchange_ptr& exchange, bool is_local);
-  /// `failure` empty: there is none.
+  /// Sends the result of a health check. An empty `failure` means healthy.
   void send_health(const web::exchange_ptr& exchange, std::string_view failure);
   void send_metrics(const web::exchange_ptr& exchange);
 

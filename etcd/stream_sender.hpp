@@ -1,4 +1,4 @@
-// Sends a stream's responses to its client, one after the other: the same for gRPC and the gateway.
+// Sends a stream's responses to its client one at a time. Shared by gRPC and the gateway.
 #pragma once
 
 #include "etcd/rpc/outcome.hpp"
@@ -11,11 +11,11 @@
 
 namespace quorate::etcd {
 
-/// What others may end: because the server stops, or the client has gone.
+/// A stream that can be cancelled on server shutdown or client disconnect.
 class cancellable {
 public:
   virtual ~cancellable() = default;
-  /// Takes effect once the client has taken the response that is being sent. Idempotent.
+  /// Cancels the stream once the response in flight has been sent. Idempotent.
   virtual void cancel(outcome reason) = 0;
 };
 
@@ -23,7 +23,7 @@ inline outcome client_disconnected() {
   return {status_code::cancelled, "context canceled"};
 }
 
-/// Thread safety: all methods may be called from any thread, `open` once and first.
+/// Thread safety: all methods may be called from any thread. Call `open` first, exactly once.
 template <class Request, class Response>
 class stream_sender : public cancellable {
 public:
@@ -46,14 +46,14 @@ public:
   }
 
 protected:
-  /// Sends it, and calls `on_sent` when the client has it.
+  /// Sends `response`, and calls `on_sent` on completion.
   virtual void write(Response response) = 0;
-  /// Ends the call. No response is being sent then, and nothing is called any more.
+  /// Completes the RPC. No write is in flight, and no further calls follow.
   virtual void finish(outcome result) = 0;
 
   void on_sent(bool arrived) {
     if (!arrived)
-      cancel(client_disconnected()); // It is busy, so this only notes the reason.
+      cancel(client_disconnected()); // `busy_` is set, so this only records the reason.
     send_next();
   }
 
@@ -91,7 +91,7 @@ private:
     return cancelled_;
   }
 
-  /// False: something has happened since the round began, so another one is needed.
+  /// Clears `busy_`. Returns false instead if a response or cancellation arrived during this round.
   bool try_become_idle() {
     const std::lock_guard guard{mutex_};
     busy_ = ready_again_ || cancelled_;
@@ -100,7 +100,7 @@ private:
 
   stream_ptr<Request, Response> source_;
   std::mutex mutex_;
-  bool busy_ = true; ///< A thread looks for the next response, or one is being sent.
+  bool busy_ = true; ///< A thread is fetching or sending a response.
   bool ready_again_ = false;
   std::optional<outcome> cancelled_;
 };

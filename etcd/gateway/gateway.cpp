@@ -16,10 +16,11 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Today's name of the protocol, and the older ones that clients still use.
+/// The current API path prefix, and older prefixes that clients still use.
 constexpr std::array<std::string_view, 3> versions{"/v3", "/v3beta", "/v3alpha"};
 
-/// A client that only sends nothing more looks like one that has gone, and still wants its answer.
+/// Delay before abandoning a request: a half-closed client looks disconnected, but still expects
+/// its response.
 constexpr std::chrono::milliseconds half_closed_grace{500};
 
 web::response text_response(int status, std::string text) {
@@ -34,8 +35,8 @@ void refuse(const web::exchange_ptr& exchange, const outcome& reason) {
   exchange->respond({http_status_of(reason.code), "application/json", json_of(reason), {}});
 }
 
-/// A stream whose responses are lines of JSON, each in an HTTP chunk of its own. If there is only
-/// one response, it is the whole body.
+/// Sends each response as a JSON line in a separate HTTP chunk. A single-response stream sends a
+/// plain body instead.
 template <class Request, class Response>
 class json_stream final : public registered_stream<Request, Response> {
 public:
@@ -105,7 +106,7 @@ gateway::gateway(rpc_service& service, open_streams& streams, platform::task_thr
     pending_rpcs_(pending) {
   visit_unary_rpcs(*this);
   visit_streams(*this);
-  // The first versions of the protocol had these calls at other paths.
+  // Early versions of the API served these RPCs under `/kv`.
   for (const char* path : {"/lease/revoke", "/lease/timetolive", "/lease/leases"})
     paths_["/kv" + std::string{path}] = paths_[path];
 }
@@ -137,7 +138,7 @@ void gateway::add_unary(const char*, const char* path) {
       Response response;
       std::atomic<bool> is_abandoned{false};
     };
-    const auto kept = std::make_shared<messages>(); // Until the call is answered.
+    const auto kept = std::make_shared<messages>(); // Must live until the RPC completes.
     if (const auto read = read_json(exchange->request().body, kept->request); !read)
       return refuse(exchange, read);
     pending_rpcs_.add();

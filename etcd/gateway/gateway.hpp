@@ -1,4 +1,4 @@
-// Finds the call of each POST to `/v3/kv/range` and the like, and translates its JSON.
+// The JSON gateway: routes POST requests such as `/v3/kv/range` to RPCs, and converts their JSON.
 #pragma once
 
 #include "etcd/open_streams.hpp"
@@ -15,19 +15,19 @@
 
 namespace quorate::etcd {
 
-/// Thread safety: `answer` may be called from any thread.
+/// Thread safety: `handle` may be called from any thread.
 class gateway {
 public:
-  /// They have to outlive it.
+  /// All arguments must outlive the gateway.
   gateway(rpc_service& service, open_streams& streams, platform::task_thread& tasks,
           pending_rpcs& pending);
   gateway(const gateway&) = delete;
   gateway& operator=(const gateway&) = delete;
 
-  /// False: the path isn't one of the gateway's.
+  /// Handles the request. Returns false if the path does not belong to the gateway.
   bool handle(const web::exchange_ptr& exchange);
 
-  // -- for `visit_calls` and `visit_streams`
+  // -- visitor interface for protocol.hpp
   template <class Request, class Response>
   void add_unary(const char* name, const char* path);
   template <class Request, class Response>
@@ -42,7 +42,7 @@ private:
   open_streams& streams_;
   platform::task_thread& tasks_;
   pending_rpcs& pending_rpcs_;
-  std::map<std::string, handler, std::less<>> paths_; ///< Without `/v3`.
+  std::map<std::string, handler, std::less<>> paths_; ///< Keyed by the path without `/v3`.
 };
 
 } // namespace quorate::etcd

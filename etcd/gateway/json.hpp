@@ -1,5 +1,5 @@
-// Messages and errors as the JSON that clients of the gateway read and write. Protobuf's own rules
-// for it are etcd's, too.
+// Converts messages and errors to and from the gateway's JSON. Like etcd, it uses protobuf's JSON
+// mapping.
 //
 // Thread safety: pure functions.
 #pragma once
@@ -13,17 +13,16 @@
 
 namespace quorate::etcd {
 
-/// Fields have their names from the definitions, and are left out if they have their default
-/// values.
+/// Serializes `message` with the field names of the .proto files, omitting default values.
 std::string json_of(const google::protobuf::Message& message);
 
-/// Reads both forms of names, and numbers also from strings. Unknown fields are ignored, and an
-/// empty text is an empty message.
+/// Parses JSON, accepting snake_case or camelCase names and quoted numbers. Ignores unknown fields;
+/// empty input yields an empty message.
 outcome read_json(const std::string& text, google::protobuf::Message& message);
 
-/// The body of the response to a call that has failed.
+/// Returns the response body for a failed RPC.
 std::string json_of(const outcome& result);
-/// The last line of a stream that has failed.
+/// Returns the last line of a failed stream.
 std::string stream_error_json(const outcome& result);
 
 int http_status_of(status_code code) noexcept;

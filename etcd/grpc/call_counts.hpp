@@ -1,6 +1,6 @@
-// How many calls of each method have begun and ended, for the metrics.
+// Per-method counters of started and completed RPCs, for the metrics.
 //
-// Thread safety: methods are added before the server runs; all else may be done from any thread.
+// Thread safety: add all methods before the server starts; the counters are thread-safe.
 #pragma once
 
 #include "etcd/rpc/outcome.hpp"

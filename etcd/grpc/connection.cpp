@@ -9,7 +9,7 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Of a connection whose client doesn't read. Each of its streams keeps one message more.
+/// Output buffered for a client that does not read. Each stream buffers one additional message.
 constexpr std::size_t output_bytes_max = std::size_t{64} << 10;
 
 } // namespace
@@ -42,11 +42,11 @@ void grpc_connection::read_available() {
   if (is_closed_)
     return;
   const auto alive = self();
-  if (!socket_.is_open()) // The system has refused to watch another socket.
+  if (!socket_.is_open()) // The OS refused to poll another socket.
     return close();
   auto received = std::exchange(received_, {});
   if (channel_.receive(received) == web::channel::progress::broken) {
-    channel_.flush(); // Sends the alert of TLS, if there is one.
+    channel_.flush(); // Sends any pending TLS alert.
     return close();
   }
   const bool is_valid = session_.receive(received);
@@ -62,8 +62,8 @@ bool grpc_connection::try_keep_open() {
   return !was_refused_;
 }
 
-/// A connection without calls may be closed when the server is full, and first of all one that was
-/// refused a place.
+/// Marks a connection without RPCs as evictable. A full server first evicts connections that were
+/// denied a long-lived slot.
 void grpc_connection::update_state() {
   const auto idle = was_refused_ ? web::connection_state::closing : web::connection_state::idle;
   const auto busy = state() == web::connection_state::kept_open ? state()
@@ -79,7 +79,7 @@ void grpc_connection::close() {
   const auto alive = self();
   is_closed_ = true;
   if (socket_.is_open()) {
-    session_.send_goaway(); // Behind the responses that were sent before.
+    session_.send_goaway(); // Follows the responses already queued.
     channel_.send(session_.output(output_bytes_max));
     channel_.flush();
   }
@@ -115,8 +115,8 @@ void grpc_connection::reset(std::int32_t stream_id) {
   flush_soon();
 }
 
-/// Behind all tasks that the server's thread has now: many responses are ready at the same time,
-/// and are sent together.
+/// Schedules a flush after the server thread's current tasks, so that ready responses share one
+/// write.
 void grpc_connection::flush_soon() {
   if (flush_scheduled_ || socket_.waits_to_write() || is_closed_)
     return;

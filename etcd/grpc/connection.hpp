@@ -1,4 +1,4 @@
-// A connection of a client that speaks gRPC, plain or with TLS. Belongs to the server's thread.
+// A gRPC client connection, with or without TLS. Used only on the server's thread.
 #pragma once
 
 #include "etcd/grpc/exchange.hpp"
@@ -23,7 +23,7 @@ public:
   void read_available() override;
   void close() override;
 
-  // The responses of a call, sent together with those of others.
+  // These methods queue output for one RPC; the output of all RPCs is flushed together.
   void send(std::int32_t stream_id, std::string message, std::function<void(bool arrived)> on_sent);
   void finish(std::int32_t stream_id, const outcome& result);
   void reset(std::int32_t stream_id);
@@ -45,8 +45,8 @@ private:
   std::string received_; ///< Bytes that were read before HTTP/2 was detected.
   bool is_closed_ = false;
   bool flush_scheduled_ = false;
-  bool was_refused_ = false; ///< A place for long calls.
-  grpc_session session_;     ///< Last: its listeners may use all of the above.
+  bool was_refused_ = false; ///< The connection was denied a slot for long-lived streams.
+  grpc_session session_;     ///< Declared last: its listeners may use the members above.
 };
 
 } // namespace quorate::etcd

@@ -1,4 +1,4 @@
-// A call by gRPC, whatever its method: its messages are bytes.
+// A gRPC call of any method, whose messages are raw bytes.
 #pragma once
 
 #include "etcd/rpc/outcome.hpp"
@@ -27,15 +27,15 @@ struct grpc_request {
   bool needs_leader = false; ///< The client has sent the metadata `hasleader`.
   web::peer from;
   std::string token{};
-  /// When the client gives up, by `grpc-timeout`.
+  /// The client's deadline, from the `grpc-timeout` header.
   std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max();
 };
 
-/// Sends the responses of a call. Destroyed before `end` or `answer`, it resets the call, so that
-/// the client sees that something is missing.
+/// Sends the responses of an RPC. If destroyed before `finish` or `respond`, it resets the stream
+/// so that the client sees a failure.
 ///
-/// Thread safety: all methods may be called from any thread, and none of them waits. Callbacks are
-/// called on the server's thread; after `server::stop` they are dropped.
+/// Thread safety: all methods are thread-safe and non-blocking. Callbacks run on the server's
+/// thread, and are dropped after `server::stop`.
 class grpc_exchange {
 public:
   grpc_exchange(std::shared_ptr<web::task_queue> calls, std::weak_ptr<grpc_connection> connection,
@@ -48,19 +48,19 @@ public:
     return request_;
   }
 
-  /// Whether the server has room for a call that lasts for as long as its client likes. Only to be
-  /// called by the `grpc_handler`, on the server's thread.
+  /// Reserves a slot for a long-lived stream; returns false if none is free. Call only from the
+  /// `grpc_handler`, on the server's thread.
   bool try_keep_open();
 
-  /// One message, as `framed` makes it. `on_sent` is called when the system has taken it, which is
-  /// late if the client doesn't read; send the next one then. False: the client has gone.
+  /// Sends a message built by `frame_message`. Wait for `on_sent` before sending the next, so that
+  /// a slow client causes backpressure. `on_sent(false)` means that the client disconnected.
   void send(std::string message, std::function<void(bool arrived)> on_sent);
   void finish(outcome result);
-  /// Sends the only message, and ends the call.
+  /// Sends a single response and completes the RPC.
   void respond(std::string message);
 
-  /// Runs the task on the server's thread, behind all bytes that have arrived by now: requests that
-  /// go to the store together cost less.
+  /// Runs `task` on the server's thread after all input received so far, so that requests reach the
+  /// store in batches.
   void post(std::function<void()> task);
 
 private:
@@ -73,20 +73,20 @@ private:
 
 using grpc_exchange_ptr = std::shared_ptr<grpc_exchange>;
 
-/// Gets what the client sends in a call, on the server's thread.
+/// Receives the client's side of an RPC, on the server's thread.
 class grpc_listener {
 public:
   virtual ~grpc_listener() = default;
 
-  /// Any part of the messages.
+  /// Receives bytes, which need not align with message boundaries.
   virtual void on_data(std::string_view bytes) = 0;
-  /// The client sends nothing more.
+  /// Called when the client has finished sending.
   virtual void on_half_close() = 0;
-  /// The call was answered, or cancelled by its client. Nothing is called any more.
+  /// Called last, when the RPC has completed or the client has cancelled it.
   virtual void on_closed() = 0;
 };
 
-/// Called for each new call. Null: there is no such method.
+/// Called for each new RPC. Returns null for an unknown method.
 using grpc_handler = std::function<std::shared_ptr<grpc_listener>(const grpc_exchange_ptr&)>;
 
 } // namespace quorate::etcd

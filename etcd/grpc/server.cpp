@@ -21,8 +21,7 @@ outcome unparsable_request() {
   return {status_code::internal, "grpc: the request message can't be parsed"};
 }
 
-/// One request and one response. Both live until the call is answered, also when the client has
-/// gone.
+/// Owns a unary RPC's request and response until it completes, even if the client disconnects.
 template <class Request, class Response>
 class unary_rpc final : public grpc_listener,
                         public std::enable_shared_from_this<unary_rpc<Request, Response>> {
@@ -150,7 +149,7 @@ private:
   bool refused_ = false;
 };
 
-/// Of calls that are answered before their clients have sent anything.
+/// Discards the input of an RPC that was refused before its first message.
 class ignoring_listener final : public grpc_listener {
   void on_data(std::string_view) override {
     // nop
@@ -189,7 +188,7 @@ void grpc_server::add_unary(const char* name, const char*) {
     };
 }
 
-/// For clients of gRPC, a stream with one response is like any other.
+/// Single-response streams need no special handling in gRPC.
 template <class Request, class Response>
 void grpc_server::add_stream(const char* name, const char*,
                              stream_ptr<Request, Response> (rpc_service::*method)(ready_callback,

@@ -1,5 +1,5 @@
-// Finds the method of each call by gRPC, and translates its messages. `grpc_connection` speaks gRPC
-// itself.
+// Routes gRPC calls to their handlers, and parses and serializes their messages. `grpc_connection`
+// implements the transport.
 #pragma once
 
 #include "etcd/grpc/call_counts.hpp"
@@ -18,21 +18,21 @@
 
 namespace quorate::etcd {
 
-/// Thread safety: `answer` is to be called on the server's thread.
+/// Thread safety: `handle` must be called on the server's thread.
 class grpc_server {
 public:
-  /// All of them have to outlive it.
+  /// All arguments must outlive the server.
   grpc_server(rpc_service& service, open_streams& streams, platform::task_thread& tasks,
               pending_rpcs& pending);
 
-  /// Null: there is no such method.
+  /// Starts an RPC and returns its listener, or null for an unknown method.
   std::shared_ptr<grpc_listener> handle(const grpc_exchange_ptr& exchange) const;
 
   const rpc_counts& counts() const noexcept {
     return counts_;
   }
 
-  // -- for `visit_calls` and `visit_streams`
+  // -- visitor interface for protocol.hpp
   template <class Request, class Response>
   void add_unary(const char* name, const char* path);
   template <class Request, class Response>

@@ -18,27 +18,26 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Of one connection: many services watch thousands of prefixes by a single one.
+/// Per-connection limit. Many services watch thousands of prefixes over one connection.
 constexpr std::uint32_t concurrent_streams_max = 100'000;
-/// A client may cancel all its calls at once, and then as many as it could have had answered. By
-/// default, nghttp2 ends the connection after a thousand.
+/// Lets a client cancel all its RPCs in a burst, and then as fast as they could be served. By
+/// default, nghttp2 closes the connection after 1,000 resets.
 [[maybe_unused]] constexpr std::uint64_t resets_per_second_max = 100'000;
-/// How much a client may send before the server has read it, by one call and by all: the longest
-/// request has to fit.
+/// Flow-control windows per stream and per connection. The largest request must fit.
 constexpr std::uint32_t stream_window_bytes = 2U << 20;
 constexpr std::int32_t connection_window_bytes = 16 << 20;
-/// Of the headers of a call; clients send some hundred bytes.
+/// Header size limit per RPC; clients typically send a few hundred bytes.
 constexpr std::uint32_t headers_bytes_max = 16U << 10;
 
 nghttp2_nv make_header(std::string_view name, std::string_view value) {
-  // nghttp2 copies them, and takes them as if it wrote there.
+  // nghttp2 takes non-const pointers, but only copies the data.
   const auto bytes = [](std::string_view x) {
     return const_cast<std::uint8_t*>(reinterpret_cast<const std::uint8_t*>(x.data()));
   };
   return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
 }
 
-/// The form of `grpc-message`: `%`, and all that isn't printable ASCII, as `%25` and the like.
+/// Percent-encodes `%` and all bytes outside printable ASCII, as `grpc-message` requires.
 std::string percent_encoded(std::string_view text) {
   constexpr std::string_view digits = "0123456789ABCDEF";
   std::string out;
@@ -55,7 +54,7 @@ std::string percent_encoded(std::string_view text) {
   return out;
 }
 
-/// With the texts of gRPC's own servers.
+/// Uses the same error messages as standard gRPC servers.
 outcome unknown_method(const std::string& path) {
   const auto slash = path.rfind('/');
   if (slash == std::string::npos || slash == 0)
@@ -64,8 +63,8 @@ outcome unknown_method(const std::string& path) {
           "unknown method " + path.substr(slash + 1) + " for service " + path.substr(1, slash - 1)};
 }
 
-/// Up to eight digits, and a letter for their unit. What isn't that, or a day and more, is no
-/// limit.
+/// Parses `grpc-timeout`: up to eight digits and a unit letter. Malformed values and timeouts of a
+/// day or more mean no deadline.
 std::chrono::steady_clock::time_point parse_deadline(std::string_view timeout) {
   constexpr std::string_view units = "numSMH";
   constexpr double seconds_of[] = {1e-9, 1e-6, 1e-3, 1, 60, 3'600};
@@ -92,9 +91,9 @@ struct rpc_state {
   std::shared_ptr<grpc_listener> listener;
 
   bool headers_submitted = false; ///< The headers of the response were submitted.
-  bool is_deferred = false;       ///< nghttp2 waits to be told that there are more messages.
+  bool is_deferred = false;       ///< nghttp2 has paused the stream until more messages are queued.
   std::deque<queued_message> messages;
-  std::size_t sent = 0; ///< Of the first message.
+  std::size_t sent = 0; ///< Bytes of the first queued message already sent.
   std::optional<outcome> result;
 };
 
@@ -113,7 +112,7 @@ public:
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
     nghttp2_option* options = nullptr;
     nghttp2_option_new(&options);
-    nghttp2_option_set_no_closed_streams(options, 1); // They would be kept for priorities only.
+    nghttp2_option_set_no_closed_streams(options, 1); // Only needed for stream priorities.
     // Some clients send a whole URL as `:authority`, which nghttp2 would refuse.
     nghttp2_option_set_no_http_messaging(options, 1);
 #ifdef QUORATE_NGHTTP2_LIMITS_RESETS
@@ -133,7 +132,7 @@ public:
   }
 
   ~state() {
-    nghttp2_session_del(session_); // Calls nothing.
+    nghttp2_session_del(session_); // Invokes no callbacks.
   }
 
   state(const state&) = delete;
@@ -232,7 +231,7 @@ private:
     const std::array head{make_header(":status", "200"),
                           make_header("content-type", "application/grpc")};
     nghttp2_data_provider from{};
-    from.source.ptr = &opened; // Its address is stable: `calls_` moves no element.
+    from.source.ptr = &opened; // The address is stable: the map never moves its elements.
     from.read_callback = read;
     nghttp2_submit_response(session_, stream_id, head.data(), head.size(), &from);
   }
@@ -308,7 +307,7 @@ private:
     const std::string_view field_value{reinterpret_cast<const char*>(value), value_bytes};
     found->header_bytes += field_name.size() + field_value.size();
     if (found->header_bytes > headers_bytes_max)
-      return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE; // Resets it.
+      return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE; // Resets the stream.
     if (field_name == ":path")
       found->request.method = field_value;
     else if (field_name == "content-type")
@@ -359,8 +358,8 @@ private:
     return 0;
   }
 
-  /// A call that is answered before its client has sent everything would stay open until that ends
-  /// it, too.
+  /// Resets a stream whose response completed before its request. The stream would otherwise stay
+  /// open until the client closed it.
   static int on_frame_sent(nghttp2_session* session, const nghttp2_frame* frame, void*) {
     const bool is_last = frame->hd.type == NGHTTP2_HEADERS
                          && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;

@@ -1,4 +1,5 @@
-// gRPC on one connection, as bytes in and bytes out, by nghttp2. No sockets.
+// The gRPC protocol state of one connection, built on nghttp2. Consumes and produces bytes without
+// doing I/O.
 #pragma once
 
 #include "etcd/grpc/exchange.hpp"
@@ -12,11 +13,11 @@
 
 namespace quorate::etcd {
 
-/// Thread safety: none. The `call_handler`, listeners and `on_sent` are called from within its
-/// methods, and must not call it themselves.
+/// Thread safety: not thread-safe. The `rpc_handler`, listeners and `on_sent` run inside the
+/// session's methods, and must not re-enter the session.
 class grpc_session {
 public:
-  /// Called for each new call, with its number. Null: there is no such method.
+  /// Called with the stream id of each new RPC. Returns null for an unknown method.
   using rpc_handler = std::function<std::shared_ptr<grpc_listener>(std::int32_t call,
                                                                    grpc_request)>;
 
@@ -25,17 +26,16 @@ public:
   grpc_session& operator=(const grpc_session&) = delete;
   ~grpc_session();
 
-  /// False: the client has broken the rules of HTTP/2. What `output` returns then tells it so.
+  /// Processes input. Returns false on an HTTP/2 protocol error, which `output` then reports to the
+  /// client.
   bool receive(std::string_view bytes);
-  /// The next bytes for the client, up to one frame more than `bytes`; empty: there are none for
-  /// now.
+  /// Returns pending output, if any. The result may exceed `bytes` by one frame.
   std::string output(std::size_t bytes);
-  /// Neither side will send anything more.
+  /// Returns whether both sides have finished sending.
   bool is_finished() const noexcept;
-  /// How many calls aren't closed.
   std::size_t open_rpc_count() const noexcept;
 
-  // The responses of a call. Without effect once it is closed.
+  // These methods queue output for an RPC, and have no effect once it is closed.
   void send(std::int32_t stream_id, std::string message, std::function<void(bool arrived)> on_sent);
   void finish(std::int32_t stream_id, const outcome& result);
   void reset(std::int32_t stream_id);
@@ -43,7 +43,7 @@ public:
   /// Tells the client that no new calls are accepted.
   void send_goaway();
 
-  /// Closes all calls, because the client has gone.
+  /// Closes all RPCs after the client has disconnected.
   void close();
 
 private:

@@ -14,10 +14,10 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Such keys are written when memory is full, too.
+/// Internal keys can be written even when memory is full.
 constexpr auto alarms_key = "_quorate/1/etcd/nospace";
 
-/// A node without a log has to ask another one.
+/// A node without a log must read from another node, so it polls less often.
 constexpr std::chrono::seconds spare_refresh_interval{1};
 
 alarms::members parse_members(const std::optional<versioned_value>& found) {
@@ -58,7 +58,7 @@ void alarms::read(client store, read_level level, client::callback<members> done
               auto raised = parse_members(*found);
               self->update_cache(raised, level);
               if (raised.empty() && level == read_level::linearizable) {
-                const std::lock_guard guard{self->mutex_}; // Doubts that came meanwhile stay.
+                const std::lock_guard guard{self->mutex_}; // Later invalidations stay pending.
                 self->validated_ = std::max(self->validated_.load(), doubts);
               }
               done(std::move(raised));
@@ -75,7 +75,7 @@ void alarms::update_cache(const members& raised, read_level level) {
     ++invalidations_;
   const std::lock_guard guard{mutex_};
   last_read_ = raised;
-  if (level != read_level::local) // It may have been overtaken, so the next look reads again.
+  if (level != read_level::local) // The result may already be stale, so refresh again.
     refreshed_revision_ = {};
 }
 
@@ -99,7 +99,7 @@ result<bool> alarms::set(client store, std::uint64_t member, bool is_raised) {
 }
 
 void alarms::refresh(const client& store, const node_status& node, bool has_leader) {
-  if (!has_leader) // Its clients may reach the leader before it has caught up.
+  if (!has_leader) // Clients may reach a new leader before this node has caught up.
     ++invalidations_;
   const auto now = clock::now();
   {

@@ -1,5 +1,5 @@
-// The alarm NOSPACE, as far as it is raised by hand: one key of the cluster's own, with the numbers
-// of the members that it was raised for. There is no such key while none is raised.
+// Manually raised NOSPACE alarms. An internal key lists the affected member ids, and exists only
+// while an alarm is raised.
 #pragma once
 
 #include "etcd/rpc/outcome.hpp"
@@ -16,28 +16,29 @@
 
 namespace quorate::etcd {
 
-/// What an endpoint knows of that key. It follows the node's own data, which costs puts nothing.
-/// That data may be old, so it only ever gives rise to a doubt, and the cluster is asked then.
+/// Caches the alarm key from the local replica, so that puts need no extra read. Local data may be
+/// stale, so it only invalidates the cached "no alarm" state; a linearizable read then decides.
 ///
 /// Thread safety: all methods may be called from any thread.
 class alarms : public std::enable_shared_from_this<alarms> {
 public:
   using members = std::set<std::uint64_t>;
 
-  /// False: what adds to the data has to `ask_for_room` first.
+  /// Returns whether no alarm is known or suspected. Otherwise, writes that add data must call
+  /// `check_space` first.
   bool are_clear() const noexcept {
     return invalidations_.load() == validated_.load();
   }
-  /// Refuses if one is raised, or if the cluster doesn't say.
+  /// Reports an error if an alarm is raised or the alarm key cannot be read.
   void check_space(client store, done_callback on_done);
 
   void read(client store, read_level level, client::callback<members> done);
   members last_read() const;
 
-  /// Waits for the cluster. False: it was so already.
+  /// Raises or clears a member's alarm, and returns whether that changed anything. Blocks.
   result<bool> set(client store, std::uint64_t member, bool is_raised);
 
-  /// To be called with each look at the node, by one thread at a time.
+  /// Refreshes the cache. Call after each poll of the node's status, from one thread at a time.
   void refresh(const client& store, const node_status& node, bool has_leader);
 
 private:
@@ -45,11 +46,11 @@ private:
 
   void update_cache(const members& raised, read_level level);
 
-  std::atomic<std::uint64_t> invalidations_{1}; ///< The first one: nothing is known at the start.
+  std::atomic<std::uint64_t> invalidations_{1}; ///< Starts at 1: the initial state is unknown.
   std::atomic<std::uint64_t> validated_{0};
-  mutable std::mutex mutex_; ///< Of what follows, and of changes of `settled_`.
+  mutable std::mutex mutex_; ///< Guards the members below, and writes to `validated_`.
   members last_read_;
-  bool is_refreshing_ = false; ///< A read is under way for that.
+  bool is_refreshing_ = false; ///< A read started by `refresh` is in flight.
   revision refreshed_revision_{};
   clock::time_point refreshed_at_;
 };

@@ -16,9 +16,9 @@ namespace quorate::etcd {
 
 namespace {
 
-/// A member has one for each network.
+/// A member needs only one URL per network.
 constexpr std::size_t urls_max = 8;
-/// Members, learners and the spares that are listed are fewer together.
+/// Exceeds the total number of members, learners and listed spares.
 constexpr std::size_t announcements_max = 64;
 
 constexpr std::array<std::string_view, 3> kind_names{"member", "extra_member", "learner"};
@@ -32,7 +32,7 @@ bool is_peer_url(std::string_view url) {
   return at && !at->host.empty() && at->port != 0;
 }
 
-/// The format, and the cluster.
+/// Returns the header line: the format version and the cluster id.
 std::string header_line(std::uint64_t cluster) {
   return "1 " + std::to_string(cluster) + '\n';
 }

@@ -1,5 +1,5 @@
-// What etcd's operators say of a node before they start it: `member add` and `member update`.
-// A node of quorate needs neither, but their procedures wait for the answer, and look at the list.
+// Announcements record `member add` and `member update` requests, which etcd operators issue before
+// starting a node. quorate needs neither, but etcd tooling expects the member list to reflect them.
 #pragma once
 
 #include <quorate/types.hpp>
@@ -11,34 +11,35 @@
 
 namespace quorate::etcd {
 
-/// One key of the cluster's own has them all. There is no such key while there are none.
-/// The leader reads it, too (runtime/membership/added_learners.hpp).
+/// The internal key that stores all announcements; absent if there are none. The leader also reads
+/// it (runtime/membership/added_learners.hpp).
 inline constexpr auto announcements_key = "_quorate/1/etcd/members";
 
 enum class added_as {
-  member,       ///< For a place that was free.
-  extra_member, ///< The target was raised for it, and the next removal lowers it again.
-  learner,      ///< Until `member promote`.
+  member,       ///< Fills a vacancy below the target size.
+  extra_member, ///< Raised the target size, which the next removal lowers again.
+  learner,      ///< Stays a learner until `member promote`.
 };
 
 struct announcement {
-  std::uint64_t member_id = 0; ///< What `member add` answered; 0: it is of a `member update` alone.
-  node_id node{};              ///< None: it hasn't started.
+  std::uint64_t member_id = 0; ///< The id returned by `member add`; 0 after only `member update`.
+  node_id node{};              ///< Zero until the node has started.
   added_as kind = added_as::member;
-  std::string previous_address;  ///< The node's address at `member update`; empty: there was none.
-  std::vector<std::string> urls; ///< Where it is going to be reached; none: it is there.
+  std::string previous_address;  ///< The node's address before `member update`, or empty.
+  std::vector<std::string> urls; ///< The expected peer URLs; cleared once the node uses them.
 };
 
-/// Whether `urls` are few, and each is `http://` or `https://` before an address for a node.
+/// Returns whether `urls` holds 1 to 8 URLs of the form `http(s)://host:port`.
 bool are_peer_urls(const std::vector<std::string>& urls);
 
 /// The `host:port` of a peer's URL.
 std::string address_of(const std::string& peer_url);
 
-/// The key's value; empty for none. `cluster`: its number, because a backup takes the key along.
+/// Serializes the announcements; empty if there are none. Includes the cluster id, because a
+/// restored backup carries the key into another cluster.
 std::string to_text(const std::vector<announcement>& all, std::uint64_t cluster);
 
-/// Leaves out those of another cluster, and lines that aren't any.
+/// Parses the key's value. Skips malformed lines and another cluster's announcements.
 std::vector<announcement> parse_announcements(std::string_view text, std::uint64_t cluster);
 
 } // namespace quorate::etcd

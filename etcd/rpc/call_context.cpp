@@ -12,11 +12,12 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// Until the node has an id in the cluster, and knows its term and a leader.
+/// The faster poll interval used until the node knows its id, term and leader.
 constexpr milliseconds first_refresh_interval{50};
-/// A node without a term is likely about to join; after that long it is a spare, maybe for months.
+/// A node without a term is assumed to be joining for this long. After that it counts as a spare,
+/// which may stay idle for months.
 constexpr milliseconds join_time_max{10'000};
-/// As etcd's.
+/// Time without a leader before streams that require one are closed; matches etcd.
 constexpr milliseconds leaderless_timeout{3'000};
 
 } // namespace
@@ -66,7 +67,7 @@ void rpc_context::add_stream(const std::shared_ptr<closable>& stream, bool needs
         streams_.erase(std::remove_if(streams_.begin(), streams_.end(),
                                       [](const auto& each) { return each.stream.expired(); }),
                        streams_.end());
-        cleanup_size_ = 2 * streams_.size() + 64; // So each is looked at a few times in all.
+        cleanup_size_ = 2 * streams_.size() + 64; // Keeps cleanup amortized O(1).
       }
       streams_.push_back({stream, needs_leader});
       return;
@@ -76,7 +77,7 @@ void rpc_context::add_stream(const std::shared_ptr<closable>& stream, bool needs
 }
 
 void rpc_context::close_streams(const outcome& reason, bool close_all) {
-  std::vector<std::shared_ptr<closable>> closed; // Outside of the lock: they may call back.
+  std::vector<std::shared_ptr<closable>> closed; // Closed without the lock: streams may call back.
   {
     const std::lock_guard guard{mutex_};
     for (const auto& each : streams_)

@@ -1,4 +1,4 @@
-// What all calls and streams of an endpoint share: the cluster, and what is known of it.
+// State shared by all RPCs of an endpoint: access to the cluster, and its cached status.
 #pragma once
 
 #include "etcd/rpc/alarms.hpp"
@@ -32,9 +32,9 @@ public:
 /// Thread safety: all methods may be called from any thread.
 class rpc_context {
 public:
-  /// Until a stream repeats what the cluster couldn't do just now.
+  /// Backoff before a stream retries after a transient failure.
   static constexpr std::chrono::milliseconds retry_delay{100};
-  /// How late it is known here that none leads, or that an alarm is raised: a tenth of an election
+  /// Interval of the status poll that detects leader loss and alarms: a tenth of an election
   /// timeout.
   static constexpr std::chrono::milliseconds refresh_interval{100};
 
@@ -45,21 +45,21 @@ public:
   const cluster& backend() const noexcept {
     return backend_;
   }
-  /// Calls are dealt out to the clients in turn.
+  /// Returns a store client, chosen round-robin.
   client& next_client() noexcept {
     return backend_
       .clients[next_.fetch_add(1, std::memory_order_relaxed) % backend_.clients.size()];
   }
 
-  /// The stream is closed when this object stops, and with `needs_leader` also when there has been
-  /// no leader for some seconds.
+  /// Registers a stream to be closed at shutdown or, with `needs_leader`, after a few seconds
+  /// without a leader.
   void add_stream(const std::shared_ptr<closable>& stream, bool needs_leader);
 
-  /// Closes all streams, and returns when no task runs any more.
+  /// Closes all streams and waits for running tasks.
   void stop();
 
   etcd::headers headers;
-  // As of the last look at the node.
+  // Cached from the last poll of the node's status.
   std::atomic<bool> has_leader{false};
   std::atomic<bool> is_full{false};
   std::atomic<std::uint64_t> leader_changes{0};
@@ -78,22 +78,21 @@ private:
 
   cluster backend_;
   std::atomic<std::size_t> next_{0};
-  std::mutex mutex_;                 ///< Of what follows.
-  std::vector<open_stream> streams_; ///< With some that have gone, until there are too many.
-  std::size_t cleanup_size_ = 64;    ///< With so many, those that have gone are removed.
+  std::mutex mutex_;                 ///< Guards the members below.
+  std::vector<open_stream> streams_; ///< May contain expired entries.
+  std::size_t cleanup_size_ = 64;    ///< Expired entries are purged at this size.
   bool stopped_ = false;
-  term last_leader_term_{}; ///< The last one that is known to have had a leader.
+  term last_leader_term_{}; ///< The latest term known to have had a leader.
   const std::chrono::steady_clock::time_point started_;
-  std::chrono::steady_clock::time_point leader_seen_at_; ///< When there was last known to be a
-                                                         ///< leader.
+  std::chrono::steady_clock::time_point leader_seen_at_;
 
 public:
   platform::task_thread timers;         ///< Runs delayed tasks.
-  platform::task_thread blocking_tasks; ///< Runs tasks that wait for answers.
+  platform::task_thread blocking_tasks; ///< Runs tasks that block on the cluster.
   platform::task_thread logins;         ///< Checks passwords, which is slow on purpose.
-  platform::task_thread snapshots;      ///< Makes them, as fast as their clients read.
+  platform::task_thread snapshots;      ///< Streams snapshots at their clients' pace.
   std::atomic<std::size_t> logins_waiting{0};
-  const access_control auth{backend_.clients.front()}; ///< With the node's own.
+  const access_control auth{backend_.clients.front()}; ///< Has the node's privileges.
   const std::shared_ptr<etcd::tokens> tokens = std::make_shared<etcd::tokens>(auth, backend_);
 };
 

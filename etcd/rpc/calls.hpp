@@ -1,5 +1,5 @@
-// etcd's v3 calls, answered by a quorate cluster. Messages in, messages out: gRPC and the JSON
-// gateway transport them without knowing what they mean.
+// Implements etcd's v3 RPCs on a quorate cluster, independently of the transport (gRPC or the JSON
+// gateway).
 #pragma once
 
 #include "etcd/proto/election.pb.h"
@@ -26,10 +26,10 @@ namespace locks = ::v3lockpb;
 namespace elections = ::v3electionpb;
 namespace health = ::quorate_health;
 
-/// The version of etcd whose calls there are. Clients decide by it which calls they may send, and
-/// kubeadm takes no lower one (docs/etcd.md).
+/// The etcd version reported to clients, which use it for feature detection. kubeadm rejects lower
+/// versions (docs/etcd.md).
 inline constexpr std::string_view version = "3.5.24";
-/// The same, without its last number.
+/// `version` without the patch number.
 inline constexpr std::string_view minor_version = version.substr(0, version.rfind('.'));
 
 using watch_stream = stream<pb::WatchRequest, pb::WatchResponse>;
@@ -40,51 +40,51 @@ using observe_stream = stream<elections::LeaderRequest, elections::LeaderRespons
 using snapshot_stream = stream<pb::SnapshotRequest, pb::SnapshotResponse>;
 using health_stream = stream<health::HealthCheckRequest, health::HealthCheckResponse>;
 
-/// What a request has beside its message.
+/// The client identity and metadata that accompany a request.
 struct credentials {
   web::peer from;
-  std::string token;         ///< Empty: none. It goes before the certificate.
-  bool needs_leader = false; ///< It is refused at once while there is none.
+  std::string token;         ///< Optional; takes precedence over the certificate.
+  bool needs_leader = false; ///< Fail immediately if the cluster has no leader.
 };
 
-/// What the endpoint knows of its cluster without asking. At most 100 ms old.
+/// The endpoint's cached view of the cluster, at most 100 ms old.
 struct cluster_state {
   bool has_leader = false;
-  bool is_full = false; ///< Writes are refused because disk or memory is, or an alarm says so.
+  bool is_full = false; ///< Writes are refused: disk or memory is full, or an alarm is raised.
   std::uint64_t leader_changes = 0;
 };
 
-/// What has to be true of a client before its request is looked at.
+/// The access check that a client must pass before its request is handled.
 enum class admission {
-  checked_by_store, ///< Nothing: the store judges each step.
-  any_user,         ///< While rights are on; so is the next one.
+  checked_by_store, ///< No check here: the store authorizes each operation.
+  any_user,         ///< Like `root`, enforced only while auth is enabled.
   root,
-  root_or_operator, ///< While they are off, it has no client's certificate.
-  login,            ///< Nothing, not even a certificate.
+  root_or_operator, ///< While auth is disabled, refuses ordinary client certificates.
+  login,            ///< Needs no credentials, not even a certificate.
   member_list,      ///< No user: `etcdctl --cluster` lists the members before it logs in.
-  /// The next three are as `by_store`, but outlive the token that they were opened with.
+  /// The next three are like `checked_by_store`, but the stream outlives its token.
   watch,      ///< The token is checked for each new watch.
   stream,     ///< The token is checked once.
   keep_alive, ///< See `tokens::use_for_keep_alive`.
 };
 
-/// Thread safety: all methods may be called from any thread, and none of them waits. Request and
-/// response have to live until `on_done` is called.
+/// Thread safety: all methods are thread-safe and non-blocking. The request and response must live
+/// until `on_done` is called.
 class rpc_service {
 public:
   explicit rpc_service(cluster source);
   rpc_service(const rpc_service&) = delete;
   rpc_service& operator=(const rpc_service&) = delete;
-  /// Waits until all calls are answered. Not to be called by an `on_done`.
+  /// Waits for all RPCs to complete. Must not be called from an `on_done`.
   ~rpc_service();
 
-  /// Calls `on_admitted` once, maybe before it returns. Unless the outcome refuses the client, its
-  /// requests are to be handed to `as`, which judges them by its rights and lives for this call.
-  /// This object itself answers as the node.
+  /// `admit` calls `on_admitted` once, possibly before returning. On success, pass the client's
+  /// requests to the given service, which acts with the client's permissions and is valid only
+  /// during the callback. The original service acts with the node's privileges.
   using admitted_callback = std::function<void(const outcome&, rpc_service& as)>;
   void admit(const credentials& presented, admission needed, admitted_callback on_admitted);
 
-  /// For what `admit` has made: its single calls end so.
+  /// Sets the deadline and cancellation flag for unary RPCs on a service created by `admit`.
   void set_limits(call_limits to) {
     limits_ = std::move(to);
   }
@@ -100,10 +100,9 @@ public:
   void handle(const pb::CompactionRequest& request, pb::CompactionResponse& response,
               done_callback on_done);
 
-  // -- Watch and Lease ------------------------------------------------------------------------------
-  // `needs_leader`: the client has sent the metadata `hasleader`, so its stream is closed when
-  // there is no leader for some seconds; other streams wait. All are closed with this object, and
-  // may be destroyed later.
+  // Watch and Lease. `needs_leader` reflects the `hasleader` metadata: such a stream is closed
+  // after a few seconds without a leader, while other streams wait. The destructor closes all
+  // streams, but the stream objects may outlive it.
   std::shared_ptr<watch_stream> watch(ready_callback on_ready, bool needs_leader = false);
   std::shared_ptr<keep_alive_stream> keep_alive(ready_callback on_ready, bool needs_leader = false);
   void handle(const pb::LeaseGrantRequest& request, pb::LeaseGrantResponse& response,
@@ -116,8 +115,8 @@ public:
               done_callback on_done);
 
   // -- Lock and Election ------------------------------------------------------------------------------
-  /// One request and one response, which may take long. If the client goes meanwhile, its key is
-  /// removed from the queue.
+  /// Acquires a lock, which may take long. If the client disconnects first, its key is removed from
+  /// the lock's queue.
   std::shared_ptr<lock_stream> lock(ready_callback on_ready, bool needs_leader = false);
   std::shared_ptr<campaign_stream> campaign(ready_callback on_ready, bool needs_leader = false);
   std::shared_ptr<observe_stream> observe(ready_callback on_ready, bool needs_leader = false);
@@ -151,11 +150,11 @@ public:
               done_callback on_done);
   void handle(const pb::MoveLeaderRequest& request, pb::MoveLeaderResponse& response,
               done_callback on_done);
-  /// One is made at a time, and others wait for it.
+  /// Streams a snapshot. Concurrent requests are served one at a time.
   std::shared_ptr<snapshot_stream> snapshot(ready_callback on_ready, bool needs_leader = false);
 
-  // -- gRPC's own Health ----------------------------------------------------------------------------
-  /// As etcd's, it says whether this process serves, and nothing of the cluster.
+  // -- gRPC health checking -----------------------------------------------------------------------
+  /// Reports whether this process is serving, regardless of the cluster's health, as etcd does.
   static void handle(const health::HealthCheckRequest& request,
                      health::HealthCheckResponse& response, const done_callback& on_done);
   std::shared_ptr<health_stream> watch_health(ready_callback on_ready, bool needs_leader = false);
@@ -200,9 +199,10 @@ private:
   class state;
   rpc_service(std::shared_ptr<state> source, principal requester);
 
-  /// One of the endpoint's clients, on behalf of whoever asks.
+  /// Returns a store client that acts on behalf of the requesting user.
   client store() const;
-  /// For what adds to the data. True: it has taken the call, and refuses it if an alarm is raised.
+  /// Called for writes that add data. Returns true if the request was deferred to check for a
+  /// NOSPACE alarm; it is then resumed or refused.
   template <class Request, class Response>
   bool defer_for_alarm_check(const Request& request, Response& response, done_callback& on_done);
   void list_alarms(pb::AlarmResponse& response, done_callback on_done);
@@ -220,10 +220,10 @@ private:
 
   std::shared_ptr<state> state_;
   const principal requester_;
-  std::string token_; ///< Of a keep-alive stream.
+  std::string token_; ///< The auth token of a keep-alive stream.
   std::optional<call_limits> limits_;
-  bool alarms_checked_ = false;    ///< The cluster was asked for alarms on behalf of its one call.
-  const bool owns_context_ = true; ///< Else it is one that `admit` has made.
+  bool alarms_checked_ = false;    ///< This request has passed the alarm check.
+  const bool owns_context_ = true; ///< False for the per-client services that `admit` creates.
 };
 
 } // namespace quorate::etcd

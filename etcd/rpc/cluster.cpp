@@ -9,8 +9,8 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Each has 128 writes at a time, which travel in one message: more clients would send more
-/// messages, and fewer would send less at once than a disk can sync together.
+/// Each client batches up to 128 writes per message. More clients would send more messages; fewer
+/// could not fill a disk sync.
 constexpr std::size_t clients_per_node = 8;
 
 constexpr std::chrono::milliseconds status_timeout{1'000};

@@ -1,8 +1,7 @@
-// What etcd's calls need of a cluster. `cluster_of` takes it from a node; tests take it from a
-// local cluster.
+// The RPC service's interface to a cluster. `cluster_of` builds it from a node; tests build it from
+// a local cluster.
 //
-// Thread safety: plain values. The functions may block, so they are called on threads that may
-// wait.
+// Thread safety: plain values. The functions may block, so they run on threads that allow blocking.
 #pragma once
 
 #include <quorate/client.hpp>
@@ -26,22 +25,23 @@ namespace quorate::etcd {
 class signed_tokens;
 
 struct cluster {
-  /// Each has a session of its own with 128 writes at a time, so calls are dealt out to them.
+  /// RPCs are spread over these clients, because each session allows only 128 writes in flight.
   std::vector<client> clients;
   std::optional<membership_client> membership;
-  /// Of the node that the endpoint belongs to.
+  /// Returns the status of the local node.
   std::function<result<node_status>()> status;
-  /// That node's term, without blocking. Empty: it is known from the last `status` only.
+  /// Returns the local node's term without blocking. If unset, the term from the last `status` is
+  /// used.
   std::function<term()> current_term;
   /// Where etcd's clients reach this endpoint: `http://host:port`, or `https`.
   std::string url;
   /// How often a watch without events reports its progress, if its client has asked for that.
   std::chrono::milliseconds progress_interval{5'000};
-  /// Asks another node where clients reach its endpoint; empty: it has none.
+  /// Queries another node for its etcd client URL, which is empty if it has no endpoint.
   std::function<result<std::string>(const node_record&)> url_of;
-  bool has_tls = true; ///< Between the nodes.
+  bool has_tls = true; ///< Whether connections between nodes use TLS.
   std::chrono::milliseconds token_ttl{300'000};
-  std::shared_ptr<const signed_tokens> signer; ///< Null: tokens are simple ones.
+  std::shared_ptr<const signed_tokens> signer; ///< Null if simple tokens are used instead of JWTs.
 };
 
 /// Also publishes the URL in the node's status, from which other nodes learn it. The node has to

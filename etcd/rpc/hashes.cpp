@@ -1,5 +1,5 @@
-// Maintenance.Hash and HashKV, by which operators compare members: of the keys that this node's own
-// replica has at one revision. So members agree whoever leads, and whatever leases come and go.
+// Maintenance.Hash and HashKV, which operators use to compare members. They hash the local
+// replica's keys at one revision, so the result does not depend on leadership or the lease table.
 #include "etcd/rpc/state.hpp"
 
 #include <cstdint>
@@ -11,7 +11,7 @@ namespace quorate::etcd {
 
 namespace {
 
-/// FNV-1a with 32 bits, the same in each release.
+/// 32-bit FNV-1a. Must stay stable across releases.
 class key_hash {
 public:
   void add(const key_value& entry) noexcept {
@@ -37,7 +37,7 @@ private:
   std::uint32_t value_ = 2'166'136'261U;
 };
 
-/// Waits, and takes the memory of one page.
+/// Hashes all keys at a revision. Blocks, and holds one page of keys in memory.
 result<std::uint32_t> hash_of_keys(client& store, revision at) {
   constexpr std::uint64_t page_keys = 256;
   range_options options;
@@ -59,7 +59,7 @@ result<std::uint32_t> hash_of_keys(client& store, revision at) {
 
 } // namespace
 
-/// `at` none: now.
+/// A zero `at` means the current revision.
 template <class Response>
 void rpc_service::handle_hash(revision at, Response& response, done_callback on_done) {
   state_->context->blocking_tasks.run([self = state_, at, &response, on_done = std::move(on_done)] {

@@ -1,4 +1,4 @@
-// The header of each response: which cluster and member it is from, and the store's revision.
+// Fills response headers with the cluster id, member id, term and store revision.
 #pragma once
 
 #include "etcd/proto/rpc.pb.h"
@@ -15,21 +15,22 @@ namespace quorate::etcd {
 
 namespace pb = ::etcdserverpb;
 
-/// Never zero for a cluster that has a fingerprint: etcd's clients take zero for "not set".
+/// Derives etcd's cluster id. A valid fingerprint never yields zero, which clients treat as unset.
 std::uint64_t etcd_cluster_id(const fingerprint& x) noexcept;
 
-/// Etcd numbers its members by 64 bits, and programs expect long numbers. In hexadecimal, as
-/// etcdctl shows and takes them, ours end with the node's: 100000003 is node 3.
+/// Derives etcd's 64-bit member id, which tools expect to be large. In etcdctl's hexadecimal
+/// notation it ends with the node id: 100000003 is node 3.
 constexpr std::uint64_t etcd_member_id(node_id x) noexcept {
   return x ? (std::uint64_t{1} << 32U) | x.value : 0;
 }
 
-/// What `member add` answers for a node that has no id yet: eight drawn digits behind a 2.
+/// Returns the member id that `member add` reports before the node has an id: a 2 followed by eight
+/// random hex digits.
 constexpr std::uint64_t provisional_member_id(std::uint32_t random_bits) noexcept {
   return (std::uint64_t{2} << 32U) | random_bits;
 }
 
-/// None, if no member has that number.
+/// Inverse of `etcd_member_id`. Returns zero for any other id.
 constexpr node_id node_of(std::uint64_t member) noexcept {
   return node_id{(member >> 32U) == 1 ? static_cast<std::uint32_t>(member) : 0};
 }
@@ -37,15 +38,15 @@ constexpr node_id node_of(std::uint64_t member) noexcept {
 /// Thread safety: all methods may be called from any thread.
 class headers {
 public:
-  /// `current_term`: as that of `cluster`.
+  /// See `cluster::current_term` for the argument.
   explicit headers(std::function<term()> current_term = {})
     : current_term_(std::move(current_term)) {
     // nop
   }
 
-  /// Takes over the cluster, the member and the term.
+  /// Updates the cluster id, member id and term from `status`.
   void update(const node_status& status) noexcept;
-  /// To be called with each revision that the store is known to have had.
+  /// Records a revision that the store has reached.
   void note_revision(revision at) noexcept;
 
   /// The newest revision that is known here.
@@ -55,15 +56,16 @@ public:
   std::uint64_t member() const noexcept {
     return member_.load(std::memory_order_relaxed);
   }
-  /// Whether all of it is known. A node without a log has no term before it joins.
+  /// Returns whether the cluster id, member id and term are all known. A node without a log has no
+  /// term before it joins.
   bool is_complete() const noexcept {
     return complete_.load(std::memory_order_relaxed);
   }
 
   void fill(pb::ResponseHeader& header, revision store_revision) const;
-  /// The same, after `note_revision(at)`.
+  /// Calls `note_revision` and then `fill`.
   void fill_and_record_revision(pb::ResponseHeader& to, revision at);
-  /// For responses that belong to no revision of their own.
+  /// Fills the header with the newest known revision.
   void fill(pb::ResponseHeader& to) const {
     fill(to, newest());
   }

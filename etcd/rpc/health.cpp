@@ -1,4 +1,4 @@
-// The service grpc.health.v1.Health, which load balancers and the probes of Kubernetes ask.
+// The grpc.health.v1.Health service, used by load balancers and Kubernetes probes.
 #include "etcd/rpc/response_queue.hpp"
 #include "etcd/rpc/state.hpp"
 
@@ -9,7 +9,7 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Says once how it is, and ends with the endpoint.
+/// Sends the serving status once, and stays open until the endpoint stops.
 class health_watch final : public health_stream, public closable {
 public:
   explicit health_watch(ready_callback on_ready) : responses_(std::move(on_ready)) {
@@ -26,7 +26,7 @@ public:
     responses_.notify();
   }
   void on_half_close() override {
-    // The client goes on listening.
+    // The client may still read responses.
   }
   std::optional<health::HealthCheckResponse> take() override {
     return responses_.take();

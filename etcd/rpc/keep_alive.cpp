@@ -1,4 +1,4 @@
-// LeaseKeepAlive of the service Lease: a stream of lease ids, answered in their order.
+// Lease.LeaseKeepAlive: renews a stream of lease ids, and responds in request order.
 #include "etcd/rpc/auth/stream_users.hpp"
 #include "etcd/rpc/response_queue.hpp"
 #include "etcd/rpc/state.hpp"
@@ -14,12 +14,11 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Requests of one stream without a response that the client has taken: more than a client has
-/// leases.
+/// Maximum number of outstanding requests per stream; more than any client has leases.
 constexpr std::size_t outstanding_requests_max = 100'000;
 
-/// Requests that come while others are with the store go together in the next call. Without a
-/// leader, the call is repeated until there is one.
+/// Batches the requests that arrive while a renewal is in flight. Without a leader, retries until
+/// one is elected.
 class lease_renewals : public keep_alive_stream,
                        public closable,
                        public std::enable_shared_from_this<lease_renewals> {
@@ -139,13 +138,13 @@ private:
   }
 
   const std::shared_ptr<rpc_context> context_;
-  const std::string token_;  ///< Empty: none.
-  bool has_renewed_ = false; ///< Used by `on_renewed`, of which one runs at a time.
-  client client_;            ///< One, so that answers come in the order of the requests.
+  const std::string token_;  ///< The client's auth token, if any.
+  bool has_renewed_ = false; ///< Only used by `on_renewed`, whose calls never overlap.
+  client client_;            ///< A single client keeps responses in request order.
   response_queue<pb::LeaseKeepAliveResponse> responses_;
-  mutable std::mutex mutex_; ///< Of what follows.
+  mutable std::mutex mutex_; ///< Guards the members below.
   std::vector<lease_id> waiting_;
-  bool renewing_ = false; ///< A call of the store isn't answered yet.
+  bool renewing_ = false; ///< A renewal is in flight.
   bool half_closed_ = false;
   bool disconnected_ = false;
 };

@@ -1,4 +1,4 @@
-// The service KV.
+// etcd's KV service.
 #include "etcd/rpc/ranges.hpp"
 #include "etcd/rpc/state.hpp"
 #include "etcd/rpc/txns.hpp"

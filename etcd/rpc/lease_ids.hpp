@@ -1,4 +1,4 @@
-// Ids for the leases whose clients name none.
+// Generates lease ids for clients that do not choose their own.
 #pragma once
 
 #include <quorate/types.hpp>
@@ -10,9 +10,9 @@
 
 namespace quorate::etcd {
 
-/// They rise, so leases that end at the same moment are listed in the order of their grants:
-/// microseconds of the clock, then the last bits of the member's number. Positive as signed
-/// numbers, and beyond what programs take for a small one.
+/// An id combines the time in microseconds with the low bits of the member id. Ids increase, so
+/// leases that expire together are listed in grant order. They are positive as signed integers, and
+/// far above the small ids that clients choose.
 ///
 /// Thread safety: all methods may be called from any thread.
 class lease_ids {

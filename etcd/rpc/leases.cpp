@@ -1,4 +1,4 @@
-// The service Lease, except for keep_alive.cpp.
+// etcd's Lease service. LeaseKeepAlive is in keep_alive.cpp.
 #include "etcd/rpc/state.hpp"
 
 #include <algorithm>
@@ -10,7 +10,7 @@ namespace quorate::etcd {
 
 namespace {
 
-/// As etcd's: one and a half of its election timeouts, in whole seconds.
+/// Matches etcd's minimum: 1.5 election timeouts, rounded up to seconds.
 constexpr std::int64_t ttl_min = 2;
 constexpr std::int64_t ttl_max = 9'000'000'000;
 
@@ -49,7 +49,7 @@ void rpc_service::handle(const pb::LeaseGrantRequest& request, pb::LeaseGrantRes
   user_store.grant(
     ttl, context.lease_ids.next(context.headers.member()),
     [user_store, ttl, answered = std::move(answered)](result<lease_state> granted) mutable {
-      if (!granted && granted.error().code == errc::lease_exists) // The store draws one.
+      if (!granted && granted.error().code == errc::lease_exists) // Let the store pick.
         return user_store.grant(ttl, {}, std::move(answered));
       answered(std::move(granted));
     });

@@ -1,4 +1,4 @@
-// The service Maintenance, but for hashes, snapshots and the change of the leader.
+// etcd's Maintenance service, except for Hash, HashKV, Snapshot and MoveLeader.
 #include "etcd/rpc/node_figures.hpp"
 #include "etcd/rpc/state.hpp"
 
@@ -60,7 +60,7 @@ void rpc_service::handle(const pb::StatusRequest&, pb::StatusResponse& response,
   });
 }
 
-/// Without a leader, it lists what is known here.
+/// Falls back to a local read if there is no leader.
 void rpc_service::list_alarms(pb::AlarmResponse& response, done_callback on_done) {
   auto& context = *state_->context;
   const auto level = context.has_leader ? read_level::linearizable : read_level::local;
@@ -96,12 +96,12 @@ void rpc_service::handle(const pb::AlarmRequest& request, pb::AlarmResponse& res
       return on_done(outcome_of(changed.error()));
     if (raises || *changed)
       add_alarm(response, member);
-    // By then the other members have looked at their data.
+    // Delay the response until the other members have polled the alarm key.
     context.timers.run_after(3 * rpc_context::refresh_interval, [self, on_done] { on_done({}); });
   });
 }
 
-/// There is nothing to do: erased data gives back its space by itself.
+/// A no-op: the space of deleted data is reclaimed automatically.
 void rpc_service::handle(const pb::DefragmentRequest&, pb::DefragmentResponse&,
                          const done_callback& on_done) {
   on_done({});

@@ -19,10 +19,10 @@ using std::chrono::milliseconds;
 constexpr milliseconds member_cache_ttl{1'000};
 /// Nodes hardly ever change their URLs.
 constexpr milliseconds url_cache_ttl{30'000};
-/// Up to so many spares are asked for their URLs, too.
+/// Spares are queried for their URLs only if there are at most this many.
 constexpr std::size_t spares_max = 16;
 
-/// What a node knows of itself, as a row of the table of nodes.
+/// Builds a node table row from a node's local status.
 node_row row_of(const node_status& status) {
   node_row out;
   out.record.id = status.id;
@@ -66,7 +66,7 @@ std::optional<std::vector<pb::Member>> member_list::cached() const {
 
 std::vector<pb::Member> member_list::fetch() {
   const std::lock_guard fetches{fetch_mutex_};
-  if (auto newest = cached()) // Another thread has fetched them meanwhile.
+  if (auto newest = cached()) // Another thread may have refreshed the cache.
     return *std::move(newest);
   return refresh(read_level::local);
 }
@@ -96,7 +96,8 @@ std::vector<pb::Member> member_list::refresh(read_level level) {
 }
 
 void member_list::adopt_roster(stored_roster found) {
-  // Else a member that has started and is removed would be awaited again. The next fetch retries.
+  // Persist which announced members have started, or a removed member would reappear as unstarted.
+  // On failure, the next fetch retries.
   static_cast<void>(write(found, found.members));
   roster_ = std::move(found.members);
 }
@@ -158,7 +159,7 @@ result<void> member_list::write(const stored_roster& before, const roster& after
                        std::move(text));
 }
 
-/// Asks all nodes at once, because those that are down take long to time out.
+/// Queries all nodes concurrently, because unreachable nodes take long to time out.
 void member_list::fetch_urls(node_id self) {
   const auto now = clock::now();
   std::map<node_id, client_url> remaining;
@@ -176,7 +177,7 @@ void member_list::fetch_urls(node_id self) {
     const auto cached = urls_.find(id);
     if (id == self || (cached != urls_.end() && now - cached->second.queried_at < url_cache_ttl))
       continue;
-    urls_[id].queried_at = now; // Also if it doesn't answer: its last URL still counts then.
+    urls_[id].queried_at = now; // Even if the query fails; the previous URL then stays valid.
     queries.emplace_back(id, std::async(std::launch::async, cluster_.url_of, row.record));
   }
   for (auto& [id, answer] : queries)

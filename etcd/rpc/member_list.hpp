@@ -1,4 +1,4 @@
-// Which nodes there are, and where clients of etcd reach them.
+// Fetches and caches the cluster's members and their etcd client URLs.
 #pragma once
 
 #include "etcd/rpc/cluster.hpp"
@@ -16,10 +16,10 @@
 
 namespace quorate::etcd {
 
-/// A roster as it was read.
+/// A roster and the stored value from which it was read.
 struct stored_roster {
   roster members;
-  std::optional<versioned_value> announcements; ///< What their key had.
+  std::optional<versioned_value> announcements; ///< The value of `announcements_key`.
 };
 
 /// The leader knows the nodes and their client URLs. A node without a recorded URL, as below
@@ -32,26 +32,27 @@ public:
     // nop
   }
 
-  /// None, if the last answers are too old.
+  /// Returns the cached list, or `nullopt` if it has expired.
   std::optional<std::vector<pb::Member>> cached() const;
-  /// Waits for answers, unless those that are cached are new enough.
+  /// Returns the cached list if still valid, and otherwise blocks to refresh it.
   std::vector<pb::Member> fetch();
-  /// The same after a change of membership, which it has.
+  /// Refreshes the list regardless of the cache, so that it reflects a recent membership change.
   std::vector<pb::Member> fetch_uncached();
   /// Includes every acknowledged change, and fails instead of returning an older list.
   result<std::vector<pb::Member>> fetch_linearizable();
 
-  /// Waits for the leader. Errors: also `invalid_argument`, if the endpoint can't ask for nodes.
+  /// Reads the roster from the leader. Blocks. Fails with `invalid_argument` if the endpoint has no
+  /// membership client.
   result<stored_roster> read() const;
-  /// Gives the cluster the target and the announcements of `after`, as far as they differ. Errors:
-  /// `precondition_failed` if somebody else has changed the announcements meanwhile.
+  /// Stores the target size and announcements of `after` where they changed. Fails with
+  /// `precondition_failed` if the announcements were modified concurrently.
   result<void> write(const stored_roster& before, const roster& after) const;
 
 private:
   using clock = std::chrono::steady_clock;
 
   struct client_url {
-    std::string url; ///< Empty: the node serves no clients of etcd.
+    std::string url; ///< Empty if the node has no etcd endpoint.
     clock::time_point queried_at;
   };
 
@@ -63,11 +64,11 @@ private:
   void fetch_urls(node_id self);
 
   const cluster& cluster_;
-  std::mutex fetch_mutex_; ///< Of what follows.
+  std::mutex fetch_mutex_; ///< Guards `roster_` and `urls_`.
   roster roster_;
   std::map<node_id, client_url> urls_;
 
-  mutable std::mutex mutex_; ///< Of what follows.
+  mutable std::mutex mutex_; ///< Guards the members below.
   std::vector<pb::Member> members_;
   clock::time_point valid_until_;
 };

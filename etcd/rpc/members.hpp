@@ -1,4 +1,4 @@
-// The nodes of a cluster, as etcd's clients see members.
+// Converts the cluster's nodes to etcd `Member` messages.
 #pragma once
 
 #include "etcd/proto/rpc.pb.h"
@@ -14,17 +14,16 @@ namespace quorate::etcd {
 
 namespace pb = ::etcdserverpb;
 
-/// Where clients reach the endpoints of nodes, as far as that is known.
+/// The known etcd client URLs of the nodes.
 struct known_urls {
   node_id local_id{};
   std::string local_url;
   std::map<node_id, std::string> queried_urls; ///< For nodes without a replicated URL.
-  std::string peer_scheme = "http://";         ///< Programs take no other ones than etcd's.
+  std::string peer_scheme = "http://";         ///< etcd tools accept only http and https.
 };
 
-/// The nodes that take part in consensus, the spares that serve clients of etcd, and all that are
-/// announced. A node without an endpoint has no client URL, and one that hasn't started has no
-/// name either.
+/// Lists voters, learners, spares with an etcd endpoint, and announced members. A node without an
+/// endpoint has no client URL; an unstarted member also has no name.
 std::vector<pb::Member> members_of(const roster& members, const known_urls& urls);
 
 } // namespace quorate::etcd

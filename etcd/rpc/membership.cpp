@@ -1,4 +1,4 @@
-// The service Cluster: what etcd's operators ask becomes intents of quorate's, and announcements.
+// etcd's Cluster service: translates member operations into membership intents and announcements.
 #include "etcd/rpc/roster.hpp"
 #include "etcd/rpc/state.hpp"
 
@@ -12,7 +12,7 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Each failure means that another operator has changed members within the same moment.
+/// Limits the retries after conflicts with concurrent membership changes.
 constexpr int roster_attempts_max = 10;
 
 template <class Response>
@@ -21,8 +21,8 @@ void add_members(Response& response, const std::vector<pb::Member>& all) {
     *response.add_members() = each;
 }
 
-/// If a guard of the lifecycle refuses the change, its own message says which one, and what would
-/// help.
+/// Maps a membership error to a gRPC status. A guard's refusal keeps its message, which names the
+/// guard and a remedy.
 outcome outcome_of_change(const error& failure) {
   if (failure.code == errc::unknown_node)
     return refusal(status_code::not_found, texts::member_unknown);
@@ -38,8 +38,7 @@ outcome outcome_of_change(const result<T>& change) {
   return change ? outcome{} : outcome_of_change(change.error());
 }
 
-/// Runs `change(context)` where it may wait. Once that has succeeded, the response gets all
-/// members.
+/// Runs `change(context)` on the blocking thread. On success, adds the member list to the response.
 template <class State, class Response, class Change>
 void change_members(const std::shared_ptr<State>& state, Response& response, done_callback on_done,
                     Change change) {
@@ -55,7 +54,7 @@ void change_members(const std::shared_ptr<State>& state, Response& response, don
   });
 }
 
-/// `decide(roster&)` may be called several times.
+/// Reads, modifies and writes the roster. `decide(roster&)` runs again after a conflict.
 template <class Decide>
 outcome change_roster(const member_list& members, Decide decide) {
   for (int attempt = 0; attempt < roster_attempts_max; ++attempt) {
@@ -72,7 +71,7 @@ outcome change_roster(const member_list& members, Decide decide) {
   return refusal(status_code::resource_exhausted, texts::too_many_requests);
 }
 
-/// None: it hasn't started, or there is no such member.
+/// Returns the member's node id, or zero if the member is unknown or has not started.
 result<node_id> resolve_member_id(const member_list& members, std::uint64_t member) {
   if (const auto id = node_of(member))
     return id;
@@ -102,8 +101,8 @@ outcome add_member(rpc_context& context, const pb::MemberAddRequest& request, pb
   });
 }
 
-/// The target is raised only for a learner that the leader would take now. Automation may fill the
-/// place first, and with another learner: naming all members puts that right.
+/// Raises the target size only if the leader would promote this learner now. Automation may promote
+/// another learner first; reconfiguring with an explicit voter list corrects that.
 outcome promote_member(rpc_context& context, std::uint64_t member) {
   auto membership = *context.backend().membership;
   std::vector<node_id> wanted;
@@ -192,7 +191,7 @@ void rpc_service::handle(const pb::MemberListRequest& request, pb::MemberListRes
     return list_linearizably(state_, limits_ ? store.within(*limits_) : store, response, on_done);
   }
   const auto fill = [&response](auto& shared, const auto& all) {
-    shared.headers.fill(*response.mutable_header(), revision{}); // As etcd does.
+    shared.headers.fill(*response.mutable_header(), revision{}); // etcd also sends revision 0.
     add_members(response, all);
   };
   if (const auto known = context.members.cached()) {

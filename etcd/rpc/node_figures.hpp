@@ -1,4 +1,4 @@
-// What etcd says of a member, from the status of a node.
+// Derives etcd's member status fields from a node's status.
 #pragma once
 
 #include <quorate/status.hpp>
@@ -10,7 +10,7 @@
 
 namespace quorate::etcd {
 
-/// 0: it has no such counter.
+/// Returns the named counter, or 0 if it does not exist.
 inline std::uint64_t counter_value(const node_status& status, std::string_view name) {
   const auto found = std::find_if(status.counters.begin(), status.counters.end(),
                                   [&](const counter& each) { return each.name == name; });
@@ -22,14 +22,15 @@ inline bool is_full(const node_status& status) {
   return status.room != disk_room::enough || memory_taken(status) >= 1;
 }
 
-/// With the history in memory, as etcd's grows until it is compacted. Never zero, which clients
-/// take for an answer that lacks it.
+/// Returns the database size including in-memory history, because etcd's size also grows until
+/// compaction. Never zero, which clients treat as a missing field.
 inline std::uint64_t database_bytes(const node_status& status) {
   return std::max<std::uint64_t>(
     counter_value(status, "memory_bytes") + counter_value(status, "kv_history_bytes"), 1);
 }
 
-/// A node without a log isn't told who leads, but it says when it finds nobody.
+/// A node without a log does not learn the leader's id, so it counts as having a leader unless it
+/// reports a problem.
 inline bool knows_of_leader(const node_status& x) {
   return x.leader
          || (!x.has_log && x.cluster && x.halted.code == errc::none

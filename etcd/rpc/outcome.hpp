@@ -1,4 +1,4 @@
-// How a call has ended, as gRPC and the JSON gateway both report it.
+// The final status of an RPC, shared by gRPC and the JSON gateway.
 #pragma once
 
 #include <functional>
@@ -6,7 +6,7 @@
 
 namespace quorate::etcd {
 
-/// By gRPC's names and numbers.
+/// The standard gRPC status codes.
 enum class status_code : int {
   ok = 0,
   cancelled = 1,
@@ -28,14 +28,14 @@ enum class status_code : int {
 
 struct outcome {
   status_code code = status_code::ok;
-  std::string message; ///< Clients compare some of these texts.
+  std::string message; ///< Clients match some of these messages exactly.
 
   explicit operator bool() const noexcept {
     return code == status_code::ok;
   }
 };
 
-/// Called once, on any thread. The response is complete then.
+/// Called once, on any thread, when the response is complete.
 using done_callback = std::function<void(outcome)>;
 
 } // namespace quorate::etcd

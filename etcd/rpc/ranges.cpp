@@ -16,9 +16,9 @@ bool is_filtered(const pb::RangeRequest& x) {
          || x.max_create_revision() != 0;
 }
 
-/// The store sorts ranges with a limit, and then returns only what the response needs. Without a
-/// limit, all keys come anyway, in several answers, so they are sorted here. Etcd has a quirk that
-/// has to be kept: without an order, it sorts only the first keys, one more than the limit.
+/// Returns whether the endpoint sorts the result. The store sorts limited ranges; unlimited ranges
+/// arrive in pages and are sorted here. Also preserves an etcd quirk: with sort order NONE, only
+/// the first limit + 1 keys are sorted.
 bool needs_local_sort(const pb::RangeRequest& x) {
   if (x.sort_target() == pb::RangeRequest::KEY || x.count_only())
     return false;
@@ -113,10 +113,10 @@ range_request to_store(const pb::RangeRequest& request) {
   options.created_max = to_bound(request.max_create_revision());
   options.modified_min = to_bound(request.min_mod_revision());
   options.modified_max = to_bound(request.max_mod_revision());
-  // No key has a revision below zero, so nothing may be found.
+  // No key has a negative revision, so the result must be empty.
   if (request.max_create_revision() < 0 || request.max_mod_revision() < 0)
     options.created_min = revision{std::numeric_limits<std::uint64_t>::max()};
-  // Counting costs a walk over all keys, so it isn't asked for where all keys come anyway.
+  // Counting scans the whole range, so skip it if all keys are returned anyway.
   options.counted = !request.range_end().empty() && (options.limit != 0 || is_filtered(request));
   return out;
 }

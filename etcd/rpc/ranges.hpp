@@ -15,10 +15,11 @@ namespace quorate::etcd {
 
 namespace pb = ::etcdserverpb;
 
-/// etcd says "one key" by leaving out the end, and "no end" by a zero byte.
+/// Converts an etcd range, in which an empty `end` means a single key and a zero byte means no
+/// upper bound.
 key_range keys_of(const std::string& key, const std::string& end);
 
-/// Refuses what etcd refuses before it reads the store.
+/// Validates the request as etcd does before reading the store.
 outcome check(const pb::RangeRequest& request);
 
 range_request to_store(const pb::RangeRequest& request);

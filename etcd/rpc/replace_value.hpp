@@ -1,4 +1,4 @@
-// How the endpoint writes the keys in which it keeps something of its own.
+// Compare-and-swap for the endpoint's internal keys.
 #pragma once
 
 #include <quorate/client.hpp>
@@ -10,8 +10,8 @@
 
 namespace quorate::etcd {
 
-/// Waits for the cluster. An empty `value` erases the key. Errors: `precondition_failed` if the key
-/// has changed since `before` was read.
+/// Replaces the key's value, or erases the key if `value` is empty. Blocks. Fails with
+/// `precondition_failed` if the key changed since `before` was read.
 inline result<void> replace_value(client store, const std::string& key,
                                   const std::optional<versioned_value>& before, std::string value) {
   const auto unchanged = before ? matches(before->revision) : absent;

@@ -1,4 +1,4 @@
-// The responses of a stream, until its sender takes them.
+// Buffers a stream's responses until its sender takes them.
 #pragma once
 
 #include "etcd/rpc/outcome.hpp"
@@ -16,8 +16,8 @@
 
 namespace quorate::etcd {
 
-/// Thread safety: all methods may be called from any thread. Its lock is held for none of them
-/// longer than it takes to move a response.
+/// Thread safety: all methods may be called from any thread. The lock is held only long enough to
+/// move a response.
 template <class Response>
 class response_queue {
 public:
@@ -33,15 +33,15 @@ public:
     bytes_ += bytes;
   }
 
-  /// Nothing is added behind it. Only the first result counts.
+  /// Sets the final status. Later responses and statuses are ignored.
   void finish(outcome result) {
     const std::lock_guard guard{mutex_};
     if (!result_)
       result_ = std::move(result);
   }
 
-  /// Calls `on_ready` if the sender waits for what was added. Not to be called while holding a lock
-  /// that `on_ready` may wait for.
+  /// Calls `on_ready` if the sender is waiting and there is something to send. The caller must not
+  /// hold a lock that `on_ready` needs.
   void notify() {
     {
       const std::lock_guard guard{mutex_};
@@ -73,13 +73,13 @@ public:
     return queue_.empty() ? result_ : std::nullopt;
   }
 
-  /// Of all responses that wait.
+  /// Returns the total size of the queued responses.
   std::size_t bytes() const {
     const std::lock_guard guard{mutex_};
     return bytes_;
   }
 
-  /// Drops what waits, and returns when no other thread is within `on_ready`.
+  /// Discards queued responses, and waits until no other thread is inside `on_ready`.
   void close() {
     std::unique_lock lock{mutex_};
     closed_ = true;
@@ -94,7 +94,7 @@ public:
 
 private:
   const ready_callback on_ready_;
-  mutable std::mutex mutex_; ///< Of what follows.
+  mutable std::mutex mutex_; ///< Guards the members below.
   std::deque<std::pair<Response, std::size_t>> queue_;
   std::size_t bytes_ = 0;
   std::optional<outcome> result_;

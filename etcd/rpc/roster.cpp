@@ -15,7 +15,7 @@ bool contains_address(const std::vector<std::string>& urls, const std::string& a
                      [&](const std::string& url) { return address_of(url) == address; });
 }
 
-/// Null: there is none.
+/// Returns a pointer to the first match, or null.
 template <class All, class Predicate>
 auto* first_of(All& all, Predicate matches) {
   const auto found = std::find_if(all.begin(), all.end(), matches);
@@ -57,7 +57,7 @@ bool roster::reconcile(announcement& entry) const {
   return entry.member_id != 0 || !entry.urls.empty();
 }
 
-// -- who there is ---------------------------------------------------------------------------------
+// -- lookups --------------------------------------------------------------------------------------
 
 const node_row* roster::find_node(std::uint64_t member) const {
   const auto* added = announcement_of(member);
@@ -105,7 +105,7 @@ std::vector<node_id> roster::voters() const {
   return out;
 }
 
-// -- places ---------------------------------------------------------------------------------------
+// -- capacity -------------------------------------------------------------------------------------
 
 std::size_t roster::count(node_role role) const {
   return std::count_if(nodes_.rows.begin(), nodes_.rows.end(),

@@ -1,6 +1,6 @@
-// The nodes of a cluster together with those that are announced, and what `member add`, `update`,
-// `promote` and `remove` make of them. Pure: `member_list` reads a roster, and makes the cluster's
-// target and announcements what they have become here.
+// The cluster's nodes plus announced members, and the logic of `member add`, `update`, `promote`
+// and `remove`. No I/O: `member_list` reads a roster and writes back its target size and
+// announcements.
 #pragma once
 
 #include "etcd/rpc/announcements.hpp"
@@ -15,13 +15,13 @@
 
 namespace quorate::etcd {
 
-/// A member is named by the number of its node, or by the one that `member add` has answered. A
-/// change that is refused leaves everything as it was.
+/// Members are identified by their etcd member id or by the provisional id from `member add`. A
+/// refused change leaves the roster unmodified.
 class roster {
 public:
   roster() = default;
-  /// `nodes` aren't older than `announced`. Those that have started or moved since are noted so,
-  /// and those that are gone are forgotten.
+  /// Reconciles the announcements with `nodes`, which must be at least as recent: records which
+  /// nodes have started or moved, and drops removed nodes.
   roster(nodes_view nodes, std::vector<announcement> announced);
 
   const nodes_view& nodes() const noexcept {
@@ -34,19 +34,20 @@ public:
     return nodes_.policy.target_members;
   }
 
-  // Null: there is none.
+  // These lookups return null if there is no match.
   const node_row* find_node(std::uint64_t member) const;
   const node_row* find_node_by_url(const std::vector<std::string>& urls) const;
   const announcement* announcement_of(std::uint64_t member) const;
 
   std::vector<node_id> voters() const;
 
-  /// Makes room for a member, unless there is some. A learner takes the place of a warm spare.
+  /// Announces a member, and raises the target size if there is no vacancy. A learner uses a warm
+  /// spare's slot.
   outcome add(std::uint64_t number, std::vector<std::string> urls, bool as_learner);
   outcome update(std::uint64_t member, std::vector<std::string> urls);
-  /// Makes room for a learner. Whether it has caught up is for the leader to say.
+  /// Creates a voter vacancy for a learner. The leader decides whether the learner has caught up.
   outcome promote(std::uint64_t member);
-  /// Takes back an `add` whose node hasn't started.
+  /// Undoes an `add` whose node has not started.
   outcome withdraw(std::uint64_t member);
 
   /// Refuses to remove a live voter while an added member is still waiting for its vote.
@@ -57,19 +58,19 @@ public:
   void lower_target(node_id leaving, std::uint32_t new_target);
 
 private:
-  /// False: nothing is left to keep of it.
+  /// Updates an announcement from the node table. Returns false if it is obsolete.
   bool reconcile(announcement& entry) const;
   announcement* find(std::uint64_t member);
   void erase(const announcement& x);
-  /// By another one than `member`.
+  /// Returns whether a member other than `member` uses one of `urls`.
   bool are_urls_taken(const std::vector<std::string>& urls, std::uint64_t member) const;
 
   std::size_t count(node_role role) const;
   bool awaits_promotion(const announcement& x) const;
-  /// Voters, and those that were added to become one.
+  /// Counts the voters and the added members that will become voters.
   std::size_t expected_voters() const;
   bool has_learner_capacity() const;
-  /// False: there was room.
+  /// Raises the target size unless there is a vacancy. Returns whether it was raised.
   bool ensure_vacancy();
 
   nodes_view nodes_;

@@ -1,4 +1,4 @@
-// Maintenance.Snapshot: the store as the database that etcd restores, piece by piece.
+// Maintenance.Snapshot: streams the store as a database file that etcd can restore.
 #include "etcd/rpc/response_queue.hpp"
 #include "etcd/rpc/state.hpp"
 
@@ -16,10 +16,10 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Clients take no message above 4 MiB.
+/// Clients reject messages above 4 MiB.
 constexpr std::size_t blob_bytes_max = std::size_t{256} << 10;
 constexpr std::size_t buffered_bytes_max = 4 * blob_bytes_max;
-/// A client that doesn't read keeps an image in memory, and the next snapshot waiting.
+/// A stalled client pins a snapshot in memory and blocks the next snapshot request.
 constexpr std::chrono::seconds stalled_client_timeout{60};
 
 class snapshot_rpc final : public snapshot_stream,
@@ -71,7 +71,7 @@ private:
     changed_.notify_one();
   }
 
-  /// False: nobody wants more.
+  /// Blocks until the response queue has space. Returns false on timeout or cancellation.
   bool wait_for_buffer_space() {
     std::unique_lock lock{mutex_};
     const auto may_go_on = [this] { return aborted_ || responses_.bytes() < buffered_bytes_max; };
@@ -108,8 +108,8 @@ private:
   const client store_;
   response_queue<pb::SnapshotResponse> responses_;
   std::atomic<bool> started_{false};
-  std::uint64_t remaining_ = 0; ///< Of the thread that saves.
-  std::mutex mutex_;            ///< Of what follows.
+  std::uint64_t remaining_ = 0; ///< Only used by the snapshot thread.
+  std::mutex mutex_;            ///< Guards the members below.
   std::condition_variable changed_;
   bool aborted_ = false;
 };

@@ -1,4 +1,4 @@
-// What each call keeps until it is answered.
+// State that each RPC keeps alive until it completes.
 #pragma once
 
 #include "etcd/rpc/call_context.hpp"
@@ -11,7 +11,7 @@
 
 namespace quorate::etcd {
 
-/// Calls keep it until they are answered, so its destructor runs behind the last one.
+/// Every RPC in flight holds a reference, so the destructor runs after the last RPC completes.
 class rpc_service::state {
 public:
   explicit state(std::shared_ptr<rpc_context> shared) : context(std::move(shared)) {
@@ -23,7 +23,7 @@ public:
   state(const state&) = delete;
   state& operator=(const state&) = delete;
 
-  const std::shared_ptr<rpc_context> context; ///< Streams keep it, too.
+  const std::shared_ptr<rpc_context> context; ///< Also shared with streams.
   std::promise<void> all_completed;
 };
 
@@ -33,7 +33,8 @@ bool rpc_service::defer_for_alarm_check(const Request& request, Response& respon
   auto& context = *state_->context;
   if (alarms_checked_ || context.alarms->are_clear())
     return false;
-  const auto& node_client = context.next_client(); // Whoever asks may have no right to that key.
+  // The user may not be allowed to read the alarm key.
+  const auto& node_client = context.next_client();
   context.alarms->check_space(limits_ ? node_client.within(*limits_) : node_client,
                               [shared = state_, requester = requester_, limits = limits_, &request,
                                &response,
@@ -48,8 +49,8 @@ bool rpc_service::defer_for_alarm_check(const Request& request, Response& respon
   return true;
 }
 
-/// A callback for the store's client: `fill(context, found)` writes the response; an error becomes
-/// the call's outcome.
+/// Returns a store callback that completes an RPC: `fill(context, found)` writes the response, and
+/// an error becomes the RPC's status.
 template <class T, class State, class Fill>
 client::callback<T> respond(const std::shared_ptr<State>& state, done_callback on_done, Fill fill) {
   return [state, on_done = std::move(on_done), fill = std::move(fill)](result<T> found) {

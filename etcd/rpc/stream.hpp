@@ -1,5 +1,5 @@
-// A call with many requests and responses. The sender takes the next response when the client has
-// taken the one before, so a client that never reads costs no more than one of them.
+// The interface of a streaming RPC. The sender pulls a response only after the previous one was
+// sent, so it buffers at most one response for a stalled client.
 #pragma once
 
 #include "etcd/rpc/outcome.hpp"
@@ -19,20 +19,20 @@ public:
   virtual void on_request(const Request& request) = 0;
   /// The client sends no more requests; it may still read responses.
   virtual void on_half_close() = 0;
-  /// The next response. None: there is none at the moment, and the `ready_callback` will be called
-  /// once there is one, or the stream is over. It is also called for the first response.
+  /// Returns the next response. After `nullopt`, the `ready_callback` fires when a response or the
+  /// final status is available. It also fires for the first response.
   virtual std::optional<Response> take() = 0;
-  /// Set once all responses are taken and none will follow.
+  /// Returns the final status once the last response has been taken.
   virtual std::optional<outcome> final_outcome() const = 0;
-  /// The `ready_callback` isn't called any more after it returns. Not to be called while holding a
-  /// lock that the `ready_callback` waits for.
+  /// Reports a disconnect; the `ready_callback` is not called after this returns. The caller must
+  /// not hold a lock that the callback needs.
   virtual void on_disconnect() = 0;
 };
 
 template <class Request, class Response>
 using stream_ptr = std::shared_ptr<stream<Request, Response>>;
 
-/// Called on any thread, also within `on_request` and by whoever calls `take`; it mustn't block.
+/// May run on any thread, including inside `on_request` or `take`. Must not block.
 using ready_callback = std::function<void()>;
 
 } // namespace quorate::etcd

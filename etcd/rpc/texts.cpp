@@ -6,7 +6,7 @@ namespace quorate::etcd {
 
 namespace {
 
-/// For errors that etcd has no text for.
+/// Uses quorate's message, for errors that have no etcd equivalent.
 outcome with_quorate_message(status_code code, const error& failure) {
   return {code, "etcdserver: " + (failure.message.empty() ? to_string(failure) : failure.message)};
 }
@@ -30,7 +30,7 @@ constexpr error_mapping auth_error_mappings[] = {
   {errc::root_needed, status_code::invalid_argument, texts::invalid_auth_management},
 };
 
-/// For codes that no error of etcd's stands for alone.
+/// Maps auth errors by table, and all remaining errors by their kind.
 outcome outcome_by_kind(const error& failure) {
   for (const auto& each : auth_error_mappings)
     if (each.code == failure.code)

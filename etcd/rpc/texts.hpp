@@ -1,4 +1,4 @@
-// The texts of etcd's errors. Its clients compare them, so they are the same to the letter.
+// etcd's error messages. Clients compare these strings, so they must match exactly.
 #pragma once
 
 #include "etcd/rpc/outcome.hpp"
@@ -70,11 +70,12 @@ inline outcome refusal(status_code code, std::string_view text) {
   return {code, std::string{text}};
 }
 
-/// An error as clients of etcd understand it. `unavailable` promises that nothing happened, because
-/// some clients repeat a write then.
+/// Maps an error to etcd's status. Returns `unavailable` only if the request had no effect, because
+/// some clients then retry writes.
 outcome outcome_of(const error& failure);
 
-/// Why a watch has ended, or hasn't begun. Clients log in again at some of these texts.
+/// Returns the `cancel_reason` of a cancelled or refused watch. Some reasons make clients log in
+/// again.
 std::string cancel_reason_of(const error& failure);
 
 } // namespace quorate::etcd

@@ -16,12 +16,12 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Etcd limits the entry that it writes to its log: the encoded request and some bytes around it.
+/// etcd limits the size of its log entry: the encoded request plus some overhead.
 constexpr std::size_t log_entry_bytes_max = std::size_t{1536} << 10;
 constexpr std::size_t log_overhead_bytes = 24;
 
 constexpr int operations_max = 128;
-/// Of a transaction with all that are nested in it: what the store takes.
+/// The store's limit for a transaction including all nested transactions.
 constexpr int nested_operations_max = 8 * operations_max;
 
 /// Most requests are so far below the limit that their exact length doesn't matter.
@@ -32,7 +32,7 @@ outcome check_size(const Request& x) {
   return {};
 }
 
-/// A transaction that has yet to be checked, and how many operations the outer ones leave to it.
+/// A transaction awaiting validation, with the operation budget left by its parents.
 struct pending_txn {
   const pb::TxnRequest* request;
   int operations_left;
@@ -129,8 +129,8 @@ comparison to_store(const pb::Compare& request) {
   out.value = request.value();
   const auto number = operand_of(request);
   out.number = static_cast<std::uint64_t>(number);
-  // The store's numbers have no sign, so comparisons with a negative one are replaced: "greater" is
-  // true for all of them, as "unequal" to the number without sign is, and "less" is true for none.
+  // The store compares unsigned numbers. Against a negative operand, "greater" is always true and
+  // "less" always false, which "unequal" and "equal" to the wrapped value reproduce.
   if (number < 0 && out.field != compared_field::value && out.how == relation::greater)
     out.how = relation::unequal;
   else if (number < 0 && out.field != compared_field::value && out.how == relation::less)
@@ -140,8 +140,8 @@ comparison to_store(const pb::Compare& request) {
 
 // -- responses ------------------------------------------------------------------------------------
 
-/// The headers of the responses within a transaction have the store's revision, which rises with
-/// the transaction's first change.
+/// Sets the revisions in a transaction's nested response headers: the old revision before the first
+/// write, and the new revision from then on.
 class inner_headers {
 public:
   void add(pb::ResponseHeader& x, bool changes) {
@@ -326,7 +326,7 @@ void fill(pb::TxnResponse& out, const pb::TxnRequest& request, txn_result from) 
       headers.add(*response.mutable_response_range()->mutable_header(), false);
       fill(*response.mutable_response_range(), operation.request_range(), *found);
     } else {
-      response.mutable_response_txn()->mutable_header(); // Etcd sends it empty, too.
+      response.mutable_response_txn()->mutable_header(); // etcd also sends an empty header.
       enter(operation.request_txn(), *response.mutable_response_txn(),
             std::get<std::shared_ptr<const txn_result>>(step));
     }

@@ -11,19 +11,19 @@
 
 namespace quorate::etcd {
 
-// -- refuses what etcd refuses before it reads the store ------------------------------------------
+// -- request validation, as in etcd ---------------------------------------------------------------
 
 outcome check(const pb::PutRequest& request);
 outcome check(const pb::DeleteRangeRequest& request);
-/// Except for keys that are changed twice, which the store finds.
+/// Does not detect duplicate keys; the store does that.
 outcome check(const pb::TxnRequest& request);
 
 // -- requests -------------------------------------------------------------------------------------
 
-/// Whether it only sets a value, so that the cheaper `client::put` does the same.
+/// Returns whether the request has no options, so that the cheaper `client::put` overload suffices.
 bool only_sets_value(const pb::PutRequest& request);
 
-/// In either branch, however deep.
+/// Returns whether either branch contains a put, at any nesting depth.
 bool has_put(const pb::TxnRequest& request);
 
 put_request to_store(const pb::PutRequest& request);

@@ -1,4 +1,4 @@
-// Who a client is, and whether it may ask for what the store doesn't judge by itself.
+// Authenticates clients, and authorizes the requests that the store does not check itself.
 #include "etcd/rpc/auth/stream_users.hpp"
 #include "etcd/rpc/state.hpp"
 
@@ -42,7 +42,7 @@ void rpc_service::admit(const credentials& presented, admission needed,
 
 void rpc_service::authorize(principal requester, admission needed, bool is_operator,
                             admitted_callback on_admitted) {
-  // Refused here, because a leader of an older release would take it for this node.
+  // Refuse here: a leader of an older release would run the request with this node's privileges.
   if (requester.needs_rights && (requester.by == proof::none || requester.by == proof::invalid)) {
     rpc_service anonymous{state_, requester};
     return on_admitted(
@@ -129,8 +129,7 @@ void rpc_service::admit_keep_alive(const credentials& presented, admitted_callba
   tokens.look_up(presented.token, admit_as);
 }
 
-/// A client that has shown no certificate where one is asked for gets in only while auth is
-/// enabled.
+/// If the port expects a certificate, a client without one is admitted only while auth is enabled.
 void rpc_service::admit_to_member_list(const principal& requester, admitted_callback on_admitted) {
   if (!requester.needs_rights) {
     rpc_service authorized{state_, requester};

@@ -1,4 +1,4 @@
-// How calls of the service Auth are answered: by `access_control`, on a thread that may wait.
+// Helpers for the Auth service, whose RPCs call `access_control` on the blocking thread.
 #pragma once
 
 #include "etcd/rpc/state.hpp"
@@ -11,7 +11,8 @@
 
 namespace quorate::etcd {
 
-/// `ask(rights)` writes the response but for its header, and returns the outcome.
+/// `action` receives an `access_control`, fills the response except for its header, and returns the
+/// status.
 template <class Response, class Ask>
 void rpc_service::handle_auth_rpc(Response& response, done_callback on_done, Ask action) {
   state_->context->blocking_tasks.run([self = state_, &response, rights = access_control{store()},
@@ -23,7 +24,7 @@ void rpc_service::handle_auth_rpc(Response& response, done_callback on_done, Ask
   });
 }
 
-/// `not_granted`: etcd's text for that error in this call.
+/// Maps a result to a status. `not_granted` is this RPC's message for `errc::not_granted`.
 inline outcome outcome_of(const result<void>& done, std::string_view not_granted = {}) {
   if (done)
     return {};

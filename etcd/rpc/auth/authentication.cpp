@@ -1,4 +1,4 @@
-// The service Auth: switching rights on and off, and logging in.
+// etcd's Auth service: enabling and disabling auth, and logging in.
 #include "etcd/rpc/auth/answers.hpp"
 #include "etcd/rpc/auth/signed_tokens.hpp"
 
@@ -8,7 +8,7 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Passwords that wait to be checked: 15 seconds of work, after which their clients have given up.
+/// Limits queued password checks to about 15 seconds of work, after which clients have timed out.
 constexpr std::size_t logins_waiting_max = 256;
 
 /// etcd's Go client logs in before it opens a stream, and gives up the stream unless a failure is

@@ -1,4 +1,4 @@
-// The service Auth: roles and their permissions.
+// etcd's Auth service: roles and their permissions.
 #include "etcd/rpc/auth/answers.hpp"
 #include "etcd/rpc/ranges.hpp"
 
@@ -6,7 +6,7 @@ namespace quorate::etcd {
 
 namespace {
 
-/// The way back from `keys_of`.
+/// Converts a permission to etcd's form, inverting `keys_of`.
 void fill_permission(authpb::Permission& message, const permission& from) {
   const auto& [first, end] = from.keys;
   message.set_permtype(static_cast<authpb::Permission::Type>(static_cast<int>(from.allows) - 1));
@@ -15,7 +15,7 @@ void fill_permission(authpb::Permission& message, const permission& from) {
     message.set_range_end(end.empty() ? std::string(1, '\0') : end);
 }
 
-/// As `keys_of`, but a range from the zero byte on stays as it was written.
+/// Like `keys_of`, but always preserves the start key, even a zero byte.
 key_range permitted_keys(const std::string& key, const std::string& end) {
   return {key, keys_of(key, end).to};
 }

@@ -33,7 +33,7 @@ result<std::string> read_jwt_key(const std::string& path) {
   return out;
 }
 
-/// Both are in PEM.
+/// Derives the PEM public key from a PEM private key.
 result<std::string> public_key_of(const std::string& private_key, const std::string& path) {
   using bio_ptr = std::unique_ptr<BIO, decltype(&BIO_free)>;
   const bio_ptr in{BIO_new_mem_buf(private_key.data(), static_cast<int>(private_key.size())),
@@ -107,7 +107,7 @@ result<std::string> signed_tokens::sign(const principal& holder,
                                           key_bytes(signing_key_),
                                           static_cast<int>(signing_key_.size()))
                                 == 0;
-  // A name with a zero byte would be cut off, and become another user's.
+  // A name with a zero byte would be truncated to another user's name.
   const std::unique_ptr<char, decltype(&std::free)> text{
     is_complete && holder.user.find('\0') == std::string::npos ? jwt_encode_str(made) : nullptr,
     std::free};
@@ -127,11 +127,11 @@ token_state signed_tokens::verify(const std::string& token, bool may_be_expired)
   const auto revision = jwt_get_grant_int(read, "revision");
   const auto expires_s = jwt_get_grant_int(read, "exp");
   const auto now_s = seconds_since_epoch({});
-  // libjwt believes the method that the token names, and would take a public key for a secret.
+  // libjwt trusts the token's algorithm, and would use a public key as an HMAC secret.
   if (jwt_get_alg(read) != method_ || user == nullptr || revision < 1
       || (expires_s <= now_s && !may_be_expired))
     return {};
-  constexpr long day_s = 86'400; // Then it is looked at again.
+  constexpr long day_s = 86'400; // Cached tokens are verified again after a day.
   return {{proof::jwt, user, static_cast<std::uint64_t>(revision) - etcd_revision(0), false},
           std::chrono::seconds{std::min(expires_s - now_s, day_s)}};
 }

@@ -13,7 +13,7 @@
 
 namespace quorate::etcd {
 
-/// etcd counts revisions of rights from 1.
+/// etcd's auth revisions start at 1.
 constexpr std::uint64_t etcd_revision(std::uint64_t auth_revision) noexcept {
   return auth_revision + 1;
 }
@@ -21,13 +21,14 @@ constexpr std::uint64_t etcd_revision(std::uint64_t auth_revision) noexcept {
 /// Thread safety: immutable.
 class signed_tokens {
 public:
-  /// Null if the options name no key. Errors: `invalid_argument`, with the file and what is wrong.
+  /// Loads the keys, or returns null if none is configured. Fails with `invalid_argument`, naming
+  /// the file and the problem.
   static result<std::shared_ptr<const signed_tokens>> open(const token_options& options);
 
   /// Errors: `invalid_argument` if there is no key to sign with.
   result<std::string> sign(const principal& holder, std::chrono::milliseconds ttl) const;
-  /// The holder is `proof::invalid` unless the token has this key's signature, by this method, and
-  /// an end that hasn't come.
+  /// Verifies the signature, algorithm and expiry. On failure, the returned holder is
+  /// `proof::invalid`.
   token_state verify(const std::string& token, bool may_be_expired = false) const;
 
 private:

@@ -10,22 +10,23 @@
 
 namespace quorate::etcd {
 
-/// The same user, whose permissions are checked from now on, but not its password or token.
+/// Returns a principal for the same user whose permissions are still checked, but whose password
+/// and token are not.
 principal name_only_principal(principal requester);
 
-/// Whether no change of a password or of another user invalidates this principal.
+/// Returns whether the principal stays valid when passwords or other users change.
 bool is_permanent(const principal& requester) noexcept;
 
-/// Checks the credentials now, and returns the principal for the rest of the stream's life. While
-/// auth is disabled, that is `who`.
+/// Checks the credentials now, and yields the principal to use for the rest of the stream. While
+/// auth is disabled, that is `requester` unchanged.
 void authenticate_stream(const access_control& access, const principal& requester,
                          std::function<void(const result<principal>&)> done);
 
 /// Whether the client can continue after it has logged in again.
 bool needs_login(const error& failure) noexcept;
 
-/// For a failure after a stream has been admitted. If auth was enabled meanwhile, that is a status
-/// on which clients log in and open the stream again.
+/// Maps a failure on an admitted stream. If auth was enabled meanwhile, returns a status that makes
+/// clients log in and reopen the stream.
 outcome outcome_of_open_stream(const error& failure);
 
 } // namespace quorate::etcd

@@ -8,7 +8,7 @@ namespace quorate::etcd {
 
 namespace {
 
-/// As many as the cluster keeps. One that is forgotten is looked up again.
+/// Matches the cluster's token limit. An evicted token is looked up again.
 constexpr std::size_t cached_tokens_max = 65'536;
 
 } // namespace
@@ -86,7 +86,7 @@ void tokens::add_to_cache(const std::string& token, const token_state& state,
                           cached_token{state.holder, requested_at + state.left, false, false});
 }
 
-/// Without a leader, it keeps the time that it has, and its next use tries again.
+/// Without a leader, the token keeps its current expiry, and its next use retries.
 void tokens::renew(const std::string& token, const principal& holder) {
   auth_.prolong_token(
     token, holder, granted_ttl_,

@@ -1,5 +1,5 @@
-// The tokens that an endpoint makes, and those that it has seen: a request with a known one goes to
-// the store at once. Whether the password behind it still counts is for the store to judge.
+// Issues and caches auth tokens, so that a request with a known token needs no lookup. The store
+// checks whether the token's password is still current.
 #pragma once
 
 #include "etcd/rpc/cluster.hpp"
@@ -15,24 +15,24 @@
 
 namespace quorate::etcd {
 
-/// A simple token that is used is given 1.1 times its time whenever a tenth of that has passed. So
-/// it lives for its time after its last use, at any endpoint, and costs few entries.
+/// A simple token in use is renewed to 1.1 times its TTL whenever a tenth of the TTL has passed. It
+/// thus lasts a full TTL after its last use on any endpoint, at the cost of few log entries.
 ///
 /// Thread safety: all methods may be called from any thread.
 class tokens : public std::enable_shared_from_this<tokens> {
 public:
   tokens(access_control rights, const cluster& backend);
 
-  /// Waits for the cluster.
+  /// Issues a token for `holder`. May block on the cluster.
   result<std::string> issue(const principal& holder);
 
-  /// None: the cluster has to be asked, by `look_up`.
+  /// Returns the token's user, or `nullopt` on a cache miss; then call `look_up`.
   std::optional<principal> holder_of(const std::string& token);
   void look_up(const std::string& token, client::callback<principal> done);
 
-  /// The user of a token that is good for keep-alives even if it is not for other requests: a JWT
-  /// that has expired, or a simple token that a new password has revoked while this endpoint knew
-  /// it. Counts as a use of a simple token. None: as `holder_of`.
+  /// Returns the token's user for a keep-alive. Also accepts an expired JWT, or a cached simple
+  /// token that a password change revoked. Counts as a use of a simple token. Returns `nullopt` for
+  /// an uncached or invalid token.
   std::optional<std::string> use_for_keep_alive(const std::string& token);
 
 private:
@@ -52,7 +52,7 @@ private:
   const std::chrono::milliseconds ttl_;
   const std::chrono::milliseconds granted_ttl_;
   const std::shared_ptr<const signed_tokens> signer_;
-  std::mutex mutex_; ///< Guards `known_`.
+  std::mutex mutex_; ///< Guards `cache_`.
   std::unordered_map<std::string, cached_token> cache_;
 };
 

@@ -1,4 +1,4 @@
-// The service Auth: users.
+// etcd's Auth service: user management.
 #include "etcd/rpc/auth/answers.hpp"
 #include "web/base64.hpp"
 

@@ -1,5 +1,4 @@
-// The service Election. Most clients make their elections of transactions and watches, and never
-// call it.
+// etcd's Election service. Most clients build elections from transactions and watches instead.
 #include "etcd/rpc/auth/stream_users.hpp"
 #include "etcd/rpc/locks/lock_call.hpp"
 #include "etcd/rpc/ranges.hpp"
@@ -37,7 +36,7 @@ comparison still_leads(const elections::LeaderKey& leader) {
   return out;
 }
 
-/// Etcd gives its errors of elections no code.
+/// etcd reports election errors with the status code UNKNOWN.
 outcome not_leader() {
   return {status_code::unknown, "election: not leader"};
 }
@@ -48,10 +47,10 @@ outcome no_leader_key() {
 
 struct election_result {
   std::optional<key_value> leader;
-  revision store_revision{}; ///< Of the store.
+  revision store_revision{};
 };
 
-/// The oldest of the keys that belong to the election.
+/// Picks the leader: the oldest key that belongs to the election.
 election_result result_of(range_result candidates, const std::string& name) {
   election_result out{{}, candidates.at};
   for (auto& each : candidates.entries)
@@ -60,8 +59,8 @@ election_result result_of(range_result candidates, const std::string& name) {
   return out;
 }
 
-/// The oldest key is enough, unless it belongs to another election, whose name begins with this
-/// one's.
+/// Reads only the oldest key, and falls back to all keys if that key belongs to a nested election
+/// name.
 void find_leader(client store, const std::string& name,
                  const client::callback<election_result>& on_found) {
   range_options oldest;
@@ -80,7 +79,7 @@ void find_leader(client store, const std::string& name,
     });
 }
 
-/// Sends the leader's key, each time that somebody else is elected or the leader's value changes.
+/// Sends the leader's key whenever the leader or its value changes.
 class leader_observation : public observe_stream,
                            public closable,
                            public std::enable_shared_from_this<leader_observation> {
@@ -107,7 +106,7 @@ public:
                   });
   }
   void on_half_close() override {
-    // It goes on until the client has gone.
+    // The stream continues until the client disconnects.
   }
   std::optional<elections::LeaderResponse> take() override {
     return responses_.take();
@@ -179,9 +178,9 @@ private:
   const std::shared_ptr<rpc_context> context_;
   client client_;
   response_queue<elections::LeaderResponse> responses_;
-  std::mutex mutex_; ///< Of what follows.
+  std::mutex mutex_; ///< Guards the members below.
   std::string name_;
-  revision sent_revision_{}; ///< Of the leader's key, in the last response.
+  revision sent_revision_{}; ///< The leader key's mod revision in the last response.
   std::shared_ptr<quorate::watch> changes_;
   bool disconnected_ = false;
 };

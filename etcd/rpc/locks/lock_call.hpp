@@ -1,6 +1,5 @@
-// Lock and Campaign: a call with one request and one response, which may take long. Its client may
-// go meanwhile, and then its key has to be erased; so the call is a stream to whoever sends its
-// response.
+// Lock and Campaign: long-running unary RPCs. They are implemented as streams so that the client's
+// key can be deleted if it disconnects while waiting.
 #pragma once
 
 #include "etcd/rpc/call_context.hpp"
@@ -58,7 +57,7 @@ public:
       });
   }
   void on_half_close() override {
-    // The response follows all the same.
+    // The response is still sent.
   }
 
   std::optional<Response> take() override {
@@ -100,9 +99,10 @@ private:
   const request_translator to_lock_;
   const response_maker to_response_;
   response_queue<Response> responses_;
-  std::mutex mutex_;                  ///< Of what follows.
-  bool started_ = false;              ///< Only the first request counts.
-  std::shared_ptr<queued_lock> lock_; ///< Until the client has the response, or has gone.
+  std::mutex mutex_;     ///< Guards the members below.
+  bool started_ = false; ///< Requests after the first are ignored.
+  /// Held until the response is taken or the client disconnects.
+  std::shared_ptr<queued_lock> lock_;
 };
 
 } // namespace quorate::etcd

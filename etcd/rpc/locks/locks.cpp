@@ -1,4 +1,4 @@
-// The service Lock. Most clients make their locks of transactions and watches, and never call it.
+// etcd's Lock service. Most clients build locks from transactions and watches instead.
 #include "etcd/rpc/locks/lock_call.hpp"
 #include "etcd/rpc/state.hpp"
 

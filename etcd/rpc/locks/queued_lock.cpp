@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::chrono::seconds default_lease_ttl{60};
 
-/// Etcd gives this error no code.
+/// etcd reports this error with the status code UNKNOWN.
 outcome session_expired() {
   return {status_code::unknown, "mutex: session is expired"};
 }
@@ -53,7 +53,7 @@ void queued_lock::enqueue(lease_id lease) {
                              }));
 }
 
-/// Reads the key, because the header of the response has the store's revision.
+/// Reads the key to obtain the store revision for the response header.
 void queued_lock::on_acquired(const result<fencing_token>& held) {
   if (!held) {
     const auto& failure = held.error();

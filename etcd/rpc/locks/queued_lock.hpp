@@ -1,5 +1,5 @@
-// A lock for a client of etcd, whose lease isn't kept alive here. It is the same lock as the
-// store's client takes, so both kinds of clients exclude each other.
+// Acquires a lock for an etcd client, which renews the lease itself. Uses the native client's lock,
+// so both kinds of clients exclude each other.
 #pragma once
 
 #include "etcd/rpc/call_context.hpp"
@@ -18,18 +18,18 @@ namespace quorate::etcd {
 
 struct lock_request {
   std::string name;
-  std::string value; ///< Of the own key.
-  lease_id lease{};  ///< None: one of a minute, as with etcd.
+  std::string value; ///< The value stored in the requester's key.
+  lease_id lease{};  ///< If zero, a 60 s lease is granted, as in etcd.
 };
 
 struct lock_grant {
   std::string key;
-  revision created{}; ///< Of the key.
+  revision created{}; ///< The key's create revision.
   lease_id lease{};
-  revision store_revision{}; ///< Of the store, when the key was found to hold the lock.
+  revision store_revision{}; ///< The revision at which ownership was confirmed.
 };
 
-/// Thread safety: all methods may be called from any thread, and none of them waits.
+/// Thread safety: all methods are thread-safe and non-blocking.
 class queued_lock : public std::enable_shared_from_this<queued_lock> {
 public:
   using granted_callback = std::function<void(const outcome&, const lock_grant&)>;
@@ -38,9 +38,9 @@ public:
   queued_lock(client store, lock_request request, granted_callback on_granted);
 
   void start();
-  /// The client has the response: the lock ends with its lease, or when its key is erased.
+  /// Hands the lock to the client. It stays held until its lease expires or its key is deleted.
   void detach();
-  /// The client has gone: its key is erased, also if it doesn't hold the lock yet.
+  /// Deletes the client's key after a disconnect, even if the lock is not yet acquired.
   void release();
 
 private:
@@ -53,7 +53,7 @@ private:
   const lock_request request_;
   const granted_callback on_granted_;
 
-  std::mutex mutex_; ///< Of what follows.
+  std::mutex mutex_; ///< Guards the members below.
   lock_grant grant_;
   std::optional<quorate::lock> lock_;
   bool released_ = false;

@@ -29,7 +29,7 @@ void cancel_watch(pb::WatchResponse& message, const error& reason) {
   message.set_canceled(true);
   if (reason.code == errc::compacted) {
     message.set_compact_revision(static_cast<std::int64_t>(reason.at.value));
-    message.mutable_header()->set_revision(0); // As etcd's.
+    message.mutable_header()->set_revision(0); // Matches etcd.
   } else if (reason.code != errc::none) {
     message.set_cancel_reason(cancel_reason_of(reason));
   }

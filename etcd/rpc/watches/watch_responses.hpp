@@ -1,4 +1,4 @@
-// Translates between etcd's messages about watches and those of a `watch_multiplexer`.
+// Converts between etcd's watch messages and the types of `watch_multiplexer`.
 //
 // Thread safety: functions without shared state.
 #pragma once
@@ -12,10 +12,10 @@
 namespace quorate::etcd {
 
 watch_creation to_store(const pb::WatchCreateRequest& request);
-/// None: it asks for nothing.
+/// Returns `nullopt` for an empty request.
 std::optional<watch_request> request_of(const pb::WatchRequest& request);
 
-/// `known` takes note of its revision.
+/// Converts a response, and records its revision in `known`.
 pb::WatchResponse to_message(watch_response response, headers& known);
 
 } // namespace quorate::etcd

@@ -1,4 +1,4 @@
-// The service Watch: connects a `watch_multiplexer` to the store and to the client's stream.
+// etcd's Watch service: connects a `watch_multiplexer` to the store and to the client's stream.
 #include "etcd/rpc/auth/stream_users.hpp"
 #include "etcd/rpc/response_queue.hpp"
 #include "etcd/rpc/state.hpp"
@@ -24,8 +24,8 @@ stream_settings settings_of(const cluster& backend) {
   return out;
 }
 
-/// Thread safety: as `stream`. The store's client is never called under the lock, and no watch of
-/// it is destroyed there, because both may call back.
+/// Thread safety: same as `stream`. Store requests and watch destructors may call back, so neither
+/// runs under the lock.
 class multiplexed_watches : public watch_stream,
                             public closable,
                             public std::enable_shared_from_this<multiplexed_watches> {
@@ -77,9 +77,9 @@ private:
 
   struct open_state {
     watch_multiplexer watches;
-    std::map<std::uint64_t, source_ptr> sources; ///< Open watches of the store, by their opening.
+    std::map<std::uint64_t, source_ptr> sources; ///< Open store watches, by generation.
 
-    // The watch of the store that an action is about; null: none.
+    // These overloads return the store watch that an action refers to, or null.
     source_ptr source_for(const close_watch& x) {
       return std::move(sources.extract(x.source.generation).mapped());
     }
@@ -95,7 +95,7 @@ private:
     }
   };
 
-  /// `event` tells the multiplexer what has happened.
+  /// Applies `event` to the multiplexer under the lock, then performs the resulting actions.
   template <class Event>
   void handle(Event event) {
     std::vector<std::pair<watch_action, source_ptr>> actions;
@@ -121,8 +121,8 @@ private:
       std::visit([&](auto& action) { this->perform(action, each.second); }, each.first);
   }
 
-  /// The sender encodes a response on the thread that tells it. That may be the node's, which has
-  /// no time for a million events.
+  /// The sender encodes responses on the notifying thread. Large responses move to the timer
+  /// thread, so that they cannot stall the node.
   void notify() {
     if (responses_.bytes() <= stream_settings{}.response_bytes_max)
       return responses_.notify();
@@ -132,7 +132,7 @@ private:
     });
   }
 
-  /// A callback that handles `event` with its arguments, unless the stream is gone by then.
+  /// Returns a callback that applies `event` to its arguments if the stream still exists.
   template <class... Args, class Event>
   auto handler(Event event) {
     return [self = weak_from_this(), event](Args... args) {
@@ -141,7 +141,8 @@ private:
     };
   }
 
-  /// Clients take a cancelled watch for final, but resume all watches of a stream that has failed.
+  /// Fails the whole stream if a new login is needed: clients treat a cancelled watch as final, but
+  /// resume the watches of a failed stream.
   template <class T, class Callback>
   client::callback<T> unless_login_needed(Callback next) {
     return [self = weak_from_this(), next](result<T> found) {
@@ -152,7 +153,7 @@ private:
     };
   }
 
-  /// Closes the stream. Its watches are destroyed with the result, without the lock.
+  /// Closes the stream and returns its state, so that the watches are destroyed outside the lock.
   std::optional<open_state> take_state() {
     const std::lock_guard guard{mutex_};
     return std::exchange(open_, std::nullopt);
@@ -190,7 +191,7 @@ private:
   }
 
   void perform(const close_watch&, const source_ptr&) {
-    // It ends with its last pointer.
+    // Dropping the last reference closes the watch.
   }
 
   void perform(const acknowledge_batch& action, const source_ptr& source) {
@@ -219,12 +220,12 @@ private:
 
   const std::shared_ptr<rpc_context> context_;
   const principal requester_;
-  client client_;      ///< With the credentials that the stream was opened with.
-  client user_client_; ///< For the same user, whatever becomes of its password.
+  client client_;      ///< Uses the credentials with which the stream was opened.
+  client user_client_; ///< Acts as the same user, but survives password changes.
   response_queue<watch_response> responses_;
 
-  std::mutex mutex_;               ///< Of what follows.
-  std::optional<open_state> open_; ///< None: the stream is closed.
+  std::mutex mutex_;               ///< Guards the members below.
+  std::optional<open_state> open_; ///< Empty once the stream is closed.
 };
 
 } // namespace

@@ -1,4 +1,4 @@
-// How the events of a stream's watches become responses, as fast as the client takes them.
+// Turns watch events into responses, with backpressure from the client.
 #include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
 #include "runtime/base/mutants.hpp"
 
@@ -18,7 +18,7 @@ std::size_t size_upper_bound(const key_event& event) {
   return watcher(event.now) + (event.before ? watcher(*event.before) : 0);
 }
 
-/// Several responses of `bytes` at most, or of one event.
+/// Splits a response into fragments of at most `bytes`, each with at least one event.
 std::vector<watch_response> split_into_fragments(watch_response whole, std::size_t bytes) {
   std::vector<watch_response> out;
   for (auto& event : whole.events) {
@@ -50,7 +50,7 @@ void watch_multiplexer::on_batch(const watch_source& source,
   advance_progress_query();
 }
 
-/// Sends its updates, as far as it may.
+/// Sends the watch's updates, unless the queue is full or a progress query holds them back.
 void watch_multiplexer::forward(entry& watcher) {
   auto& updates = watcher.updates;
   const auto first = std::find_if(updates.begin(), updates.end(),
@@ -72,7 +72,8 @@ void watch_multiplexer::forward(entry& watcher) {
     acknowledge(watcher);
 }
 
-/// Events of one revision go into one response, and so do those of one batch as far as they fit.
+/// Adds events to the pending response. A revision is never split; a batch is combined up to the
+/// size limit.
 void watch_multiplexer::add_events(entry& watcher, watch_update update) {
   if (!update.events.empty()) {
     std::size_t bytes = 0;
@@ -103,7 +104,7 @@ void watch_multiplexer::send_pending(entry& watcher) {
     send(std::move(each));
 }
 
-/// It has sent all that it has, and asks for more.
+/// Requests the next batch after all of the watch's updates have been queued.
 void watch_multiplexer::acknowledge(entry& watcher) {
   watcher.awaits_batch = true;
   if (query_ && !has_reached(watcher, query_->target))
@@ -111,21 +112,21 @@ void watch_multiplexer::acknowledge(entry& watcher) {
   actions_.emplace_back(acknowledge_batch{source_of(watcher)});
 }
 
-// -- a client that is slow ------------------------------------------------------------------------
+// -- backpressure ---------------------------------------------------------------------------------
 
 bool watch_multiplexer::is_full() const noexcept {
   return queued_bytes_ > settings_.queued_bytes_max;
 }
 
-/// `next`: of the first event that it doesn't send. It goes on there, and not behind the last one
-/// that it has sent: after a long silence, the history between them may be gone.
+/// Pauses the watch at `next`, the revision of its first unsent event. It resumes there and not
+/// after its last sent event, because the history in between may have been compacted.
 void watch_multiplexer::pause(entry& watcher, revision next) {
   if (mutated(mutant::stream_resumes_behind_a_gap))
     ++next.value;
   if (!mutated(mutant::stream_resumes_at_its_last_event))
     watcher.sent_up_to = revision{next.value - 1};
   watcher.updates.clear();
-  watcher.pending = std::vector<key_event>{}; // With its memory.
+  watcher.pending = std::vector<key_event>{}; // Also frees the capacity.
   watcher.pending_bytes = 0;
   watcher.is_partial = false;
   close(watcher);

@@ -1,4 +1,4 @@
-// What a client of the service Watch asks and is answered, without protobuf.
+// Requests and responses of the Watch service, as plain structs without protobuf.
 #pragma once
 
 #include <quorate/range.hpp>
@@ -14,27 +14,27 @@
 
 namespace quorate::etcd {
 
-/// The id in responses that belong to all watches, or to one that was refused.
+/// The watch id in responses that concern all watches or a refused watch.
 inline constexpr std::int64_t no_watch = -1;
 
 struct watch_creation {
-  std::int64_t id = 0; ///< Zero: any that is free.
+  std::int64_t id = 0; ///< Zero lets the server choose an id.
   key_range keys;
   watch_options options;
-  bool allows_fragments = false; ///< The client joins the parts of a long response.
-  bool reports_progress = false; ///< Regularly, while it has no events.
+  bool allows_fragments = false; ///< The client can reassemble fragmented responses.
+  bool reports_progress = false; ///< Send periodic progress notifications while idle.
 };
 struct watch_cancellation {
   std::int64_t id = 0;
 };
-/// How far have all watches come?
+/// Requests the revision that all watches of the stream have reached.
 struct progress_request {};
 
 using watch_request = std::variant<watch_creation, watch_cancellation, progress_request>;
 
 enum class response_kind : std::uint8_t {
   created,
-  range_empty, ///< In place of `created`, as are the next two.
+  range_empty, ///< This and the next two are failures sent instead of `created`.
   id_taken,
   refused,
   events,
@@ -45,12 +45,13 @@ enum class response_kind : std::uint8_t {
 struct watch_response {
   response_kind kind = response_kind::progress;
   std::int64_t id = no_watch;
-  /// The revision behind which a client that loses its stream goes on. None: it isn't for that.
+  /// The revision after which a reconnecting client resumes. Empty if this response sets no resume
+  /// point.
   std::optional<revision> resume_revision{};
-  error reason{}; ///< With `refused`; with `canceled`, unless the client has asked for that.
+  error reason{}; ///< Set for `refused`, and for `canceled` unless the client cancelled.
   std::vector<key_event> events{};
-  bool is_fragment = false; ///< The next response goes on with it.
-  std::size_t bytes = 0;    ///< At most, without the header.
+  bool is_fragment = false; ///< More fragments follow.
+  std::size_t bytes = 0;    ///< Upper bound of the size, excluding the header.
 };
 
 } // namespace quorate::etcd

@@ -1,4 +1,4 @@
-// How the watches of a stream begin and end.
+// Creates, opens and cancels the watches of a stream.
 #include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
 
 #include "runtime/base/mutants.hpp"
@@ -70,7 +70,7 @@ void watch_multiplexer::refuse(response_kind kind) {
   send_create_responses();
 }
 
-/// `wanted`, or any id for 0. `no_watch`: that id is taken.
+/// Returns the requested id, or an unused id for 0. Returns `no_watch` if the id is taken.
 std::int64_t watch_multiplexer::allocate_id(std::int64_t wanted) {
   if (wanted != 0)
     return entries_.count(wanted) == 0 ? wanted : no_watch;
@@ -95,8 +95,8 @@ void watch_multiplexer::cancel(std::int64_t id) {
   send_create_responses();
 }
 
-/// Sends the responses of all requests before the first that has none yet. Their watches may send
-/// events from then on.
+/// Sends create responses in request order, up to the first request that is still pending. Their
+/// watches may then send events.
 void watch_multiplexer::send_create_responses() {
   while (!creations_.empty() && !creations_.begin()->second.responses.empty()) {
     const auto first = creations_.extract(creations_.begin());
@@ -104,7 +104,7 @@ void watch_multiplexer::send_create_responses() {
       send(std::move(each));
     const auto found = entries_.find(first.mapped().id);
     if (found == entries_.end() || found->second.sequence != first.key())
-      continue; // It has ended, and a later one may have its id.
+      continue; // The watch was removed, and its id may have been reused.
     found->second.created_sent = true;
     if (!mutated(mutant::stream_progress_awaits_a_batch))
       note_progress(found->second);
@@ -112,7 +112,7 @@ void watch_multiplexer::send_create_responses() {
   }
 }
 
-// -- openings -------------------------------------------------------------------------------------
+// -- store watches --------------------------------------------------------------------------------
 
 watch_source watch_multiplexer::source_of(const entry& x) {
   return {x.request.id, x.generation};
@@ -150,7 +150,7 @@ void watch_multiplexer::erase(entry& erased) {
 }
 
 void watch_multiplexer::on_opened(const watch_source& source, const result<revision>& from) {
-  auto* found = find(source); // Null: it was canceled meanwhile.
+  auto* found = find(source); // Null if the watch was canceled meanwhile.
   if (found != nullptr && from)
     open_succeeded(*found, *from);
   else if (found != nullptr)
@@ -165,14 +165,14 @@ void watch_multiplexer::open_succeeded(entry& watcher, revision from) {
   if (watcher.created_sent)
     return acknowledge(watcher);
   watcher.sent_up_to = revision{from.value - 1};
-  // Without history, clients take the header's revision for the last one before the first event.
+  // Without a start revision, clients assume that events begin right after the header's revision.
   const auto at = watcher.request.options.from ? std::nullopt : watcher.sent_up_to;
   creations_.at(watcher.sequence)
     .responses.push_back({response_kind::created, watcher.request.id, at});
   send_create_responses();
 }
 
-/// Without a leader, it is tried again until there is one.
+/// Retries while the cluster is unreachable; other errors cancel or refuse the watch.
 void watch_multiplexer::open_failed(entry& watcher, const error& reason) {
   if (kind_of(reason.code) == error_kind::unreachable && reason.code != errc::shutting_down) {
     actions_.emplace_back(start_timer{settings_.retry_delay, reopening_due{source_of(watcher)}});

@@ -1,6 +1,6 @@
-// What a stream of etcd's service Watch does: many watches of one client, whose responses share a
-// connection. Pure: requests of the client, answers of the store and timers in, responses and what
-// to ask the store out. `watch_stream.cpp` connects it to all three, and so does the simulator.
+// The state machine of an etcd Watch stream, which carries many watches of one client. It does no
+// I/O: client requests, store replies and timers go in; responses and store actions come out.
+// Driven by `watch_stream.cpp` and by the simulator.
 #pragma once
 
 #include "etcd/rpc/watches/pure/watch_messages.hpp"
@@ -20,30 +20,32 @@
 namespace quorate::etcd {
 
 struct stream_settings {
-  /// Of responses that the client hasn't taken: with more, watches pause until half of it is left.
+  /// Watches pause when unread responses exceed this size, and resume at half of it.
   std::size_t queued_bytes_max = std::size_t{4} << 20;
-  /// Most clients take no longer message than 4 MiB, with its header. One revision may be longer.
+  /// Most clients reject messages above 4 MiB, including the header. A single revision may exceed
+  /// this limit.
   std::size_t response_bytes_max = (std::size_t{4} << 20) - 256;
-  /// As long as etcd's requests, which every client can receive.
+  /// Equals etcd's request size limit, which every client can receive.
   std::size_t fragment_bytes = std::size_t{1536} << 10;
   std::chrono::milliseconds report_interval{5'000};
-  /// Until a watch that found no node is opened again.
+  /// Backoff before reopening a watch that could not reach any node.
   std::chrono::milliseconds retry_delay{100};
-  /// How long events wait so that all watches are at one revision for a response of progress.
+  /// Maximum time to hold back events so that all watches reach the same revision for a progress
+  /// response.
   std::chrono::milliseconds hold_timeout{100};
 };
 
-/// One opening of a watch of the store. A watch that has paused, or has found no node, is opened
-/// again; what comes from an earlier opening is ignored.
+/// Identifies one generation of a store watch. A watch is reopened after a pause or a failed open;
+/// results from earlier generations are ignored.
 struct watch_source {
-  std::int64_t id = 0; ///< Of the client's watch.
+  std::int64_t id = 0; ///< The client's watch id.
   std::uint64_t generation = 0;
 };
 
-/// Why the store's newest revision is asked for.
+/// The reason for querying the store's newest revision.
 enum class progress_purpose {
-  request, ///< The client has asked how far its watches are.
-  reports  ///< It is time for the regular reports.
+  request, ///< The client sent a progress request.
+  reports  ///< Periodic progress notifications are due.
 };
 
 struct reopening_due {
@@ -55,9 +57,9 @@ struct hold_expired {
 };
 using watch_timer = std::variant<reopening_due, reports_due, hold_expired>;
 
-// -- what its owner is to do ----------------------------------------------------------------------
+// -- actions for the owner to perform -------------------------------------------------------------
 
-/// Answered by `on_opened`.
+/// Opens a store watch. Pass the result to `on_opened`.
 struct open_watch {
   watch_source source;
   key_range keys;
@@ -67,20 +69,20 @@ struct open_watch {
 struct close_watch {
   watch_source source;
 };
-/// The last batch was taken. Answered by `on_batch`.
+/// Acknowledges the last batch. Pass the next batch to `on_batch`.
 struct acknowledge_batch {
   watch_source source;
 };
-/// An update without events is to come when the watch has reached that revision.
+/// Requests an empty update once the watch reaches the given revision.
 struct request_progress {
   watch_source source;
   revision target;
 };
-/// Linearizably. Answered by `on_newest_revision`.
+/// Reads the newest revision linearizably. Pass the result to `on_newest_revision`.
 struct query_newest_revision {
   progress_purpose purpose;
 };
-/// Answered by `on_timer`.
+/// Starts a timer. Call `on_timer` when it fires.
 struct start_timer {
   std::chrono::milliseconds delay;
   watch_timer timer;
@@ -88,66 +90,65 @@ struct start_timer {
 using watch_action = std::variant<open_watch, close_watch, acknowledge_batch, request_progress,
                                   query_newest_revision, start_timer>;
 
-/// Each watch asks the store for the next events as soon as it has queued the last ones. When some
-/// megabytes wait for the client, the watch of the store is closed and opened again, from where it
-/// was, once the client has read most of them. So a client that never reads costs no more than
-/// that, and slows down nobody else.
+/// Each watch requests its next batch as soon as the previous batch is queued. When the queue
+/// exceeds its limit, the store watch is closed, and reopened at the same position once the client
+/// catches up. A stalled client therefore uses bounded memory and does not slow other clients.
 ///
-/// Thread safety: none; one owner. Complexity: O(log n) in the watches for each batch, O(n) for
-/// progress of all.
+/// Thread safety: not thread-safe. Complexity for n watches: O(log n) per batch, O(n) per progress
+/// request.
 class watch_multiplexer {
 public:
   explicit watch_multiplexer(const stream_settings& with = {}) : settings_(with) {
     // nop
   }
 
-  // -- what happens
+  // -- inputs
   void on_request(watch_request request);
-  /// The client has taken a response of so many `watch_response::bytes`.
+  /// Reports that the client consumed a response; `bytes` is its `watch_response::bytes`.
   void on_taken(std::size_t bytes);
-  /// `from`: its first event may be of that revision.
+  /// Reports the result of `open_watch`; `from` is the watch's start revision.
   void on_opened(const watch_source& source, const result<revision>& from);
   void on_batch(const watch_source& source, result<std::vector<watch_update>> batch);
-  /// Zero: there was no answer.
+  /// A zero `newest` means that the query failed.
   void on_newest_revision(progress_purpose purpose, revision newest);
   void on_timer(const watch_timer& timer);
 
-  // -- what is to be done since the last call; responses in their order
+  // -- outputs since the last call, in order
   std::vector<watch_response> take_responses();
   std::vector<watch_action> take_actions();
 
 private:
   struct entry {
-    watch_creation request;       ///< With the id that it has got.
-    std::uint64_t sequence = 0;   ///< Of its request; ids are used again.
-    bool created_sent = false;    ///< Its `created` is queued.
-    std::uint64_t generation = 0; ///< The newest one.
+    watch_creation request;       ///< The create request, with the assigned id.
+    std::uint64_t sequence = 0;   ///< Unique per create request, unlike the id.
+    bool created_sent = false;    ///< The `created` response has been queued.
+    std::uint64_t generation = 0; ///< Identifies the current store watch.
     bool is_open = false;
     bool awaits_batch = false;
-    std::vector<watch_update> updates; ///< Of the last batch, as far as they are held back.
+    std::vector<watch_update> updates; ///< Updates of the last batch that are held back.
     std::vector<key_event> pending;    ///< Events of the next response.
     std::size_t pending_bytes = 0;
-    bool is_partial = false; ///< More events of the last one's revision will follow.
-    /// All events up to it are queued. None: it has never been open.
+    bool is_partial = false; ///< More events of the last pending revision will follow.
+    /// All events up to this revision are queued. Empty until the watch first opens.
     std::optional<revision> sent_up_to;
-    bool had_events = false;  ///< Since the last report.
-    revision report_due_at{}; ///< A report follows when `sent_up_to` reaches it.
+    bool had_events = false;  ///< Events were sent since the last progress notification.
+    revision report_due_at{}; ///< Progress is reported when `sent_up_to` reaches this revision.
   };
 
-  /// Requests for watches are answered in their order.
+  /// Holds the responses to a create request, so that they are sent in request order.
   struct pending_creation {
     std::int64_t id = no_watch;
-    std::vector<watch_response> responses; ///< None: the store hasn't opened the watch yet.
+    std::vector<watch_response> responses; ///< Empty until the store has opened the watch.
   };
 
-  /// The client has asked for the progress of all watches: it is answered when none is behind `at`.
+  /// A pending progress request, which completes when every watch has reached `target`.
   struct progress_query {
     revision target{};
     std::set<std::int64_t> lagging;
-    std::uint64_t hold_id = 0; ///< While it isn't zero, nothing beyond `at` is sent.
+    std::uint64_t hold_id = 0; ///< While nonzero, events after `target` are held back.
   };
 
-  // -- requests and openings: watch_multiplexer.cpp
+  // -- requests and store watches: watch_multiplexer.cpp
   void create(watch_creation wanted);
   void refuse(response_kind kind);
   void cancel(std::int64_t id);
@@ -188,18 +189,18 @@ private:
 
   stream_settings settings_;
   std::map<std::int64_t, entry> entries_;
-  std::map<std::uint64_t, pending_creation> creations_; ///< By the numbers of their requests.
-  std::set<std::int64_t> paused_;                       ///< Until the client has taken more.
-  std::set<std::int64_t> held_;                         ///< Those with `updates`.
+  std::map<std::uint64_t, pending_creation> creations_; ///< Keyed by sequence number.
+  std::set<std::int64_t> paused_;                       ///< Watches paused by backpressure.
+  std::set<std::int64_t> held_;                         ///< Watches with held-back updates.
   std::size_t queued_bytes_ = 0;
-  revision reported_revision_{}; ///< The highest `at` of all responses.
+  revision reported_revision_{}; ///< The highest resume revision sent so far.
   std::optional<progress_query> query_;
-  bool progress_requested_ = false;             ///< And not answered yet.
-  bool progress_requested_again_ = false;       ///< Once more, meanwhile.
-  std::uint64_t progress_request_sequence_ = 0; ///< The number of the last request before it.
+  bool progress_requested_ = false;             ///< A progress request is pending.
+  bool progress_requested_again_ = false;       ///< Another request arrived meanwhile.
+  std::uint64_t progress_request_sequence_ = 0; ///< `last_sequence_` when progress was requested.
   bool reports_scheduled_ = false;
   std::int64_t next_id_ = 0;
-  std::uint64_t last_sequence_ = 0; ///< Of requests, openings and holds.
+  std::uint64_t last_sequence_ = 0; ///< Numbers requests, generations and holds.
   std::vector<watch_response> responses_;
   std::vector<watch_action> actions_;
 };

@@ -1,6 +1,5 @@
-// How a stream says how far its watches have come. A client that loses its stream goes on behind
-// the revision that it was told last. So that revision is never ahead of an event that is yet to be
-// sent, nor behind one that was sent, nor before the watch's beginning.
+// Progress notifications. A reconnecting client resumes after the last reported revision, so that
+// revision must never skip an unsent event, precede a sent event, or precede the watch's start.
 #include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
 #include "runtime/base/mutants.hpp"
 
@@ -9,12 +8,12 @@
 
 namespace quorate::etcd {
 
-/// Whether the client knows of the watch, and has all its events up to there.
+/// Returns whether the watch's `created` response and all its events up to `at` have been queued.
 bool watch_multiplexer::has_reached(const entry& x, revision at) {
   return (x.created_sent || mutated(mutant::stream_reports_before_created)) && x.sent_up_to >= at;
 }
 
-/// As with etcd, a watch from a revision to come has no progress until the store is there.
+/// As in etcd, a watch on a future revision reports no progress until the store reaches it.
 bool watch_multiplexer::starts_after(const entry& x, revision at) {
   return x.request.options.from.value > at.value + 1;
 }
@@ -31,7 +30,7 @@ void watch_multiplexer::on_newest_revision(progress_purpose purpose, revision ne
   advance_progress_query();
 }
 
-/// To be called when the watch may have come further.
+/// Call whenever the watch's position may have advanced.
 void watch_multiplexer::note_progress(entry& watcher) {
   if (watcher.report_due_at && has_reached(watcher, watcher.report_due_at)) {
     watcher.report_due_at = revision{};
@@ -41,10 +40,10 @@ void watch_multiplexer::note_progress(entry& watcher) {
     query_->lagging.erase(watcher.request.id);
 }
 
-// -- of all watches, when the client asks ---------------------------------------------------------
+// -- progress requests ----------------------------------------------------------------------------
 
-/// All events that are committed by now have to be sent before the response. A client that asks
-/// again before it has the response gets one more response for all those requests.
+/// Starts a progress query; all events committed so far must precede its response. Requests that
+/// arrive meanwhile are coalesced into one further response.
 void watch_multiplexer::query_progress() {
   if (std::exchange(progress_requested_, true)) {
     progress_requested_again_ = true;
@@ -64,15 +63,15 @@ void watch_multiplexer::set_progress_target(revision target) {
     }
 }
 
-/// The response is for all watches, also for one that begins after the request.
+/// Adds a new watch to the pending query, whose response covers all watches.
 void watch_multiplexer::await_progress(entry& watcher) {
   if (query_ && !mutated(mutant::stream_progress_overlooks_newcomer))
     query_->lagging.insert(watcher.request.id);
 }
 
-/// The last step of whatever happens. While some watches have caught up, others may have sent later
-/// events. Then all have to come to the latest of those, and for a moment none goes beyond it: else
-/// they might never meet.
+/// Runs after each input. If some watches sent later events while others caught up, raises the
+/// target to the latest reported revision. Newer events are briefly held back, or the watches might
+/// never converge.
 void watch_multiplexer::advance_progress_query() {
   while (query_ && query_->lagging.empty()) {
     if (reported_revision_ > query_->target && !mutated(mutant::stream_progress_steps_back))
@@ -87,7 +86,8 @@ void watch_multiplexer::advance_progress_query() {
   }
 }
 
-/// Not if a watch begins later. If that one is younger than the question, the store may be there.
+/// Sends nothing if a watch starts after the target. If all such watches are newer than the query,
+/// queries again, because the store may have reached their start.
 void watch_multiplexer::send_progress_response() {
   std::optional<std::uint64_t> oldest;
   for (const auto& [id, each] : entries_)
@@ -109,7 +109,7 @@ bool watch_multiplexer::is_held(revision at) const noexcept {
   return query_ && query_->hold_id != 0 && at > query_->target;
 }
 
-/// One watch takes long, and the others don't wait for it.
+/// Releases held events, so that one slow watch does not block the others.
 void watch_multiplexer::on_hold_expired(std::uint64_t number) {
   if (!query_ || query_->hold_id != number)
     return;
@@ -123,17 +123,17 @@ void watch_multiplexer::release_held() {
     forward(entries_.at(id));
 }
 
-// -- of each watch, regularly ---------------------------------------------------------------------
+// -- periodic progress notifications --------------------------------------------------------------
 
 void watch_multiplexer::schedule_reports() {
   if (!std::exchange(reports_scheduled_, true))
     actions_.emplace_back(start_timer{settings_.report_interval, reports_due{}});
 }
 
-/// For watches whose clients have asked for reports, and that had no events since the last one.
+/// Notifies the watches that requested periodic progress and had no events in this interval.
 void watch_multiplexer::report_progress(revision newest) {
   reports_scheduled_ = false;
-  const bool skips = !newest || is_full(); // For all, or the last ones would never have a turn.
+  const bool skips = !newest || is_full(); // Decided once, so that later watches don't starve.
   for (auto& [id, watcher] : entries_) {
     if (!watcher.request.reports_progress)
       continue;
