@@ -143,7 +143,7 @@ public:
   /// Returns when the watch has begun.
   result<quorate::watch> watch(key_range keys, watch_options how = {});
   std::future<result<quorate::watch>> async_watch(key_range keys, watch_options how = {});
-  /// `begun` gets it once it has begun.
+  /// `on_started` gets it once it has begun.
   void watch(key_range keys, watch_options how, callback<quorate::watch> on_started);
   /// At once: whatever becomes of it is told to `told`.
   quorate::watch watch(key_range keys, watch_options how, on_watch_update told);

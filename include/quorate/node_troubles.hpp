@@ -70,12 +70,12 @@ struct audit_record {
   std::string requester{}; ///< The requesting user. Empty: anonymous, a node or an operator.
   std::string user{};      ///< The changed user.
   std::string role{};      ///< The changed, granted or revoked role.
-  std::string access{};    ///< Of a granted permission: `read`, `write` or `readwrite`.
+  std::string access{};    ///< The granted access: `read`, `write` or `readwrite`.
   std::string key{};       ///< The start of a permission's key range.
   std::string range_end{};
   std::uint64_t revision = 0; ///< The auth revision after a change; the store revision of a backup.
   bool replayed = false;      ///< The change was committed before this node started.
-  error reason{};             ///< Of a denial.
+  error reason{};             ///< Why the request was denied.
   /// If not zero, the record only reports this number of denials that exceeded the rate limit.
   std::uint64_t suppressed = 0;
 };
@@ -105,9 +105,9 @@ struct node_troubles {
   /// Calls that `on_call` hasn't answered within `shards_options::patience`, by set and key, such
   /// as `carts/customer/17`.
   std::vector<std::string> hanging_calls{};
-  /// Since this node started, by name.
+  /// Procedures that ran slowly since this node started, by name.
   std::vector<slow_procedure> slow_procedures{};
-  /// Since this node started, by name.
+  /// Procedures found faulty since this node started, by name.
   std::vector<faulty_procedure> faulty_procedures{};
   /// The voters and learners that this node knows of, including itself. Needs no leader.
   std::vector<member_contact> members{};

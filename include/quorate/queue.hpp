@@ -125,7 +125,7 @@ struct queue_info {
   std::uint64_t running = 0;
   std::uint64_t failed = 0;
   std::uint64_t schedules = 0;
-  std::uint64_t workers = 0; ///< Not counting workers of 0.3.0.
+  std::uint64_t workers = 0; ///< Excludes workers that run release 0.3.0.
   /// How long the oldest ready job has waited, in whole seconds. For a job without a due time, the
   /// count starts again after a leader election.
   std::chrono::milliseconds oldest_ready{};
@@ -139,7 +139,7 @@ struct claim_options {
   std::chrono::milliseconds ttl = std::chrono::seconds{30}; ///< The claim's lease TTL.
   std::chrono::milliseconds wait{};                         ///< How long to wait for a ready job.
   std::uint32_t crashes_max = 5;                            ///< As in `work_options`.
-  std::function<bool()> keep_waiting{}; ///< Asked about once a second; false ends the wait.
+  std::function<bool()> keep_waiting{}; ///< Polled about once a second; false stops waiting.
 };
 
 /// Identifies a claim that `queue::claim` has made. Any process may present it.
@@ -209,7 +209,8 @@ public:
   result<std::uint64_t> clear(job_state state);
   /// Returns one page of up to 1,000 jobs. `cursor` is `job_page::next` of the previous page.
   result<job_page> list(job_state state, const std::string& cursor = {});
-  /// The same with up to `limit` jobs, from 1 to 1,000. A page before the last may be empty.
+  /// Returns one page of up to `limit` jobs (1 to 1,000). A page may be empty even if more pages
+  /// follow.
   result<job_page> list(job_state state, const std::string& cursor, std::size_t limit);
 
   /// Stops starting jobs. Running jobs finish, and new jobs are accepted. Workers of 0.3.0 ignore
@@ -244,8 +245,8 @@ public:
   result<std::optional<claimed_job>> claim(const claim_options& options);
   /// Renews the claim's lease. Returns false if the job was cancelled, has timed out or is lost.
   result<bool> heartbeat(const claim_handle& claim, const work_options& options = {});
-  /// Records what a handler would return. Returns false if the claim no longer exists, or the job
-  /// has timed out.
+  /// Records the job's result or error. Returns false if the claim no longer exists, or the job has
+  /// timed out.
   result<bool> complete(const claim_handle& claim, result<std::string> outcome,
                         const work_options& options = {});
 

@@ -37,7 +37,7 @@ public:
   quorate::membership_client membership();
 
   /// What the node at this address says of itself; it need not belong to a cluster. Empty: the
-  /// first that answers. `at_most`: how long each may take; `remote_options::deadline` at most, and
+  /// first that answers. `timeout`: how long each may take; `remote_options::deadline` at most, and
   /// if it is zero. Errors: `unreachable` with the reason, `deadline_exceeded`.
   result<node_status> status(const std::string& address = {},
                              std::chrono::milliseconds timeout = {});

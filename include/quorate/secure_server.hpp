@@ -27,7 +27,7 @@ namespace quorate {
 /// Memory: at most 128 KiB until the handshake completes; afterwards the unread input and the
 /// untaken output.
 ///
-/// Thread safety: none. Connections are independent of each other.
+/// Thread safety: not thread-safe. Connections are independent of each other.
 class QUORATE_EXPORT secure_connection {
 public:
   class QUORATE_LOCAL state;

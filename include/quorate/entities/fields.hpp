@@ -92,7 +92,7 @@ bool visit_optional(Inspector& f, T& value) {
 
 template <class Inspector, class... Ts, std::size_t... Index>
 bool visit_variant(Inspector& f, std::variant<Ts...>& value, std::index_sequence<Index...>) {
-  std::uint64_t index = value.index(); // Without a value it is none that can be read.
+  std::uint64_t index = value.index(); // A valueless variant matches no alternative below.
   if (!f.number(index))
     return false;
   const auto visit_one = [&](auto alternative) {
@@ -122,11 +122,11 @@ bool visit_container(Inspector& f, T& container) {
         return false;
       container.insert(container.end(), std::move(each));
     }
-    return container.size() == count; // Each key of a set or map once.
+    return container.size() == count; // Rejects duplicate keys in sets and maps.
   } else {
     for (auto&& item : container) {
       if constexpr (std::is_same_v<typename T::value_type, bool>) {
-        bool copy = item; // A vector of them has no elements to refer to.
+        bool copy = item; // vector<bool> yields proxies, not references.
         if (!visit_integer(f, copy))
           return false;
       } else if (!visit(f, item)) {
@@ -169,7 +169,7 @@ bool visit(Inspector& f, T& object) {
                 "process. Send the key of an entity instead.");
   static_assert(!std::is_pointer_v<type>,
                 "quorate: a pointer means nothing in another process. Send what it points to.");
-  // A writer changes nothing, but a user's `inspect` wants to be able to.
+  // A user's `inspect` takes a non-const reference, even when serializing.
   auto& value = const_cast<type&>(object); // NOLINT(cppcoreguidelines-pro-type-const-cast)
   if constexpr (is_handle<type>::value || std::is_pointer_v<type>) {
     return false;

@@ -49,7 +49,7 @@ public:
     bool operator()(Self& f) const {
       return visit(f, *value) && (!Self::is_loading || holds(*value));
     }
-    /// All fields are always sent.
+    /// Ignores the fallback, because all fields are always sent.
     template <class Default>
     named_field fallback(Default&&) const {
       return *this;
@@ -167,10 +167,10 @@ public:
       const auto byte = static_cast<unsigned char>(input_.front());
       input_.remove_prefix(1);
       if (shift == 63 && byte > 1)
-        return false; // It is longer than 64 bits.
+        return false; // The value exceeds 64 bits.
       value |= std::uint64_t{byte & 0x7fU} << shift;
       if (byte < 0x80)
-        return byte != 0 || shift == 0; // Each number has one form, the shortest.
+        return byte != 0 || shift == 0; // Only the shortest encoding is valid.
     }
     return false;
   }
