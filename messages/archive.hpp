@@ -1,6 +1,7 @@
-// History that has left the memory: what a node asks of its disk for it, and of other members.
+// Messages with which a node stores and fetches archived history, on its own disk or from other
+// members.
 //
-// All of it needs feature level 4.
+// Requires feature level 4.
 #pragma once
 
 #include "quorate/bytes.hpp"
@@ -15,10 +16,10 @@
 
 namespace quorate::kv {
 
-/// A place between two events, the same on all replicas.
+/// A position between two events, identical on all replicas.
 struct history_position {
   revision at_revision{};
-  std::uint64_t skip = 0; ///< Behind so many events of that revision.
+  std::uint64_t skip = 0; ///< The number of events of that revision that precede the position.
 
   friend bool operator<(const history_position& a, const history_position& b) {
     return std::tie(a.at_revision, a.skip) < std::tie(b.at_revision, b.skip);
@@ -28,14 +29,15 @@ struct history_position {
   }
 };
 
-/// Names a chunk: all events between two positions. Each node cuts its own.
+/// Identifies a chunk, which holds all events between two positions. Chunk boundaries differ
+/// between nodes.
 struct chunk_name {
   fingerprint cluster{};
   history_position from;
   history_position to;
-  std::uint64_t log_time_ms = 0; ///< When it was cut: none of its events is newer.
+  std::uint64_t log_time_ms = 0; ///< Creation time of the chunk; none of its events is newer.
 
-  /// Whether the event behind that position is in it.
+  /// Returns whether the chunk contains the event that follows `position`.
   bool contains(const history_position& position) const {
     return !(position < from) && position < to;
   }
@@ -48,39 +50,41 @@ struct stored_chunk {
   std::uint64_t bytes = 0;
 };
 
-/// What a node finds when it starts.
+/// The chunks that a node finds on disk at startup.
 struct archive_contents {
   std::vector<stored_chunk> chunks;
-  std::uint64_t bytes_max = 0; ///< Of all chunks. Zero: there is no disk for them.
+  /// Limit on the total size of all chunks. Zero: the node has no archive storage.
+  std::uint64_t bytes_max = 0;
 };
 
-/// Carried out in order. Only `read` is answered, by a `chunk_read`.
+/// A request to the archive storage. Requests execute in order; only `read` has a reply,
+/// `chunk_read`.
 struct archive_io_request {
   enum class operation : std::uint8_t { write, read, drop };
 
   operation op = operation::read;
   chunk_name name;
-  shared_bytes content; ///< Of `write`.
+  shared_bytes content; ///< Only for `write`.
 };
 
 struct chunk_read {
   chunk_name name;
-  shared_bytes content; ///< Whatever the disk had; empty: nothing.
+  shared_bytes content; ///< The unverified bytes from disk; empty if the chunk is missing.
 };
 
 // -- between members ------------------------------------------------------------------------------
 
-/// "My clients expect a long history." Said to the leader now and then.
+/// Sent to the leader periodically by a member whose clients expect a long history.
 struct archive_wish {};
 
-/// "My disk lacks the events from there on."
+/// Requests the events starting at `from`, which are missing from the sender's disk.
 struct chunk_request {
   history_position from;
 };
 
 struct chunk_reply {
-  history_position from; ///< As it was asked.
-  shared_bytes content;  ///< Empty: this disk lacks them, too.
+  history_position from; ///< Copied from the request.
+  shared_bytes content;  ///< Empty if the replying member doesn't have the events either.
 };
 
 struct archive_message {

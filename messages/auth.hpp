@@ -1,5 +1,5 @@
-// Users, roles, and their rights for keys: what changes them, and what is asked of them. All of it
-// needs feature level 4. No password and no token is ever among it, only their hashes.
+// Messages that change and query users, roles and key permissions. Requires feature level 4. The
+// messages carry only hashes, never passwords or tokens.
 #pragma once
 
 #include "messages/enum_bounds.hpp"
@@ -18,7 +18,7 @@ inline constexpr std::uint16_t feature_level = 4;
 /// Builds from this level on also enforce auth without TLS, and report an exposed port.
 inline constexpr std::uint16_t without_tls_feature_level = 5;
 
-/// Bits.
+/// A bit mask.
 enum class mode : std::uint8_t { read = 1, write = 2, read_write = 3 };
 
 struct grant {
@@ -26,11 +26,11 @@ struct grant {
   kv::key_range keys;
 };
 
-/// With the fields of `change` that each one has.
+/// Each enumerator's comment lists the fields of `change` that the operation uses.
 enum class operation : std::uint8_t {
   enable = 1,
   disable,
-  add_user,     ///< `user`, `hash`; without a hash, it has no password.
+  add_user,     ///< `user`, `hash`. An empty hash creates a user without a password.
   remove_user,  ///< `user`.
   set_password, ///< `user`, `hash`.
   grant_role,   ///< `user`, `role`.
@@ -39,7 +39,8 @@ enum class operation : std::uint8_t {
   remove_role,  ///< `role`.
   grant_keys,   ///< `role`, `permission`.
   revoke_keys,  ///< `role`, the keys of `permission`.
-  store_token,  ///< `hash` of a simple token of `user` since `revision`, for `ttl_ms` from now on.
+  /// `hash` of a simple token issued to `user` at `revision`; valid for another `ttl_ms`.
+  store_token,
 };
 
 struct change {
@@ -52,7 +53,7 @@ struct change {
   std::uint64_t ttl_ms = 0;
 };
 
-/// A request, and the command of its entry. Answered by `kv::change_result`.
+/// Used both as a request and as a log command. The reply is `kv::change_result`.
 struct session_change {
   kv::session_id session{};
   std::uint64_t sequence = 0;
@@ -60,16 +61,17 @@ struct session_change {
   change content;
 };
 
-/// With the fields of `report` that answer it.
+/// The subject of a query. Each enumerator's comment lists the fields of `report` that hold the
+/// result.
 enum class topic : std::uint8_t {
-  any_user = 1, ///< Nothing: it is refused unless a user asks,
-  root,         ///< or one with the role `root`.
+  any_user = 1, ///< No fields; refused unless the caller is an authenticated user.
+  root,         ///< No fields; refused unless the caller has the role `root`.
   users,        ///< `names`.
   roles,        ///< `names`.
-  user,         ///< `names` of its roles.
+  user,         ///< `names` of the user's roles.
   role,         ///< `permissions`.
-  password,     ///< `hash` of that user; empty: there is no such password.
-  token,        ///< `holder` of the token of that hash, and `left_ms`.
+  password,     ///< `hash` of the user's password; empty if there is no such password.
+  token,        ///< `holder` and `remaining_ms` of the token with the given hash.
 };
 
 struct question {
@@ -80,7 +82,8 @@ struct question {
 
 struct report {
   bool enabled = false;
-  std::uint64_t revision = 0; ///< Of the rights: rises with each change but that of a token.
+  /// The auth revision; increases with every change except token changes.
+  std::uint64_t revision = 0;
   std::vector<std::string> names{};
   std::vector<grant> permissions{};
   std::string hash{};

@@ -1,4 +1,4 @@
-// What processes say to each other when one asks the holder of a shard.
+// Messages for calls from one process to the owner of a shard.
 #pragma once
 
 #include "quorate/bytes.hpp"
@@ -11,29 +11,29 @@
 
 namespace quorate::calls {
 
-/// From now on, this connection has calls to shards alone. Not answered.
+/// Dedicates the connection to shard calls. Has no reply.
 struct open_channel {
-  /// Drawn once by the process that asks. Its next connection ends the one before, so that nothing
-  /// which is still on its way there comes behind what the process says later.
+  /// A random id of the calling process. A new connection with the same id closes the previous one,
+  /// so that old calls still in flight can't arrive after newer calls.
   std::uint64_t caller = 0;
 };
 
-/// A call to the holder of a shard. Answered by `reply`, or by `wire::call_refused`: then nobody
-/// has seen it, and the caller may ask the next holder.
+/// A call to the owner of a shard. The reply is `reply` or `wire::call_refused`. A refused call has
+/// not reached a handler, so the caller may retry it at the next owner.
 struct request {
-  std::string shards; ///< The name of the set.
+  std::string shards; ///< The name of the shard set.
   std::uint32_t number = 0;
-  revision token{}; ///< Of the holder that the caller means.
-  /// Rises when a call of the caller for this shard was refused: all others of that round are, too,
-  /// so that they stay in order.
+  revision token{}; ///< The fencing token of the intended owner.
+  /// The caller increments the round when one of its calls to this shard is refused. The owner
+  /// refuses the remaining calls of the old round, which preserves their order.
   std::uint64_t round = 0;
-  std::uint64_t timeout_ms = 0; ///< So long the caller waits from now on.
+  std::uint64_t timeout_ms = 0; ///< The time remaining until the caller's deadline.
   std::string key;
   shared_bytes input;
   std::uint32_t count = 0; ///< The caller's shard count; zero: unknown, as from release 0.3.0.
 };
 
-/// What the holder has answered.
+/// The shard owner's reply.
 struct reply {
   std::variant<shared_bytes, error> content;
 };

@@ -1,5 +1,5 @@
-// Which numbers of an enumeration mean something. A decoder refuses the others, so that no switch
-// ever sees a value that the code doesn't know.
+// The valid range of each enumeration. Decoders reject other values, so no switch ever sees an
+// unknown enumerator.
 //
 // Every enumeration that is decoded has a specialization beside its definition; those of the public
 // headers have theirs in runtime/base/enums.hpp.

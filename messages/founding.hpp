@@ -1,4 +1,4 @@
-// What nodes say to each other that found a cluster as equals (docs/founding.md).
+// Messages between initial nodes that bootstrap a cluster together (docs/founding.md).
 #pragma once
 
 #include "quorate/bytes.hpp"
@@ -9,7 +9,7 @@
 
 namespace quorate::membership {
 
-/// A node with which a cluster begins, as a list names it.
+/// An entry in the configured list of initial nodes.
 struct initial_node {
   std::string name;
   std::string address;
@@ -19,14 +19,15 @@ struct initial_node {
   }
 };
 
-/// What the initial nodes have to agree on before any of them does anything.
+/// The configuration on which all initial nodes must agree before bootstrap starts.
 struct bootstrap_config {
   std::string cluster_name;
-  std::vector<initial_node> nodes; ///< The first proposes. None: the node has no list.
+  /// The first node is the proposer. Empty if no list is configured.
+  std::vector<initial_node> nodes;
   membership_policy policy;
 };
 
-/// One of the first members, as it says so itself.
+/// The identity that an initial member reports for itself.
 struct initial_member {
   std::string name;
   std::string address;
@@ -35,22 +36,23 @@ struct initial_member {
   node_versions versions;
 };
 
-/// "That's how I am, and that's what I have agreed to."
+/// A node's configuration, identity and progress in the bootstrap protocol.
 struct founder_word {
   bootstrap_config config;
   initial_member self;
-  bool wants_reply = false; ///< It wants to hear the same of the other end.
-  fingerprint accepted;     ///< Of the first entry that is on its disk, and doesn't count yet.
-  quorate::term attempt{};  ///< Of that entry.
-  fingerprint cluster;      ///< Of the cluster that it belongs to.
+  bool wants_reply = false; ///< The sender requests the receiver's status in return.
+  /// Identifies the first entry that the sender has stored but that is not yet decided.
+  fingerprint accepted;
+  quorate::term attempt{}; ///< The term of the accepted entry.
+  fingerprint cluster;     ///< The cluster that the sender already belongs to, if any.
 };
 
-/// The whole first entry of a cluster that is to be.
+/// The proposed first log entry of a new cluster.
 struct first_entry {
   founder_word sender;
-  quorate::term attempt{}; ///< Its term. Of two, the later one counts.
-  shared_bytes change;     ///< A `delta`, of the same bytes everywhere.
-  bool decided = false;    ///< All have accepted it: it is the beginning of the log.
+  quorate::term attempt{}; ///< The entry's term. A later attempt supersedes an earlier one.
+  shared_bytes change;     ///< An encoded `delta`, byte-identical on all nodes.
+  bool decided = false;    ///< All initial nodes have accepted the entry, so it now starts the log.
 };
 
 // -- fields ---------------------------------------------------------------------------------------

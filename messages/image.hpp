@@ -1,8 +1,8 @@
-// How the whole state of a replica is copied, as of one moment, while it goes on.
+// Messages that download a consistent snapshot image from a running replica.
 //
-// Whoever copies draws an id and asks for one part after the other. The node that hears of the id
-// first takes an image, and keeps it until somebody asks for what is behind its end, or for nothing
-// any more (runtime/driver/image_copy.hpp).
+// The client picks a random id and requests the parts in sequence. The first node that receives the
+// id takes a snapshot, and retains it until the client requests an offset past the end or stops
+// sending requests (runtime/driver/image_copy.hpp).
 #pragma once
 
 #include "quorate/bytes.hpp"
@@ -14,35 +14,37 @@
 
 namespace quorate::kv {
 
-/// Drawn by whoever copies.
+/// Chosen randomly by the downloading client.
 using image_id = strong<struct image_id_tag, std::uint64_t>;
 
 struct image_request {
   image_id id{};
-  std::string node;         ///< The address that has it. Empty: any replica may begin.
-  std::uint64_t offset = 0; ///< Of the part that is wanted; behind the end: none, ever.
+  /// Address of the node that holds the snapshot. Empty: any replica may take one.
+  std::string node;
+  /// Offset of the requested part. An offset past the end releases the snapshot.
+  std::uint64_t offset = 0;
 };
 
-/// What is in an image, as of the moment that it is of.
+/// Describes the state that a snapshot image contains.
 struct image_metadata {
   std::string cluster_name;
   fingerprint cluster;
-  std::uint16_t feature_level = 0; ///< That a build has to know to read it.
+  std::uint16_t feature_level = 0; ///< The minimum level of a build that can read the snapshot.
   log_index applied{};
-  std::uint64_t state_hash = 0; ///< Of all of it there.
+  std::uint64_t state_hash = 0; ///< Hash of the whole state at index `applied`.
   revision store_revision{};
   revision first_readable{}; ///< The first revision that can be read.
   std::uint64_t keys = 0;
-  std::uint64_t bytes = 0; ///< Of keys and values.
+  std::uint64_t bytes = 0; ///< Total size of keys and values.
   std::uint64_t history_events = 0;
   std::uint64_t leases = 0;
 };
 
 struct image_part {
-  std::string node;                       ///< Where the rest is.
-  std::uint64_t image_bytes = 0;          ///< All of them. Zero: it is still being taken.
-  std::optional<image_metadata> metadata; ///< With the first part.
-  shared_bytes content;                   ///< Empty: there is nothing behind that offset.
+  std::string node;                       ///< Address of the node that serves the remaining parts.
+  std::uint64_t image_bytes = 0;          ///< Total size. Zero: the snapshot is still being taken.
+  std::optional<image_metadata> metadata; ///< Set in the first part only.
+  shared_bytes content;                   ///< Empty if no data follows the requested offset.
 };
 
 // -- fields ---------------------------------------------------------------------------------------

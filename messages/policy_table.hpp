@@ -1,6 +1,6 @@
-// The knobs of a cluster's policy, one a row. Whatever sends, keeps, checks, changes, shows or
-// documents a policy goes through this table: a new knob is a member of both structs in
-// quorate/membership.hpp, and a row here.
+// The settings of the membership policy, one per row. All code that encodes, validates, changes,
+// prints or documents a policy uses this table. To add a setting, add a member to both structs in
+// quorate/membership.hpp and a row here.
 #pragma once
 
 #include "quorate/membership.hpp"
@@ -14,12 +14,13 @@ namespace quorate {
 
 template <class T>
 struct policy_row {
-  std::string_view member; ///< Of both structs, and in JSON. A duration ends with `_ms`.
+  /// The member's name in both structs and in JSON. Durations end with `_ms`.
+  std::string_view member;
   T membership_policy::*value;
   std::optional<T> policy_change::*change;
   std::uint64_t min_value = 0;
   std::uint64_t max_value = 0;
-  std::string_view option; ///< On a command line, without its dashes.
+  std::string_view option; ///< The command-line option, without leading dashes.
   std::string_view help;   ///< One sentence.
 };
 
@@ -27,15 +28,17 @@ template <class T>
 policy_row(std::string_view, T membership_policy::*, std::optional<T> policy_change::*, int,
            std::uint64_t, std::string_view, std::string_view) -> policy_row<T>;
 
-/// In the order of their bytes on wire and disk.
+/// Returns the rows in the order in which they are encoded on the wire and on disk.
 constexpr auto all_policy_rows() {
   using p = membership_policy;
   using c = policy_change;
-  // A longer duration is a mistaken unit, and "never" has a value of its own.
+  // A longer duration probably has the wrong unit; "never" has a dedicated value.
   constexpr std::uint64_t ms_max = 30ULL * 24 * 3'600 * 1'000;
-  constexpr std::uint64_t members_max = 9;       // More voters cost more than they tolerate.
-  constexpr std::uint64_t budget_max = 1'000;    // Each replacement is remembered while it counts.
-  constexpr std::uint64_t lease_ms_max = 60'000; // A longer one only makes failovers longer.
+  // More voters cost more than the added fault tolerance is worth.
+  constexpr std::uint64_t members_max = 9;
+  // Bounds memory: each replacement is stored for the eviction window.
+  constexpr std::uint64_t budget_max = 1'000;
+  constexpr std::uint64_t lease_ms_max = 60'000; // A longer lease only slows down failover.
   return std::tuple{
     policy_row{"target_members", &p::target_members, &c::target_members, 1, members_max, "target",
                "The target number of members; an even number needs allow-even."},

@@ -1,4 +1,4 @@
-// The fields of `principal`, which travels beside requests and stands in front of commands.
+// Serialization of `principal`, which accompanies requests and prefixes log commands.
 #pragma once
 
 #include "quorate/principal.hpp"

@@ -1,5 +1,5 @@
-// Procedures: functions of a service that the leader runs as one step of the store. A client names
-// one, and the log has what it wrote. All of it needs feature level 4.
+// Procedures: service-defined functions that the leader runs as one atomic store operation. A
+// client calls a procedure by name, and the log records its writes. Requires feature level 4.
 #pragma once
 
 #include "messages/inspect.hpp"
@@ -12,16 +12,16 @@
 namespace quorate::kv {
 
 inline constexpr std::uint16_t procedures_feature_level = 4;
-/// For procedures that are not retried after a failover (`session_procedure::replaces_answer`).
+/// For procedures that are not retried after a failover (`session_procedure::replaces_reply`).
 inline constexpr std::uint16_t without_retry_feature_level = 5;
 
-/// Which procedure is to run, and on what.
+/// The name of the procedure to run, and its input.
 struct invocation {
   std::string name;
   std::string input;
 };
 
-/// Runs it, unless the session has executed `sequence` before.
+/// Runs a procedure, unless the session has already executed `sequence`.
 struct procedure_request {
   session_id session{};
   std::uint64_t sequence = 0;
@@ -29,31 +29,31 @@ struct procedure_request {
   invocation content;
 };
 
-/// What a procedure has returned.
+/// The return value of a procedure.
 struct procedure_output {
   errc failure = errc::none;
-  shared_bytes text; ///< Of a failure: its sentence.
+  shared_bytes text; ///< The output, or the error message on failure.
 };
 
-/// The entry of a call: what came of its run at the leader.
+/// The log entry of a procedure call: the outcome of its run on the leader.
 struct session_procedure {
   session_id session{};
   std::uint64_t sequence = 0;
   std::uint64_t ack_below = 0;
-  /// What the leader had applied then. The run has seen the writes of later entries of procedures,
-  /// too, so it doesn't count if one of those is refused.
+  /// The leader's applied index at the time of the run. The run also saw the writes of later
+  /// procedure entries, so this entry is invalid if any of them is refused.
   log_index computed_at{};
-  txn writes; ///< Puts and erasures of single keys. Without a block: none.
+  txn writes; ///< Puts and deletions of single keys. Has no blocks if the run wrote nothing.
   procedure_output output;
   /// The session holds a provisional failure for this call, which the leader committed before the
   /// run. Encoded as the command's format, not as a field.
   bool replaces_reply = false;
 };
 
-/// Stored with the session, so that a retry gets the same answer.
+/// Stored with the session, so that a retry gets the same reply.
 struct procedure_reply {
-  errc outcome = errc::none; ///< Why the session didn't take it, as in `write_result`.
-  revision at_revision{};    ///< The store's revision after it.
+  errc outcome = errc::none; ///< Why the session rejected the call, as in `write_result`.
+  revision at_revision{};    ///< The store's revision after the call.
   procedure_output output;
 };
 

@@ -1,4 +1,4 @@
-// What operators ask the leader's controller about the nodes of its cluster.
+// Operators' membership queries, which the leader's controller serves.
 #pragma once
 
 #include "quorate/explain.hpp"
@@ -137,7 +137,7 @@ inspected<Inspector, op_report> inspect(Inspector& f, op_report& x) {
 
 namespace quorate::ops {
 
-/// Why is this node where it is?
+/// Requests an explanation of a node's current membership state.
 struct explain_request {
   node_id node{};
 };
@@ -147,7 +147,7 @@ struct explain_reply {
   explanation details;
 };
 
-/// What would the controller do now?
+/// Requests the controller's next planned change.
 struct plan_request {};
 
 struct plan_reply {
@@ -155,7 +155,7 @@ struct plan_reply {
   membership_plan plan;
 };
 
-/// What would this intent do now? Nothing is proposed.
+/// Previews the effect of an intent without proposing it.
 struct dry_run_request {
   membership::reconfigure_request request;
 };
@@ -165,7 +165,7 @@ struct dry_run_reply {
   intent_preview preview;
 };
 
-/// What has become of this intent?
+/// Requests the status of an earlier intent.
 struct op_request {
   op_id op;
 };
@@ -175,7 +175,7 @@ struct op_reply {
   op_report report;
 };
 
-/// Which transitions were there?
+/// Requests past membership transitions.
 struct history_request {
   history_filter filter;
 };
@@ -185,7 +185,7 @@ struct history_reply {
   std::vector<transition> transitions; ///< Oldest first.
 };
 
-/// What has this leader refused?
+/// Requests the membership changes that this leader has refused.
 struct refusals_request {};
 
 struct refusals_reply {
@@ -193,10 +193,10 @@ struct refusals_reply {
   refusal_log refusals;
 };
 
-/// How are the members? The leader writes an entry, and tells who has it. Asked again with that
-/// entry, it writes none.
+/// Checks the members' health: the leader writes a probe entry and reports which members have
+/// stored it. A repeated request that names the entry doesn't write another.
 struct health_request {
-  quorate::term leader_term{}; ///< In which the entry was written; none: it is to be written.
+  quorate::term leader_term{}; ///< The term of the probe entry. Zero: write a new entry.
   log_index entry{};
 };
 
@@ -205,7 +205,7 @@ struct health_reply {
   health_report health;
 };
 
-/// Which nodes are there? In pages, because there may be very many.
+/// Requests one page of the node list, which may be very long.
 struct page_request {
   nodes_filter filter;
 };
@@ -217,12 +217,12 @@ struct page_reply {
 
 using question = std::variant<explain_request, plan_request, dry_run_request, op_request,
                               history_request, refusals_request, health_request, page_request>;
-/// Of the same kind as its question.
+/// Holds the alternative that corresponds to the query.
 using question_reply = std::variant<explain_reply, plan_reply, dry_run_reply, op_reply,
                                     history_reply, refusals_reply, health_reply, page_reply>;
 
-/// The feature level of the builds that know it. Whoever is of a lower one takes it for garbage,
-/// and ends the connection.
+/// Returns the feature level that the query requires. An older peer treats the query as malformed
+/// and closes the connection.
 constexpr std::uint16_t feature_level_of(const question& x) noexcept {
   constexpr std::size_t level_1_query_count = 6;
   return x.index() < level_1_query_count ? 1 : 3;

@@ -1,4 +1,4 @@
-// Job queues: what workers and operators ask of the leader's dispatcher
+// Job queues: requests from workers and operators to the leader's dispatcher
 // (docs/adr/0035-workers-pull-and-the-leader-dispatches.md).
 #pragma once
 
@@ -55,7 +55,7 @@ struct poll_request {
   /// The number of those claims that the worker still holds, not counting `results`.
   std::uint32_t held = 0;
   std::uint32_t free_slots = 0;
-  std::uint32_t wait_ms = 0; ///< How long the leader may hold the poll if it has no news.
+  std::uint32_t wait_ms = 0; ///< How long the leader may hold the poll if it has nothing to report.
   bool is_draining = false;
   retry_policy policy;
   std::vector<attempt_result> results;

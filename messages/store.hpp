@@ -1,7 +1,7 @@
-// What changes the store, and what clients ask of it beside one key at a time.
+// The store's log commands, and client requests beyond single-key operations.
 //
-// All of it but `open_session` and `session_write` needs feature level 3 of the cluster: members of
-// an older build know none of it.
+// Everything except `open_session` and `session_write` requires cluster feature level 3; older
+// builds can't decode it.
 #pragma once
 
 #include "messages/auth.hpp"
@@ -19,20 +19,20 @@
 
 namespace quorate::kv {
 
-// -- changes, each an entry of the log ------------------------------------------------------------
+// -- changes; each is one log entry ---------------------------------------------------------------
 
-/// What was before that revision can't be read any more.
+/// Discards the history before the given revision.
 struct compaction {
   revision up_to{};
 };
 
-/// How much history is kept without being asked for.
+/// Sets how much history automatic compaction retains.
 struct history_limit {
   std::uint64_t bytes = 0;
 };
 
 struct lease_grant {
-  lease_id lease{}; ///< Drawn by whoever wants it.
+  lease_id lease{}; ///< Chosen by the requester.
   std::uint64_t ttl_ms = 0;
 };
 
@@ -42,15 +42,16 @@ struct lease_revocation {
 
 using change = std::variant<txn, compaction, history_limit, lease_grant, lease_revocation>;
 
-/// What a change did. Stored with the session, so that a retry gets the same answer.
+/// The result of a change. Stored with the session, so that a retry gets the same reply.
 struct change_result {
-  /// `none`, or why nothing happened: all are checked before the first step. `answer_forgotten`: a
-  /// retry whose first answer was too long to be kept; branches, counts and revision are true.
+  /// `none`, or the reason why the change had no effect; all checks run before the first step.
+  /// `answer_forgotten` marks a retry whose original reply was too large to store; its branches,
+  /// counts and revision are still correct.
   errc outcome = errc::none;
-  /// The store's revision after it. With `compacted`: the first one that can be read.
+  /// The store's revision after the change. With `compacted`: the oldest readable revision.
   revision at_revision{};
-  lease_id lease{};         ///< Which was granted,
-  std::uint64_t ttl_ms = 0; ///< and for how long it lives.
+  lease_id lease{};         ///< The granted lease.
+  std::uint64_t ttl_ms = 0; ///< The granted TTL.
   txn_result results;
 };
 
@@ -62,17 +63,18 @@ struct session_change {
   change content;
 };
 
-/// The leader proposes this by itself: nobody waits for an answer.
+/// Compaction and lease expiry, proposed by the leader itself. No client waits for a reply.
 struct housekeeping {
-  revision compact_to{};                ///< Zero: nothing is compacted.
-  std::vector<lease_id> expired_leases; ///< Their time is over.
+  revision compact_to{}; ///< Zero: nothing is compacted.
+  std::vector<lease_id> expired_leases;
 };
 
-/// Likewise, from feature level 4 on: whether what `housekeeping` compacts stays on the members'
-/// disks.
+/// Sets whether history that `housekeeping` compacts stays on the members' disks. Proposed by the
+/// leader itself, from feature level 4 on.
 struct archiving {
   bool enabled = true;
-  revision compact_to{}; ///< What was before goes from there, too. Zero: nothing.
+  /// Also deletes archived history before this revision. Zero: deletes nothing.
+  revision compact_to{};
 };
 
 /// The leader's job dispatcher proposes this, from feature level 5 on. The transactions are
@@ -82,8 +84,8 @@ struct dispatch {
   std::vector<txn> transactions;
 };
 
-/// The payload of an entry. Format 1 has the first two, as 0.1.0 has them; format 2 the next two,
-/// format 3 the next three, and format 6 the last.
+/// The payload of a log entry. Format 1 (release 0.1.0) covers the first two alternatives, format 2
+/// the next two, format 3 the next three, and format 6 the last.
 struct command {
   std::uint16_t format = 1;
   std::variant<open_session, session_write, session_change, housekeeping, session_procedure,
@@ -109,13 +111,14 @@ struct change_request {
   shared_bytes command; ///< A `session_change`.
 };
 
-/// These leases get their full time again. Answered once a quorum has confirmed the leader.
+/// Renews the leases to their full TTL. The leader replies once a quorum has confirmed its
+/// leadership.
 struct keep_alive_request {
   std::vector<lease_id> leases;
 };
 
 struct lease_request {
-  lease_id lease{}; ///< None: all of them, without keys.
+  lease_id lease{}; ///< Zero: lists all leases, without their keys.
   bool keys = false;
 };
 
@@ -128,22 +131,22 @@ using store_request = std::variant<range_request, txn_read_request, change_reque
                                    image_request, procedure_request, auth::session_change,
                                    auth::question, poll_request, queue_list_request>;
 
-/// What a build has to know to read the request.
+/// Returns the feature level that a build needs to decode the request.
 constexpr std::uint16_t feature_level_of(const store_request& x) noexcept {
   constexpr std::size_t level_3_end = 7;
   constexpr std::size_t level_4_end = 10;
   return x.index() < level_3_end ? 3 : x.index() < level_4_end ? 4 : dispatch_feature_level;
 }
 
-/// Why nothing was done.
+/// The reply to a request that was refused and had no effect.
 struct refusal {
   error reason;
-  revision at_revision{}; ///< As `error::at`, which never travels.
+  revision at_revision{}; ///< Carries `error::at`, which is not serialized.
 };
 
 struct range_reply {
   range_result found;
-  revision store_revision{}; ///< Of the whole store when it was read.
+  revision store_revision{}; ///< The store's revision at the time of the read.
 };
 
 struct txn_read_reply {
@@ -154,7 +157,7 @@ struct txn_read_reply {
 struct lease_state {
   lease_id lease{};
   std::uint64_t ttl_ms = 0;       ///< As granted; zero: there is no such lease.
-  std::uint64_t remaining_ms = 0; ///< Until it ends, as the leader counts.
+  std::uint64_t remaining_ms = 0; ///< Time until expiry, by the leader's clock.
   std::vector<std::string> keys;
 };
 
@@ -162,17 +165,17 @@ struct lease_reply {
   std::vector<lease_state> leases;
 };
 
-/// How the store of one node stands.
+/// The status of one node's store.
 struct store_state {
   revision current{};
   revision first_readable{}; ///< The first revision that can be read.
   std::uint64_t keys = 0;
-  std::uint64_t bytes = 0; ///< Of keys and values.
+  std::uint64_t bytes = 0; ///< Total size of keys and values.
   std::uint64_t history_events = 0;
   std::uint64_t history_bytes = 0;
   std::uint64_t history_bytes_max = 0; ///< The limit beyond which the leader compacts.
   std::uint64_t leases = 0;
-  std::uint64_t watches = 0; ///< At the asked node.
+  std::uint64_t watches = 0; ///< Watches served by the replying node.
 };
 
 using store_reply = std::variant<refusal, range_reply, txn_read_reply, change_result, lease_reply,

@@ -1,4 +1,4 @@
-// Ranges and transactions: what is asked of many keys at once, and what is found.
+// Range queries, transactions and their results.
 #pragma once
 
 #include "messages/enum_bounds.hpp"
@@ -13,35 +13,35 @@
 
 namespace quorate::kv {
 
-// -- what is there --------------------------------------------------------------------------------
+// -- keys and ranges ------------------------------------------------------------------------------
 
-/// The keys from `from` on and below `to`, as unsigned bytes. An empty `to`: there is no end.
+/// The keys in [`from`, `to`), compared as unsigned bytes. An empty `to` means no upper bound.
 struct key_range {
   std::string from;
   std::string to;
 };
 
-/// A key as it stood at a revision.
+/// A key's value and metadata at some revision.
 struct record {
   std::string key;
   shared_bytes value;
-  revision created{};        ///< Of the write that brought the key, after its last erasure.
-  revision modified{};       ///< Of its last write.
-  std::uint64_t version = 0; ///< Writes since it was created.
-  lease_id lease{};          ///< None: it stays until somebody erases it.
+  revision created{};  ///< Revision of the write that created the key after its last deletion.
+  revision modified{}; ///< Revision of the last write.
+  std::uint64_t version = 0; ///< Number of writes since the key was created.
+  lease_id lease{};          ///< Zero: the key is not attached to a lease.
 };
 
 enum class ordering : std::uint8_t { key = 1, version, created, modified, value };
 
 struct range_query {
   key_range keys;
-  revision at_revision{};  ///< Zero: now.
-  std::uint64_t limit = 0; ///< Of records; zero: none.
+  revision at_revision{};  ///< Zero: the current revision.
+  std::uint64_t limit = 0; ///< Maximum number of records; zero: unlimited.
   ordering sort_by = ordering::key;
   bool descending = false;
   bool keys_only = false;
   bool count_only = false;
-  bool with_count = false; ///< The number of keys in all of the range is wanted, too: O(keys).
+  bool with_count = false; ///< Also count all keys in the range: O(keys).
   revision created_min{};
   revision created_max{}; ///< Zero: no bound, here and below.
   revision modified_min{};
@@ -50,8 +50,9 @@ struct range_query {
 
 struct range_result {
   std::vector<record> records;
-  bool more = false;       ///< The range goes on behind the last record.
-  std::uint64_t count = 0; ///< Of keys in the range, if it was wanted or nothing is left out.
+  bool more = false; ///< The range has more keys after the last record.
+  /// Number of keys in the range. Set if it was requested or no record was omitted.
+  std::uint64_t count = 0;
 };
 
 // -- transactions ---------------------------------------------------------------------------------
@@ -59,13 +60,13 @@ struct range_result {
 enum class compare_target : std::uint8_t { value = 1, version, created, modified, lease };
 enum class relation : std::uint8_t { equal = 1, unequal, less, greater };
 
-/// Holds if it does so for every key of the range. Where there is none, numbers count as zero, and
-/// nothing is true of the value.
+/// A condition that must hold for every key in the range. If the range has no keys, numeric fields
+/// compare as zero, and value comparisons fail.
 struct comparison {
   key_range keys;
   compare_target target = compare_target::version;
   relation op = relation::equal;
-  std::uint64_t number = 0; ///< For all but a value.
+  std::uint64_t number = 0; ///< The operand, unless the value is compared.
   shared_bytes value;
 };
 
@@ -73,9 +74,9 @@ struct put_step {
   std::string key;
   shared_bytes value;
   lease_id lease{};
-  bool keep_value = false; ///< The key has to be there, and keeps what it has.
-  bool keep_lease = false; ///< Likewise.
-  bool previous = false;   ///< What the key had before is wanted.
+  bool keep_value = false; ///< Keep the current value; the key must exist.
+  bool keep_lease = false; ///< Keep the current lease; the key must exist.
+  bool previous = false;   ///< Return the key's previous record.
 };
 
 struct erase_step {
@@ -83,21 +84,22 @@ struct erase_step {
   bool previous = false;
 };
 
-/// Another block of the same transaction, behind this one, which no other step names.
+/// A nested transaction: refers to a later block, to which no other step may refer.
 struct block_step {
   std::uint32_t block = 0;
 };
 
 using txn_step = std::variant<put_step, erase_step, range_query, block_step>;
 
-/// Takes one of two branches, each a list of steps that see what those before them did.
+/// Executes one of two branches. Each step sees the effects of the earlier steps.
 struct txn_block {
-  std::vector<comparison> conditions; ///< All have to hold, before any step of the transaction.
+  /// All must hold for `then`. Evaluated before any step of the transaction runs.
+  std::vector<comparison> conditions;
   std::vector<txn_step> then;
   std::vector<txn_step> otherwise;
 };
 
-/// Takes effect as a whole and at one revision, or not at all. The first block is where it begins.
+/// Takes effect atomically, at a single revision. Execution starts at the first block.
 struct txn {
   std::vector<txn_block> blocks;
 };
@@ -115,11 +117,13 @@ using txn_step_result = std::variant<put_done, erase_done, range_result, block_s
 
 struct block_result {
   bool succeeded = false;
-  std::vector<txn_step_result> steps; ///< A `block_step` names a place in the result's list.
+  /// Here a `block_step` is an index into `txn_result::blocks`.
+  std::vector<txn_step_result> steps;
 };
 
 struct txn_result {
-  std::vector<block_result> blocks; ///< Those that were entered, the first one first.
+  /// The results of the executed blocks, starting with the outermost.
+  std::vector<block_result> blocks;
 };
 
 // -- fields ---------------------------------------------------------------------------------------

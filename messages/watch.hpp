@@ -1,7 +1,7 @@
 // Messages between a watcher of keys and the node that serves it.
 //
-// A watch is a range of keys and a position in the history: the next revision to report. At most
-// one batch of events is under way to it, so a slow watcher costs the node nothing.
+// A watch is a key range and a position in the history: the next revision to report. At most one
+// batch per watch is in flight, so a slow watcher costs the node nothing.
 #pragma once
 
 #include "messages/inspect.hpp"
@@ -24,10 +24,10 @@ struct watch_begin {
   watch_id id{};
   key_range keys;
   revision from{};       ///< Zero: from the first write after the watch has begun.
-  bool previous = false; ///< Events also have what the key had before.
+  bool previous = false; ///< Events include the key's previous record.
   bool puts = true;
   bool erasures = true;
-  principal caller{}; ///< On a connection, it stands in `watch_calls::by`.
+  principal caller{}; ///< On the wire, sent in `watch_calls::principals` instead.
 };
 
 /// The watcher has processed the newest batch, and is ready for the next.
@@ -39,7 +39,7 @@ struct watch_end {
   watch_id id{};
 };
 
-/// Answered by a batch, which may be empty, as soon as all events up to that revision were sent.
+/// Requests a batch, possibly empty, as soon as all events up to revision `reached` have been sent.
 struct watch_request_progress {
   watch_id id{};
   revision reached{};
@@ -50,37 +50,38 @@ using watch_request = std::variant<watch_begin, watch_acknowledge, watch_end,
 
 struct watch_calls {
   std::vector<watch_request> requests;
-  std::vector<principal> principals{}; ///< Of each `watch_begin` in turn, on a connection; none:
-                                       ///< all are trusted.
+  /// On the wire: the principal of each `watch_begin`, in order. Empty: all are trusted.
+  std::vector<principal> principals{};
 };
 
 // -- from a node ----------------------------------------------------------------------------------
 
 struct watch_begun {
   watch_id id{};
-  revision next{}; ///< The first revision that it reports.
+  revision next{}; ///< The first revision that the watch reports.
 };
 
 struct watch_event {
   bool erased = false;
-  record current; ///< Of an erasure: the key and the revision only.
+  record current; ///< For a deletion, only the key and the revision are set.
   std::optional<record> previous;
 };
 
 struct watch_batch {
   watch_id id{};
   std::vector<watch_event> events;
-  revision next{};         ///< All events before it were sent.
-  bool is_complete = true; ///< False: the next batch has more events of the last one's revision.
+  revision next{};         ///< All events before this revision have been sent.
+  bool is_complete = true; ///< False: the last event's revision continues in the next batch.
 };
 
-/// All events before `next` were sent to all watches of this connection but those `behind`.
+/// Progress notification: all events before `next` have been sent to every watch on this
+/// connection, except those in `lagging`.
 struct watch_mark {
   revision next{};
   std::vector<watch_id> lagging;
 };
 
-/// The node has ended the watch.
+/// The node has cancelled the watch.
 struct watch_ended {
   watch_id id{};
   error reason;
