@@ -14,16 +14,16 @@
 
 namespace quorate::network {
 
-/// Accepts connections as soon as the node has its identity, and gives each an
-/// `inbound_connection_actor`. Until a peer has greeted, it counts as a pending handshake only: so
-/// a thousand silent connections cost little and keep nobody out. Then a quota for its role decides
-/// whether it may stay (`inbound_limits`).
+/// Accepts connections once the node has its identity, and spawns an `inbound_connection_actor` for
+/// each. Until its handshake completes, a peer counts only as a pending handshake, so a thousand
+/// idle connections are cheap and lock no other peer out. Afterwards, the quota for the peer's role
+/// decides whether it is admitted (`inbound_limits`).
 ///
 /// While there are too many handshakes, or the process is at its limit of file descriptors, new
 /// connections wait in the system's queue.
 class acceptor_actor final : public actors::broker, private listening_owner {
 public:
-  /// Takes over the socket, which listens already.
+  /// Takes ownership of `socket`, which must already be listening.
   acceptor_actor(caf::actor_config& config, actors::process shared,
                  std::shared_ptr<const network_settings> network, caf::actor node, int socket);
   ~acceptor_actor() override;
@@ -46,7 +46,7 @@ private:
   actors::process process_;
   std::shared_ptr<const network_settings> network_;
   caf::actor node_;
-  int initial_fd_; ///< The socket until `socket_` has it; then -1.
+  int initial_fd_; ///< Owned here until passed to `socket_`; then -1.
   listening_socket* socket_ = nullptr;
   const std::shared_ptr<inbound_limits> limits_;
   bool resume_scheduled_ = false; ///< An alarm is set, because there are too many handshakes.

@@ -17,13 +17,13 @@
 
 namespace quorate::network {
 
-/// Owns a socket and a link, and passes bytes and time from one to the other. Runs in the thread of
-/// CAF's multiplexer, so nothing is handed over from thread to thread.
+/// Owns a socket and a link, moves bytes between them, and drives the link's timers. Runs on CAF's
+/// multiplexer thread, which avoids thread hand-offs.
 ///
-/// Works in batches as a node does: what was sent since the last `flush` goes out in one write.
+/// Output is batched: all messages sent since the last `flush` go out in one write.
 ///
-/// Derived: `outbound_connection_actor` for connections that this process makes, and
-/// `inbound_connection_actor` for those that others make to it.
+/// Subclasses: `outbound_connection_actor` for dialed connections, and `inbound_connection_actor`
+/// for accepted connections.
 class connection_actor : public actors::broker, private stream_owner {
 public:
   connection_actor(caf::actor_config& config, actors::process shared,
@@ -34,25 +34,26 @@ protected:
   // -- events for the derived class ---------------------------------------------------------------
 
   virtual void on_connected();
-  /// Decides whether a peer with this greeting may stay: `none`, or why not.
+  /// Checks the peer's handshake. Returns `errc::none` to admit the peer, or the reason for
+  /// refusing it.
   virtual error admit(const wire::hello& peer_hello);
   virtual void on_open() = 0;
-  /// Takes one message that the peer is allowed to send. Called outside of the actor's turn: must
-  /// not quit.
+  /// Handles a message that the peer is allowed to send. Runs outside the actor's message handlers,
+  /// so it must not quit the actor.
   virtual void on_message(wire::message& x) = 0;
-  /// Called after all messages that came together, also if there were none.
+  /// Called after each batch of received messages, even an empty batch.
   virtual void on_batch_end();
-  /// Called when `has_room` is true again.
+  /// Called when `has_send_capacity` becomes true again.
   virtual void on_send_capacity();
-  /// Bytes that the derived class keeps until then.
+  /// Returns the number of bytes that the subclass has queued until `on_send_capacity`.
   virtual std::size_t queued_bytes() const noexcept;
-  /// The link has ended, or the attempt to connect has. Called within the actor's turn, when the
-  /// socket is closed.
+  /// Called when the link has closed or the connection attempt has failed. Runs in a message
+  /// handler, after the socket is closed.
   virtual void on_closed(wire::close_cause end, const error& reason) = 0;
 
   // -- for the derived class ----------------------------------------------------------------------
 
-  /// Takes over the socket.
+  /// Takes ownership of the socket.
   void take_socket(int socket, bool connecting);
   /// Starts the link. The socket has to be connected.
   void start_handshake(bool dialed);
@@ -66,32 +67,32 @@ protected:
   bool is_open() const noexcept {
     return link_ && link_->phase() == wire::link_phase::open;
   }
-  /// Whether large messages may be sent now. Else they should wait for `on_room`: a message that
-  /// was sent can't be taken back when its caller gives up, and small urgent ones have to wait
-  /// behind it.
+  /// Returns whether large messages may be sent now. Otherwise they should wait for
+  /// `on_send_capacity`: a sent message can't be withdrawn when its caller times out, and it delays
+  /// small urgent messages.
   bool has_send_capacity() const noexcept {
     return is_open() && link_->unwritten_bytes() < send_buffer_bytes_max;
   }
-  /// Writes the link's output, behind all that waits in the mailbox.
+  /// Schedules a write of the link's output after the messages now in the mailbox.
   void flush_soon();
   void flush_now();
-  /// Closes the connection at once. Output that isn't written yet is lost.
+  /// Closes the connection immediately and discards unwritten output.
   void drop();
-  /// A connection for somebody else to carry on.
+  /// An open connection that is handed to a new owner.
   struct released_connection {
     platform::descriptor socket;
     wire::link link;
   };
-  /// This actor has none from then on. Nothing: what was said isn't written yet, or the process may
-  /// open no more files. Called within the actor's turn.
+  /// Gives up ownership of the connection. Returns `nullopt` if output is still unwritten or the
+  /// process is out of file descriptors. Must be called from a message handler.
   std::optional<released_connection> release();
-  /// Every derived class has to handle `flush` and `alarm` by these.
+  /// Every subclass must pass `flush` and `alarm` messages to these handlers.
   void handle(actors::flush);
   void handle(actors::alarm x);
   std::uint64_t now_ms() const {
     return process_.now_ms(clock());
   }
-  /// Calls `on_alarm` at that time. Replaces the last request.
+  /// Schedules `on_alarm` for `at_ms`, replacing the previously requested time.
   void wake_at(std::uint64_t at_ms);
   virtual void on_alarm();
   void on_exit() override;
@@ -99,12 +100,12 @@ protected:
   actors::process process_;
   std::shared_ptr<const network_settings> network_;
 
-  /// Bytes that may be sent before the system has taken them: enough to keep a fast network busy
-  /// until the actor's next turn.
+  /// Maximum bytes buffered ahead of the kernel: enough to keep a fast network busy until the actor
+  /// runs again.
   static constexpr std::size_t send_buffer_bytes_max = std::size_t{1} << 20;
 
 private:
-  // -- of the socket ------------------------------------------------------------------------------
+  // -- socket events ------------------------------------------------------------------------------
   void connected() override;
   void received(std::string_view bytes) override;
   void written(std::size_t bytes) override;
@@ -123,7 +124,7 @@ private:
   bool was_open_ = false;
   bool flush_scheduled_ = false;
   error failure_;                 ///< Why the attempt to connect has failed.
-  std::uint64_t linger_until_ms_; ///< How long the peer may take to read the last message.
+  std::uint64_t linger_until_ms_; ///< Deadline for the peer to read the final message.
   std::uint64_t wake_ms_;
   std::optional<std::uint64_t> alarm_ms_; ///< When the earliest pending alarm is due.
 };

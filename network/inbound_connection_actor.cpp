@@ -23,7 +23,7 @@ constexpr bool is_client_request = base::is_one_of<
   wire::call<membership::reconfigure_request>, wire::call<ops::question>,
   wire::call<ops::nodes_request>, wire::call<ops::transfer_request>>;
 
-/// Shorter values are sent at once, without waiting for room.
+/// Smaller values are sent immediately, without waiting for send capacity.
 constexpr std::size_t small_value_bytes = std::size_t{4} << 10;
 
 std::size_t bytes_of(const std::vector<kv::record>& result) {
@@ -72,7 +72,8 @@ std::size_t bytes_of(const kv::watch_notification& x) {
   return out;
 }
 
-/// Bytes of the values in an answer. Answers of other kinds are small, or rare.
+/// Returns the size of the values in a store reply. Other replies are small or rare, and count as
+/// zero.
 std::size_t value_bytes(const client_side::reply_content& x) {
   if (const auto* store = std::get_if<kv::store_reply>(&x))
     return bytes_of(*store);
@@ -134,7 +135,7 @@ caf::behavior inbound_connection_actor::make_behavior() {
         link()->close(make_error(errc::shutting_down));
       flush_soon();
     },
-    // -- itself
+    // -- self-messages
     [this](actors::flush x) {
       if (shard_caller_)
         hand_off_to_call_network();
@@ -159,7 +160,7 @@ void inbound_connection_actor::on_closed(wire::close_cause end, const error& rea
   quit();
 }
 
-// -- from the other end ---------------------------------------------------------------------------
+// -- from the peer --------------------------------------------------------------------------------
 
 void inbound_connection_actor::on_message(wire::message& received) {
   if (!node_ || refused_ || intercept_shard_call(received) || !unwrap_or_forward(received))
@@ -185,7 +186,7 @@ void inbound_connection_actor::on_message(wire::message& received) {
     received);
 }
 
-// -- calls to the holders of shards ---------------------------------------------------------------
+// -- shard calls ----------------------------------------------------------------------------------
 
 bool inbound_connection_actor::intercept_shard_call(wire::message& received) {
   if (shard_caller_) {
@@ -218,7 +219,8 @@ void inbound_connection_actor::hand_off_to_call_network() {
                           }});
 }
 
-/// False: the connection isn't for calls, or still this actor's.
+/// Asks the `call_network` to close the connection. Returns false if the connection wasn't handed
+/// off.
 bool inbound_connection_actor::close_shard_calls() {
   if (close_requested_ != nullptr)
     *close_requested_ = true;
@@ -227,14 +229,14 @@ bool inbound_connection_actor::close_shard_calls() {
 
 // -- requests -------------------------------------------------------------------------------------
 
-/// The peer may know this node by another address than the node itself.
+/// Rewrites the destination, because the peer may know this node by a different address.
 void inbound_connection_actor::pass_to_node(node_mail& message) {
   message.to = local_address_;
   send(node_, std::move(message));
 }
 
-/// A peer for which there is no room gets the reason and is closed: another node may have room for
-/// it.
+/// Checks the quota for store clients. If it is exhausted, sends the reason and closes the
+/// connection, so that the peer can try another node.
 bool inbound_connection_actor::may_use_store(std::optional<wire::call_id> id) {
   if (uses_store_)
     return true;
@@ -267,7 +269,7 @@ void inbound_connection_actor::pass_to_node(wire::call<Content>& incoming) {
                              0, std::move(incoming.by)});
 }
 
-/// Counts the call if there is room for it.
+/// Counts the request as in flight, or refuses it and returns false if the limit is reached.
 bool inbound_connection_actor::reserve_request_slot(wire::call_id id) {
   if (requests_in_flight_ < requests_max) {
     ++requests_in_flight_;
@@ -303,7 +305,7 @@ void inbound_connection_actor::request_from_node(wire::call<Content>& incoming) 
           });
 }
 
-// -- to the other end -----------------------------------------------------------------------------
+// -- to the peer ----------------------------------------------------------------------------------
 
 void inbound_connection_actor::handle(actors::client_replies& replies) {
   for (auto& reply : replies.all) {
@@ -352,9 +354,9 @@ void inbound_connection_actor::send_watch_updates() {
   }
 }
 
-/// An answer that is longer than a frame is refused by name: asked again, it would be as long. If
-/// an answer can't be sent for another reason, its caller would wait for ever, so the connection is
-/// closed.
+/// Sends a reply. A reply that exceeds a frame becomes `answer_too_long`, because a retry would
+/// fail the same way. Any other send failure closes the connection, so that the caller doesn't wait
+/// forever.
 template <class Content>
 void inbound_connection_actor::send_reply(wire::call_id id, Content content) {
   --requests_in_flight_;

@@ -20,21 +20,21 @@
 
 namespace quorate::network {
 
-/// Passes the peer's requests to this process's node, and sends it the answers. A message that the
-/// peer's role doesn't allow ends the connection first (`wire::link`).
+/// Passes the peer's requests to the local node, and sends back the replies. A message that the
+/// peer's role doesn't permit closes the connection before it gets here (`wire::link`).
 ///
-/// At most `calls_max` requests are under way; more are refused as `overloaded`. Large answers wait
-/// here, sharing memory with the store, until the network has taken those before them. Nothing more
-/// is read from a peer that doesn't read its answers, so it can't make this end keep more.
+/// At most `requests_max` requests are in flight; more are refused as `overloaded`. Large replies
+/// queue here, sharing memory with the store, until earlier replies have been written. Reading
+/// stops while the peer doesn't read its replies, which bounds memory use.
 ///
-/// A connection that is for calls to the holders of shards goes on in the `call_network`. Until it
-/// ends, this actor keeps its place among those that others have made.
+/// A connection for shard calls is handed to the `call_network`. This actor holds the connection's
+/// inbound slot until the connection closes.
 ///
-/// Ends with its connection, or when it is `dismissed` because the node has ended; then the peer
-/// gets that as the reason.
+/// The actor terminates with its connection, or when it is `dismissed` because the node has
+/// stopped, which it reports to the peer.
 class inbound_connection_actor final : public connection_actor {
 public:
-  /// Takes over the socket.
+  /// Takes ownership of the socket.
   inbound_connection_actor(caf::actor_config& config, actors::process shared,
                            std::shared_ptr<const network_settings> network, caf::actor node,
                            caf::actor acceptor, std::shared_ptr<inbound_limits> limits, int socket);
@@ -43,8 +43,8 @@ public:
   const char* name() const override;
 
   static constexpr std::size_t requests_max = 4'096;
-  /// Bytes of values in answers that wait: they take memory beside the store if it changes
-  /// meanwhile. Requests beyond that are refused, and may be repeated.
+  /// Maximum bytes of values in queued replies, which take extra memory once the store overwrites
+  /// them. Requests beyond the limit are refused, and may be retried.
   static constexpr std::size_t waiting_bytes_max = std::size_t{64} << 20;
 
 protected:
@@ -84,7 +84,7 @@ private:
   void pass_to_node(kv::watch_calls& batch);
   void send_watch_updates();
 
-  // -- calls to the holders of shards
+  // -- shard calls
   bool intercept_shard_call(wire::message& received);
   void hand_off_to_call_network();
   bool close_shard_calls();
@@ -97,25 +97,30 @@ private:
   caf::actor node_;
   caf::actor acceptor_;
   const std::shared_ptr<inbound_limits> limits_;
-  int socket_; ///< The socket until the base class has it; then -1.
+  int socket_; ///< Owned here until passed to the base class; then -1.
   std::string local_address_;
-  actors::client_requests requests_;                 ///< Requests of one read, for the node.
-  std::deque<queued_reply> queued_replies_;          ///< Large answers that wait for room.
-  std::size_t waiting_bytes_ = 0;                    ///< Bytes of values in `answers_`.
-  std::deque<kv::watch_notification> watch_updates_; ///< Events that wait for room. They are few,
-                                                     ///< because the node waits for
-                                                     ///< acknowledgements.
+  /// Requests from the current socket read, batched for the node.
+  actors::client_requests requests_;
+  std::deque<queued_reply> queued_replies_; ///< Large replies that wait for send capacity.
+  std::size_t waiting_bytes_ = 0;           ///< Bytes of values in `queued_replies_`.
+  /// Watch updates that wait for send capacity. The queue is short, because the node waits for
+  /// acknowledgements.
+  std::deque<kv::watch_notification> watch_updates_;
   wire::forwarded_watches forwarded_watches_;
-  std::map<std::string, caf::actor> watch_servers_; ///< The nodes that serve those watches, by
-                                                    ///< address.
-  std::optional<std::uint64_t> shard_caller_; ///< The connection is for the calls of that process.
-  std::vector<wire::message> early_shard_calls_;       ///< Until another thread has the connection.
-  std::shared_ptr<std::atomic<bool>> close_requested_; ///< Null: it hasn't.
+  /// The nodes that serve the forwarded watches, by address.
+  std::map<std::string, caf::actor> watch_servers_;
+  /// The calling process, if this connection is for shard calls.
+  std::optional<std::uint64_t> shard_caller_;
+  /// Shard calls received before the hand-off to the `call_network`.
+  std::vector<wire::message> early_shard_calls_;
+  /// Tells the `call_network` to close the connection. Null before the hand-off.
+  std::shared_ptr<std::atomic<bool>> close_requested_;
   bool handshake_started_ = false;
   bool uses_store_ = false;
-  bool refused_ = false; ///< The peer was refused for want of room: its other requests are ignored.
+  bool refused_ = false; ///< The peer exceeded the quota, and its further requests are ignored.
   std::size_t requests_in_flight_ = 0;
-  std::uint64_t unauthorised_ = 0; ///< As last added to the process's count.
+  /// Unauthorized messages already added to the process's counter.
+  std::uint64_t unauthorised_ = 0;
 };
 
 } // namespace quorate::network

@@ -1,4 +1,4 @@
-// How many others may be connected to this process.
+// Limits on inbound connections.
 #pragma once
 
 #include "quorate/port_places.hpp"
@@ -30,8 +30,8 @@ struct inbound_limits {
   inbound_limits(const inbound_limits&) = delete;
   inbound_limits& operator=(const inbound_limits&) = delete;
 
-  /// Handshakes may take shared places, too, while there are any: so a crowd of silent peers is
-  /// soon worked off.
+  /// Lets handshakes borrow free shared slots, so that a flood of unresponsive peers is cleared
+  /// quickly.
   void update_handshakes_max() {
     const auto shared_of = [this](std::size_t all) {
       return all - std::min(all, sizes.handshakes);
@@ -45,11 +45,12 @@ struct inbound_limits {
 
   port_places slots;
   const wire::connection_limits sizes;
-  /// Places that handshakes and clients have of those that all ports of the process share.
+  /// How many of the slots shared by all ports are held by handshakes and by clients.
   std::size_t handshakes_shared = 0;
   std::size_t clients_shared = 0;
-  wire::pending_handshakes handshakes; ///< Also refused peers that haven't closed yet.
-  wire::connection_quota quota;        ///< For all others.
+  /// Includes refused peers that haven't closed their connection yet.
+  wire::pending_handshakes handshakes;
+  wire::connection_quota quota; ///< Covers connections that have completed the handshake.
 };
 
 } // namespace quorate::network

@@ -6,7 +6,7 @@ namespace quorate::network {
 
 namespace {
 
-/// Connections that are taken in one turn: others want theirs, too.
+/// Limits the accepts per event-loop iteration, so that other sockets aren't starved.
 constexpr int accepts_per_event_max = 16;
 
 } // namespace

@@ -1,4 +1,4 @@
-// What the connections of a process share.
+// Settings and state shared by all connections of a process.
 #pragma once
 
 #include "actors/peers.hpp"
@@ -19,10 +19,10 @@ struct network_settings : actors::peers {
   std::uint64_t handshake_ms = 5'000;
   std::uint64_t heartbeat_ms = 500;
   std::uint64_t timeout_ms = 3'000;
-  std::size_t connections_max = 4'096; ///< Connections of clients to this process.
-  std::uint64_t seed = 0;              ///< For the jitter of attempts to connect.
-  std::shared_ptr<tls_files> tls;      ///< Null: connections are plain.
-  std::shared_ptr<call_network> calls; ///< Connections for calls to the holders of shards.
+  std::size_t connections_max = 4'096; ///< Maximum number of inbound client connections.
+  std::uint64_t seed = 0;              ///< Random seed for reconnect jitter.
+  std::shared_ptr<tls_files> tls;      ///< Null: no TLS.
+  std::shared_ptr<call_network> calls; ///< Connections for shard calls.
 };
 
 } // namespace quorate::network

@@ -1,4 +1,4 @@
-// Messages from the other node: answers, and the events of watches.
+// Handles messages from the remote node: replies and watch events.
 #include "network/outbound_connection_actor.hpp"
 #include "runtime/base/one_of.hpp"
 #include "runtime/wire/principals.hpp"
@@ -13,7 +13,7 @@
 
 namespace quorate::network {
 
-// -- answers --------------------------------------------------------------------------------------
+// -- replies --------------------------------------------------------------------------------------
 
 void outbound_connection_actor::on_message(wire::message& received) {
   std::visit(
@@ -107,7 +107,7 @@ void outbound_connection_actor::send_watch_calls(const caf::strong_actor_ptr& re
   last_used_ms_ = now_ms();
   if (auto sent = link()->send(calls); !sent) {
     if (sent.error().code != errc::feature_level_too_low)
-      link()->close(sent.error()); // If a request is lost, a watch would wait for ever.
+      link()->close(sent.error()); // A watch would wait forever for a lost request.
     return refuse(reply_to, calls, sent.error());
   }
   for (const auto& each : calls.requests)
@@ -125,8 +125,9 @@ void outbound_connection_actor::refuse(const caf::strong_actor_ptr& reply_to,
     send(caf::actor_cast<caf::actor>(reply_to), std::move(out));
 }
 
-/// The connection has ended. Owners hear that from here, because a mark of the next connection
-/// could overtake the hub's word, and move their watches past events that they haven't got.
+/// Cancels all watches after the connection has closed. Notifies their owners directly: a progress
+/// mark from the next connection could overtake the hub's notification, and advance the watches
+/// past events that they never received.
 void outbound_connection_actor::cancel_watches() {
   std::map<caf::strong_actor_ptr, actors::watch_replies> ended;
   for (const auto& [id, reply_to] : std::exchange(watches_, {}))
@@ -138,9 +139,9 @@ void outbound_connection_actor::cancel_watches() {
   }
 }
 
-/// Sends each event to the owner of its watch, and a mark to all owners. Events of a watch that has
-/// ended are answered by another `watch_end`: nodes of release 0.2.0 begin a watch that ended while
-/// they asked their leader.
+/// Routes each event to the owner of its watch, and progress marks to all owners. An event for a
+/// cancelled watch triggers another `watch_end`, because 0.2.0 nodes start a watch even if it was
+/// cancelled while they queried their leader.
 void outbound_connection_actor::handle(kv::watch_report& report) {
   std::map<caf::strong_actor_ptr, actors::watch_replies> out;
   kv::watch_calls ended;

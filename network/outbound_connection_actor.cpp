@@ -14,10 +14,10 @@ namespace quorate::network {
 
 namespace {
 
-/// Shorter requests are sent at once, without waiting for room.
+/// Smaller requests are sent immediately, without waiting for send capacity.
 constexpr std::size_t small_request_bytes = std::size_t{4} << 10;
 
-/// Bytes of a request's values. Only writes and forwarded requests are long.
+/// Returns the size of a request's values. Only writes and forwarded requests can be large.
 std::size_t bytes_of(const actors::client_request& request) {
   if (const auto* other = std::get_if<wire::forward_request>(&request.content))
     return other->request.payload.size();
@@ -53,7 +53,7 @@ caf::behavior outbound_connection_actor::make_behavior() {
   last_used_ms_ = now_ms();
   request_stop_if_unused(); // Sets the first alarm.
   return {
-    // -- what is to be sent there
+    // -- outgoing messages
     [this](node_mail& message) {
       if (is_open())
         return send_message(message);
@@ -65,18 +65,18 @@ caf::behavior outbound_connection_actor::make_behavior() {
     [this](actors::client_requests& requests) { handle(requests); },
     [this](actors::node_call& request) { return handle(request); },
     [this](actors::watch_requests& x) { handle(x); },
-    // -- the way there
+    // -- connection management
     [this](resolved_address& found) { on_resolved(found); },
     [this](actors::dismissed) { shut_down(); },
-    // -- itself
+    // -- self-messages
     [this](actors::flush x) { handle(x); },
     [this](actors::alarm x) { handle(x); },
   };
 }
 
-// -- what is to be sent there ---------------------------------------------------------------------
+// -- outgoing messages ----------------------------------------------------------------------------
 
-/// Mail that doesn't fit is lost: consensus finds out, and repeats it.
+/// Drops the message if the link can't take it; consensus detects the loss and retransmits.
 void outbound_connection_actor::send_message(const node_mail& message) {
   last_used_ms_ = now_ms();
   static_cast<void>(link()->send(message));
@@ -176,8 +176,8 @@ void outbound_connection_actor::send_call(const caf::response_promise& promise,
       actors::node_call_reply{sent ? make_error(errc::overloaded) : sent.error()});
 }
 
-/// Returns whether a connection is being made, begins one if need be, and whether another message
-/// may wait for it.
+/// Starts connecting if necessary. Returns whether an attempt is in progress and another message
+/// may be queued for it.
 bool outbound_connection_actor::dial_and_can_queue() {
   last_used_ms_ = now_ms();
   dial();
@@ -203,15 +203,15 @@ void outbound_connection_actor::refuse_waiting(const error& reason) {
   replies_.send_all(*this);
 }
 
-// -- the way there --------------------------------------------------------------------------------
+// -- connection management ------------------------------------------------------------------------
 
-/// A link outlives its lost socket until `on_end`, which would take its end for that of the new
-/// attempt, and tell nobody who has used it.
+/// Starts a connection attempt, but not while the old link exists: `on_closed` would mistake that
+/// link's closure for a failure of the new attempt, and wouldn't notify the link's users.
 void outbound_connection_actor::dial() {
   if (dialing_ || has_socket() || link() != nullptr || now_ms() < next_dial_ms_)
     return;
   if (!network_->self->has_identity())
-    return; // Callers repeat requests that come so early.
+    return; // Callers retry requests that arrive before the node has its identity.
   dialing_ = true;
   connect_until_ms_ = first_connect_deadline_ms_ = actors::never;
   set_dial_alarm();
@@ -275,7 +275,7 @@ void outbound_connection_actor::on_closed(wire::close_cause end, const error& re
   if (dialing_)
     return connect_failed(reason);
   refuse_forwarded();
-  // The hub tells all other clients, which repeat their requests.
+  // The hub notifies all other clients, which retry their requests.
   for (auto& [id, call] : std::exchange(pending_requests_, {}))
     if (call.promise.pending())
       call.promise.deliver(actors::node_call_reply{make_error(
@@ -293,13 +293,13 @@ void outbound_connection_actor::on_closed(wire::close_cause end, const error& re
   send(process_.hub, actors::link_down{address_, died});
   last_failure_ = error_for_callers(reason.code != errc::none ? reason
                                                               : make_error(errc::unreachable));
-  if (reason.code != errc::none) // Else the connection was closed because nobody used it.
+  if (reason.code != errc::none) // `none` means that the connection was closed as idle.
     network_->links->set(address_, last_failure_);
   request_stop_if_unused();
 }
 
-/// Names the address, and makes `overloaded` `unreachable`: a node that had no room has passed
-/// nothing on, and other nodes may have room.
+/// Prefixes the message with the address, and maps `overloaded` to `unreachable`: a node without a
+/// free slot has processed no request, and another node may have a slot.
 error outbound_connection_actor::error_for_callers(error reason) const {
   if (reason.code == errc::overloaded)
     reason.code = errc::unreachable;
@@ -320,7 +320,7 @@ void outbound_connection_actor::connect_failed(const error& reason) {
   request_stop_if_unused();
 }
 
-/// Sets when the next attempt may be made. It is made when somebody needs it.
+/// Sets the earliest time of the next connection attempt, which is made on demand.
 void outbound_connection_actor::back_off(const error& reason) {
   const bool is_overloaded = reason.code == errc::overloaded
                              && network_->self->get().role != wire::peer_role::node;
@@ -331,8 +331,8 @@ void outbound_connection_actor::back_off(const error& reason) {
 
 void outbound_connection_actor::on_alarm() {
   if (dialing_) {
-    if (link() == nullptr && now_ms() >= connect_until_ms_) // During the handshake, the link
-                                                            // watches the time.
+    // During the handshake, the link enforces the timeout.
+    if (link() == nullptr && now_ms() >= connect_until_ms_)
       return connect_failed(make_error(errc::unreachable, "The connection attempt timed out."));
     return refuse_overdue();
   }
@@ -348,10 +348,10 @@ void outbound_connection_actor::on_alarm() {
   flush_soon();
 }
 
-// -- its end --------------------------------------------------------------------------------------
+// -- shutdown -------------------------------------------------------------------------------------
 
-/// Called without a connection. Offers the hub to end, which knows whether somebody is about to use
-/// this actor.
+/// Asks the hub to stop this disconnected actor once it is unused. Only the hub knows whether a
+/// sender is about to use the actor.
 void outbound_connection_actor::request_stop_if_unused() {
   const auto unneeded_from_ms = std::max(last_used_ms_ + unused_timeout_ms, next_dial_ms_);
   if (now_ms() >= unneeded_from_ms)
@@ -359,7 +359,7 @@ void outbound_connection_actor::request_stop_if_unused() {
   wake_at(std::max(unneeded_from_ms, now_ms() + unused_timeout_ms));
 }
 
-/// The hub has told all who had the handle, and they repeat what was lost.
+/// The hub has already notified all users of the handle, which retry lost requests.
 void outbound_connection_actor::shut_down() {
   refuse_waiting(last_failure_);
   quit();

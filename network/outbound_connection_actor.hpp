@@ -21,27 +21,25 @@
 
 namespace quorate::network {
 
-/// Refuses all watches that `what` begins at the node `from`.
+/// Returns replies from the node `from` that refuse every watch that `batch` starts.
 actors::watch_replies make_watch_refusals(std::string from, const kv::watch_calls& batch,
                                           const error& reason);
 
-/// Stands for the node at one address: takes its mail and requests, as the node itself would if it
-/// were in this process. Connects when there is something to send, with longer and longer pauses
-/// after failures. It outlives its connections, so its handle stays valid until nobody has used it
-/// for `unneeded_ms`: then the hub dismisses it, and makes another when the address is needed
-/// again.
+/// A proxy for the node at one address: accepts the same messages and requests as a local node.
+/// Connects on demand, with exponential backoff after failures. The actor outlives its connections,
+/// so its handle stays valid until it has been unused for `unused_timeout_ms`; the hub then stops
+/// it, and spawns another when needed.
 ///
-/// - `node_mail` that can't be sent now is lost, as in any network; consensus repeats it. While a
-///   connection is being made, up to `waiting_max` messages wait for it.
-/// - `client_requests` and `node_call` are answered: by the node, or with `unreachable` and the
-///   reason, or with the error by which the node refused the connection. Requests that are under
-///   way when a connection ends aren't answered; the hub tells their senders that the node is gone
-///   (`link_down`).
-/// - `watch_requests` are answered by `watch_replies`, likewise.
-/// - Requests with large values wait here until the network has taken those before them, and aren't
-///   sent any more once their callers have given up.
+/// - `node_mail` that can't be sent now is dropped; consensus retransmits. While connecting, up to
+///   `waiting_max` messages are queued.
+/// - `client_requests` and `node_call` get the node's reply, `unreachable` with a reason, or the
+///   error with which the node refused the connection. Client requests in flight when a connection
+///   closes get no reply; the hub notifies their senders (`link_down`).
+/// - `watch_requests` get `watch_replies` in the same way.
+/// - Requests with large values are queued until earlier output has been written, and are not sent
+///   after their deadline.
 ///
-/// Closes a connection that nobody has used for `idle_ms`.
+/// Closes a connection that has been idle for `idle_ms`.
 class outbound_connection_actor final : public connection_actor {
 public:
   outbound_connection_actor(caf::actor_config& config, actors::process shared,
@@ -50,24 +48,24 @@ public:
 
   const char* name() const override;
 
-  /// Messages that wait while a connection is made: the first ones of a node that starts, and a
-  /// batch of requests.
+  /// Maximum number of messages queued while connecting: enough for a starting node's first
+  /// messages and a batch of requests.
   static constexpr std::size_t waiting_max = 1'024;
-  /// Mail among them. It is less, because an append has up to 4 MiB.
+  /// The limit for queued `node_mail` is lower, because an append can be 4 MiB.
   static constexpr std::size_t queued_messages_max = 16;
-  /// Requests that aren't answered yet.
+  /// Maximum number of requests that await a reply.
   static constexpr std::size_t requests_max = 65'536;
-  /// Bytes of values in requests that wait for room. The callers keep a copy of their own.
+  /// Maximum bytes of values in requests that wait for send capacity. Callers keep their own copy.
   static constexpr std::size_t unsent_bytes_max = std::size_t{32} << 20;
-  /// The pause between attempts to connect is doubled up to the maximum, with jitter.
+  /// The reconnect backoff doubles up to the maximum, with jitter.
   static constexpr std::uint64_t backoff_ms_min = 50;
   static constexpr std::uint64_t backoff_ms_max = 2'000;
-  /// The maximum for a client that a node has refused for want of room: thousands may want to come
-  /// back, and each attempt costs the node a handshake.
+  /// Maximum backoff for a client that a node refused as overloaded: thousands may reconnect, and
+  /// each attempt costs the node a handshake.
   static constexpr std::uint64_t overloaded_backoff_ms_max = 16'000;
   static constexpr std::uint64_t idle_ms = 60'000;
-  /// How long the actor stays without a connection. Short, because a leader calls thousands of
-  /// nodes that are down now and then. The pause between attempts is kept all the same.
+  /// How long an unused actor lives without a connection. Short, because a leader periodically
+  /// contacts thousands of nodes that are down. The actor still waits out its backoff.
   static constexpr std::uint64_t unused_timeout_ms = 500;
 
 protected:
@@ -84,14 +82,15 @@ protected:
 private:
   using connection_actor::handle;
 
-  /// Where an answer goes: to a client of the sender, or to whoever waits for a response.
+  /// The destination of a reply: a client at `reply_to`, or else `promise`.
   struct pending_request {
     caf::strong_actor_ptr reply_to;
     actors::client_id client{};
     std::uint64_t attempt = 0;
     caf::response_promise promise;
-    bool forwarded = false; ///< The sender is an inbound connection, which the hub doesn't tell
-                            ///< when this one ends.
+    /// The sender is an inbound connection, which the hub doesn't notify when this connection
+    /// closes.
+    bool forwarded = false;
   };
   struct waiting_requests {
     caf::strong_actor_ptr reply_to;
@@ -130,7 +129,7 @@ private:
   void refuse_overdue();
   void refuse_forwarded();
 
-  // -- watches (outbound_answers.cpp)
+  // -- watches (outbound_replies.cpp)
   void handle(actors::watch_requests& x);
   void send_watch_calls(const caf::strong_actor_ptr& reply_to, const kv::watch_calls& batch);
   void cancel_watches();
@@ -147,7 +146,7 @@ private:
   void shut_down();
   error error_for_callers(error reason) const;
 
-  // -- answers (outbound_answers.cpp)
+  // -- replies (outbound_replies.cpp)
   void deliver_reply(wire::call_id id, client_side::reply_content content);
   void deliver_reply(wire::call_id id, actors::node_call_reply content);
   pending_request* find_pending(wire::call_id id);
@@ -155,19 +154,18 @@ private:
   const std::string address_;
   base::random rng_;
   bool dialing_ = false; ///< True from the look-up of the address to the end of the handshake.
-  std::uint64_t connect_until_ms_ = actors::never; ///< When to give up the present attempt.
+  std::uint64_t connect_until_ms_ = actors::never; ///< Deadline of the current connection attempt.
   std::uint64_t first_connect_deadline_ms_ = actors::never; ///< The earliest `connect_until_ms` of
                                                             ///< all requests that wait.
-  std::shared_ptr<pending_lookup> lookup_;                  ///< The last look-up of the address.
-  std::vector<platform::socket_address> candidates_; ///< Addresses to try; the next one is the
-                                                     ///< last.
+  std::shared_ptr<pending_lookup> lookup_;                  ///< The most recent DNS lookup.
+  std::vector<platform::socket_address> candidates_; ///< Addresses still to try, in reverse order.
   std::uint64_t backoff_ms_ = backoff_ms_min;
   std::uint64_t next_dial_ms_ = 0;
   error last_failure_;
-  std::uint64_t last_used_ms_ = 0; ///< When somebody last used this actor.
+  std::uint64_t last_used_ms_ = 0; ///< When this actor was last used.
   std::deque<queued_item> waiting_;
   std::size_t queued_messages_ = 0;
-  std::deque<unsent_request> unsent_requests_; ///< Large requests that wait for room.
+  std::deque<unsent_request> unsent_requests_; ///< Large requests that wait for send capacity.
   std::size_t unsent_bytes_ = 0;               ///< Bytes of values in `unsent_requests_`.
   std::uint64_t next_request_id_ = 1;
   std::unordered_map<wire::call_id, pending_request> pending_requests_;

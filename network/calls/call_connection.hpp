@@ -1,5 +1,5 @@
-// Connections that have calls to the holders of shards alone, so that whatever is long in them
-// delays no other message between two processes.
+// Dedicated connections for shard calls, so that large calls don't delay other messages between two
+// processes.
 #pragma once
 
 #include "messages/calls.hpp"
@@ -13,39 +13,40 @@
 
 namespace quorate::network {
 
-/// What callers and holders of shards say by it. Whoever has something to say writes it to the
-/// socket himself, which costs no wake-up. Where much is said, it is left to the connections' own
-/// thread: that writes what has gathered by then at once.
+/// The sending side of a connection between a caller and a shard owner. Senders write to the socket
+/// on their own thread, which avoids a wake-up. Under load, the network thread writes the
+/// accumulated output in batches.
 ///
 /// Thread safety: all methods may be called from any thread.
 class call_connection {
 public:
   virtual ~call_connection() = default;
 
-  /// Messages leave in this order, with the next `flush`. False: it has ended, and what was said is
-  /// lost.
+  /// Queues a message for the next `flush`, preserving order. Returns false and drops the message
+  /// if the connection is closed.
   virtual bool send(const wire::call<calls::request>& x) = 0;
   virtual bool send(const wire::call<calls::reply>& x) = 0;
   virtual bool send(const wire::call_refused& x) = 0;
   virtual void flush() = 0;
-  /// Likewise, a little later.
+  /// Schedules a flush on the network thread.
   virtual void flush_soon() = 0;
 };
 
-/// Hears what becomes of connections, and what comes by them. None of the methods may block.
+/// Receives connection events and incoming messages. No method may block.
 class call_events {
 public:
   virtual ~call_events() = default;
 
-  // -- of connections that this process has made --------------------------------------------------
+  // -- outbound connections -----------------------------------------------------------------------
   virtual void on_open(const std::string& address) = 0;
-  /// It has ended, or couldn't be made.
+  /// The connection has closed, or couldn't be established.
   virtual void on_closed(const std::string& address, const error& reason) = 0;
   using reply_or_refusal = std::variant<wire::call<calls::reply>, wire::call_refused>;
   virtual void on_replies(std::vector<reply_or_refusal> all) = 0;
 
-  // -- of those that others have made -------------------------------------------------------------
-  /// `name`: as that process has proven it. `is_client`: it has a client's certificate.
+  // -- inbound connections ------------------------------------------------------------------------
+  /// `name` is the caller's authenticated name. `is_client` is true if the caller connected as a
+  /// client.
   virtual void on_caller_connected(calls::caller_id caller, const std::string& name, bool is_client,
                                    std::shared_ptr<call_connection> back) = 0;
   virtual void on_requests(calls::caller_id caller,
@@ -60,10 +61,10 @@ class call_transport {
 public:
   virtual ~call_transport() = default;
 
-  /// Connects to the process of that name, unless there is a connection. Answered by `on_open` or
-  /// `on_closed`, and never before this returns.
+  /// Connects to the named process, unless already connected. Reports the result asynchronously
+  /// through `on_open` or `on_closed`.
   virtual void connect(const std::string& address, const std::string& process) = 0;
-  /// The open connection that was made to that address; null: there is none.
+  /// Returns the open outbound connection to `address`, or null.
   virtual std::shared_ptr<call_connection> find(const std::string& address) const = 0;
 };
 

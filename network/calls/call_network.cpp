@@ -27,11 +27,11 @@ namespace {
 
 using std::chrono::steady_clock;
 
-/// Often enough for heartbeats and time limits, which are half a second and more.
+/// Short enough for heartbeats and timeouts, which are at least half a second.
 constexpr std::chrono::milliseconds call_tick_interval{100};
-/// Until it is tried again to make a loop.
+/// Delay before retrying to create the event loop.
 constexpr std::chrono::milliseconds loop_retry_delay{100};
-/// A connection that nobody uses ends: among a thousand processes there could be a million.
+/// Idle connections are closed, because a thousand processes could otherwise hold a million.
 constexpr std::uint64_t call_idle_timeout_ms = 60'000;
 
 std::uint64_t random_caller_id() {
@@ -55,7 +55,7 @@ error unreachable_error(const std::string& node, std::string reason) {
 
 } // namespace
 
-/// All but `find` and `stop` runs in the loop's thread.
+/// Connections are managed on the event-loop thread; `find` and `stop` run on the caller's thread.
 class call_network::state : public std::enable_shared_from_this<state> {
 public:
   explicit state(call_network_options settings) : options_(std::move(settings)) {
@@ -67,8 +67,8 @@ public:
     events_ = std::move(events);
   }
 
-  /// Starts the thread if need be. Nothing runs once it has stopped. False: the process may open no
-  /// more files, and has no loop yet.
+  /// Posts `task` to the event loop, starting the thread if necessary. Drops the task after `stop`.
+  /// Returns false if the loop can't be created, for example for lack of file descriptors.
   template <class Task>
   bool run(Task task) {
     const std::lock_guard guard{mutex_};
@@ -80,7 +80,7 @@ public:
     return true;
   }
 
-  /// As `run`, but tries it again until there is a loop.
+  /// Like `run`, but retries until the event loop can be created.
   template <class Task>
   void run_when_possible(Task task) {
     if (!run(task))
@@ -114,7 +114,7 @@ public:
       thread.join();
   }
 
-  // -- connections that this process makes ----------------------------------------------------------
+  // -- outbound connections -----------------------------------------------------------------------
 
   void connect(const std::string& address, const std::string& node) {
     const auto known = dialed_.find(address);
@@ -141,7 +141,7 @@ public:
     const auto socket = std::make_shared<call_socket>(
       loop_, std::move(incoming->socket), std::move(incoming->link),
       incoming->now_ms > now ? incoming->now_ms - now : 0);
-    // What is still on its way by the one before comes too late.
+    // Drop the caller's previous connection, whose in-flight calls would arrive out of order.
     if (const auto before = by_caller_.find(incoming->caller); before != by_caller_.end())
       if (const auto old = accepted_.find(before->second); old != accepted_.end()) {
         old->second.socket->drop();
@@ -175,11 +175,11 @@ public:
 
 private:
   struct dialed_connection {
-    std::string node; ///< That has to be there.
+    std::string node; ///< The expected name of the peer.
     std::shared_ptr<call_socket> socket;
-    std::vector<platform::socket_address> candidates; ///< To be tried next, from the end.
+    std::vector<platform::socket_address> candidates; ///< Addresses still to try, in reverse order.
     std::shared_ptr<platform::watched_socket> connecting;
-    std::uint64_t deadline_ms = 0; ///< For the attempt to connect.
+    std::uint64_t deadline_ms = 0; ///< Deadline of the connection attempt.
   };
   struct accepted_connection {
     std::shared_ptr<call_socket> socket;
@@ -188,7 +188,7 @@ private:
     std::function<void()> on_closed;
   };
 
-  /// Under the lock. The system may refuse what it needs.
+  /// Requires `mutex_`. Returns false if the system refuses a thread or file descriptors.
   bool make_loop() {
     try {
       auto loop = std::make_shared<boost::asio::io_context>(1);
@@ -289,7 +289,7 @@ private:
       now);
   }
 
-  /// A process of another name may have this address by now.
+  /// Verifies the peer's name, because a different process may have taken over the address.
   void on_handshake_done(const std::string& address) {
     const auto& connection = dialed_.at(address);
     if (const auto peer_name = connection.socket->peer().name; peer_name != connection.node)
@@ -404,7 +404,7 @@ private:
       open_.clear();
     }
     timer_->cancel();
-    work_guard_.reset(); // The thread ends when nothing is under way.
+    work_guard_.reset(); // The thread exits once no operation is pending.
   }
 
   static void close_socket(call_socket& x) {
@@ -415,7 +415,8 @@ private:
   const call_network_options options_;
   const std::uint64_t caller_ = random_caller_id();
   const steady_clock::time_point start_ = steady_clock::now();
-  std::shared_ptr<boost::asio::io_context> loop_; ///< Null until it is needed; it has files.
+  /// Created lazily, because it uses file descriptors.
+  std::shared_ptr<boost::asio::io_context> loop_;
   std::optional<boost::asio::executor_work_guard<boost::asio::io_context::executor_type>>
     work_guard_;
   std::optional<boost::asio::steady_timer> timer_;
@@ -426,7 +427,7 @@ private:
   std::uint64_t last_caller_ = 0;
   platform::task_thread resolver_;
 
-  mutable std::mutex mutex_; ///< Guards what follows.
+  mutable std::mutex mutex_; ///< Guards the members below.
   std::weak_ptr<call_events> events_;
   std::unordered_map<std::string, std::shared_ptr<call_socket>> open_; ///< By address.
   std::thread thread_;
@@ -457,7 +458,7 @@ std::shared_ptr<call_connection> call_network::find(const std::string& address) 
 void call_network::adopt(accepted_caller x) {
   const auto kept = std::make_shared<accepted_caller>(std::move(x));
   if (!state_->run([self = state_, kept] { self->adopt(kept); }))
-    kept->on_closed(); // Its caller sees the connection close, and makes another one.
+    kept->on_closed(); // The caller sees the connection close, and reconnects.
 }
 
 void call_network::stop() {

@@ -1,4 +1,4 @@
-// All connections of a process for calls to the holders of shards, with a thread of their own.
+// Runs all of a process's shard-call connections on a dedicated thread.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -22,21 +22,22 @@ namespace quorate::network {
 
 struct call_network_options {
   std::shared_ptr<actors::local_hello> self;
-  std::shared_ptr<tls_files> tls; ///< Null: connections are plain.
+  std::shared_ptr<tls_files> tls; ///< Null: no TLS.
   std::uint64_t handshake_ms = 5'000;
   std::uint64_t heartbeat_ms = 500;
   std::uint64_t timeout_ms = 3'000;
 };
 
-/// A connection that another process has made to this one's port, as far as it has come there.
+/// An inbound connection and its state, handed over from the node's port.
 struct accepted_caller {
   platform::descriptor socket;
   wire::link link;
-  std::uint64_t now_ms = 0;            ///< By the clock that `link` was given so far.
-  std::uint64_t caller = 0;            ///< As in `calls::opening`.
-  std::vector<wire::message> messages; ///< That came behind that one.
-  std::shared_ptr<std::atomic<bool>> close_requested; ///< It is to end soon.
-  std::function<void()> on_closed;                    ///< Called once, on any thread.
+  std::uint64_t now_ms = 0; ///< The current time on the clock that has driven `link` so far.
+  std::uint64_t caller = 0; ///< As in `calls::open_channel`.
+  std::vector<wire::message> messages; ///< Messages received after `calls::open_channel`.
+  /// Set by the previous owner to close the connection.
+  std::shared_ptr<std::atomic<bool>> close_requested;
+  std::function<void()> on_closed; ///< Called once, on any thread.
 };
 
 /// Thread safety: all methods may be called from any thread.
@@ -45,10 +46,10 @@ public:
   explicit call_network(call_network_options settings);
   call_network(const call_network&) = delete;
   call_network& operator=(const call_network&) = delete;
-  /// Stops.
+  /// Calls `stop`.
   ~call_network() override;
 
-  /// Who hears of connections from now on.
+  /// Sets the receiver of connection events.
   void set_listener(std::weak_ptr<call_events> events);
 
   void connect(const std::string& address, const std::string& node) override;
@@ -56,7 +57,7 @@ public:
 
   void adopt(accepted_caller x);
 
-  /// Ends all connections and the thread. Idempotent.
+  /// Closes all connections and stops the thread. Idempotent.
   void stop();
 
 private:

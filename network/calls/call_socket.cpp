@@ -16,19 +16,20 @@ namespace quorate::network {
 
 namespace {
 
-/// What is said before it can leave is kept in the form of its message, which shares its bytes.
+/// Maximum encoded bytes in the link. Further messages are queued unencoded, which shares their
+/// payload instead of copying it.
 constexpr std::size_t encoded_bytes_max = std::size_t{1} << 20;
-/// How much may wait for a peer that doesn't read. Beyond that nothing more is read from it, so it
-/// can't ask for more.
+/// Maximum output queued for a peer that doesn't read. Beyond this limit reading pauses, so the
+/// peer can't send more requests.
 constexpr std::size_t call_backlog_bytes_max = std::size_t{16} << 20;
 
-/// What is encrypted, written or read at once. Behind a whole piece, which is part of something
-/// long, whoever waits for the processor has it first: it may be consensus.
+/// The unit of encryption, writing and reading. After each full piece of a large message, the
+/// thread yields the CPU, because consensus may be waiting for it.
 constexpr std::size_t call_piece_bytes = std::size_t{64} << 10;
-/// More than TLS adds to a piece.
+/// Upper bound on the TLS overhead per piece.
 constexpr std::size_t tls_overhead_bytes = 256;
-/// Reads, and writes, in one turn: other connections want theirs, too, and so does whatever has
-/// come meanwhile.
+/// Maximum reads and writes per event-loop iteration, so that other connections and new events
+/// aren't starved.
 constexpr int call_reads_max = 4;
 constexpr int call_writes_max = 16;
 
@@ -46,8 +47,7 @@ std::size_t size_of(const T&) {
   return 0;
 }
 
-/// What the loop's thread has to write when it has delivered all that came together. Null: it
-/// writes at once.
+/// Sockets to flush after the current batch of messages is delivered. Null outside a delivery.
 thread_local std::vector<std::shared_ptr<call_socket>>* deferred_flushes = nullptr;
 
 class deferred_flush_scope {
@@ -99,7 +99,7 @@ wire::hello call_socket::peer() const {
   return link_.peer();
 }
 
-// -- what is said ---------------------------------------------------------------------------------
+// -- sending --------------------------------------------------------------------------------------
 
 bool call_socket::send(const wire::call<calls::request>& x) {
   return enqueue(x);
@@ -121,7 +121,8 @@ bool call_socket::enqueue(const T& message) {
     return false;
   if constexpr (std::is_same_v<T, wire::call<calls::request>>)
     ++calls_in_flight_;
-  const bool is_long = size_of(message) >= call_piece_bytes; // It isn't copied here.
+  // Large messages aren't copied on this thread.
+  const bool is_long = size_of(message) >= call_piece_bytes;
   if (!is_long && waiting_.empty() && link_.unwritten_bytes() < encoded_bytes_max
       && link_.send(message))
     return true;
@@ -138,7 +139,7 @@ void call_socket::fill_link() {
       [this](const auto& x) {
         waiting_bytes_ -= size_of(x);
         if (const auto sent = link_.send(x); !sent)
-          link_.close(sent.error()); // Else its caller would wait in vain.
+          link_.close(sent.error()); // Otherwise the caller would wait for a lost message.
       },
       next);
   }
@@ -166,7 +167,8 @@ void call_socket::defer_flush() {
     all.push_back(shared_from_this());
 }
 
-/// The loop's thread writes what is long: one at a time, however many callers there are.
+/// Returns whether the queued output is large. Only the event-loop thread writes large output,
+/// however many callers there are.
 bool call_socket::has_large_backlog() const {
   const std::lock_guard guard{mutex_};
   return waiting_bytes_ >= call_piece_bytes;
@@ -201,7 +203,7 @@ void call_socket::write_all() {
   boost::asio::post(*loop_, [self = shared_from_this()] { self->wait_to_read(); });
 }
 
-/// False: there is nothing left, or the system takes no more.
+/// Writes one piece. Returns false if no output is left or the socket accepts no more.
 bool call_socket::write_front(std::unique_lock<std::mutex>& lock) {
   if (written_ == output_.size()) {
     fill_link();
@@ -225,7 +227,7 @@ bool call_socket::write_front(std::unique_lock<std::mutex>& lock) {
     return true;
   }
   send_buffer_full_ = problem == EAGAIN || problem == EWOULDBLOCK;
-  return problem == EINTR; // A peer that is gone is seen by the next read.
+  return problem == EINTR; // The next read detects a disconnected peer.
 }
 
 void call_socket::wait_to_write() {
@@ -239,7 +241,7 @@ void call_socket::wait_to_write() {
   });
 }
 
-// -- what is heard --------------------------------------------------------------------------------
+// -- receiving ------------------------------------------------------------------------------------
 
 void call_socket::wait_to_read() {
   if (!is_closed_)
@@ -278,8 +280,8 @@ void call_socket::read_some() {
   finish_if_closed();
   {
     const std::lock_guard guard{mutex_};
-    // Whoever has asked reads the answers, however much it still has to say: else both ends might
-    // wait for each other to read.
+    // Keep reading while replies are outstanding, however much output is queued. Otherwise both
+    // sides could wait for each other to read.
     is_reading_ = calls_in_flight_ > 0
                   || waiting_bytes_ + link_.unwritten_bytes() <= call_backlog_bytes_max;
     if (!is_reading_)
@@ -308,7 +310,7 @@ void call_socket::tick(std::uint64_t now_ms) {
   now_ms_ = now_ms;
   {
     const std::lock_guard guard{mutex_};
-    // Nothing is heard of an end that has to read first. That it does shows as well that it lives.
+    // No heartbeats arrive while reading is paused, but a peer that consumes output is alive.
     const bool wrote_while_paused = std::exchange(wrote_while_paused_, false);
     if (wrote_while_paused)
       read_paused_ms_ += now_ms - peer_alive_ms_;
@@ -320,7 +322,7 @@ void call_socket::tick(std::uint64_t now_ms) {
   finish_if_closed();
 }
 
-// -- its end --------------------------------------------------------------------------------------
+// -- closing --------------------------------------------------------------------------------------
 
 void call_socket::close(error reason) {
   {
@@ -350,7 +352,8 @@ void call_socket::drop() {
     const std::lock_guard guard{mutex_};
     is_dropped_ = true;
   }
-  ::shutdown(socket_.get(), SHUT_RDWR); // The file stays until no thread writes to it.
+  // The descriptor stays open, because another thread may be writing.
+  ::shutdown(socket_.get(), SHUT_RDWR);
 }
 
 void call_socket::finish_if_closed() {

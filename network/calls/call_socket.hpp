@@ -20,32 +20,33 @@
 
 namespace quorate::network {
 
-/// Reads in the thread of its loop, and writes in whichever has something to say.
+/// Reads on the event-loop thread, and writes on the sender's thread.
 ///
 /// Thread safety: as `call_connection`; all other methods in the loop's thread only.
 class call_socket final : public call_connection, public std::enable_shared_from_this<call_socket> {
 public:
   /// Called in the loop's thread.
   struct callbacks {
-    /// Both ends have greeted.
+    /// Called when the handshake has completed.
     std::function<void()> on_open;
-    /// All that has come together.
+    /// Called with each batch of received messages.
     std::function<void(std::vector<wire::message>)> on_messages;
-    /// The last call.
+    /// Called once, after all other callbacks.
     std::function<void(const error& reason)> on_closed;
   };
 
-  /// `clock_ahead_ms`: by how much the clock that `link` knows is ahead of the loop's.
+  /// `clock_ahead_ms` is the offset of the link's clock from the event loop's clock.
   call_socket(std::shared_ptr<boost::asio::io_context> loop, platform::descriptor socket,
               wire::link link, std::uint64_t clock_ahead_ms);
 
   void start(callbacks owner, std::uint64_t now_ms);
   void tick(std::uint64_t now_ms);
-  /// Says why, and ends. `none`: it isn't needed any more.
+  /// Sends `reason` to the peer and closes the connection. `errc::none` means that it is no longer
+  /// needed.
   void close(error reason);
-  /// Ends it if nobody has used it for so long, and no call is under way.
+  /// Closes the connection if it has been idle for `for_ms` and no call is in flight.
   void close_if_idle(std::uint64_t for_ms);
-  /// Nothing is heard of it any more.
+  /// Shuts the socket down without invoking any more callbacks.
   void drop();
 
   bool is_open() const;
@@ -55,7 +56,8 @@ public:
   bool send(const wire::call<calls::reply>& x) override;
   bool send(const wire::call_refused& x) override;
   bool send(const calls::open_channel& x);
-  /// In the loop's thread, behind all that has come with what it hears now.
+  /// During message delivery on the event-loop thread, the write is deferred until the whole batch
+  /// is delivered.
   void flush() override;
   void flush_soon() override;
 
@@ -76,7 +78,7 @@ private:
   void read_some();
   void deliver(std::vector<wire::message> messages);
   void finish_if_closed();
-  /// The time that the link knows.
+  /// Returns the current time on the link's clock.
   std::uint64_t link_ms() const noexcept {
     return now_ms_ + clock_ahead_ms_ - read_paused_ms_;
   }
@@ -85,27 +87,28 @@ private:
   const std::uint64_t clock_ahead_ms_;
   platform::watched_socket socket_;
   callbacks owner_;
-  std::uint64_t now_ms_ = 0;         ///< The loop's, as of the last event.
-  std::uint64_t peer_alive_ms_ = 0;  ///< When the other end was last known to live, while it has to
-                                     ///< read.
-  std::uint64_t read_paused_ms_ = 0; ///< So long nothing was read of it, although it lived.
-  std::uint64_t last_used_ms_ = 0;   ///< When something was last heard, upkeep apart.
+  std::uint64_t now_ms_ = 0; ///< The event loop's time at the last event.
+  /// When the peer was last known to be alive; used while reading is paused.
+  std::uint64_t peer_alive_ms_ = 0;
+  /// Total time that reading was paused while the peer was alive.
+  std::uint64_t read_paused_ms_ = 0;
+  std::uint64_t last_used_ms_ = 0; ///< When the last message arrived, not counting heartbeats.
   bool was_open_ = false;
   bool is_closed_ = false;
 
-  mutable std::mutex mutex_; ///< Guards what follows.
+  mutable std::mutex mutex_; ///< Guards the members below.
   wire::link link_;
-  std::deque<outgoing> waiting_; ///< Until there is room in the link.
+  std::deque<outgoing> waiting_; ///< Messages that wait for buffer space in the link.
   std::size_t waiting_bytes_ = 0;
-  std::size_t calls_in_flight_ = 0; ///< Calls that were sent.
-  std::string output_;              ///< Is being written, from `written_` on.
+  std::size_t calls_in_flight_ = 0; ///< Sent calls that await a reply.
+  std::string output_;              ///< The buffer being written; `written_` bytes are done.
   std::size_t written_ = 0;
-  bool is_writing_ = false;         ///< A thread does.
-  bool send_buffer_full_ = false;   ///< The system takes no more for now.
-  bool is_reading_ = true;          ///< Else the other end has to read first.
-  bool wrote_while_paused_ = false; ///< Something was written while nothing was read.
-  bool write_scheduled_ = false;    ///< The loop's thread is to.
-  bool is_dropped_ = false;         ///< The loop may have ended.
+  bool is_writing_ = false;         ///< A thread is in `write_all`.
+  bool send_buffer_full_ = false;   ///< The kernel's send buffer is full.
+  bool is_reading_ = true;          ///< False while backpressure pauses reading.
+  bool wrote_while_paused_ = false; ///< The kernel accepted output while reading was paused.
+  bool write_scheduled_ = false;    ///< A write is posted to the event loop.
+  bool is_dropped_ = false; ///< The event loop may have stopped, so nothing may be posted to it.
 };
 
 } // namespace quorate::network

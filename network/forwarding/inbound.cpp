@@ -15,7 +15,7 @@ namespace {
 
 /// Longer than any caller waits for one attempt.
 constexpr std::uint64_t forwarded_ms_max = 60'000;
-/// Short, because the peer may know another node that can be reached.
+/// The connect timeout is short, because the peer may know another reachable node.
 constexpr std::uint64_t connect_ms_max = 1'000;
 
 bool is_store_request(const wire::enclosed_request& x) {
@@ -47,7 +47,7 @@ bool inbound_connection_actor::unwrap_or_forward(wire::message& message) {
   return static_cast<bool>(inside);
 }
 
-/// Forwards with the role and name that the peer has proven here.
+/// Forwards the request with the peer's authenticated role and name.
 void inbound_connection_actor::forward(wire::call<wire::forward_request>& call) {
   if (is_store_request(call.content.request) && !may_use_store(call.id))
     return;
@@ -67,7 +67,7 @@ void inbound_connection_actor::forward(wire::call<wire::forward_request>& call) 
       [this, id = call.id](const caf::error&) { send_reply(id, make_error(errc::shutting_down)); });
 }
 
-/// The answer comes back as `client_replies`, like those of this process's node.
+/// The reply arrives as `client_replies`, like replies from the local node.
 void inbound_connection_actor::forward(wire::call_id id, const std::string& address,
                                        wire::forwarded_request content) {
   auto out = std::make_shared<actors::client_requests>();
@@ -84,7 +84,7 @@ void inbound_connection_actor::forward(wire::call_id id, const std::string& addr
       [this, id](const caf::error&) { send_reply(id, make_error(errc::shutting_down)); });
 }
 
-// -- watches, where this process's node has no log ------------------------------------------------
+// -- watches that are forwarded because the local node has no log ---------------------------------
 
 namespace {
 
@@ -116,7 +116,7 @@ void inbound_connection_actor::forward_watches(wire::forwarded_watches::requests
   for (auto& [address, batch] : calls) {
     auto out = std::make_shared<actors::watch_requests>(
       actors::watch_requests{address, std::move(batch)});
-    // Look the peer up each time, because a connection that isn't used ends.
+    // Look the peer up each time, because idle connections are closed.
     request(process_.hub, caf::infinite, actors::find_peer{address})
       .then(
         [this, out](const caf::actor& node) {
@@ -129,7 +129,7 @@ void inbound_connection_actor::forward_watches(wire::forwarded_watches::requests
   }
 }
 
-/// Ends the watches at other nodes, which don't know this peer.
+/// Cancels the forwarded watches; the serving nodes can't notice that this peer has disconnected.
 void inbound_connection_actor::cancel_forwarded_watches() {
   for (auto& [address, cancellations] : forwarded_watches_.cancel_all())
     if (const auto known = watch_servers_.find(address); known != watch_servers_.end())

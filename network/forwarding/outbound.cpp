@@ -11,8 +11,8 @@
 
 namespace quorate::network {
 
-/// Remembers when the first waiting request has to be refused without a connection: its caller can
-/// ask another node to forward it.
+/// Tracks the earliest time at which a queued request must be refused if there is still no
+/// connection, so that its caller can ask another node to forward it.
 void outbound_connection_actor::note_connect_deadline(std::uint64_t until_ms) {
   if (until_ms == 0 || until_ms >= first_connect_deadline_ms_)
     return;
@@ -30,8 +30,8 @@ void outbound_connection_actor::set_dial_alarm() {
     std::min(first_connect_deadline_ms_, link() == nullptr ? connect_until_ms_ : actors::never));
 }
 
-/// Refuses requests that have waited too long. The others wait on, and the attempt to connect
-/// continues.
+/// Refuses queued requests whose connect deadline has passed. The connection attempt continues for
+/// the remaining requests.
 void outbound_connection_actor::refuse_overdue() {
   const auto now = now_ms();
   const auto reason = make_error(errc::unreachable, address_ + ": not connected yet.");
@@ -60,8 +60,8 @@ void outbound_connection_actor::refuse_overdue() {
   replies_.send_all(*this);
 }
 
-/// The connection has ended. Requests that were sent may have been proposed, and may still take
-/// effect.
+/// Fails the forwarded requests after the connection has closed. Sent requests may have been
+/// proposed, so their outcome is unknown.
 void outbound_connection_actor::refuse_forwarded() {
   const auto unknown = make_error(
     errc::outcome_unknown, address_ + ": the connection closed before the response arrived.");
