@@ -19,7 +19,8 @@ struct armed_hook {
   void* context;
 };
 
-/// Other models of thread-local storage may allocate at the first access, inside a signal handler.
+/// Uses the initial-exec TLS model, because other models may allocate on first access, which is
+/// unsafe in a signal handler.
 [[gnu::tls_model("initial-exec")]] thread_local armed_hook hook_of_thread{};
 
 std::array<struct sigaction, NSIG> previous_actions{};

@@ -10,7 +10,7 @@ namespace quorate::platform {
 /// The first object installs signal handlers for the whole process. A handler that the application
 /// installs later replaces them.
 ///
-/// Thread safety: none; it lives and dies on one thread.
+/// Thread safety: create and destroy the object on the same thread.
 class crash_hook {
 public:
   /// May only make async-signal-safe calls.

@@ -1,11 +1,11 @@
-// Owns what the operating system has opened.
+// RAII ownership of file descriptors.
 #pragma once
 
 #include <utility>
 
 namespace quorate::platform {
 
-/// A file descriptor that is closed with its owner.
+/// Owns a file descriptor, and closes it on destruction.
 class descriptor {
 public:
   descriptor() = default;
@@ -23,11 +23,11 @@ public:
   bool is_open() const noexcept {
     return fd_ >= 0;
   }
-  /// -1 if it isn't open.
+  /// Returns the descriptor, or -1 if it is closed.
   int get() const noexcept {
     return fd_;
   }
-  /// The caller has to close it from now on.
+  /// Transfers ownership of the descriptor to the caller.
   int release() noexcept {
     return std::exchange(fd_, -1);
   }

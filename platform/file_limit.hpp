@@ -1,11 +1,11 @@
-// How many files a process may open.
+// The process's limit on open files.
 #pragma once
 
 namespace quorate::platform {
 
-/// Raises the soft limit to the hard one: the system's default of 1,024 is for programs that use
-/// `select`, and a node has as many clients soon. Processes that this one forks get the old limit
-/// back, because they may be such programs. To be called once, before there are other threads.
+/// Raises the soft limit on open files to the hard limit. The default of 1,024 protects programs
+/// that use `select`, and is too low for a node. Forked children get the original limit back, since
+/// they may use `select`. Call once, before starting other threads.
 void raise_file_limit();
 
 } // namespace quorate::platform

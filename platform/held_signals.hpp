@@ -5,14 +5,14 @@
 
 namespace quorate::platform {
 
-/// Blocks signals on this thread for as long as it lives. A thread that is started meanwhile
-/// inherits that for good, so a signal that is sent to the process reaches the service's own
-/// handler or `sigwait`, and never a thread of the library.
+/// Blocks signals on this thread for the object's lifetime. Threads started meanwhile inherit the
+/// mask permanently, so process-directed signals reach the application's handler or `sigwait`, and
+/// never a library thread.
 ///
-/// Signals that a thread raises by its own faults stay unblocked, or it would die without the
-/// service's handler. So does the one that profilers use.
+/// Fault signals stay unblocked, because a fault would otherwise bypass the application's handler.
+/// SIGPROF stays unblocked for profilers.
 ///
-/// Thread safety: none; it lives and dies on one thread.
+/// Thread safety: create and destroy the object on the same thread.
 class signal_blocker {
 public:
   signal_blocker();

@@ -14,7 +14,7 @@ optional_bytes lower_limit(optional_bytes a, optional_bytes b) {
   return a && b ? std::min(a, b) : a ? a : b;
 }
 
-/// Where there is no limit, the file has a word instead of a number, or isn't there.
+/// Returns nullopt if the file is missing or holds no number; both mean that there is no limit.
 optional_bytes read_number(const std::string& file) {
   std::ifstream in{file};
   std::uint64_t out = 0;
@@ -28,7 +28,7 @@ optional_bytes physical_memory(const std::string& root) {
   return in >> name >> kib && name == "MemTotal:" ? optional_bytes{kib * 1'024} : optional_bytes{};
 }
 
-/// Of a group and of all above it: each may allow less than those in it.
+/// Returns the lowest limit of a cgroup and its ancestors.
 optional_bytes cgroup_limit(const std::string& top, std::string group, const std::string& file) {
   auto out = read_number(top + '/' + file);
   for (; group.size() > 1; group.erase(group.rfind('/')))
@@ -41,7 +41,7 @@ optional_bytes cgroup_limit(const std::string& top, std::string group, const std
 optional_bytes process_memory_bytes(const std::string& root) {
   auto out = physical_memory(root);
   std::ifstream in{root + "/proc/self/cgroup"};
-  for (std::string line; std::getline(in, line);) { // number:controllers:/path
+  for (std::string line; std::getline(in, line);) { // Each line is id:controllers:/path.
     const auto first = line.find(':');
     const auto second = line.find(':', first + 1);
     if (second == std::string::npos || line.compare(second + 1, 1, "/") != 0)

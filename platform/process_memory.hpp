@@ -1,4 +1,4 @@
-// How much memory this process may have before the kernel ends it.
+// Determines how much memory this process may use before the kernel kills it.
 //
 // Thread safety: free functions without shared state.
 #pragma once
@@ -9,8 +9,8 @@
 
 namespace quorate::platform {
 
-/// The least of what the machine has and what the process's control groups, of version 2 or 1, and
-/// those above them allow. None: the system doesn't say. `root` is put before all paths.
+/// Returns the minimum of the physical memory and the limits of the process's cgroups (v1 or v2)
+/// and their ancestors, or nullopt if unknown. `root` is prepended to all paths.
 std::optional<std::uint64_t> process_memory_bytes(const std::string& root = {});
 
 } // namespace quorate::platform

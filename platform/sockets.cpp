@@ -19,7 +19,7 @@ namespace {
 
 using socket_addresses = std::vector<socket_address>;
 
-/// How long a peer may be silent before its connection counts as lost.
+/// How long a peer may be unresponsive before its connection counts as lost.
 constexpr int dead_peer_timeout_ms = 30'000;
 
 const sockaddr* as_sockaddr(const socket_address& address) {
@@ -28,7 +28,7 @@ const sockaddr* as_sockaddr(const socket_address& address) {
 
 struct look_up_result {
   socket_addresses addresses;
-  int failure = 0; ///< As `getaddrinfo` returns it.
+  int failure = 0; ///< The return value of `getaddrinfo`.
 };
 
 look_up_result look_up(const endpoint& target, int flags) {
@@ -82,8 +82,8 @@ descriptor open_socket(const socket_address& address) {
     ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
 }
 
-/// In the order in which to try. Without a host, all addresses of the machine: of both families by
-/// one socket, or where the system has no IPv6, those of IPv4.
+/// Returns the addresses to bind, in order of preference. An empty host yields the dual-stack
+/// wildcard, and then the IPv4 wildcard for systems without IPv6.
 look_up_result addresses_to_listen_on(const endpoint& target) {
   if (target.host.empty()) {
     auto all = look_up({"::", target.port}, AI_PASSIVE | AI_NUMERICHOST);
@@ -92,20 +92,20 @@ look_up_result addresses_to_listen_on(const endpoint& target) {
     return all;
   }
   auto found = look_up(target, AI_PASSIVE);
-  // `localhost` stands for two addresses. Clients try both, but people write 127.0.0.1.
+  // `localhost` resolves to two addresses. Prefer IPv4, because users often connect to 127.0.0.1.
   if (are_loopback(found.addresses))
     std::stable_partition(found.addresses.begin(), found.addresses.end(),
                           [](const socket_address& address) { return !is_ipv6(address); });
   return found;
 }
 
-/// Whether another address of the same host may do. A port that is taken isn't such a case: the
-/// next address would only hide that.
+/// Returns whether the bind error justifies trying the host's next address. A port in use doesn't,
+/// because binding another address would hide the conflict.
 bool is_address_unavailable(int error_number) {
   return error_number == EAFNOSUPPORT || error_number == EADDRNOTAVAIL;
 }
 
-/// In numbers; empty if the system doesn't say.
+/// Returns the IP address as text, or an empty string on failure.
 std::string host_of(const socket_address& address) {
   char host[NI_MAXHOST] = {};
   return ::getnameinfo(as_sockaddr(address), address.size, host, sizeof host, nullptr, 0,
@@ -115,9 +115,9 @@ std::string host_of(const socket_address& address) {
            : std::string{};
 }
 
-/// An errno, or 0.
+/// Binds and listens. Returns 0 or an `errno` value.
 int try_listen(int socket, const socket_address& address) {
-  // A process that starts again needn't wait until connections of its earlier life are forgotten.
+  // SO_REUSEADDR lets a restarted process bind while its old connections are in TIME_WAIT.
   if (socket < 0 || !set_option(socket, SOL_SOCKET, SO_REUSEADDR, 1)
       || (is_ipv6(address) && !set_option(socket, IPPROTO_IPV6, IPV6_V6ONLY, 0))
       || ::bind(socket, as_sockaddr(address), address.size) != 0
@@ -149,8 +149,7 @@ result<socket_addresses> resolve_address(const std::string& address) {
   if (!target)
     return target.error();
   auto found = look_up(*target, AI_ADDRCONFIG);
-  // Where the loopback interface alone has IPv6, that leaves ::1 out, and somebody may listen
-  // there.
+  // AI_ADDRCONFIG omits ::1 if only the loopback interface has IPv6, but a server may listen there.
   const bool may_be_incomplete = found.failure != 0 ? found.failure != EAI_AGAIN
                                                     : are_loopback(found.addresses);
   return addresses_or_error(address, may_be_incomplete ? look_up(*target, 0) : std::move(found));
@@ -159,7 +158,7 @@ result<socket_addresses> resolve_address(const std::string& address) {
 bool is_local_address(const std::string& address) {
   auto at = parse_endpoint(address);
   if (!at)
-    return true; // No machine will ever have it, so nobody should wait for it.
+    return true; // Callers must not wait for a malformed address to appear.
   at->port = 0;
   const auto found = look_up(*at, AI_PASSIVE);
   return std::any_of(found.addresses.begin(), found.addresses.end(), [](const auto& candidate) {
@@ -199,15 +198,15 @@ result<descriptor> accept_connection(int listener) {
     if (is_resource_exhaustion(problem))
       return make_error(errc::overloaded,
                         "The process can't open more files: " + message_of(problem) + '.');
-    // This client has gone while it waited; there may be a next one.
+    // After an interrupt or an aborted connection, try the next pending connection.
     if (problem != EINTR && problem != ECONNABORTED && problem != EPROTO)
       return descriptor{};
   }
 }
 
 void enable_dead_peer_detection(int socket) noexcept {
-  // Probes find out while nothing is on its way to the peer, the timeout while something is. Where
-  // the system refuses an option, a connection that is lost stays longer.
+  // Keep-alive probes cover an idle connection, and TCP_USER_TIMEOUT one with unacknowledged data.
+  // If an option can't be set, detection only takes longer.
   set_option(socket, SOL_SOCKET, SO_KEEPALIVE, 1);
   set_option(socket, IPPROTO_TCP, TCP_KEEPIDLE, 15);
   set_option(socket, IPPROTO_TCP, TCP_KEEPINTVL, 5);

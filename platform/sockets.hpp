@@ -1,4 +1,4 @@
-// The system calls that connections are made with, with errors as values.
+// Wrappers of the socket system calls that return errors as values.
 //
 // Thread safety: free functions without shared state.
 #pragma once
@@ -20,50 +20,50 @@ struct socket_address {
   socklen_t size = 0;
 };
 
-/// The addresses of a `host:port` whose host is a number. Errors: `address_unusable`.
+/// Parses a `host:port` whose host is an IP address. Errors: `address_unusable`.
 result<std::vector<socket_address>> parse_address(const std::string& address);
 
-/// Also looks up names, which blocks for seconds if a name server doesn't answer. The addresses are
-/// in the order in which to try them. Errors: `address_unusable`.
+/// Resolves a `host:port`, and returns the addresses in order of preference. Blocks for seconds if
+/// DNS doesn't respond. Errors: `address_unusable`.
 result<std::vector<socket_address>> resolve_address(const std::string& address);
 
-/// Whether this machine has the address by now: not one that an interface has yet to get, nor a
-/// name that can't be looked up yet. The port doesn't matter. Blocks as `resolve_address`.
+/// Returns whether the host currently resolves to an address of a local interface. Ignores the
+/// port. May block like `resolve_address`.
 bool is_local_address(const std::string& address);
 
-/// Binds and listens. The socket doesn't block. Looks up names, as `resolve_address`.
+/// Returns a non-blocking listening socket. Resolves host names like `resolve_address`.
 ///
-/// Errors: `invalid_argument` if it isn't a `host:port`; `address_unusable`.
+/// Errors: `invalid_argument` if `address` isn't a `host:port`; `address_unusable`.
 result<descriptor> listen_on(const std::string& address);
 
-/// Takes a connection that waits at a listening socket; not an open one if there is none. The
-/// connection doesn't block, and small writes leave at once.
+/// Accepts a pending connection as a non-blocking socket with TCP_NODELAY. Returns a closed
+/// descriptor if no connection is pending.
 ///
-/// Errors: `overloaded` if the process can open no more files, or the system has no memory. The
-/// connection goes on waiting, so try again after a pause.
+/// Errors: `overloaded` if descriptors or kernel memory are exhausted. The connection stays in the
+/// backlog, so retry after a backoff.
 result<descriptor> accept_connection(int listener);
 
-/// Closes the connection after half a minute in which the other end has acknowledged nothing, or
-/// has taken nothing of what was sent. A peer that has lost its power or its network never says so.
+/// Makes the kernel close the connection after 30 s in which the peer acknowledges or accepts no
+/// data. A peer that loses power or its network never closes the connection itself.
 void enable_dead_peer_detection(int socket) noexcept;
 
-/// Begins to connect, without blocking. The socket is writable when that has ended, one way or the
-/// other. Errors: `unreachable`.
+/// Starts a non-blocking connect. The socket becomes writable when the attempt succeeds or fails.
+/// Errors: `unreachable`.
 result<descriptor> begin_connect(const socket_address& address);
 
-/// How a connect that was begun has ended: an errno, or 0.
+/// Returns the `errno` value of a completed non-blocking connect, or 0 on success.
 int connect_failure(int socket);
 
-/// Whether a call has failed only because it would have blocked or was interrupted.
+/// Returns whether a system call failed only because it would have blocked or was interrupted.
 bool is_temporary(int error_number) noexcept;
 
-/// The socket's own address, in numbers.
+/// Returns the socket's local IP address and port.
 endpoint local_endpoint(int socket);
 
-/// The host at the other end, in numbers.
+/// Returns the peer's IP address.
 std::string peer_host(int socket);
 
-/// The system's words for an errno.
+/// Returns the system's description of an `errno` value.
 std::string message_of(int error_number);
 
 } // namespace quorate::platform

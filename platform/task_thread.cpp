@@ -32,7 +32,7 @@ void task_thread::run_tasks() {
     auto next = pending_.extract(pending_.begin());
     lock.unlock();
     next.mapped()();
-    next = {}; // Destroyed without the lock, because what it owns may add tasks.
+    next = {}; // Destroyed without the lock, because its captures' destructors may add tasks.
     lock.lock();
   }
 }

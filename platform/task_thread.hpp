@@ -1,4 +1,4 @@
-// A thread that runs tasks, for whoever must not wait or has to do something later.
+// A background thread for blocking or delayed tasks.
 #pragma once
 
 #include <chrono>
@@ -11,9 +11,8 @@
 
 namespace quorate::platform {
 
-/// Runs one task after the other, each as soon as it is due. The thread starts with the first task,
-/// and signals are kept away from it. Tasks may block, which delays all that follow; their number
-/// isn't limited here.
+/// Runs tasks sequentially, in order of their due times. The thread starts with the first task,
+/// with signals blocked. A task may block, which delays later tasks. The queue is unbounded.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor.
 class task_thread {
@@ -23,19 +22,18 @@ public:
   task_thread() = default;
   task_thread(const task_thread&) = delete;
   task_thread& operator=(const task_thread&) = delete;
-  /// Stops.
   ~task_thread() {
     stop();
   }
 
-  /// Behind all tasks that are due already.
+  /// Queues a task after all tasks that are already due.
   void run(task next) {
     run_after(std::chrono::milliseconds{0}, std::move(next));
   }
   void run_after(std::chrono::milliseconds delay, task next);
 
-  /// Returns when the task that runs has returned. All others are dropped, and so are later ones.
-  /// Not to be called by a task. Idempotent.
+  /// Waits for the running task, and discards all queued and future tasks. Idempotent. Must not be
+  /// called from a task.
   void stop();
 
 private:
@@ -43,9 +41,9 @@ private:
 
   void run_tasks();
 
-  std::mutex mutex_; ///< Of what follows.
+  std::mutex mutex_; ///< Guards the following members.
   std::condition_variable changed_;
-  std::multimap<clock::time_point, task> pending_; ///< By the time when they are due.
+  std::multimap<clock::time_point, task> pending_; ///< Keyed by due time.
   std::thread thread_;
   bool stopped_ = false;
 };

@@ -10,13 +10,13 @@
 
 namespace quorate::platform {
 
-/// Waits at most once at a time in each direction. A callback has to keep the object alive until it
+/// Allows at most one pending wait per direction. A callback must keep this object alive until it
 /// is called.
 ///
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class watched_socket {
 public:
-  /// It isn't open afterwards if the system can't watch another socket.
+  /// Leaves the socket closed if the event loop can't register it.
   watched_socket(boost::asio::io_context& loop, descriptor from) : socket_(loop) {
     boost::system::error_code problem;
     socket_.assign(from.get(), problem);
@@ -38,13 +38,12 @@ public:
     socket_.close(ignored);
   }
 
-  /// Calls `callback` when there is something to read. Does nothing if another callback waits for
-  /// that.
+  /// Calls `callback` once the socket is readable. Does nothing if a read wait is already pending.
   template <class Callback>
   void when_readable(Callback callback) {
     wait(socket_.wait_read, waits_to_read_, std::move(callback));
   }
-  /// Likewise, when there is room to write.
+  /// Calls `callback` once the socket is writable. Does nothing if a write wait is already pending.
   template <class Callback>
   void when_writable(Callback callback) {
     wait(socket_.wait_write, waits_to_write_, std::move(callback));
