@@ -18,7 +18,7 @@ namespace quorate::service {
 namespace {
 
 constexpr int exit_wrong_options = 2;
-/// A node may wait for the others of its cluster as long as that takes.
+/// The timeout of one attempt to join. Attempts are repeated indefinitely.
 constexpr std::chrono::seconds join_attempt_timeout{1};
 
 /// Returns false if the process has to exit first.
@@ -82,7 +82,7 @@ public:
       }
     }};
   }
-  /// The service's function has returned.
+  /// Records that the service's function has returned.
   void finish() {
     const std::lock_guard guard{mutex_};
     has_finished_ = true;
@@ -93,7 +93,7 @@ private:
   node_service& services_;
   shutdown_request& shutdown_;
   const std::map<std::string, std::string>& custom_options_;
-  std::mutex mutex_; ///< Guards `is_over_`.
+  std::mutex mutex_; ///< Guards `has_finished_`.
   bool has_finished_ = false;
   std::thread shutdown_waiter_;
   std::once_flag actors_started_;
@@ -151,8 +151,7 @@ int run_application(int argc, const char* const* argv,
               << describe_application_options(custom_options);
     return EXIT_SUCCESS;
   }
-  shutdown_request shutdown; // Before there are other threads, which inherit what it does to
-                             // signals.
+  shutdown_request shutdown; // Must be created before other threads, which inherit its signal mask.
   node_process process;
   process.node = settings->node;
   process.node.procedures = procedures;

@@ -1,5 +1,5 @@
-// The frame of a service whose processes are nodes of a cluster, so that `main` has what is the
-// service's own:
+// Runs a service whose processes are cluster nodes, so that `main` contains only the service's
+// logic:
 //
 //   int main(int argc, char** argv) {
 //     return quorate::service::run_application(
@@ -11,9 +11,9 @@
 //       });
 //   }
 //
-// Options come from the command line, the environment and a file, as those of `quorate serve`; its
-// own ones stand beside them. When the function is called, the process has joined, and its health
-// and metrics are shown. When it returns, the node hands over what it has, and ends in order.
+// The service's options and those of `quorate serve` are read from the command line, the
+// environment and a configuration file. The function is called after the node has joined and serves
+// its health and metrics. When the function returns, the node shuts down gracefully.
 #pragma once
 
 #include "service/node_service.hpp"
@@ -32,14 +32,14 @@
 
 namespace quorate::service {
 
-/// An option of the service's own. Its variable is `QUORATE_` and its name in capital letters.
+/// A service-specific option. Its environment variable is `QUORATE_` plus the upper-case name.
 struct application_option {
-  std::string name;   ///< `listen`: with `--` on the command line.
-  std::string preset; ///< Empty: it has to be given.
-  std::string help;   ///< One sentence.
+  std::string name;   ///< Without the leading `--`, such as `listen`.
+  std::string preset; ///< The default value; empty makes the option required.
+  std::string help;   ///< A one-sentence description for `--help`.
 };
 
-/// What a service's function gets.
+/// The context that is passed to a service's main function.
 ///
 /// Thread safety: all methods may be called from any thread.
 class application {
@@ -55,24 +55,25 @@ public:
   quorate::client client();
   service_log& log() noexcept;
   /// Returns an actor system for the service's entities and other actors, separate from the node's.
-  /// Starts on first use. When the service's function returns, the frame waits for all of its
-  /// actors.
+  /// Starts on first use. After the service's function returns, `run_application` waits for all of
+  /// these actors to terminate.
   caf::actor_system& actor_system();
-  /// The value of one of its own options.
+  /// Returns the value of a service-specific option.
   const std::string& option(const std::string& name) const;
 
-  /// Returns when the process is to end: SIGTERM or SIGINT came, or the node has halted.
+  /// Blocks until shutdown is requested by SIGTERM or SIGINT, or because the node has halted.
   void wait_for_end();
   bool is_to_end();
-  /// Called then, once and on a thread of its own: to stop the service's own loop. To be set once.
+  /// Registers a function that stops the service's loop. It is called once, on a separate thread,
+  /// when shutdown is requested. Register at most one function.
   void on_end(std::function<void()> stop);
 
 private:
   state& state_;
 };
 
-/// Returns the exit code: 0, 1 if something has failed, 2 if the options can't be used. The node
-/// has `procedures` from its start.
+/// Runs the service, and returns the exit code: 0 on success, 1 on failure, 2 for invalid options.
+/// `procedures` are registered before the node starts.
 int run_application(int argc, const char* const* argv,
                     const std::vector<application_option>& custom_options,
                     const std::function<result<void>(application&)>& service_main,

@@ -49,7 +49,7 @@ error unknown_option(const std::string& name,
                       + (nearest.empty() ? "." : "; did you mean '--" + nearest + "'?"));
 }
 
-/// `--name value`, `--name=value`, and `--flag`.
+/// Parses the forms `--name value`, `--name=value` and `--flag`.
 result<std::vector<given_value>> parse_args(const std::vector<std::string>& args) {
   std::vector<given_value> out;
   for (std::size_t i = 0; i < args.size(); ++i) {
@@ -107,7 +107,8 @@ std::string trimmed(std::string_view text) {
   return std::string{text};
 }
 
-/// Takes the service's own options out of a file, whose other lines keep their numbers.
+/// Extracts the service's options from a file's text. Blanks their lines, so that line numbers in
+/// error messages stay correct.
 std::map<std::string, std::string> extract_custom_options(
   std::string& text, const std::vector<application_option>& custom_options) {
   std::map<std::string, std::string> out;

@@ -1,4 +1,4 @@
-// The command line, variables and file of a service that is a node, too.
+// Reads the options of a service that embeds a node from arguments, environment and file.
 #pragma once
 
 #include "service/application.hpp"
@@ -20,13 +20,13 @@ struct application_settings {
   bool shows_help = false;
 };
 
-/// The command line wins over variables, and those over the file that `--config` or
-/// `QUORATE_CONFIG` names. Errors: `invalid_argument`.
+/// Reads all options. The command line overrides environment variables, which override the file
+/// that `--config` or `QUORATE_CONFIG` names. Errors: `invalid_argument`.
 result<application_settings> read_application_options(
   const std::vector<std::string>& args, const std::vector<application_option>& custom_options,
   const environment_lookup& lookup = process_environment);
 
-/// All of them, for people.
+/// Returns the help text for all options.
 std::string describe_application_options(const std::vector<application_option>& custom_options);
 
 } // namespace quorate::service

@@ -1,4 +1,4 @@
-// Limits how often the log has lines of one kind.
+// Rate-limits repeated log lines of one kind.
 #pragma once
 
 #include <algorithm>
@@ -7,10 +7,10 @@
 
 namespace quorate::service {
 
-/// The first line may be written at once. While others follow, the pause doubles with each, so that
-/// a trouble of many days gets few lines.
+/// Allows the first line immediately. While lines keep coming, the minimum interval doubles with
+/// each, so that a problem that lasts for days produces few lines.
 ///
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class log_backoff {
 public:
   using clock = std::chrono::steady_clock;

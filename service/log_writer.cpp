@@ -81,17 +81,17 @@ public:
     thread_.join();
   }
 
-  /// spdlog's own queue would allocate the text of all lines at the start: 1.8 MB.
+  /// A queued line. spdlog's own message type would preallocate 1.8 MB of text buffers.
   struct line {
     spdlog::log_clock::time_point time;
-    spdlog::level::level_enum level = spdlog::level::off; ///< `off` ends the thread.
+    spdlog::level::level_enum level = spdlog::level::off; ///< `off` stops the thread.
     std::string text;
   };
   spdlog::details::mpmc_blocking_queue<line> pending_lines;
 
 private:
   void run() {
-    constexpr std::chrono::hours wait_time{1}; // Then it waits again.
+    constexpr std::chrono::hours wait_time{1}; // Arbitrary: the loop waits again after a timeout.
     for (line next;;) {
       if (!pending_lines.dequeue_for(next, wait_time))
         continue;

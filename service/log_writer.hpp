@@ -1,4 +1,4 @@
-// Writes lines on a thread of its own, so that a slow reader delays nobody.
+// Writes log lines on a dedicated thread, so that a slow log consumer never blocks callers.
 #pragma once
 
 #include "service/log.hpp"
@@ -20,10 +20,10 @@ public:
   log_writer& operator=(const log_writer&) = delete;
   ~log_writer();
 
-  /// The line begins with the time and the level, and `text` follows. Doesn't block.
+  /// Queues a line with the time, the level and `text`. Doesn't block.
   void write(log_level level, std::string text);
 
-  /// How many lines were dropped because too many waited. The oldest are dropped first.
+  /// Returns the number of lines dropped because the queue was full. The oldest are dropped first.
   std::uint64_t dropped_count() const;
 
 private:

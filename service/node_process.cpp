@@ -50,8 +50,8 @@ service_options options_of_service(const node_process& config, shutdown_request&
   return out;
 }
 
-/// The network comes up late, or the address moves with a service; or the clock isn't set yet, and
-/// the certificate seems to be of the future.
+/// Returns whether a start error may resolve itself: the listen address isn't assigned yet (late
+/// network, floating IP), or the certificate isn't valid yet (unset clock).
 bool is_transient_start_error(const error& failure, const node_options& options) {
   if (failure.code == errc::address_unusable)
     return !platform::is_local_address(options.listen_address());
@@ -63,11 +63,11 @@ bool is_transient_start_error(const error& failure, const node_options& options)
   return facts && facts->not_before_s > static_cast<std::int64_t>(std::time(nullptr));
 }
 
-/// Ends the process in order if it is to end while the main thread waits for a name server: to know
-/// where to listen, it asks the system, which may take half a minute.
+/// Shuts the process down gracefully if a signal arrives while the main thread is resolving a
+/// listen address, which can block for half a minute.
 class startup_signal_guard {
 public:
-  /// Without a node, there is only a line to be written.
+  /// If `self` is null, the shutdown is only logged.
   startup_signal_guard(shutdown_request& shutdown, const node_process& config, node* self)
     : shutdown_(shutdown) {
     shutdown_.set_fallback_handler([log_config = log_options_of(config.process),
@@ -94,13 +94,13 @@ private:
   shutdown_request& shutdown_;
 };
 
-/// Waits for what comes later. None: the process is to end.
+/// Starts the node, and retries after transient errors. Returns nullopt if shutdown is requested.
 std::optional<result<node>> start(const node_process& config, shutdown_request& shutdown) {
   const startup_signal_guard signal_guard{shutdown, config, nullptr};
   std::optional<service_log> log;
   for (;;) {
     auto wanted = config.node;
-    wanted.on_notice = [](const notice&) {}; // The log has it.
+    wanted.on_notice = [](const notice&) {}; // The service log reports notices.
     auto started = node::start(std::move(wanted));
     if (started || !is_transient_start_error(started.error(), config.node))
       return started;
@@ -123,8 +123,7 @@ std::optional<result<node>> start(const node_process& config, shutdown_request& 
   }
 }
 
-/// Starts a server, and waits for its address as the node does for its own. Null: the process is
-/// to end.
+/// Starts a server, and retries until its address is local. Returns null if shutdown is requested.
 template <class Start>
 result<std::shared_ptr<void>> start_server(const char* name, const std::string& address,
                                            service_log& log, shutdown_request& shutdown,
@@ -141,7 +140,7 @@ result<std::shared_ptr<void>> start_server(const char* name, const std::string& 
   }
 }
 
-/// Null: the server isn't wanted, or the process is to end.
+/// Returns null if there is no additional server, or if shutdown is requested.
 result<std::shared_ptr<void>> start_optional_server(const node_process& config, node& self,
                                                     node_service& services,
                                                     shutdown_request& shutdown) {
@@ -151,7 +150,7 @@ result<std::shared_ptr<void>> start_optional_server(const node_process& config, 
                       [&] { return config.start_extra_server(self, services); });
 }
 
-/// Null as for `start_others`.
+/// Returns null if the queue server is disabled, or if shutdown is requested.
 result<std::shared_ptr<void>> start_queue_server(const node_process& config, node& self,
                                                  service_log& log, shutdown_request& shutdown) {
   const auto& address = config.process.queue_http;

@@ -1,5 +1,5 @@
-// A process with one node, from its start to its end: the node, what operators see of it, and
-// whatever else belongs beside it.
+// The lifecycle of a process with one node: the node, its monitoring and log, and additional
+// servers.
 #pragma once
 
 #include "service/node_service.hpp"
@@ -17,33 +17,34 @@ namespace quorate::service {
 struct node_process {
   node_options node;
   process_options process;
-  std::string version; ///< Of the program, for the log.
+  std::string version; ///< The program's version, for the log.
 
-  /// Starts what else runs beside the node, as etcd's protocol does. It ends with the last who has
-  /// it, before the node. Called again each second while its address isn't this machine's yet.
+  /// Starts an additional server, such as the etcd port. The returned pointer owns the server, and
+  /// is released before the node stops. Retried every second while the server's address isn't local
+  /// yet.
   std::function<result<std::shared_ptr<void>>(quorate::node& self, node_service& services)>
     start_extra_server;
-  /// What the process is there for. Empty: it waits until it is to end.
+  /// The process's main function. If empty, the process waits for shutdown.
   std::function<result<void>(quorate::node& self, node_service& services)> main_function;
-  /// For a process that ends while its main thread waits for a name server.
+  /// Maps an error to an exit code, for a shutdown while the main thread is blocked on DNS.
   std::function<int(errc cause)> exit_code;
 };
 
-/// How it has come to its end.
+/// The reason why `run` returned.
 struct node_process_outcome {
   enum class kind : std::uint8_t {
-    done,         ///< In order.
-    start_failed, ///< Nothing has run.
-    halted,       ///< The node has.
+    done,         ///< Shut down gracefully.
+    start_failed, ///< Startup failed.
+    halted,       ///< The node halted.
     main_failed,
-    stop_failed, ///< The node didn't end in order.
+    stop_failed, ///< The node's graceful shutdown failed.
   };
   kind status = kind::done;
   error failure;
 };
 
-/// Starts the node, waits for its address or certificate if they come later, and returns when all
-/// has ended in order. The process gets as many open files as it may.
+/// Runs the node until it has shut down. At startup, raises the limit on open files, and waits if
+/// the listen address or the certificate isn't usable yet.
 node_process_outcome run(const node_process& config, shutdown_request& shutdown);
 
 } // namespace quorate::service

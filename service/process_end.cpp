@@ -13,10 +13,11 @@ struct shutdown_request::state {
   std::mutex mutex;
   std::condition_variable changed;
   std::optional<reason> cause;
-  bool is_acknowledged = false; ///< By whoever ends the node in order.
+  bool is_acknowledged = false; ///< A waiting thread has picked up the request.
   std::function<void(const char*)> reload_handler;
 
-  std::mutex fallback_mutex; ///< Of the next one; whoever ends the process never gives it back.
+  /// Guards the next member. Never released once the fallback has started.
+  std::mutex fallback_mutex;
   std::function<int(const reason&)> fallback_handler;
 
   std::optional<reason> acknowledge() {
@@ -51,7 +52,7 @@ struct shutdown_request::state {
 
 namespace {
 
-/// Who doesn't notice a signal for so long waits for a name server that is silent.
+/// If no thread picks up a signal within this time, the main thread is presumed blocked on DNS.
 constexpr std::chrono::seconds acknowledge_timeout{2};
 
 const char* name_of(int number) {
@@ -91,8 +92,8 @@ shutdown_request::shutdown_request() : state_(std::make_shared<state>()) {
         std::_Exit(128 + signal);
       shared->request({name_of(signal), errc::none});
       if (!shared->is_acknowledged_within(acknowledge_timeout))
-        std::thread{[shared] { shared->run_fallback_and_exit(); }}.detach(); // The next signal is
-                                                                             // waited for here.
+        // This thread must stay free for a second signal.
+        std::thread{[shared] { shared->run_fallback_and_exit(); }}.detach();
     }
   }}.detach();
 }

@@ -1,4 +1,4 @@
-// When the process of a node ends: by a signal, or because its node has halted.
+// Tracks the request to shut a node's process down, by a signal or because the node has halted.
 #pragma once
 
 #include <quorate/result.hpp>
@@ -11,14 +11,14 @@
 
 namespace quorate::service {
 
-/// Takes the signals of the whole process from when it is made, so that has to be before there are
-/// other threads. SIGTERM and SIGINT are a wish to end; the second of them ends it at once. If
-/// nobody asks for the reason within two seconds, the main thread waits for a name server, and
-/// `when_unnoticed` ends the process in its place.
-/// SIGHUP, SIGUSR1 and SIGUSR2, by which programs are often told to read a file again, would end it
-/// without a word, and are handed on instead.
+/// Handles signals for the whole process, so it must be created before any other thread. SIGTERM
+/// and SIGINT request a shutdown, and a second such signal exits immediately. If no thread picks up
+/// the request within two seconds, the main thread is presumably blocked on DNS, and the fallback
+/// handler exits the process. SIGHUP, SIGUSR1 and SIGUSR2, which often mean "reload", go to a
+/// callback instead of silently killing the process.
 ///
-/// One for a process, which it outlives. Thread safety: all methods may be called from any thread.
+/// Create one per process; its signal thread never exits.
+/// Thread safety: all methods may be called from any thread.
 class shutdown_request {
 public:
   shutdown_request();
@@ -29,22 +29,23 @@ public:
   };
 
   reason wait();
-  /// None: it is to go on.
+  /// Returns nullopt if no shutdown is requested within the timeout.
   std::optional<reason> wait_for(std::chrono::milliseconds timeout);
 
   void notify_halted(const error& trigger);
 
-  /// From now on, `f` is called where nobody notices a signal, on a thread of its own, and the
-  /// process ends with the exit code that it returns. Empty: with 0, at once. If `f` has been
-  /// called, this doesn't return: what it uses has to stay.
+  /// Sets the function that runs, on a separate thread, if no thread picks up a shutdown signal.
+  /// The process exits with its return value, or with 0 if `f` is empty. Once the handler has
+  /// started, this method blocks forever, which keeps the handler's captures alive.
   void set_fallback_handler(std::function<int(const reason& trigger)> f);
 
-  /// Calls `f` with the name of each other signal from now on, on a thread of its own.
+  /// Sets the callback for reload signals. It gets the signal's name, and runs on the signal
+  /// thread.
   void on_reload_signal(std::function<void(const char* signal_name)> f);
 
 private:
   struct state;
-  std::shared_ptr<state> state_; ///< The thread that takes signals has it, too, and never ends.
+  std::shared_ptr<state> state_; ///< Shared with the signal thread, which never exits.
 };
 
 } // namespace quorate::service

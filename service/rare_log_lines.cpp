@@ -28,7 +28,7 @@ std::optional<wait_log_filter::line> wait_log_filter::update(const error& reason
 std::optional<slow_request_log_filter::line> slow_request_log_filter::update(
   const node_troubles& diagnostics, clock::time_point now) {
   if (diagnostics.slow_total < logged_total_)
-    logged_total_ = 0; // The node has started again.
+    logged_total_ = 0; // The node has restarted.
   if (diagnostics.slow_total == logged_total_ || !backoff_.may_write(now))
     return std::nullopt;
   line out;

@@ -1,5 +1,5 @@
-// Decides which of a node's troubles are worth a line in the log, and when. The node is asked once
-// a second, and most of what it waits for is over by then.
+// Decides which of a node's diagnostics to log, and when. The node is sampled once per second, and
+// most waits are shorter than that.
 #pragma once
 
 #include "service/line_spacing.hpp"
@@ -16,25 +16,25 @@
 
 namespace quorate::service {
 
-/// Lines about what the node waits for.
+/// Decides when to log that the node is blocked, and why.
 ///
-/// Thread safety: none. The caller passes the time, which mustn't go back.
+/// Thread safety: not thread-safe. The caller passes the time, which mustn't go back.
 class wait_log_filter {
 public:
   using clock = log_backoff::clock;
 
-  /// A wait that is over before `patience` gets no line.
+  /// Waits shorter than `threshold` aren't logged.
   explicit wait_log_filter(clock::duration threshold) : threshold_(threshold) {
     // nop
   }
 
   struct line {
     error reason;                ///< `none` when the wait is over.
-    std::chrono::seconds waited; ///< How long so far.
+    std::chrono::seconds waited; ///< The duration of the wait so far.
   };
 
-  /// To be called with what the node waits for now; `none` if it doesn't wait. Returns the line to
-  /// write, if there is one.
+  /// Takes the node's current wait reason (`none` if it isn't waiting), and returns a line if one
+  /// is due.
   std::optional<line> update(const error& reason, clock::time_point now);
 
 private:
@@ -44,16 +44,16 @@ private:
   error logged_;
 };
 
-/// Lines about slow requests.
+/// Decides when to log slow requests.
 ///
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class slow_request_log_filter {
 public:
   using clock = log_backoff::clock;
 
   struct line {
-    slow_request slowest; ///< Since the last line; the node has details of the latest ones only.
-    std::uint64_t other_count = 0; ///< How many more were slow.
+    slow_request slowest;          ///< The slowest of the recent requests since the previous line.
+    std::uint64_t other_count = 0; ///< The number of other slow requests.
   };
 
   /// Returns the line to write, if there is one.
@@ -64,9 +64,9 @@ private:
   std::uint64_t logged_total_ = 0; ///< `node_troubles::slow_total` at the last line.
 };
 
-/// Lines about procedures that have been slow since the last ones, which were some time ago.
+/// Decides when to log slow or faulty procedures.
 ///
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class procedure_log_filter {
 public:
   using clock = log_backoff::clock;
@@ -81,17 +81,17 @@ private:
   std::map<std::string, std::uint64_t> logged_faults_;
 };
 
-/// Lines about the shards that the process holds.
+/// Decides when to log the number of shards that the process owns.
 ///
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class shard_log_filter {
 public:
   struct line {
-    std::string shards; ///< The name of their set.
+    std::string shards; ///< The name of the shard set.
     std::uint64_t owned = 0;
   };
 
-  /// A line for each set of which the process has more or fewer than before.
+  /// Returns a line for each set whose number of owned shards has changed.
   std::vector<line> update(const node_status& status);
 
 private:

@@ -14,7 +14,7 @@
 
 namespace quorate::service {
 
-/// Thread safety: none. The caller passes the time, which must not decrease.
+/// Thread safety: not thread-safe. The caller passes the time, which must not decrease.
 class diagnostics_log {
 public:
   using clock = log_backoff::clock;

@@ -10,9 +10,9 @@ namespace quorate::service {
 namespace {
 
 constexpr std::size_t transitions_shown_max = 30;
-/// How many nodes are explained. Nobody reads more than that.
+/// The maximum number of nodes whose state the dashboard explains.
 constexpr std::size_t explained_nodes_max = 24;
-/// A member that hasn't written after so long is shown as silent.
+/// A member that doesn't persist the probe within this time is shown as unresponsive.
 constexpr std::chrono::milliseconds health_probe_timeout{400};
 
 result<std::uint64_t> measure_read_latency(client& store) {
@@ -25,7 +25,7 @@ result<std::uint64_t> measure_read_latency(client& store) {
     std::chrono::duration_cast<std::chrono::microseconds>(took).count());
 }
 
-/// Sends all requests before it waits for the first answer.
+/// Sends all requests before waiting for the first reply.
 std::map<node_id, explanation> explain(membership_client& members,
                                        const std::vector<node_row>& rows) {
   std::vector<std::future<result<explanation>>> replies;
@@ -73,7 +73,7 @@ result<cluster_overview> fetch_overview(membership_client& members, client& stor
   };
   take(out.shards, shards.fetch(store), "Shards");
   take(out.queues, list_queues(store), "Queues");
-  // Members of 0.1.0 don't know the request. Then the page doesn't say who is silent.
+  // Members of 0.1.0 don't support the health check; the dashboard then omits its results.
   if (auto health = members.check_health(health_probe_timeout))
     out.health = std::move(*health);
   else if (health.error().code != errc::feature_level_too_low)

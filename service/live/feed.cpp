@@ -11,18 +11,18 @@ namespace {
 
 using std::chrono::steady_clock;
 
-/// A member that dies is shown as silent within a second, after two periods.
+/// The update interval. A failed member shows as unresponsive after two intervals.
 constexpr std::chrono::milliseconds update_interval{500};
-/// How old the leader's answer may be before it is asked again.
+/// The maximum age of the cached overview before the leader is queried again.
 constexpr std::chrono::milliseconds cluster_age_max{250};
-/// How long to wait for the leader. After that, its latest answer is shown.
+/// How long to wait for the leader before showing its previous reply.
 constexpr std::chrono::milliseconds overview_timeout{450};
-/// How long snapshots are made in advance after a request, so that the next request is answered at
-/// once.
+/// How long snapshots keep being prepared after a request, so that the next poll is served
+/// immediately.
 constexpr std::chrono::seconds snapshot_prefetch_duration{15};
-/// An older snapshot isn't sent.
+/// The maximum age of a snapshot that is served.
 constexpr std::chrono::milliseconds snapshot_age_max{1'500};
-/// How long the first request may take, for which the node and its leader are asked.
+/// The timeout of a snapshot request that has to query the node and its leader first.
 constexpr std::chrono::milliseconds snapshot_timeout{2'000};
 
 std::string event(const char* name, const json& data) {
@@ -77,8 +77,7 @@ void live_feed::open(const web::exchange_ptr& exchange) {
   if (!added)
     return exchange->respond(
       {503, "text/plain; charset=utf-8", "Too many clients are connected to the dashboard.\n", {}});
-  // Proxies shouldn't buffer the events, nor compress them, for which they would have to buffer
-  // them.
+  // The headers stop proxies from buffering or compressing the event stream.
   exchange->begin_stream(
     {200,
      "text/event-stream",
@@ -135,7 +134,7 @@ void live_feed::run() {
   }
 }
 
-/// How long this node has known the present leader.
+/// Returns how long this node has known the current leader.
 std::chrono::milliseconds live_feed::leader_age(node_id leader) {
   const auto now = steady_clock::now();
   if (std::exchange(leader_, leader) != leader)
@@ -143,7 +142,8 @@ std::chrono::milliseconds live_feed::leader_age(node_id leader) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(now - leader_since_);
 }
 
-/// Null if the node doesn't report its status. Then nothing is sent, and the page notices that.
+/// Returns null if the node doesn't report its status. The dashboard then notices the missing
+/// updates.
 json live_feed::current_state() {
   const auto status = sources_.status();
   if (!status || !*status)

@@ -1,4 +1,4 @@
-// Sends the state of the cluster to the live pages: twice a second by server-sent events, or on
+// Sends the cluster's state to the live dashboard: twice a second as server-sent events, or on
 // request.
 #pragma once
 
@@ -26,9 +26,9 @@
 namespace quorate::service {
 
 struct feed_sources {
-  /// The node's present status. It may block for a moment.
+  /// Returns the node's current status. May block briefly.
   std::function<sampler<node_status>::sample()> status;
-  /// Asks the leader, and may block until it answers. May be empty.
+  /// Queries the leader, and may block until it replies. May be empty.
   std::function<result<cluster_overview>()> cluster;
   std::function<error()> waits_for;
   std::function<std::optional<std::int64_t>()> certificate_expires_s;     ///< May be empty.
@@ -37,37 +37,38 @@ struct feed_sources {
   std::string version;
 };
 
-/// The sources aren't used while nobody watches a page.
+/// Queries its sources only while a dashboard is open.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor.
 class live_feed {
 public:
-  /// More than the people who watch one node at a time.
+  /// The maximum number of concurrent event streams; more than one node has viewers in practice.
   static constexpr std::size_t viewers_max = 32;
 
   explicit live_feed(feed_sources from);
   live_feed(const live_feed&) = delete;
   live_feed& operator=(const live_feed&) = delete;
-  /// Waits for a source that is being called.
+  /// Waits for a running call of a source to return.
   ~live_feed();
 
-  /// Sends nothing more, and doesn't call `feed_sources::status` any more. Idempotent.
+  /// Stops sending events and calling `feed_sources::status`. Idempotent.
   void stop();
 
-  /// Sends events until the client disconnects. Answers with status 503 beyond `watchers_max`.
+  /// Streams events until the client disconnects. Responds with status 503 beyond `viewers_max`.
   void open(const web::exchange_ptr& exchange);
-  /// The present state with all samples, for pages that get no events: because there are too many,
-  /// or because a proxy holds back answers that aren't complete. Blocks for a moment if nobody has
-  /// watched before. Empty if the node doesn't report its status.
+  /// Returns the current state with all samples, for dashboards that poll because the stream limit
+  /// is reached or a proxy buffers responses. Blocks briefly on the first request. Returns an empty
+  /// string if the node doesn't report its status.
   std::string snapshot();
-  /// Call it at least once a second, also without viewers: a new page shows the last ten minutes.
+  /// Records a sample. Call at least once per second, even without viewers, because a newly opened
+  /// dashboard shows the last ten minutes.
   void add_sample(const node_status& status);
 
 private:
   struct viewer {
     web::exchange_ptr exchange;
-    bool busy = false;             ///< The last event isn't sent yet.
-    bool needs_all_samples = true; ///< It is new, or has missed some.
+    bool busy = false;             ///< The previous event is still being sent.
+    bool needs_all_samples = true; ///< The viewer is new, or has missed samples.
     bool is_disconnected = false;
   };
 
@@ -81,12 +82,12 @@ private:
   const feed_sources sources_;
   sample_history samples_;
   std::optional<sampler<cluster_overview>> cluster_;
-  page_addresses pages_;                       ///< Used by the thread only, as the next three.
+  page_addresses pages_; ///< This member and the next three belong to `thread_`.
   sampler<cluster_overview>::sample overview_; ///< The last successful response, or null.
   node_id leader_;
   std::chrono::steady_clock::time_point leader_since_;
 
-  std::mutex mutex_; ///< Guards what follows.
+  std::mutex mutex_; ///< Guards the following members.
   std::condition_variable viewers_changed_;
   std::vector<std::shared_ptr<viewer>> viewers_;
   std::string sample_event_; ///< The newest sample; empty once it is sent.
@@ -95,7 +96,7 @@ private:
   std::string snapshot_;
   std::condition_variable snapshot_changed_;
   bool stopped_ = false;
-  std::thread thread_; ///< Last: it uses all of the above.
+  std::thread thread_; ///< Declared last, because it uses all other members.
 };
 
 } // namespace quorate::service

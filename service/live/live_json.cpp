@@ -14,16 +14,15 @@ namespace quorate::service {
 
 namespace {
 
-/// How many waiting nodes are shown, and how many parked ones. The page has a number for the
-/// others.
+/// The maximum number of waiting nodes shown, and of parked nodes. The rest are only counted.
 constexpr std::size_t idle_nodes_shown_max = 24;
 constexpr std::size_t steps_shown_max = 2;
-/// Of work that processes share. `quorate shards` has all of it.
+/// The maximum number of shard sets shown. `quorate shards` lists all of them.
 constexpr std::size_t sets_shown_max = 16;
 constexpr std::size_t processes_shown_max = 64;
 /// `quorate queue ls` shows all queues.
 constexpr std::size_t queues_shown_max = 64;
-/// The report is renewed twice a second.
+/// The age at which the leader's report is stale. It is normally refreshed twice a second.
 constexpr std::chrono::seconds stale_after{3};
 
 json guards_json(const std::vector<guard_report>& guards) {
@@ -49,7 +48,7 @@ const member_health* health_of(const cluster_overview& cluster, node_id node) {
   return found != cluster.health.nodes.end() ? &*found : nullptr;
 }
 
-/// A node whose health is unknown.
+/// Returns a node's JSON with null health fields.
 json plain_node_json(const dashboard_inputs& inputs, const node_row& row) {
   const auto& record = row.record;
   const auto page = inputs.pages.find(record.id);
@@ -78,7 +77,7 @@ json node_json(const dashboard_inputs& inputs, const node_row& row) {
     out["next"] = steps_json(explained->second);
   }
   if (const auto* health = health_of(*inputs.cluster, row.record.id)) {
-    // The health check doesn't wait for learners, so their heartbeats count.
+    // The health check doesn't wait for learners, so a recent heartbeat counts as a reply.
     constexpr std::uint64_t learner_silence_ms_max = 500;
     out["answers"] = health->written
                      || (!health->voter && health->silent_ms <= learner_silence_ms_max);
@@ -171,7 +170,7 @@ json history_json(const cluster_overview& cluster, std::chrono::milliseconds age
 
 json cluster_json(const dashboard_inputs& inputs) {
   const auto& nodes = inputs.cluster->page.nodes;
-  // Members of 0.1.0 don't report it, and then it isn't known which of them are silent.
+  // Members of 0.1.0 don't support the health check, so their health is unknown.
   const auto* health = inputs.cluster->health.leader ? &inputs.cluster->health : nullptr;
   std::size_t voters = 0;
   for (const auto& row : nodes.rows)

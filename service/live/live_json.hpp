@@ -1,4 +1,4 @@
-// The JSON that the live page gets (docs/schemas/http-live.json).
+// Builds the JSON state of the live dashboard (docs/schemas/http-live.json).
 #pragma once
 
 #include "service/json.hpp"
@@ -19,11 +19,12 @@ namespace quorate::service {
 
 struct dashboard_inputs {
   const node_status* node = nullptr;         ///< Required.
-  const cluster_overview* cluster = nullptr; ///< Null until the leader has answered.
+  const cluster_overview* cluster = nullptr; ///< Null until the leader has replied.
   error waits_for;
-  std::chrono::milliseconds leader_age{0};             ///< How long this node has known the leader.
-  std::optional<std::int64_t> certificate_remaining_s; ///< Seconds until it expires.
-  std::map<node_id, std::string> pages; ///< Addresses of other nodes' pages, as far as known.
+  std::chrono::milliseconds leader_age{0}; ///< How long this node has known the leader.
+  /// Seconds until the node's certificate expires.
+  std::optional<std::int64_t> certificate_remaining_s;
+  std::map<node_id, std::string> pages; ///< The known dashboard addresses of other nodes.
   std::chrono::milliseconds cluster_age{0};
   std::vector<member_contact> members; ///< The node's local view, which needs no leader.
   std::string version;
@@ -33,7 +34,7 @@ struct dashboard_inputs {
 /// the node's local view.
 bool is_stale(const dashboard_inputs& inputs);
 
-/// Nodes' names aren't escaped: the page shows them as text.
+/// Node names aren't HTML-escaped, because the dashboard inserts them as text.
 json live_json(const dashboard_inputs& inputs);
 
 } // namespace quorate::service

@@ -9,9 +9,9 @@ namespace quorate::service {
 
 namespace {
 
-/// Addresses hardly ever change.
+/// The refresh interval is long, because addresses rarely change.
 constexpr std::chrono::seconds request_period{30};
-/// Each request has a thread. Clusters have fewer members than this.
+/// Bounds the number of request threads, one per node. Clusters have fewer members than this.
 constexpr std::size_t entries_max = 32;
 
 } // namespace
@@ -45,7 +45,7 @@ void page_addresses::request(const node_record& node, std::chrono::steady_clock:
   if (entry.reply.valid()) {
     if (entry.reply.wait_for(std::chrono::seconds{0}) != std::future_status::ready)
       return;
-    // The page turns it into a link, so it has to be an address and nothing else.
+    // Validates the address, because the dashboard turns it into a link.
     if (auto reply = entry.reply.get(); reply && (reply->empty() || parse_endpoint(*reply)))
       entry.address = std::move(*reply);
   }

@@ -1,4 +1,4 @@
-// The addresses at which other nodes show the live page, for links to them.
+// Caches the dashboard addresses of other nodes, for links.
 #pragma once
 
 #include <quorate/membership.hpp>
@@ -14,20 +14,20 @@
 
 namespace quorate::service {
 
-/// Thread safety: none. The destructor waits for requests that are on their way.
+/// Thread safety: not thread-safe. The destructor waits for in-flight requests.
 class page_addresses {
 public:
-  /// `http_of` returns where a node answers HTTP. It may block for a second or two, and be empty.
+  /// `lookup` returns a node's HTTP address, and may block for a second or two. It may be empty.
   explicit page_addresses(std::function<result<std::string>(const node_record&)> lookup);
 
-  /// `host:port` of all members and learners but `self`, as far as it is known by now. Requests the
-  /// others without waiting for them.
+  /// Returns the cached `host:port` of all members and learners except `self`. Requests missing
+  /// addresses in the background.
   std::map<node_id, std::string> find(const std::vector<node_row>& rows, node_id self,
                                       std::chrono::steady_clock::time_point now);
 
 private:
   struct entry {
-    std::string address; ///< The latest answer, also if the node is silent now.
+    std::string address; ///< The last known address, kept while the node is unresponsive.
     std::chrono::steady_clock::time_point requested;
     std::future<result<std::string>> reply;
   };

@@ -1,4 +1,4 @@
-// The files of the live page, as they were when this was built.
+// The static files of the live dashboard, embedded at build time.
 #pragma once
 
 #include <string_view>
@@ -7,7 +7,7 @@
 namespace quorate::service {
 
 struct page_file {
-  std::string_view name; ///< `page.js`, say.
+  std::string_view name; ///< Such as `page.js`.
   std::string_view text;
 };
 

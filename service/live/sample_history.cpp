@@ -27,8 +27,8 @@ json or_null(const std::optional<T>& x) {
   return x ? json(*x) : json(nullptr);
 }
 
-/// The upper bound of the bucket with the median. None if there were no syncs, or if it is in the
-/// last bucket, which has no bound.
+/// Returns the upper bound of the bucket that contains the median sync latency. Returns nullopt if
+/// there were no syncs, or if that bucket is unbounded.
 std::optional<std::uint64_t> median_us(const node_status& status,
                                        const std::vector<std::uint64_t>& before,
                                        const std::vector<std::uint64_t>& after) {
@@ -80,7 +80,7 @@ live_sample sample_history::add(const node_status& status,
   const auto seconds = previous_counts_
                          ? std::chrono::duration<double>(now - previous_counts_->time).count()
                          : 0.0;
-  // After a new start the counts begin at zero, and there is nothing to compare them with.
+  // A restart resets the counters, so no rates can be computed across it.
   if (seconds > 0 && current.revision >= previous_counts_->revision
       && current.reads >= previous_counts_->reads) {
     sample.writes = static_cast<double>(current.revision - previous_counts_->revision) / seconds;

@@ -1,4 +1,4 @@
-// The figures of a node in the last ten minutes, one sample a second.
+// A node's metrics over the last ten minutes, at one sample per second.
 #pragma once
 
 #include "service/json.hpp"
@@ -17,10 +17,10 @@ namespace quorate::service {
 
 /// Values that aren't known are empty, and leave a gap in the plot.
 struct live_sample {
-  std::optional<double> writes;          ///< Of the whole cluster, per second.
-  std::optional<double> reads;           ///< That this node answered, per second.
+  std::optional<double> writes;          ///< Cluster-wide writes per second.
+  std::optional<double> reads;           ///< Reads per second that this node served.
   std::optional<std::uint64_t> read_us;  ///< How long a linearizable read took.
-  std::optional<std::uint64_t> sync_us;  ///< The median of the disk's syncs.
+  std::optional<std::uint64_t> sync_us;  ///< The median latency of disk syncs.
   std::optional<std::uint64_t> lag;      ///< How many entries the slowest member is behind.
   std::optional<std::uint64_t> write_us; ///< The mean latency of the writes that this node served.
 };
@@ -32,14 +32,14 @@ class sample_history {
 public:
   static constexpr std::size_t samples_max = 600;
 
-  /// Sets what is only known while somebody watches the page, for the next sample.
+  /// Sets the next sample's values that are only measured while a dashboard is open.
   void set_cluster_values(std::optional<std::uint64_t> read_us, std::uint64_t lag);
   /// Returns whether the current second has no sample yet.
   bool is_due(std::chrono::steady_clock::time_point now) const;
   /// Returns the new sample. Seconds without a sample become a gap.
   live_sample add(const node_status& status, std::chrono::steady_clock::time_point now);
 
-  /// All samples as one array for each value, the oldest first.
+  /// Returns all samples as one array per metric, oldest first.
   json series() const;
 
 private:
@@ -47,7 +47,7 @@ private:
     std::chrono::steady_clock::time_point time;
     std::uint64_t revision = 0;
     std::uint64_t reads = 0;
-    std::vector<std::uint64_t> syncs; ///< For each bucket of the histogram.
+    std::vector<std::uint64_t> syncs; ///< One count per histogram bucket.
     std::uint64_t writes = 0;
     std::uint64_t write_us = 0;
   };

@@ -1,4 +1,4 @@
-// Who has how many shards of the work that processes share, for the live page.
+// Summarizes shard ownership for the live dashboard.
 #pragma once
 
 #include <quorate/client.hpp>
@@ -16,20 +16,19 @@ namespace quorate::service {
 struct shard_summary {
   std::string name;
   std::size_t count = 0;
-  std::size_t moving = 0;                                  ///< Their holder is to give them back.
-  std::size_t waiting = 0;                                 ///< Nobody has them.
-  std::vector<std::pair<std::string, std::size_t>> owners; ///< How many each process has, in the
-                                                           ///< order in which they joined.
+  std::size_t moving = 0;                                  ///< Shards being handed off.
+  std::size_t waiting = 0;                                 ///< Shards without an owner.
+  std::vector<std::pair<std::string, std::size_t>> owners; ///< Shards per process, in join order.
 };
 
 shard_summary summarize(const shard_set& from);
 
-/// Reads them at most every two seconds, because there may be thousands.
+/// Caches the summaries for two seconds, because a refresh may read thousands of shards.
 ///
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class shard_overview {
 public:
-  /// Blocks for the client's deadline at most.
+  /// Returns the summaries. Blocks for at most the client's deadline.
   const result<std::vector<shard_summary>>& fetch(const client& from);
 
 private:

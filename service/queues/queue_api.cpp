@@ -22,10 +22,11 @@ namespace {
 
 constexpr std::int64_t day_ms = 86'400'000;
 constexpr std::int64_t duration_ms_max = 36'600 * day_ms;
-/// Proxies close requests that are silent for longer.
+/// Limits a claim's long poll, because proxies close requests that stay idle for longer.
 constexpr std::int64_t claim_wait_ms_max = 60'000;
 
-/// Reads the fields of a request. The first mistake is kept, and unread fields are a mistake, too.
+/// Reads the fields of a request, and keeps the first error. Fields that are never read are errors,
+/// too.
 class field_reader {
 public:
   explicit field_reader(const std::string& body) {
@@ -54,7 +55,7 @@ public:
                                                   : fallback.value_or("");
   }
 
-  /// A string, or base64 if the field `NAME_encoding` says so.
+  /// Reads a string field, and decodes it if the field `NAME_encoding` is `base64`.
   std::string bytes(const std::string& name, const std::optional<std::string>& fallback = {}) {
     auto typed = text(name, fallback);
     const auto encoding = text(name + "_encoding", "utf-8");
@@ -125,7 +126,7 @@ void put_encoded(json& object, const std::string& name, const std::string& bytes
   object[name + "_encoding"] = is_utf8 ? "utf-8" : "base64";
 }
 
-/// All that later requests need, so that a worker may send them to any node.
+/// The complete state of a claim, so that a worker may send later requests to any node.
 struct queue_claim {
   std::string queue;
   claim_handle handle;

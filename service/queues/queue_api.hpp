@@ -1,6 +1,6 @@
-// The JSON requests of workers in other languages (docs/queues-http.md).
+// Handles the JSON requests of queue workers in other languages (docs/queues-http.md).
 //
-// Thread safety: `answer_queue_request` may be called from any thread that may block.
+// Thread safety: `handle_queue_request` may be called from any thread that may block.
 #pragma once
 
 #include "web/http_types.hpp"

@@ -17,11 +17,11 @@ namespace quorate::service {
 
 namespace {
 
-/// Each request has a thread. Waiting claims get only a part, so that they can't block the
+/// Each request has a thread. Waiting claims have a lower limit, so that they can't block the
 /// heartbeats and results of running jobs.
 constexpr std::size_t queue_requests_max = 1'024;
 constexpr std::size_t waiting_claims_max = 768;
-/// A value of 1 MiB in which JSON escapes every byte.
+/// Large enough for a value of 1 MiB in which JSON escapes every byte.
 constexpr std::size_t queue_body_bytes_max = std::size_t{7} << 20;
 
 web::response json_error_response(int status, const std::string& message) {
@@ -105,7 +105,7 @@ private:
   const client store_;
   web::http_authorizer guard_;
   std::atomic<bool> is_stopping_{false};
-  std::list<std::future<void>> requests_; ///< Used by the server's thread, until that has ended.
+  std::list<std::future<void>> requests_; ///< Used only by the server's thread, until it exits.
   std::optional<web::server> server_;
 };
 

@@ -21,10 +21,10 @@ public:
 
   queue_server(queue_server&&) noexcept;
   queue_server& operator=(queue_server&&) noexcept;
-  /// Ends the waiting claims, and waits for the requests in progress.
+  /// Cancels the waiting claims, and waits for the requests in progress.
   ~queue_server();
 
-  /// `host:port`, in numbers.
+  /// Returns the numeric `host:port` of the listening socket.
   const std::string& address() const noexcept;
 
 private:
