@@ -1,4 +1,4 @@
-// The engine's plain files: images, and the durable mark.
+// The engine's files outside of RocksDB: snapshots and the durable mark.
 #include "runtime/base/check.hpp"
 #include "runtime/base/large_pages.hpp"
 #include "storage/rocksdb/engine_parts.hpp"
@@ -26,7 +26,7 @@ rocksdb::IOStatus rocksdb_engine::parts::try_writing(std::uint64_t bytes) {
     const auto count = std::min<std::uint64_t>(bytes, zeros.size());
     written = made->Append({zeros.data(), count}, default_io, nullptr);
     bytes -= count;
-    if (bytes == 0 && written.ok()) // Some say only then that there was no room.
+    if (bytes == 0 && written.ok()) // Some file systems report a full disk only on sync.
       written = made->Sync(default_io, nullptr);
   }
   made.reset();
@@ -68,9 +68,9 @@ result<void> rocksdb_engine::parts::open_mark() {
     return {};
   if (auto s = mark->Fsync(default_io, nullptr); !s.ok())
     return write_failure("syncing the durable mark", s);
-  // Nothing is durable whose directory isn't: the table's, which is made here for that, and the
-  // data directory in what it lies in. (That may be closed to this process, which hasn't made the
-  // data directory then.)
+  // Files are durable only if their directory entries are, so create the database directory now,
+  // and sync both the data directory and its parent. If the parent is inaccessible, this process
+  // didn't create the data directory.
   if (auto s = files->CreateDirIfMissing(path(database_directory), default_io, nullptr); !s.ok())
     return write_failure("making " + path(database_directory), s);
   static_cast<void>(sync_directory_at(path("..")));
@@ -131,13 +131,13 @@ result<std::optional<std::string>> rocksdb_engine::read_file(const std::string& 
     return std::optional<std::string>{};
   if (s.ok())
     s = parts_->files->GetFileSize(path, default_io, &size, nullptr);
-  std::string out; // At once: RocksDB's own function has it grow by 8 KiB at a time.
+  std::string out; // Sized up front; RocksDB's helper would grow it in 8 KiB steps.
   base::reserve_in_large_pages(out, size);
   out.resize(size);
   std::size_t done = 0;
   for (rocksdb::Slice read{"?"}; s.ok() && !read.empty() && done < size; done += read.size()) {
     s = file->Read(size - done, default_io, &read, out.data() + done, nullptr);
-    if (s.ok() && read.data() != out.data() + done) // It may be in memory already.
+    if (s.ok() && read.data() != out.data() + done) // `Read` may return its own buffer.
       std::copy_n(read.data(), read.size(), out.data() + done);
   }
   if (!s.ok())
@@ -166,7 +166,7 @@ void rocksdb_engine::remove_file(const std::string& name) {
 // -- the durable mark -----------------------------------------------------------------------------
 
 result<std::string> rocksdb_engine::read_mark() const {
-  constexpr std::size_t bytes_max = 8'192; // Two slots, and more would be a mistake.
+  constexpr std::size_t bytes_max = 8'192; // The file holds only two slots.
   std::string out(bytes_max, '\0');
   rocksdb::Slice found;
   if (auto s = parts_->mark->Read(0, out.size(), default_io, &found, out.data(), nullptr); !s.ok())

@@ -1,4 +1,5 @@
-// The engine's inside, shared by its source files: RocksDB's objects, and how its errors read here.
+// Engine internals shared by its source files: the RocksDB objects, and the mapping of RocksDB
+// errors.
 #pragma once
 
 #include "runtime/storage/write_pace.hpp"
@@ -34,8 +35,8 @@ inline std::string_view view(const rocksdb::Slice& x) {
   return {x.data(), x.size()};
 }
 
-/// The disk is full, or a quota is used up. RocksDB has no code for a quota, and hides that of a
-/// full disk behind another one while it tries to recover. The texts are reliable.
+/// Returns true for a full disk or an exceeded quota. Matches the message, because RocksDB has no
+/// code for quotas, and masks the no-space code during its own recovery.
 template <class Status>
 bool is_out_of_space(const Status& status) {
   static const auto over_quota = std::generic_category().message(EDQUOT);
@@ -44,7 +45,8 @@ bool is_out_of_space(const Status& status) {
          || message.find(over_quota) != std::string::npos;
 }
 
-/// The process, or the whole system, can't open another file. RocksDB has no codes for that.
+/// Returns true if the process or system can't open another file. RocksDB has no status code for
+/// this.
 template <class Status>
 bool is_out_of_descriptors(const Status& status) {
   static const std::array patterns{std::generic_category().message(EMFILE),
@@ -90,7 +92,7 @@ error write_failure(const std::string& subject, const Status& status) {
                                             + ". The node has halted, and doesn't retry.");
 }
 
-/// Tables are written in portions of what their pace allows in so many microseconds.
+/// The refill period of the rate limiter for SST writes.
 inline constexpr std::int64_t refill_us = 10'000;
 
 class rocksdb_engine::parts {
@@ -119,17 +121,18 @@ public:
 
   /// Errors: `storage_unreadable`.
   result<bool> exists(const std::string& name) const;
-  /// Makes it if it isn't there, and locks it.
+  /// Creates the data directory if it is missing, and locks it.
   result<void> lock_directory();
-  /// Writes so many bytes to a file of no meaning, and removes it.
+  /// Probes the disk by writing and deleting a scratch file of `bytes` bytes.
   rocksdb::IOStatus try_writing(std::uint64_t bytes = 0);
   result<void> sync_directory() {
     return sync_directory_at(directory);
   }
 
   result<void> sync_directory_at(const std::string& directory_path);
-  /// To be called before `open_table`. The mark is durable before there is a table, so a table
-  /// without one has lost it. A mark without a table is left of a start that didn't get further.
+  /// Opens the durable mark; call before `open_database`. The mark is created first, so a database
+  /// without a mark indicates data loss, whereas a mark without a database indicates an interrupted
+  /// first start.
   result<void> open_mark();
   rocksdb::Status open_database();
 

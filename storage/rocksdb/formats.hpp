@@ -1,4 +1,4 @@
-// Which of RocksDB's file formats are written, and how a newer format is told from damage.
+// Pins the RocksDB file format, and distinguishes newer formats from corruption.
 #pragma once
 
 #include <cstdint>

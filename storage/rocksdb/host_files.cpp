@@ -22,7 +22,7 @@ IOStatus errno_status(const std::string& path, int why) {
   return IOStatus::IOError(path, std::generic_category().message(why));
 }
 
-/// A descriptor, closed with its owner.
+/// Owns a file descriptor, and closes it on destruction.
 class scoped_fd {
 public:
   scoped_fd(const std::string& path, int options)
@@ -56,7 +56,7 @@ private:
   scoped_fd file_;
 };
 
-/// Whose files are in a directory, if that is somebody else than this process.
+/// The ownership and modes to apply when the data belongs to another user.
 struct owner {
   uid_t user = 0;
   gid_t group = 0;
@@ -66,14 +66,14 @@ struct owner {
 
 constexpr mode_t for_group_and_others = S_IRWXG | S_IRWXO;
 
-/// Whatever is open to everybody becomes its owner's alone. A group that was let in by itself, for
-/// backups perhaps, stays.
+/// Restricts a world-accessible mode to the owner. Keeps group-only access, which may be
+/// deliberate, for example for backups.
 mode_t private_mode(mode_t mode) {
   mode &= S_IRWXU | for_group_and_others;
   return (mode & S_IRWXO) != 0 ? mode & ~for_group_and_others : mode;
 }
 
-/// Best effort: files of others are theirs.
+/// Removes world access from the directory's files. Best effort: fails for files of other users.
 void remove_world_access(const std::string& directory) {
   std::error_code problem;
   std::filesystem::directory_iterator at{directory, problem};
@@ -86,15 +86,16 @@ void remove_world_access(const std::string& directory) {
   }
 }
 
-/// A new directory is for whom the one is in which it is made.
+/// Returns the parent directory, whose owner a new data directory inherits.
 std::string parent_directory(const std::string& directory) {
   const auto end = directory.find_last_not_of('/');
   const auto parent = std::filesystem::path{directory.substr(0, end + 1)}.parent_path().string();
   return parent.empty() ? "." : parent;
 }
 
-/// The mark is the first file that a node makes, and is never replaced; so it tells whose the data
-/// is where the directory itself belongs to whoever has mounted it.
+/// Returns the data's owner, if that is another user. Prefers the owner of the durable mark, which
+/// a node creates first and never replaces, because the directory may belong to the user who
+/// mounted it.
 std::optional<owner> foreign_owner(const std::string& directory) {
   struct stat top {};
   struct stat mark {};
@@ -107,7 +108,7 @@ std::optional<owner> foreign_owner(const std::string& directory) {
              mark.st_uid, mark.st_gid, private_mode(mark.st_mode), private_mode(top.st_mode)}}
                                : std::nullopt;
   if (self != 0 || top.st_uid == self)
-    return std::nullopt; // Of a new node in a directory that it was given, or that it makes.
+    return std::nullopt; // A new node keeps the files that it creates.
   return owner{top.st_uid, top.st_gid, S_IRUSR | S_IWUSR, S_IRWXU};
 }
 
@@ -123,7 +124,7 @@ public:
     return "quorate's host files";
   }
 
-  // -- locks, by the description of an open file, which is nobody else's ----------------------------
+  // -- open file description (OFD) locks ----------------------------------------------------------
 
   IOStatus LockFile(const std::string& path, const IOOptions&, rocksdb::FileLock** out,
                     IODebugContext*) override {
@@ -137,7 +138,7 @@ public:
     if (::fcntl(file.fd(), F_OFD_SETLK, &whole) != 0)
       return errno_status(path, errno);
     *out = new held_lock{std::move(file)};
-    // Version 0.1.0 let everybody read them.
+    // Version 0.1.0 created world-readable files.
     remove_world_access(path.substr(0, path.rfind('/')));
     return IOStatus::OK();
   }
@@ -146,7 +147,7 @@ public:
     return IOStatus::OK();
   }
 
-  // -- what is there --------------------------------------------------------------------------------
+  // -- queries ------------------------------------------------------------------------------------
 
   IOStatus FileExists(const std::string& path, const IOOptions&, IODebugContext*) override {
     struct stat found {};
@@ -167,19 +168,20 @@ public:
     return IOStatus::OK();
   }
 
-  // -- what is made ---------------------------------------------------------------------------------
+  // -- creating files and directories -------------------------------------------------------------
 
   IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                            std::unique_ptr<rocksdb::FSWritableFile>* out,
                            IODebugContext* debug) override {
     give_to_owner(path, O_WRONLY | O_CREAT);
-    // One that is there keeps its mode; RocksDB would let everybody read a new one.
+    // Create the file first, because RocksDB would make it world-readable. An existing file keeps
+    // its mode.
     const scoped_fd made{path, O_WRONLY | O_CREAT};
     if (made.fd() < 0)
       return errno_status(path, errno);
     return target()->NewWritableFile(path, options, out, debug);
   }
-  /// One that this process may rename and not write to was left by somebody else.
+  /// Replaces `old` instead of reusing it if it isn't writable, because another user created it.
   IOStatus ReuseWritableFile(const std::string& path, const std::string& old,
                              const rocksdb::FileOptions& options,
                              std::unique_ptr<rocksdb::FSWritableFile>* out,
@@ -192,7 +194,7 @@ public:
   IOStatus CreateDir(const std::string& path, const IOOptions& options,
                      IODebugContext* debug) override {
     if (::mkdir(path.c_str(), S_IRWXU) != 0)
-      return target()->CreateDir(path, options, debug); // It says why.
+      return target()->CreateDir(path, options, debug); // Lets RocksDB report the error.
     give_to_owner(path, O_RDONLY | O_DIRECTORY);
     return IOStatus::OK();
   }
@@ -204,8 +206,8 @@ public:
   }
 
 private:
-  /// Best effort: whoever isn't the superuser can give the group and the modes at most. Before
-  /// anything is written, and never through a link, which could lead anywhere.
+  /// Gives a new file to the data's owner before anything is written. Never follows symlinks. Best
+  /// effort: without root, only group and mode can change.
   void give_to_owner(const std::string& path, int flags) const {
     if (!owner_)
       return;
@@ -217,11 +219,11 @@ private:
     const auto mode = (flags & O_DIRECTORY) != 0 ? owner_->directory_mode : owner_->file_mode;
     if (::fchown(file.fd(), owner_->user, owner_->group) != 0
         && ::fchown(file.fd(), static_cast<uid_t>(-1), owner_->group) != 0)
-      return; // Somebody in none of its groups.
+      return; // This user isn't in the owner's group.
     static_cast<void>(::fchmod(file.fd(), mode));
   }
 
-  std::optional<owner> owner_; ///< None: this process, or nobody yet.
+  std::optional<owner> owner_; ///< Empty unless another user owns the data.
 };
 
 } // namespace
@@ -230,9 +232,8 @@ std::shared_ptr<rocksdb::FileSystem> host_files(const std::string& directory) {
   return std::make_shared<host_file_system>(directory);
 }
 
-/// `f_frsize` is the unit of the blocks; `f_bsize`, which some network file systems set to a
-/// megabyte, is what they like to be asked for at once. Without blocks at all there is no number:
-/// file systems in user space needn't have one.
+/// Blocks are counted in units of `f_frsize`; `f_bsize` is only the preferred I/O size, 1 MB on
+/// some network file systems. FUSE file systems may report no blocks at all.
 std::optional<std::uint64_t> free_bytes_of(const struct statvfs& found) {
   if (found.f_blocks == 0)
     return std::nullopt;

@@ -30,7 +30,8 @@ std::optional<std::uint64_t> write_number_of(std::string_view record) {
   return last ? std::optional{last->number} : std::nullopt;
 }
 
-/// Which writes a batch is: one, or one that was tried again with more in it.
+/// Extracts a batch's first and last write number. They differ if a failed write was retried with
+/// more data.
 class write_number_reader final : public rocksdb::WriteBatch::Handler {
 public:
   Status PutCF(std::uint32_t, const Slice& key, const Slice& value) override {
@@ -49,7 +50,7 @@ public:
     return Status::OK();
   }
 
-  std::uint64_t first = 0; ///< Zero: it says none.
+  std::uint64_t first = 0; ///< Zero if the batch has no number.
   std::uint64_t last = 0;
 };
 
@@ -58,7 +59,8 @@ bool is_sst_file(std::string_view name) {
   return name.size() > ending.size() && name.substr(name.size() - ending.size()) == ending;
 }
 
-/// Zero: it has none, or is half of one that a crash has left. None: it can't be read now.
+/// Returns the write number in an SST file; zero if it has none or a crash left it incomplete;
+/// nullopt if it is currently unreadable.
 std::optional<std::uint64_t> last_write_in(rocksdb::Env* env, const std::string& file) {
   rocksdb::Options options;
   options.env = env;
@@ -79,7 +81,7 @@ std::optional<std::uint64_t> last_write_in(rocksdb::Env* env, const std::string&
 rocksdb_log_check::rocksdb_log_check(rocksdb::Env* env, const std::string& directory) {
   std::vector<std::string> names;
   if (!env->GetChildren(directory, &names).ok())
-    return; // There is no table yet, or the engine will say what it is.
+    return; // No database yet, or `DB::Open` will report the error.
   const auto folder = directory + '/';
   for (const auto& name : names) {
     if (!is_sst_file(name))
@@ -99,7 +101,7 @@ rocksdb::WalFilter::WalProcessingOption rocksdb_log_check::LogRecordFound(
   bool*) {
   write_number_reader found;
   if (!can_check_ || !batch.Iterate(&found).ok() || found.first == 0)
-    return WalProcessingOption::kContinueProcessing; // Nothing is known against it.
+    return WalProcessingOption::kContinueProcessing; // No evidence of a gap.
   found_gap_ = found_gap_ || found.first > last_write_number_ + 1;
   if (found_gap_)
     return WalProcessingOption::kCorruptedRecord;

@@ -1,13 +1,12 @@
-// Whether a log file of the engine is missing. The engine replays those that are there, and says
-// nothing of one between them or before them; what it makes of the rest can look whole, with
-// entries in it that were written anew since.
+// Detects missing WAL files. RocksDB silently replays the remaining files, and the result can look
+// complete although it contains entries that were later overwritten.
 //
-// Each write of a node has a number, which it writes along (`write_key`). So the first one that is
-// replayed follows the last one in a table file, and each the one before it. From the first gap on
-// nothing is replayed; the table ends there, and the durable mark tells that this isn't its end.
+// Each write stores its sequence number under `last_write_key`. Replayed numbers must continue
+// consecutively from the highest number in the SST files. Replay stops at the first gap, and the
+// durable mark then reveals the loss.
 //
-// (The engine's own means, `track_and_verify_wals_in_manifest`, misses files that were never
-// there: before version 7.10 it can note one that it has just removed.)
+// RocksDB's own `track_and_verify_wals_in_manifest` has false positives: before version 7.10 it can
+// record a WAL that it has just deleted.
 #pragma once
 
 #include <rocksdb/env.h>
@@ -18,11 +17,10 @@
 
 namespace quorate::storage {
 
-/// For one opening of the engine. Thread safety: none; the engine calls it from the thread that
-/// opens.
+/// Serves one `DB::Open`. Thread safety: none; RocksDB calls it on the opening thread.
 class rocksdb_log_check final : public rocksdb::WalFilter {
 public:
-  /// Reads what the table files in `directory` know. Complexity: O(their number).
+  /// Finds the last write number in the SST files of `directory`. Complexity: O(files).
   rocksdb_log_check(rocksdb::Env* env, const std::string& directory);
 
   const char* Name() const override;
@@ -31,9 +29,8 @@ public:
                                      bool* is_changed) override;
 
 private:
-  std::uint64_t last_write_number_ = 0; ///< Write that was found. Zero: none.
-  bool can_check_ = true; ///< Else a table file can't be read now, and nothing is judged by the
-                          ///< rest.
+  std::uint64_t last_write_number_ = 0; ///< Zero if no write was found.
+  bool can_check_ = true;               ///< False if an SST file is unreadable.
   bool found_gap_ = false;
 };
 

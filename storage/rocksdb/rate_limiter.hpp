@@ -1,4 +1,4 @@
-// Limits how fast RocksDB writes tables; write_pace.hpp says to what.
+// Limits how fast RocksDB writes SST files. flush_rate.hpp computes the rate.
 #pragma once
 
 #include <rocksdb/rate_limiter.h>
@@ -11,9 +11,9 @@
 
 namespace quorate::storage {
 
-/// RocksDB's own limiter, used by one thread at a time. Where several wait in it, it may forget to
-/// wake one (facebook/rocksdb issue 11742), and then the table never closes; and it aborts if the
-/// rate falls between two looks at it.
+/// Serializes access to RocksDB's limiter, to avoid two bugs. With several waiters it can lose a
+/// wakeup (facebook/rocksdb issue 11742), and the database never closes. It also aborts if the rate
+/// drops between two reads of the rate.
 ///
 /// Thread safety: all methods may be called from any thread.
 class rate_limiter final : public rocksdb::RateLimiter {
@@ -24,7 +24,7 @@ public:
     // nop
   }
 
-  /// From the next request on.
+  /// Takes effect with the next request.
   void SetBytesPerSecond(std::int64_t bytes_per_second) override {
     bytes_per_second_ = bytes_per_second;
   }

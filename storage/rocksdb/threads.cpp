@@ -26,7 +26,7 @@ rocksdb_threads::rocksdb_threads() : flush_pool_(rocksdb::NewThreadPool(1)) {
   }
 }
 
-/// A pool doesn't end by itself.
+/// RocksDB's thread pools must be joined explicitly.
 rocksdb_threads::~rocksdb_threads() {
   flush_pool_->JoinAllThreads();
   compaction_pool_->JoinAllThreads();
@@ -39,7 +39,7 @@ public:
   engine_env(std::unique_ptr<rocksdb::Env> of, std::shared_ptr<rocksdb_threads> threads)
     : EnvWrapper(std::move(of)),
       threads_(std::move(threads)) {
-    // Not by way of the older interface, which says less of what has failed.
+    // Bypass the legacy `Env` file interface, which reports less precise errors.
     file_system_ = target()->GetFileSystem();
   }
 
@@ -50,7 +50,7 @@ public:
   void Schedule(void (*what)(void*), void* with, Priority of, void*, void (*)(void*)) override {
     threads_->pool(of).SubmitJob([what, with] { what(with); });
   }
-  /// What waits is called, and finds out for itself that it isn't wanted any more.
+  /// Cancels nothing: a queued job still runs, and detects that it is obsolete.
   int UnSchedule(void*, Priority) override {
     return 0;
   }

@@ -1,6 +1,5 @@
-// The threads on which the storage engine works beside its callers. RocksDB's own are shared by
-// whole processes and never end: a child process would wait for them for ever, and static objects
-// go before them.
+// The storage engine's background threads. RocksDB's default threads are process-wide and never
+// exit, so a forked child would wait for them forever, and they outlive static objects.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -12,13 +11,13 @@
 
 namespace quorate::storage {
 
-/// Two: table files are written on one and merged on the other. Both are there from the beginning,
-/// and are gone with this object, which outlives the engines that have it.
+/// Owns one flush thread and one compaction thread for its whole lifetime. Must outlive the engines
+/// that use it.
 ///
 /// Thread safety: all methods may be called from any thread.
 class rocksdb_threads {
 public:
-  /// Throws what the system's refusal of a thread throws.
+  /// Throws if the OS can't create a thread.
   rocksdb_threads();
   rocksdb_threads(const rocksdb_threads&) = delete;
   rocksdb_threads& operator=(const rocksdb_threads&) = delete;
@@ -33,7 +32,7 @@ private:
   std::unique_ptr<rocksdb::ThreadPool> compaction_pool_;
 };
 
-/// The operating system with those files, and these threads.
+/// Returns an `Env` that uses the given file system and background threads.
 std::unique_ptr<rocksdb::Env> make_env(const std::shared_ptr<rocksdb::FileSystem>& files,
                                        std::shared_ptr<rocksdb_threads> threads);
 
