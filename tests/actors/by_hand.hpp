@@ -1,5 +1,5 @@
-// What the versions of CAF have for tests: a scheduler that runs one message at a time, and a look
-// at an actor's state.
+// Test helpers for every CAF version: a scheduler that runs one message at a time, and access to an
+// actor's state.
 #pragma once
 
 #include <caf/actor_registry.hpp>
@@ -22,7 +22,7 @@ using scheduler_by_hand = caf::scheduler::test_coordinator;
 using scheduler_by_hand = caf::detail::test_coordinator;
 #endif
 
-/// Of a `caf::stateful_actor`.
+/// Returns the state of a `caf::stateful_actor`.
 template <class Actor>
 auto& state_of(Actor* actor) {
 #if CAF_MAJOR_VERSION < 1
@@ -32,7 +32,7 @@ auto& state_of(Actor* actor) {
 #endif
 }
 
-/// Of anybody's, but for those that CAF has for itself.
+/// Returns the number of running actors, excluding CAF's internal actors.
 inline std::size_t running_actor_count(caf::actor_system& system) {
   return system.registry().running();
 }

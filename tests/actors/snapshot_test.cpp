@@ -1,4 +1,4 @@
-// How soon a node goes on with a snapshot that somebody waits for.
+// A requested snapshot makes progress without waiting for ticks.
 #include "messages/store.hpp"
 #include "api/client_handle.hpp"
 #include "tests/actors/deterministic_cluster.hpp"
@@ -15,7 +15,7 @@ TEST(a_requested_snapshot, completes_without_a_tick) {
   c.grow(1, 1);
   auto client = c.nodes().client();
   const std::string value(500'000, 'x');
-  for (int i = 0; i < 10; ++i) // Eighty steps.
+  for (int i = 0; i < 10; ++i) // Enough data for 80 snapshot steps.
     ASSERT_TRUE(c.get(client.async_put("key " + std::to_string(i), value)));
   const auto* node = c.pure(c.leader().value());
   const auto handle = c.nodes().open_client();

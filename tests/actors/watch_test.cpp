@@ -1,4 +1,4 @@
-// Watches for those who have no thread to wait with.
+// The callback API of watches, for callers that can't block a thread.
 #include "quorate/local_cluster.hpp"
 #include "quorate/watched_map.hpp"
 

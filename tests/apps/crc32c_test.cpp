@@ -12,7 +12,8 @@ std::uint32_t sum_of(std::string_view bytes, std::uint32_t before = 0) {
   return crc32c(before, bytes.data(), bytes.size());
 }
 
-TEST(crc32c, matches_the_standard_test_vectors) { // The second and third are of RFC 3720, B.4.
+// The second and third vectors are from RFC 3720, B.4.
+TEST(crc32c, matches_the_standard_test_vectors) {
   if (!has_crc32c())
     GTEST_SKIP() << "this processor has no instruction for it";
   EXPECT_EQ(sum_of("123456789"), 0xe3069283U);

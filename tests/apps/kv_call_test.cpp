@@ -1,4 +1,4 @@
-// `kv call`: what goes to a procedure, and what comes of it.
+// Tests the input, output and errors of `kv call`.
 #include "tests/apps/command_cluster.hpp"
 
 #include <gmock/gmock.h>

@@ -17,7 +17,7 @@ namespace {
 
 using testing::HasSubstr;
 
-/// A cluster whose store has seen one write after the other from revision `first` on.
+/// A cluster with four writes at consecutive revisions, starting at `first_revision`.
 class cluster_with_history : public command_cluster {
 public:
   cluster_with_history() : command_cluster(1) {

@@ -1,4 +1,4 @@
-// Verbs of the store for many keys, and for what was.
+// Tests the `kv` subcommands on key ranges and past revisions.
 #include "tests/apps/command_cluster.hpp"
 
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-// `kv txn`: what its lines mean, and what it does.
+// Tests the input format and the execution of `kv txn`.
 #include "apps/quorate/kv/txn_lines.hpp"
 #include "tests/apps/command_cluster.hpp"
 
@@ -96,7 +96,7 @@ TEST(kv_txn, runs_one_branch_atomically) {
   const auto done = first.object();
   EXPECT_EQ(done["succeeded"], true);
   ASSERT_EQ(done["steps"].size(), 3U);
-  EXPECT_EQ(done["steps"][2]["entries"][0]["value"], "7"); // Steps see those before them.
+  EXPECT_EQ(done["steps"][2]["entries"][0]["value"], "7"); // A step sees earlier steps' writes.
   EXPECT_EQ(done["steps"][2]["entries"][0]["modified"], done["revision"]);
   const auto second = quorate.run({"kv", "txn", "-"}, claim);
   EXPECT_EQ(second.code, exit_failed) << second;

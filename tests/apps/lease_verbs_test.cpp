@@ -1,4 +1,4 @@
-// `kv lease …`, `kv lock` and `kv elect`.
+// Tests `kv lease`, `kv lock` and `kv elect`.
 #include "tests/apps/command_cluster.hpp"
 
 #include <gmock/gmock.h>
@@ -85,7 +85,7 @@ outcome run_until_lost(const std::vector<std::string>& command) {
   auto found = store.range(prefix("job/"));
   for (; found && found->entries.empty(); found = store.range(prefix("job/")))
     std::this_thread::sleep_for(10ms);
-  std::this_thread::sleep_for(500ms); // The command may have begun, or not.
+  std::this_thread::sleep_for(500ms); // Gives the command time to start.
   EXPECT_TRUE(found && store.erase(found->entries.front().key));
   return running.get();
 }

@@ -1,4 +1,4 @@
-// Where certificates and keys are written, and whose they are.
+// Tests the location and ownership of written certificates and keys.
 #include "apps/quorate/private_files.hpp"
 
 #include "tests/storage/temporary_directory.hpp"

@@ -1,4 +1,4 @@
-// `queue …` and `schedule …`.
+// Tests the `queue` and `schedule` subcommands.
 #include "quorate/queue.hpp"
 #include "apps/quorate/verbs/job_command.hpp"
 #include "apps/quorate/verbs/queue_arguments.hpp"
@@ -109,7 +109,7 @@ TEST(priorities, may_be_below_0) {
     EXPECT_FALSE(parse_priority(wrong)) << wrong;
 }
 
-// -- the verbs --------------------------------------------------------------------------------------
+// -- subcommands ----------------------------------------------------------------------------------
 
 TEST(queue_verbs, add_show_and_cancel_jobs) {
   command_cluster quorate{1};

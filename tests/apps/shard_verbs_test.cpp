@@ -1,4 +1,4 @@
-// `shards`.
+// Tests the `shards` and `shard` subcommands.
 #include "quorate/shards.hpp"
 #include "tests/apps/command_cluster.hpp"
 

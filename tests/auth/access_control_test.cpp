@@ -1,4 +1,4 @@
-// Users and rights as a server in a node's process uses them, on a cluster with real threads.
+// Tests users and permissions through an in-process client, on a cluster with real threads.
 #include "quorate/quorate.hpp"
 #include "tests/actors/real_time.hpp"
 
@@ -110,7 +110,7 @@ TEST_F(with_auth_enabled, changing_a_password_invalidates_its_tokens) {
 }
 
 TEST_F(with_auth_enabled, accepts_a_password_hash_from_etcd) {
-  // What Go's bcrypt, by which etcd hashes, has made of "secret".
+  // The hash of "secret" from Go's bcrypt, which etcd uses.
   ASSERT_TRUE(access.set_password(
     "ann",
     password_hash::parse("$2a$10$3ub8.xCysDWuA67j0xuxquSua.HyRmPAUxSxAxbuyE7rXgwJ77kHe").value()));

@@ -1,4 +1,4 @@
-// A service with a client's certificate, at quorate's own port, while rights are on.
+// Tests a service that connects to the native port with a client certificate while auth is enabled.
 #include "quorate/quorate.hpp"
 #include "tests/network/files.hpp"
 #include "tests/network/network.hpp"
@@ -74,7 +74,7 @@ TEST_F(a_client_with_a_certificate, can_call_shards_only_with_read_permission) {
   EXPECT_EQ(shards::join(outside.client(), "others", {}).error().code, errc::not_authorised);
   ASSERT_TRUE(access.revoke_role("billing", "billing"));
   EXPECT_TRUE(eventually([&] {
-    const auto answer = carts.call("k", ""); // The holder may not have heard of it yet.
+    const auto answer = carts.call("k", ""); // The shard's owner may not know of the change yet.
     return !answer && answer.error().code == errc::not_authorised;
   }));
   ASSERT_TRUE(access.grant_role("billing", "billing"));

@@ -1,5 +1,4 @@
-// A replicated machine with rights switched on, to which a test applies entries on anybody's
-// behalf.
+// A state machine with auth enabled, to which tests apply entries on behalf of any principal.
 #pragma once
 
 #include "runtime/base/codec.hpp"

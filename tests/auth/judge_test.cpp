@@ -1,4 +1,4 @@
-// What the judge refuses when an entry is applied, and what etcd has once let through.
+// Tests authorization at apply time, including cases that were vulnerabilities in etcd.
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
 #include "tests/auth/guarded_store.hpp"
@@ -14,7 +14,7 @@ namespace {
 
 constexpr lease_id foreign_lease{7};
 
-/// Ann may read and write `shop/`, and write `box`. `secret` hangs on a lease.
+/// Ann may read and write `shop/`, and write `box`. The key `secret` is attached to a lease.
 class the_authorizer : public testing::Test, public auth_store {
 protected:
   the_authorizer() {

@@ -1,4 +1,5 @@
-// Drawn rights and drawn requests of each kind, beside a judge that looks at every key by itself.
+// Compares the authorizer with a reference model that checks each key separately, on random
+// permissions and requests.
 #include "runtime/base/random.hpp"
 #include "tests/auth/guarded_store.hpp"
 
@@ -14,7 +15,7 @@
 namespace quorate::auth {
 namespace {
 
-/// All ranges begin and end at one of these, so what holds of them holds of the keys between.
+/// All generated ranges start and end at these keys, so checking them covers the keys in between.
 const std::vector<std::string> all_keys{{'\0'},      "a", {'a', '\0'}, "aa", {'a', 'a', '\0'}, "b",
                                         {'b', '\0'}, "c", {'c', '\0'}};
 
@@ -44,7 +45,7 @@ public:
     execute(single_step_txn(put_of(key(), lease())));
   }
 
-  /// Asks for something of that kind. `permitted` is the plain judge's verdict.
+  /// Sends a random request of the given kind, and sets `permitted` to the model's decision.
   errc request(std::size_t kind) {
     permitted = true;
     const auto id = lease();
@@ -71,7 +72,7 @@ public:
       require_lease(mode::read, lease_id{1});
       require_lease(mode::read, lease_id{2});
       return authorize(kv::lease_request{}, ann);
-    case 7: // As a watch and a keep-alive are judged.
+    case 7: // The checks used for a watch and for a keep-alive.
       return rng_.chance(50) ? state.authorizer_for(ann)
                                  .check_range(mode::read, require_range(mode::read, range()))
                                  .error()
@@ -138,7 +139,7 @@ private:
     const auto keys = require_range(mode::write, range());
     return kv::erase_step{previous ? require_range(mode::read, keys) : keys, previous};
   }
-  /// Up to three blocks within each other, of which one writes.
+  /// Generates up to three nested blocks, at most one of which writes.
   kv::txn transaction(bool writes) {
     kv::txn out;
     out.blocks.resize(rng_.between(1, 3));

@@ -1,5 +1,4 @@
-// The pages of a bbolt database. That etcd reads them, and writes what is read here, is in
-// tests/etcd/clients.
+// Tests the bbolt reader and writer. tests/etcd/clients checks compatibility with etcd itself.
 #include "runtime/base/random.hpp"
 #include "tests/backup/etcd_files.hpp"
 
@@ -37,7 +36,7 @@ result<database> records_in(std::string_view file) {
   return out;
 }
 
-/// Calls `visit(offset, kind, count)` for each page that has a head.
+/// Calls `visit(offset, kind, count)` for each page, skipping overflow pages.
 template <class Visit>
 void for_each_page(std::string_view file, Visit visit) {
   for (std::size_t at = 0; at < file.size();

@@ -1,4 +1,4 @@
-// A crash while a backup is restored, at each change of a simulated disk.
+// Crashes a restore at every write to a simulated disk.
 #include "runtime/backup/restored.hpp"
 #include "storage/rocksdb/store.hpp"
 #include "tests/backup/saved_store.hpp"
@@ -15,7 +15,7 @@ namespace {
 
 using storage::simulated_disk;
 
-/// A machine that can stop at any moment.
+/// Restores a backup onto a simulated disk that can crash at any point.
 class crashable_restore {
 public:
   crashable_restore() {
@@ -23,7 +23,7 @@ public:
     options_.engine.files = files_on(disk);
   }
 
-  /// The whole of it; an error wherever the disk gave up.
+  /// Runs the whole restore. Returns an error if the disk stops.
   result<void> restore() {
     storage::rocksdb_store store{options_};
     const auto found = store.load();
@@ -57,7 +57,7 @@ private:
   storage::rocksdb_store::options options_;
 };
 
-/// Empty or whole; and then it can be done again.
+/// Expects the storage to be fully restored, or to be empty and accept another restore.
 void expect_empty_or_restored(crashable_restore& target, bool acknowledged) {
   auto found = target.read();
   EXPECT_EQ(found.damage.code, errc::none) << to_string(found.damage);

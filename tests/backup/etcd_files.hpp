@@ -1,4 +1,4 @@
-// Databases of etcd in memory, for tests and for the fuzzer.
+// In-memory etcd databases for tests and the fuzzer.
 #pragma once
 
 #include "runtime/backup/etcd/bolt_reader.hpp"
@@ -14,7 +14,7 @@
 
 namespace quorate::backup {
 
-/// Records by their buckets and keys.
+/// Maps bucket name to key to value.
 using database = std::map<std::string, std::map<std::string, std::string>>;
 
 inline std::string file_of(const bolt::buckets& all, std::size_t page_bytes) {
@@ -44,7 +44,7 @@ inline std::string export_to_etcd(const machine::machine& from, std::size_t page
   return file_of(etcd::buckets_of(*outline, log_index{9}, 0), page_bytes);
 }
 
-/// `file` outlives it.
+/// `file` must outlive the reader.
 inline result<bolt::reader> reader_of(std::string_view file) {
   const bolt::source from = [file](std::uint64_t offset, std::size_t count, std::string& to) {
     QUORATE_CHECK(offset <= file.size() && count <= file.size() - offset, "offset", offset);

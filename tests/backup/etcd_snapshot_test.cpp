@@ -1,4 +1,4 @@
-// A store as etcd's database, and back.
+// Tests the export to and import from etcd snapshots.
 #include "runtime/backup/etcd/records.hpp"
 #include "runtime/backup/restored.hpp"
 #include "runtime/base/codec.hpp"
@@ -19,7 +19,7 @@ namespace {
 
 namespace names = etcd::names;
 
-/// All keys as they were at that revision; 0: now.
+/// Returns all records at revision `at` (0: current), encoded for comparison.
 std::string keys_at(const kv::store& in, std::uint64_t at = 0) {
   kv::range_query query;
   query.at_revision = revision{at};
@@ -58,7 +58,7 @@ machine::machine random_state(std::uint64_t seed) {
   return {std::move(out), {}};
 }
 
-/// The keys of the events from that revision on, in their order.
+/// Lists the keys of all events from revision `first` on, in order.
 std::string events_from(const kv::store& in, revision first) {
   std::string out;
   for (auto i = in.events().first_at_or_after(first); i != in.events().end(); ++i)
@@ -66,7 +66,7 @@ std::string events_from(const kv::store& in, revision first) {
   return out;
 }
 
-/// What etcd would have written.
+/// Builds a database as etcd would write it.
 struct etcd_data {
   void put(std::uint64_t at, const std::string& key, const std::string& value,
            std::uint64_t lease = 0) {

@@ -1,4 +1,4 @@
-// A backup's file: what is cut or changed is refused, with the place.
+// Tests that truncated or modified backup files are refused with the offset of the error.
 #include "runtime/backup/file_format.hpp"
 
 #include "tests/backup/saved_store.hpp"
@@ -59,7 +59,7 @@ TEST(a_backup, reports_the_offset_of_any_truncation) {
   }
 }
 
-/// Where it says that the damage begins.
+/// Extracts the byte offset from an error message.
 std::size_t offset_in(const std::string& message) {
   std::smatch found;
   return std::regex_search(message, found, std::regex{"^Byte ([0-9]+): "}) ? std::stoul(found[1])
@@ -80,7 +80,7 @@ TEST(a_backup, reports_the_offset_of_any_bit_flip) {
       const auto reported = offset_in(got.status.error().message);
       const bool cut = got.status.error().message.find("The file ends at") != std::string::npos;
       EXPECT_TRUE(cut || (reported <= offset && offset < reported + 600))
-        << offset << ": " << got.status.error().message; // No part of it is longer.
+        << offset << ": " << got.status.error().message; // No part exceeds 600 bytes.
     }
 }
 
@@ -136,7 +136,7 @@ TEST(format_1, matches_the_golden_file) {
                  5,
                  1};
   part_writer to;
-  auto file = to.begin(about); // Each sum rests on those before it.
+  auto file = to.begin(about); // Checksums are chained, so call order matters.
   file += to.part("image, ");
   file += to.part("more");
   file += to.end();

@@ -1,4 +1,4 @@
-// A cluster is saved while it is written to, is gone, and goes on from its file.
+// Backs up a cluster under load, destroys it, and restores it from the file.
 #include "quorate/quorate.hpp"
 #include "tests/storage/temporary_directory.hpp"
 
@@ -74,7 +74,7 @@ TEST_F(a_saved_cluster, is_restored_after_losing_all_disks) {
       ASSERT_TRUE(client.put("large " + std::to_string(i), std::string(std::size_t{1} << 20, 'x')));
     before = read_all_keys(cluster);
     std::atomic<bool> done{false};
-    std::thread load{[&] { // Nobody waits for the backup.
+    std::thread load{[&] { // Writes continue during the backup.
       auto writer = cluster.client();
       for (int i = 0; !done; ++i)
         EXPECT_TRUE(writer.put("late " + std::to_string(i), "x"));
@@ -108,7 +108,7 @@ TEST_F(a_saved_cluster, is_restored_after_losing_all_disks) {
   EXPECT_EQ(elsewhere.error().code, errc::storage_not_empty);
   EXPECT_THAT(elsewhere.error().message, HasSubstr("restored for node n1"));
 
-  auto cluster = start(options(3)); // Two of them with empty disks.
+  auto cluster = start(options(3)); // Two nodes start with empty disks.
   const auto grown = cluster.wait_for_members(3, wait_timeout);
   ASSERT_TRUE(grown) << to_string(grown.error());
   EXPECT_EQ(grown->cluster, made->cluster);
@@ -116,7 +116,7 @@ TEST_F(a_saved_cluster, is_restored_after_losing_all_disks) {
   expect_same(read_all_keys(cluster), before);
   auto client = cluster.client();
   watch_options from_then;
-  from_then.from = revision{saved.store.value + 1}; // As somebody who has seen all of it.
+  from_then.from = revision{saved.store.value + 1}; // Resume right after the backup.
   auto old = client.watch(prefix("key "), from_then);
   const auto next = old ? old->next() : old.error();
   ASSERT_FALSE(next) << "It could miss something.";
@@ -147,7 +147,7 @@ TEST_F(a_saved_cluster, is_not_restored_over_another_nodes_data) {
   EXPECT_EQ(read_all_keys(cluster).size(), 1U);
 }
 
-/// A service that was installed and began to wait for its cluster.
+/// Models a freshly installed service that is waiting to join a cluster.
 TEST_F(a_saved_cluster, can_be_restored_over_an_unprovisioned_node) {
   {
     auto cluster = start(options(1));
@@ -160,7 +160,7 @@ TEST_F(a_saved_cluster, can_be_restored_over_an_unprovisioned_node) {
     waits.bootstrap = false;
     auto cluster = start(waits);
     ASSERT_TRUE(cluster.status("n1"));
-    std::this_thread::sleep_for(std::chrono::milliseconds{300}); // Its marker is written.
+    std::this_thread::sleep_for(std::chrono::milliseconds{300}); // Let the node write its marker.
   }
   const auto made = backup::restore(file, temp_dir / "data/n1", {"n1", "n1", "", true});
   ASSERT_TRUE(made) << to_string(made.error());
@@ -201,7 +201,7 @@ TEST_F(a_saved_cluster, aborts_the_backup_after_its_timeout) {
   auto cluster = start(options(1));
   ASSERT_TRUE(cluster.kill("n1"));
   backup::save_options settings;
-  settings.at_most = std::chrono::milliseconds{300}; // Of the client's own ten seconds.
+  settings.at_most = std::chrono::milliseconds{300}; // The client's own timeout is 10 s.
   const auto begin = std::chrono::steady_clock::now();
   const auto done = backup::save(cluster.client(), file, settings);
   ASSERT_FALSE(done);

@@ -1,4 +1,4 @@
-// A backup is written where its name leads, and a whole one never gives way to less.
+// Tests that backup output follows links, and never replaces a complete file with a partial file.
 #include "api/backup/output_file.hpp"
 
 #include "tests/storage/temporary_directory.hpp"
@@ -75,7 +75,7 @@ TEST(an_output_file, follows_symlinks) {
   EXPECT_TRUE(fs::is_symlink(temp_dir / "best"));
   EXPECT_TRUE(fs::is_symlink(temp_dir / "latest"));
   EXPECT_EQ(content_of(temp_dir / "disk/monday"), "whole");
-  fs::create_symlink("disk/tuesday", temp_dir / "next"); // Which isn't there yet.
+  fs::create_symlink("disk/tuesday", temp_dir / "next"); // A dangling link.
   ASSERT_TRUE(write_whole(temp_dir / "next", "new"));
   EXPECT_TRUE(fs::is_symlink(temp_dir / "next"));
   EXPECT_EQ(content_of(temp_dir / "disk/tuesday"), "new");

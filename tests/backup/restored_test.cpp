@@ -1,4 +1,4 @@
-// What a new cluster has of a backup.
+// Tests the state of a cluster that is restored from a backup.
 #include "runtime/backup/restored.hpp"
 
 #include "tests/backup/saved_store.hpp"
@@ -101,7 +101,7 @@ TEST(a_restored_cluster, raises_its_target_to_the_initial_node_count) {
   }
 }
 
-/// Whoever has seen what came after the backup must not take the new cluster's writes for it.
+/// Clients that saw writes after the backup must not confuse them with the new cluster's writes.
 TEST(a_restored_cluster, starts_above_any_revision_that_clients_may_have_seen) {
   const saved_store from;
   const auto batch = make_restore_batch(from.header(), from.image(), make_first_node());

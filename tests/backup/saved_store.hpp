@@ -1,4 +1,4 @@
-// A cluster's state with all that a backup can have in it, and its file.
+// A sample cluster state for backup tests, and its backup file.
 #pragma once
 
 #include "runtime/backup/file_format.hpp"
@@ -9,12 +9,12 @@
 
 namespace quorate::backup {
 
-/// Of the cluster that is restored.
+/// The fingerprint of the restored cluster.
 inline constexpr fingerprint new_fingerprint{21, 22};
 inline constexpr std::uint64_t saved_ms = 1'700'000'000'000;
 
-/// Three members and a parked node. Key `a` was written twice and `b` once, `gone` was erased, and
-/// `held` hangs on lease 7.
+/// Three members and a parked node. Key `a` was written twice and `b` once, `gone` was deleted, and
+/// `held` is attached to lease 7.
 class saved_store {
 public:
   saved_store();
@@ -23,7 +23,7 @@ public:
   std::string image() const {
     return state.image();
   }
-  /// The file, with the image in parts of that size.
+  /// Returns the backup file, with parts of `part_bytes` bytes.
   std::string file(std::size_t part_bytes = 100) const;
 
   machine::machine state;

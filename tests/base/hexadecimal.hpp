@@ -1,4 +1,4 @@
-// Bytes as text, for golden samples.
+// Converts between bytes and hexadecimal text, for golden samples.
 #pragma once
 
 #include <cstddef>

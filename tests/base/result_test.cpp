@@ -1,4 +1,4 @@
-// What callers do with results.
+// Tests the accessors and conversions of `result`.
 #include "quorate/result.hpp"
 
 #include <gtest/gtest.h>
@@ -18,7 +18,7 @@ result<std::vector<std::string>> three_strings() {
 
 TEST(a_result, returns_by_value_from_a_temporary) {
   std::string all;
-  for (const auto& each : *three_strings()) // Of a reference, the value would be gone by now.
+  for (const auto& each : *three_strings()) // A returned reference would dangle here.
     all += each;
   EXPECT_EQ(all, "abc");
   static_assert(std::is_same_v<decltype(*three_strings()), std::vector<std::string>>);

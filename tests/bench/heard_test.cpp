@@ -1,4 +1,4 @@
-// The load program's own look at what watches heard, which needs no history.
+// Tests the load generator's check of watch events, which needs no history file.
 #include "bench/kv_load/watches/heard.hpp"
 
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@ namespace quorate::bench {
 
 namespace {
 
-/// Three revisions of two keys, the last one of both, written at 10, 20 and 30 ns.
+/// Three writes at 10, 20 and 30 ns. The last one changes both keys.
 const std::vector<change> written{{2, 10, 0}, {3, 20, 1}, {4, 30, 0}, {4, 30, 1}};
 
 watch_log complete_log() {
@@ -64,7 +64,7 @@ TEST(watch_check, requires_only_watched_keys_and_revisions) {
   log.until = 3;
   log.events = {{2, 15, 0}};
   EXPECT_TRUE(check_log(log).good());
-  log.events = {{2, 15, 0}, {3, 16, 0}}; // Of a write whose outcome nobody knows.
+  log.events = {{2, 15, 0}, {3, 16, 0}}; // Includes a write with an unknown outcome.
   EXPECT_TRUE(check_log(log).good());
 }
 

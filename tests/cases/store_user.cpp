@@ -1,6 +1,6 @@
-// store_user CA CERTIFICATE KEY ADDRESS...: a service that uses all that the store can do, for as
-// long as its standard input is open. It ends with 0 if everything was as promised, else with 1 and
-// a sentence. With each line that it reads it says how many writes there were.
+// store_user CA CERTIFICATE KEY ADDRESS...: exercises the store's features until standard input
+// closes. Exits with 0 if all guarantees held, or else with 1 and a message. Prints the number of
+// writes for each input line.
 #include <quorate/quorate.hpp>
 
 #include <atomic>
@@ -38,7 +38,7 @@ std::string name_of(std::uint64_t number) {
   return "item/" + std::string(12 - digits.size(), '0') + digits;
 }
 
-/// Each item and the count of all are written together, if nobody else has written meanwhile.
+/// Writes each item together with the item count, in a transaction that checks the previous count.
 void write(client store) {
   for (std::uint64_t i = 1; !is_stopping; ++i) {
     txn next;
@@ -55,7 +55,7 @@ void write(client store) {
   }
 }
 
-/// Every item comes once, and none is left out.
+/// Checks that a watch delivers every item exactly once.
 void watch_items(client store) {
   watch_options options;
   options.erasures = false;
@@ -73,7 +73,7 @@ void watch_items(client store) {
   }
 }
 
-/// What is read together was written together.
+/// Checks that range reads see transactions atomically, and that past revisions never change.
 void read_ranges(client store) {
   while (!is_stopping) {
     const auto current = value_or_exit(store.range(prefix("")), "a range");
@@ -97,7 +97,7 @@ void read_ranges(client store) {
   }
 }
 
-/// The copy follows.
+/// Checks that a `watched_map` keeps updating without errors.
 void check_watched_map(client store) {
   auto copy = value_or_exit(watched_map::start(store, only("count")), "a watched map");
   while (!is_stopping) {

@@ -1,4 +1,4 @@
-// Who has its turn in a queue of keys, played on the store itself.
+// Tests the lock queue against a real store.
 #include "runtime/client/lock_queue_entry.hpp"
 
 #include "runtime/base/random.hpp"
@@ -22,7 +22,7 @@ protected:
     store_.begin_history();
   }
 
-  /// Of a holder whose lease is there.
+  /// Grants a lease, and returns a queue entry for it.
   lock_queue_entry make_entry(std::uint64_t lease, const std::string& name = "job") {
     EXPECT_EQ(store_.execute(kv::lease_grant{lease_id{lease}, 9'000}).outcome, errc::none);
     return lock_queue_entry{name, lease_id{lease}};
@@ -79,7 +79,7 @@ TEST_F(a_lock_queue, makes_each_entry_wait_for_its_predecessor) {
   enter(first);
   EXPECT_EQ(predecessor_key(enter(second)), first.key());
   EXPECT_EQ(predecessor_key(enter(third)), second.key());
-  revoke(3); // It gives up.
+  revoke(3); // The second waiter gives up.
   EXPECT_EQ(predecessor_key(query(third)), first.key());
   revoke(9);
   EXPECT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(query(third)));
@@ -90,7 +90,7 @@ TEST_F(a_lock_queue, enqueues_idempotently) {
   auto first = make_entry(1);
   auto second = make_entry(2);
   enter(first);
-  static_cast<void>(store_.execute(second.enqueue(""))); // The answer is lost.
+  static_cast<void>(store_.execute(second.enqueue(""))); // The reply is lost.
   const auto since = store_.current();
   auto third = make_entry(3);
   enter(third);
@@ -137,7 +137,7 @@ TEST_F(a_lock_queue, ignores_locks_with_nested_names) {
 
 TEST_F(a_lock_queue, grants_the_lock_exclusively_and_in_order) {
   base::random rng{11};
-  std::map<std::uint64_t, lock_queue_entry> entries; // By lease, rising.
+  std::map<std::uint64_t, lock_queue_entry> entries; // By lease id, which is the order of arrival.
   std::uint64_t last = 0;
   revision highest{};
   int grants = 0;

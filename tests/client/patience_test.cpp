@@ -1,5 +1,5 @@
-// What a client does across a network while it gets no answer: it waits, looks for another leader,
-// and sends nothing twice to whoever has it already.
+// Tests a client whose request gets no reply: it waits, probes for a new leader, and doesn't resend
+// the request to the same node.
 #include "runtime/client/caller.hpp"
 #include "runtime/kv/commands.hpp"
 
@@ -15,7 +15,7 @@
 namespace quorate::client_side {
 namespace {
 
-/// A caller of three nodes whose requests are all answered, or lost with their connection.
+/// A caller with three nodes and a reliable transport.
 class a_networked_caller : public ::testing::Test {
 protected:
   a_networked_caller() : subject_(options(), base::random{7}) {
@@ -32,7 +32,7 @@ protected:
     return config;
   }
 
-  /// What it sends until then.
+  /// Advances the time to `ms`, and returns the requests sent meanwhile.
   std::vector<outgoing_request> sent_until(std::uint64_t ms) {
     std::vector<outgoing_request> out;
     for (;;) {
@@ -72,7 +72,7 @@ protected:
     return err;
   }
 
-  /// Opens the session and sends one write, to "a", which takes it.
+  /// Opens the session, and sends one write to node "a".
   outgoing_request write() {
     subject_.submit(call_id{1}, kv::put{"k", "v", {}}, now_ms_);
     reply(next(), kv::reply{kv::session_opened{kv::session_id{40}}});
@@ -131,7 +131,7 @@ TEST_F(a_networked_caller, resends_a_write_to_the_new_leader) {
   EXPECT_NE(probe.address, "a");
   reply(probe, kv::reply{leader_is("a")});
   probe = next();
-  reply(probe, kv::reply{leader_is("")}); // They are electing.
+  reply(probe, kv::reply{leader_is("")}); // An election is in progress.
   probe = next();
   EXPECT_LT(now_ms_, 2'000u);
   reply(probe, kv::reply{leader_is("b")});

@@ -1,4 +1,4 @@
-// A copy of some keys, played on the store itself.
+// Tests `range_cache` against a real store.
 #include "runtime/client/range_copy.hpp"
 
 #include "runtime/kv/key_ranges.hpp"
@@ -27,7 +27,7 @@ protected:
     store_.apply(kv::put{std::move(key), shared_bytes{value}, {}});
   }
 
-  /// One answer of a record or two.
+  /// Reads one page of one or two records.
   std::vector<range_cache::change> read() {
     const auto request = std::get<kv::range_request>(cache_.next_read());
     constexpr std::size_t two_records = 8;
@@ -43,7 +43,7 @@ protected:
     return answers;
   }
 
-  /// What its watch has to tell by now.
+  /// Delivers the pending watch events, and returns the resulting changes.
   std::vector<range_cache::change> deliver_events() {
     std::vector<range_cache::change> out;
     watches_.scan(store_);

@@ -33,7 +33,7 @@ TEST(a_lease, expires_one_ttl_after_the_last_successful_renewal_was_sent) {
   subject.renewed(a, 9'000, 100);
   EXPECT_EQ(subject.take_due(3'100), ids{a});
   subject.renewed(a, 9'000, 3'100);
-  EXPECT_EQ(subject.take_due(6'100), ids{a}); // Nobody answers.
+  EXPECT_EQ(subject.take_due(6'100), ids{a}); // No reply arrives.
   EXPECT_EQ(subject.next_due_ms(), 12'100u);
   EXPECT_EQ(subject.take_expired(12'099), ids{});
   EXPECT_EQ(subject.take_expired(12'100), ids{a});
@@ -55,7 +55,7 @@ TEST(a_lease, keeps_its_expiry_after_a_stale_reply) {
   renewals subject;
   subject.renewed(a, 9'000, 0);
   subject.renewed(a, 9'000, 5'000);
-  subject.renewed(a, 9'000, 3'000); // The answer of an earlier request.
+  subject.renewed(a, 9'000, 3'000); // A late reply to an earlier request.
   EXPECT_EQ(subject.take_expired(13'999), ids{});
   EXPECT_EQ(subject.take_expired(14'000), ids{a});
 }

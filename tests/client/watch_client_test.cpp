@@ -1,4 +1,4 @@
-// A client's watches: where they go on when a node can't serve them, without a gap or a repeat.
+// Tests that watches fail over between nodes without gaps or duplicates.
 #include "runtime/client/watch_client.hpp"
 
 #include "runtime/kv/key_ranges.hpp"
@@ -36,7 +36,7 @@ public:
     expect_attempt();
   }
 
-  /// It asks a node to begin the watch.
+  /// Expects a request to start the watch, and records its node and attempt id.
   kv::watch_begin expect_attempt() {
     auto [to, call] = only_call<kv::watch_begin>();
     current_node = to;
@@ -44,7 +44,7 @@ public:
     return call;
   }
 
-  /// To whom it says that, and what, if it says nothing else.
+  /// Expects exactly one outgoing message, and returns its destination and content.
   template <class Call>
   std::pair<std::string, Call> only_call() {
     const auto effects = subject.take_effects();
@@ -66,7 +66,7 @@ public:
     on(kv::watch_batch{attempt, std::move(events), revision{next}, whole});
   }
 
-  /// The keys of the newest news, which is a batch.
+  /// Returns the keys of the batches delivered since effects were last taken.
   std::vector<std::string> delivered_keys() {
     const auto all = subject.take_effects();
     std::vector<std::string> out;
@@ -77,7 +77,7 @@ public:
     return out;
   }
 
-  /// The node dies, and another one is asked: from where on?
+  /// Disconnects the node, and returns the revision at which the watch resumes.
   std::uint64_t resumed_from() {
     subject.on_disconnect(current_node, now);
     subject.take_effects();
@@ -91,8 +91,8 @@ public:
 
   watch_client subject;
   std::uint64_t now = 1'000;
-  std::string current_node; ///< The node that is asked,
-  kv::watch_id attempt;     ///< and by what id it knows the watch.
+  std::string current_node; ///< The node of the current attempt.
+  kv::watch_id attempt;     ///< The watch's id at that node.
   std::vector<std::pair<kv::watch_id, watch_notification>> notifications;
 };
 
@@ -238,7 +238,7 @@ TEST_F(a_watching_client, cancels_again_when_a_node_confirms_a_cancelled_watch) 
 TEST_F(a_watching_client, ignores_messages_for_an_earlier_attempt) {
   start_watch(5);
   const auto given_up = attempt;
-  while (attempt == given_up || current_node != "n1") { // Until it asks the same node again.
+  while (attempt == given_up || current_node != "n1") { // Until the client retries the same node.
     now = *subject.next_due_ms();
     subject.tick(now);
     for (const auto& [to, calls] : subject.take_effects().calls)
@@ -338,7 +338,7 @@ TEST_F(a_watching_client, reports_interruption_and_recovery) {
   EXPECT_TRUE(std::get<watch_availability>(all[0].second).is_available);
 }
 
-/// What a user takes late was sent by the node that is gone.
+/// The user acknowledges a batch from the previous node after a failover.
 TEST_F(a_watching_client, does_not_acknowledge_an_old_batch_to_the_new_node) {
   start_watch(5);
   on(kv::watch_begun{attempt, revision{5}});

@@ -1,5 +1,5 @@
-// A client that reaches one node only: who is asked for the leader's answer, and how it comes back
-// to the leader itself.
+// Tests a client that can't connect to the leader: forwarding through another node, and the return
+// to a direct connection.
 #include "runtime/client/caller.hpp"
 #include "runtime/kv/commands.hpp"
 
@@ -66,7 +66,7 @@ protected:
     subject_.received(to.attempt, std::move(content), now_ms_);
   }
 
-  /// The node at the port names the leader, which can't be reached.
+  /// Redirects the caller to an unreachable leader, and returns its next request.
   outgoing_request find_the_leader() {
     auto first = next_request();
     EXPECT_EQ(first.address, "port");

@@ -1,4 +1,4 @@
-// How long the history of the store becomes, by what its leader does.
+// Tests how much history the leader's compactions retain.
 #include "tests/driver/cluster.hpp"
 
 #include <gtest/gtest.h>
@@ -18,7 +18,7 @@ protected:
   const kv::store& store() {
     return c_.world.at(c_.leader()).node->state()->store();
   }
-  /// Writes some 24 MiB, and says how long history became.
+  /// Writes about 24 MiB and returns the peak size of the history.
   std::uint64_t write(bool to_one_key) {
     constexpr std::size_t value_bytes = std::size_t{40} << 10;
     constexpr int writes = 600;
@@ -95,7 +95,7 @@ TEST_F(compaction, retains_more_after_a_watch_that_closed_immediately) {
   EXPECT_GT(write(true), 22 * mib);
 }
 
-/// A follower hears of it with the leader's next message.
+/// A follower learns of the compaction only with the leader's next message.
 TEST_F(compaction, cancels_a_follower_watch_from_a_compacted_revision) {
   c_.found(3);
   c_.put("key", "1");

@@ -1,4 +1,4 @@
-// The writes of a node: their numbers, how far its disk has come with them, and whether it hangs.
+// Tests the sequence numbers and durability of a node's writes, and the detection of disk stalls.
 #include "runtime/driver/disk_writes.hpp"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// The size limit of a log entry, on each way into the log.
+// Tests the size limit of a log entry on each path into the log.
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/commands.hpp"
 #include "tests/driver/cluster.hpp"

@@ -1,4 +1,4 @@
-// To whom a node forwards requests of callers that reach no other one.
+// Tests to which addresses a node forwards the requests of clients that can't reach them directly.
 #include "tests/driver/cluster.hpp"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Several nodes with one list become one cluster.
+// Tests that nodes with the same list of initial nodes bootstrap one cluster.
 #include "tests/driver/cluster.hpp"
 
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@
 namespace quorate::driver {
 namespace {
 
-/// Nodes that know each other, `n0` first; none has been started.
+/// Nodes `n0`, `n1`, ... with the same list of initial nodes. None is started yet.
 struct initial_cluster : cluster {
   explicit initial_cluster(std::size_t count, std::uint64_t seed = 1) : cluster{seed} {
     policy.target_members = static_cast<std::uint32_t>(count | 1U);
@@ -42,7 +42,7 @@ struct initial_cluster : cluster {
   error wait_reason_of(std::size_t i) const {
     return world.at(i).node->group_bootstrap().wait_reason();
   }
-  /// All of them are members of one cluster, which has a leader.
+  /// Waits until all nodes are members of one cluster that has a leader.
   bool wait_for_bootstrap(sim::micros timeout = sim::seconds(20)) {
     return comes_true([this] { return world.leader() && nodes().members().size() == world.size(); },
                       timeout);
@@ -184,7 +184,7 @@ TEST(initial_nodes, bootstrap_a_new_cluster_if_all_disks_are_empty) {
     c.world.crash(i, true);
     c.world.wipe(i);
   }
-  c.world.watch_no_more(); // What was written is gone.
+  c.world.watch_no_more(); // The invariant checks would report the lost data.
   c.start_all();
   ASSERT_TRUE(c.comes_true([&] { return c.cluster_of(0) && c.cluster_of(1) == c.cluster_of(0); }));
   EXPECT_NE(c.cluster_of(0), before);
@@ -206,7 +206,7 @@ TEST(a_forced_bootstrap, includes_the_reachable_nodes) {
   EXPECT_TRUE(done->changed);
   ASSERT_TRUE(c.comes_true([&] { return c.world.leader().has_value(); }));
   EXPECT_EQ(c.nodes().members().size(), 2U);
-  c.world.start(0); // A new machine, in the place of the dead one.
+  c.world.start(0); // A new machine replaces the dead one.
   EXPECT_TRUE(c.comes_true([&] { return c.nodes().members().size() == 3; })) << c.lines.tail();
 }
 

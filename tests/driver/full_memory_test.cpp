@@ -1,5 +1,4 @@
-// Data that has become as large as it may: nothing is proposed that adds to it, and erasing is the
-// way out.
+// Tests a store at its memory limit: writes that add data are refused, and deletions free space.
 #include "runtime/kv/commands.hpp"
 #include "tests/driver/cluster.hpp"
 
@@ -26,7 +25,7 @@ public:
     const auto response = c.ask<kv::reply>(c.leader(), std::move(request));
     return response ? *response : kv::reply{make_error(errc::deadline_exceeded)};
   }
-  /// Why it wasn't done; none: it was.
+  /// Returns the write's error, or `none` on success.
   error write(kv::write request) {
     const auto sequence = ++last_sequence_;
     const auto response = send(
@@ -37,7 +36,7 @@ public:
   error put(const std::string& key, std::size_t bytes) {
     return write(kv::put{key, shared_bytes{std::string(bytes, 'v')}, {}});
   }
-  /// How many keys went in.
+  /// Puts keys until the store is full, and returns their number.
   int fill() {
     for (int i = 0; i < 1'000; ++i)
       if (const auto failure = put("k" + std::to_string(i), 1'000); failure.code != errc::none) {
@@ -59,7 +58,7 @@ private:
 };
 
 TEST_F(a_store_at_its_memory_limit, refuses_only_writes_that_add_data) {
-  // Each is there twice, with 300 bytes for its place.
+  // Each value is counted twice, plus 300 bytes of overhead per key.
   EXPECT_NEAR(fill(), limit / 2'300, 3);
   EXPECT_EQ(put("k0", 1'000).code, errc::none) << "another value of the same length";
   EXPECT_EQ(put("k0", 1'001).code, errc::memory_full);

@@ -1,4 +1,4 @@
-// Disks that hang: they were given something to write, and neither do it nor fail.
+// Tests stalled disks, which neither complete nor fail a write.
 #include "tests/driver/cluster.hpp"
 
 #include <gtest/gtest.h>
@@ -29,7 +29,7 @@ public:
   sim::micros timeouts(std::uint64_t count) const {
     return sim::ms(count * c.defaults.consensus.election_ticks * c.defaults.tick_ms);
   }
-  /// What the present leader is given to write, so that there is something for its disk to do.
+  /// Sends a write to the node, so that its disk has a pending operation.
   void send_write(std::size_t node) {
     c.world.ask(node, kv::request{kv::open_session_request{}}, nullptr);
   }
@@ -88,7 +88,7 @@ TEST_F(a_hung_disk, of_a_new_leader_is_detected_before_its_first_commit) {
   c.world.ask(old, ops::transfer_request{c.id(old), c.id(next), false}, nullptr);
   ASSERT_TRUE(c.comes_true(
     [&] { return c.world.at(next).core()->current().role == raft::role_kind::leader; }));
-  stall_disk(next); // Its vote is on disk, its first entry isn't.
+  stall_disk(next); // The new leader's vote is durable, but its first entry isn't.
   EXPECT_TRUE(c.comes_true([&] { return c.world.leader().value_or(next) != next; }, timeouts(7)))
     << c.lines.tail();
 }
@@ -228,7 +228,8 @@ TEST_F(a_hung_disk, of_a_joining_node_is_reported_and_only_delays_the_join) {
   EXPECT_TRUE(c.comes_true([&] { return c.world.at(fresh).node->joined(); }));
 }
 
-/// It hears nobody until its disk knows who it is, and would look like a quiet one.
+/// The node ignores leaders until its boot number is durable, so a watch would silently miss
+/// events.
 TEST_F(a_hung_disk, at_startup_makes_the_node_refuse_watches) {
   bootstrap(3);
   const auto late = c.follower();

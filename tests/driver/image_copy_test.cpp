@@ -1,4 +1,4 @@
-// Copies of the whole state of a replica, taken while the cluster goes on.
+// Tests snapshot downloads from a replica of a running cluster.
 #include "runtime/driver/image_copy.hpp"
 
 #include "tests/driver/cluster.hpp"
@@ -26,7 +26,7 @@ errc refusal_code_of(const kv::store_reply& x) {
   return refused != nullptr ? refused->reason.code : errc::none;
 }
 
-/// The first part of a complete image.
+/// Polls until the snapshot is complete, and returns its first part.
 kv::image_part download_first_part(cluster& c, std::size_t node, kv::image_id id = first_download) {
   for (int i = 0; i < 200; ++i) {
     const auto reply = request_part(c, node, id);
@@ -64,7 +64,7 @@ TEST(a_snapshot_download, from_any_replica_includes_all_acknowledged_writes) {
       EXPECT_EQ(part.metadata->keys, state.store().size());
       EXPECT_EQ(part.metadata->store_revision, state.store().current());
       EXPECT_FALSE(part.node.empty());
-      // Whoever has all of it says so, and the next may come.
+      // A request at the end offset releases the snapshot for the next download.
       EXPECT_EQ(
         refusal_code_of(request_part(
           c, node, kv::image_id{100 * (node + 1) + static_cast<unsigned>(i)}, part.image_bytes)),
@@ -87,7 +87,7 @@ TEST(a_snapshot_download, is_consistent_despite_concurrent_writes) {
   const auto state = load_state(part);
   EXPECT_EQ(state.state_hash(), part.metadata->state_hash);
   bool after_ends = false;
-  for (int i = 0; i < 30; ++i) { // They were written in this order.
+  for (int i = 0; i < 30; ++i) { // The keys were written in this order.
     const auto value = state.store().get("key " + std::to_string(i)).value;
     ASSERT_TRUE(value);
     after_ends |= *value == shared_bytes{"before"};

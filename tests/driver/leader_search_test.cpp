@@ -1,4 +1,4 @@
-// How a node without a log finds the leader.
+// Tests how a node without a log finds the leader.
 #include "runtime/driver/leader_search.hpp"
 
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@ public:
     settings.address = "me:1";
     settings.seeds = {"me:1", "a:1", "b:1"};
   }
-  /// The next that is asked, however long that takes.
+  /// Advances the time to the next request and returns its target.
   std::string next_target(bool registered = true) {
     now_ms = std::max(now_ms, subject.due_ms());
     return subject.next_request(now_ms, registered).value_or("nobody");

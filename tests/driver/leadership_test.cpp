@@ -1,4 +1,4 @@
-// What a node has only while it leads.
+// Tests the state that a node keeps while it is the leader.
 #include "runtime/driver/leadership.hpp"
 
 #include "tests/membership/situations.hpp"
@@ -78,7 +78,7 @@ TEST_F(a_leadership, reports_each_outsider_with_a_new_heartbeat_once) {
   EXPECT_THAT(subject.take_contacts(), IsEmpty());
 }
 
-/// Three members, and outsiders that begin to be silent with the leadership.
+/// A cluster whose outsiders have sent no heartbeat since the election.
 class silent_outsiders : public a_leadership {
 public:
   std::vector<std::uint32_t> hinted_at(std::uint64_t now_ms) {

@@ -1,4 +1,5 @@
-// History on the members' disks, and erasures of more keys than one turn takes.
+// Tests the history archive on the members' disks, and deletions that take several event-loop
+// iterations.
 #include "runtime/kv/key_ranges.hpp"
 #include "tests/driver/cluster.hpp"
 
@@ -35,7 +36,8 @@ protected:
     return std::get<kv::change_result>(c_.ask<kv::store_reply>(c_.leader(), change).value());
   }
 
-  /// "config" is 1 at the revision that is returned and 2 at the next, and both leave the memory.
+  /// Sets "config" to 1 at the returned revision and to 2 at the next, then evicts both revisions
+  /// from memory.
   revision write_and_evict() {
     execute(change_of(kv::history_limit{1'000}));
     const auto written_at = c_.put("config", "1").at;
@@ -47,7 +49,7 @@ protected:
     return written_at;
   }
 
-  /// The value, or the name of the error.
+  /// Returns the value of "config" at the revision, or the name of the error.
   std::string read(std::size_t node, revision at) {
     kv::range_request asked{{kv::single_key("config"), at}, kv::consistency::local};
     const auto response = c_.ask<kv::store_reply>(node, kv::store_request{asked}).value();
@@ -56,7 +58,7 @@ protected:
     return std::string{std::get<kv::range_reply>(response).found.records.at(0).value.view()};
   }
 
-  /// Likewise, of the first event behind that revision.
+  /// Returns the value of the first event after the revision, or the name of the error.
   std::string watch(std::size_t node, revision written_at) {
     std::string out;
     const auto on_update = [&out](const kv::watch_notification& response) {
@@ -101,7 +103,7 @@ TEST_F(archived_history, is_fetched_from_peers_after_a_snapshot_install) {
   const auto late = c_.follower();
   c_.world.crash(late, false);
   const auto at = write_and_evict();
-  write_and_evict(); // So that no snapshot has it any more.
+  write_and_evict(); // Push the first revisions out of every snapshot.
   c_.world.start(late);
   ASSERT_TRUE(c_.settles());
   expect_everywhere(at, "1", "2");
@@ -121,7 +123,7 @@ TEST_F(archived_history, is_not_served_under_a_read_lease_that_expired_during_a_
   c_.world.net().split({former}, 3);
   c_.world.pause(former, sim::seconds(60));
   ASSERT_TRUE(c_.comes_true([&] { return c_.world.leader() != former; }));
-  c_.world.pause(former, 0); // It gets the request before its next tick.
+  c_.world.pause(former, 0); // The old leader gets the request before its next tick.
   EXPECT_FALSE(is_read());
 }
 

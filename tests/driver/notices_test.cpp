@@ -1,4 +1,4 @@
-// What the service hears of the node in its process; and storage that isn't the node's.
+// Tests the notices that a service gets from its node, and startup on another cluster's storage.
 #include "runtime/driver/health/notices.hpp"
 
 #include "runtime/storage/memory_store.hpp"
@@ -12,7 +12,7 @@
 namespace quorate::driver {
 namespace {
 
-/// One node, by hand, on a disk that keeps what it is given.
+/// A single manually driven node with in-memory storage.
 struct a_single_node : testing::Test {
   a_single_node() {
     settings.name = settings.address = "n1";

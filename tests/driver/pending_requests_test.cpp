@@ -1,4 +1,4 @@
-// Requests that wait for the log.
+// Tests the bookkeeping of pending reads and writes.
 #include "runtime/driver/pending_requests.hpp"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
-// What a leader does with calls of procedures: when they run, who waits for them, and who doesn't.
-// That each does what it would have done alone is for the simulator to show.
+// Tests how a leader schedules procedure calls and the writes that conflict with them. The
+// simulator checks that calls are serializable.
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/procedures/turn.hpp"
@@ -26,7 +26,7 @@ class a_procedure_leader : public testing::Test {
 protected:
   using reply_slot = std::optional<reply_body>;
 
-  /// `append` adds a `+` to the key that its input names, and answers with all that is there.
+  /// The procedure `append` adds a `+` to the key that its input names, and returns the new value.
   a_procedure_leader() {
     const auto append = [this](procedures::execution_context& context) {
       ++runs_;
@@ -43,7 +43,7 @@ protected:
 
   void bootstrap(std::size_t nodes = 3) {
     c_.found(nodes);
-    c_.world.watch_no_more(); // Its checks know the simulator's own procedure only.
+    c_.world.watch_no_more(); // The invariant checks know only the simulator's procedure.
     leader_ = c_.leader();
     session_ = open();
   }
@@ -52,7 +52,7 @@ protected:
     return std::get<kv::session_opened>(response.value()).session;
   }
 
-  /// Asks without waiting. `answered_` has the labels in the order of the answers.
+  /// Sends a request without waiting. `reply_order_` collects the labels as the replies arrive.
   reply_slot& send(sim::world::question content, const std::string& label) {
     auto& out = slots_.emplace_back();
     c_.world.ask(leader_, std::move(content), [this, &out, label](const reply_body& response) {
@@ -72,7 +72,7 @@ protected:
     return send(kv::request{kv::make_write_request(content)}, "put " + key + ' ' + value);
   }
 
-  /// The answer, or the name of the error with its sentence.
+  /// Waits for the reply, and returns its text or the formatted error.
   std::string await_reply(const reply_slot& pending) {
     if (!c_.comes_true([&] { return pending.has_value(); }))
       return "nothing";
@@ -179,7 +179,7 @@ TEST_F(a_procedure_leader, refuses_calls_when_the_backlog_is_full) {
 
 TEST_F(a_procedure_leader, lets_other_calls_overtake_a_slow_procedure) {
   bootstrap();
-  auto& node = *c_.world.at(leader_).node; // Asked directly, so that all come within one turn.
+  auto& node = *c_.world.at(leader_).node; // Direct calls all arrive within one iteration.
   for (std::uint64_t token = 1; token <= 10; ++token)
     node.request(request_token{~token}, request("dawdle", "slow"));
   node.request(request_token{~std::uint64_t{0}}, request("append", "fast"));
@@ -195,7 +195,7 @@ TEST_F(a_procedure_leader, lets_other_calls_overtake_a_slow_procedure) {
 TEST_F(a_procedure_leader, does_not_rerun_a_call_that_exceeded_the_election_timeout) {
   slow_us_ = 5'000'000;
   bootstrap();
-  put("k", "x"); // So the first run doesn't count.
+  put("k", "x"); // This unapplied write discards the first run.
   EXPECT_THAT(await_reply(call("dawdle", "k")),
               HasSubstr("procedure_failed: This call blocked its node"));
   EXPECT_EQ(runs_, 1U);

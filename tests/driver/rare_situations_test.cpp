@@ -1,5 +1,5 @@
-// Situations that drawn runs seldom come to. In each, the simulator's checks see the planted bug
-// that shows nowhere else.
+// Scenarios that random simulations rarely reach. Each one detects a mutant that no other test
+// does.
 #include "runtime/kv/commands.hpp"
 #include "runtime/membership/answers/answers.hpp"
 #include "tests/driver/cluster.hpp"
@@ -17,7 +17,7 @@ namespace {
 using membership::activate_intent;
 using membership::park_intent;
 
-/// Late mail, which its receiver hears at this moment.
+/// Delivers a delayed message to the node now.
 void deliver_late(cluster& c, std::size_t to, const std::string& from, node_message message) {
   auto& p = c.world.at(to);
   p.node->receive({from, p.options.address, std::move(message)});
@@ -35,9 +35,9 @@ membership::join_request heartbeat_of(const cluster& c, std::size_t node) {
   return out;
 }
 
-// -- an answer that is older than an admission --------------------------------------------------------------
+// -- a dismissal reply that arrives after re-admission --------------------------------------------
 
-/// A member is parked, told that it is out, and taken in again. Then it is told once more.
+/// Parks a member and re-admits it, then delivers the old reply that confirmed its dismissal.
 void deliver_stale_dismissal() {
   cluster c;
   c.policy.warm_spares = 0;
@@ -67,9 +67,10 @@ TEST(a_stale_dismissal, detects_the_mutant_that_drops_the_log) {
   EXPECT_THROW(deliver_stale_dismissal(), sim::violation);
 }
 
-// -- an answer that is older than a log -----------------------------------------------------------
+// -- a read-index reply from before the log was dropped -------------------------------------------
 
-/// The leader's answer to the first request of `to` for reads, as it would be now.
+/// Builds the leader's reply to the first read-index request of node `to`, with the current commit
+/// index.
 raft::envelope first_read_reply(const cluster& c, std::size_t leader, std::size_t to) {
   const auto& core = *c.world.at(leader).core();
   raft::envelope out;
@@ -84,8 +85,8 @@ raft::envelope first_read_reply(const cluster& c, std::size_t leader, std::size_
   return out;
 }
 
-/// A follower reads, is parked and taken in again, misses a write, and reads again. Then the answer
-/// to its first request comes once more. Returns what it has read; nothing: it has refused.
+/// A follower reads, is parked and re-admitted, misses a write, and reads again. Then the reply to
+/// its first read-index request arrives again. Returns the value read, or none if the read failed.
 std::optional<std::string> read_with_stale_read_index_reply() {
   cluster c;
   c.defaults.follower_reads = true;
@@ -119,10 +120,10 @@ TEST(a_stale_read_index_reply, detects_the_mutant_that_confirms_a_read) {
   EXPECT_EQ(read_with_stale_read_index_reply(), "old");
 }
 
-// -- mail of an earlier life --------------------------------------------------------------------------------
+// -- a message from a previous incarnation --------------------------------------------------------
 
-/// A heartbeat of a node that has moved since, from where it was. Its leader is new, and hasn't
-/// heard of the node's present life.
+/// Delivers a heartbeat from a node's old address to a new leader, which hasn't heard from the
+/// node's current incarnation.
 void deliver_stale_heartbeat() {
   cluster c;
   c.policy.warm_spares = 0;
@@ -150,9 +151,9 @@ TEST(a_stale_heartbeat, detects_the_mutant_that_restores_the_old_address) {
   EXPECT_THROW(deliver_stale_heartbeat(), sim::violation);
 }
 
-// -- more deaths than the policy may replace ----------------------------------------------------------------
+// -- more failures than the eviction budget -------------------------------------------------------
 
-/// Two members die, one after the other has been replaced, and two nodes wait for a place.
+/// With two spares available, one member dies and is replaced, and then a second member dies.
 void lose_two_members_within_a_window() {
   cluster c;
   c.policy.warm_spares = 2;
@@ -193,10 +194,11 @@ TEST(a_removed_node_id, is_not_reused) {
 
 TEST(a_removed_node_id, detects_the_mutant_that_reuses_it) {
   planted bug{base::mutant::id_used_again};
-  EXPECT_DEATH(register_after_the_newest_was_removed(), "broken invariant"); // Nobody can apply it.
+  // No node can apply it.
+  EXPECT_DEATH(register_after_the_newest_was_removed(), "broken invariant");
 }
 
-// -- more is written during a snapshot than stays in memory of the log --------------------------------------
+// -- writes during a snapshot exceed the in-memory log limit --------------------------------------
 
 void write_much_during_a_snapshot() {
   cluster c;
@@ -212,8 +214,7 @@ void write_much_during_a_snapshot() {
     put(written++);
   ASSERT_TRUE(state.is_snapshotting());
   put(written++);
-  c.world.run_for(sim::ms(3 * c.defaults.tick_ms)); // With each tick, the log gets shorter in
-                                                    // memory.
+  c.world.run_for(sim::ms(3 * c.defaults.tick_ms)); // Each tick trims the in-memory log.
   while (state.is_snapshotting() && written < 400)
     put(written++);
   EXPECT_FALSE(state.is_snapshotting());
@@ -229,9 +230,9 @@ TEST(a_snapshot_in_progress, detects_the_mutant_that_frees_the_log) {
   EXPECT_DEATH(write_much_during_a_snapshot(), "broken invariant");
 }
 
-// -- a leader that slept through an election ----------------------------------------------------------------
+// -- a leader that was paused during an election --------------------------------------------------
 
-/// It is asked to keep a lease alive that another leader has ended meanwhile, or is about to end.
+/// Sends the old leader a keep-alive for a lease that the new leader has expired, or is about to.
 void send_keep_alive_to_deposed_leader() {
   constexpr std::uint64_t ttl_ms = 2'000;
   cluster c;
@@ -249,7 +250,7 @@ void send_keep_alive_to_deposed_leader() {
       c.world.net().cut(old, i);
       c.world.net().cut(i, old);
     }
-  c.world.run_for(sim::ms(ttl_ms * 9 / 10)); // It gets the question when it goes on.
+  c.world.run_for(sim::ms(ttl_ms * 9 / 10)); // The old leader gets the request when it resumes.
   c.world.ask(old, kv::store_request{kv::keep_alive_request{{lease.lease}}}, nullptr);
   ASSERT_TRUE(c.comes_true([&] { return leases.empty(); })) << c.lines.tail();
   c.world.net().mend();

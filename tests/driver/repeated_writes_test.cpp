@@ -1,4 +1,4 @@
-// A client that repeats a write while the first is under way: both get the answer of one entry.
+// Tests that a write and its retries share one log entry and get the same reply.
 #include "runtime/kv/commands.hpp"
 #include "tests/driver/cluster.hpp"
 

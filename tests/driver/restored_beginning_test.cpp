@@ -1,5 +1,5 @@
-// Nodes that were restored from a backup: none begins a cluster beside a living one, and several
-// become one.
+// Tests nodes restored from a backup: none starts a cluster while another one runs, and several
+// restored nodes form one cluster.
 #include "runtime/backup/restored.hpp"
 #include "runtime/base/succession.hpp"
 #include "runtime/driver/restored/restoration.hpp"
@@ -19,7 +19,7 @@ namespace {
 constexpr std::uint64_t monday = 1;
 constexpr std::uint64_t tuesday = 2;
 
-/// The disk of a node to which a backup of that day was restored.
+/// Returns the storage of a node that was restored from the given day's backup.
 storage::recovered restored_disk(const std::string& name, std::uint64_t day, std::uint64_t nonce) {
   const backup::saved_store from;
   auto about = from.header();
@@ -43,7 +43,7 @@ storage::recovered restored_disk(const std::string& name, std::uint64_t day, std
 
 struct restored_nodes : cluster {
   explicit restored_nodes(std::uint64_t seed = 1) : cluster{seed} {
-    world.watch_no_more(); // What they begin with is nobody's log.
+    world.watch_no_more(); // The invariant checks don't know the restored state.
   }
 
   std::size_t add(const std::string& name, const std::vector<std::string>& seeds) {
@@ -61,7 +61,7 @@ struct restored_nodes : cluster {
   bool leads(std::size_t i) const {
     return world.at(i).running() && world.at(i).node->leads();
   }
-  /// The clusters that somebody leads.
+  /// Returns the fingerprints of the clusters that have a leader.
   std::set<std::string> clusters_with_leader() const {
     std::set<std::string> out;
     for (std::size_t i = 0; i < world.size(); ++i)
@@ -75,7 +75,7 @@ struct restored_nodes : cluster {
   }
 };
 
-// -- beside a cluster -----------------------------------------------------------------------------
+// -- one restored node ----------------------------------------------------------------------------
 
 TEST(a_restored_node, starts_immediately_without_other_seeds) {
   restored_nodes c;
@@ -97,7 +97,7 @@ TEST(a_restored_node, refuses_to_start_while_another_cluster_runs) {
   EXPECT_NE(c.world.at(node).node->halted().message.find("n0 belongs to cluster"),
             std::string::npos);
   EXPECT_TRUE(c.comes_true([&] { return c.leads(old); }));
-  // The operator stops that one, and starts the node again.
+  // The operator stops the old cluster and restarts the restored node.
   c.world.crash(old, true);
   c.restart(node);
   EXPECT_TRUE(c.comes_true([&] { return c.leads(node); }, sim::seconds(12)));
@@ -130,7 +130,7 @@ TEST(a_restored_node, starts_immediately_if_no_seed_has_a_cluster) {
   EXPECT_TRUE(c.comes_true([&] { return c.members(node) == 2; }));
 }
 
-// -- several that were restored -------------------------------------------------------------------
+// -- several restored nodes -----------------------------------------------------------------------
 
 TEST(restored_nodes, of_one_backup_become_one_cluster_whenever_they_start) {
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
@@ -187,7 +187,7 @@ TEST(restored_nodes, from_different_backups_start_one_cluster_and_halt_the_other
   EXPECT_TRUE(c.comes_true([&] { return c.leads(first); }));
 }
 
-// -- what it concludes ----------------------------------------------------------------------------
+// -- the decisions of `restoration` ---------------------------------------------------------------
 
 const fingerprint local_fingerprint = base::restored_fingerprint(monday, 50);
 
@@ -195,7 +195,7 @@ TEST(a_restoration, does_not_count_a_process_pause_towards_the_timeout) {
   restoration subject{local_fingerprint, monday, {"n1"}, 1'000};
   EXPECT_EQ(subject.tick(1'000).size(), 1U);
   subject.tick(1'200);
-  subject.tick(60'000); // The process stood still.
+  subject.tick(60'000); // The process was paused.
   EXPECT_EQ(subject.decide(60'000).action, restoration::decision::wait);
   for (std::uint64_t now = 60'000; now < 60'000 + restoration::probe_timeout_ms; now += 100)
     subject.tick(now);

@@ -1,5 +1,5 @@
-// Writes of a user that meet changes of its rights on their way through the log. Who may do what is
-// in tests/auth.
+// Tests writes that race with auth changes in the log. The permission rules are tested in
+// tests/auth.
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "tests/driver/cluster.hpp"
@@ -20,10 +20,10 @@ class an_authorizing_leader : public testing::Test {
 protected:
   using reply_slot = std::optional<reply_body>;
 
-  /// `ann` may write the key `k`, and rights are still off.
+  /// `ann` may write the key `k`, and auth is still disabled.
   an_authorizing_leader() {
     c_.found(3);
-    c_.world.watch_no_more(); // Its checks know no rights.
+    c_.world.watch_no_more(); // The invariant checks don't model auth.
     leader_ = c_.leader();
     const auto opened = c_.ask<kv::reply>(leader_, kv::request{kv::open_session_request{}});
     session_ = std::get<kv::session_opened>(opened.value()).session;
@@ -35,7 +35,7 @@ protected:
     wait_for(change({operation::grant_role, "ann", "writers"}));
   }
 
-  /// Both ask without waiting.
+  /// `change` and `put_as_ann` send a request without waiting for the reply.
   const reply_slot& change(auth::change request) {
     return send(
       kv::store_request{auth::session_change{session_, ++sequence_, 1, std::move(request)}}, {});
@@ -54,7 +54,7 @@ protected:
     const auto* refusal = std::get_if<error>(&response);
     return refusal != nullptr ? refusal->code : std::get<kv::write_result>(response).outcome;
   }
-  /// Whom the log's last entry names.
+  /// Returns the user recorded in the last log entry.
   std::string last_user() {
     const auto& log = c_.world.at(leader_).core()->entries();
     principal caller;

@@ -1,4 +1,4 @@
-// Requests that took long, and where their time went.
+// Tests the detection of slow requests and the attribution of their time.
 #include "runtime/driver/health/slow_requests.hpp"
 
 #include "runtime/kv/commands.hpp"
@@ -12,7 +12,7 @@ struct slow_request_tracking : testing::Test {
   slow_requests slow{500};
   raft::status log;
 
-  /// A tick that finds the log so far.
+  /// Simulates a tick with the given log progress.
   void tick(std::uint64_t at_ms, std::uint64_t submitted, std::uint64_t durable,
             std::uint64_t commit) {
     log.last.index = log_index{submitted};

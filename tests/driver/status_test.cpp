@@ -1,4 +1,4 @@
-// What a node says of itself is true of this moment, and the same at all of them.
+// Tests that a node's status is current and consistent across the members.
 #include "tests/driver/cluster.hpp"
 
 #include <gtest/gtest.h>
@@ -24,7 +24,7 @@ protected:
   ops::node_status status(std::size_t node) const {
     return c_.world.at(node).node->status();
   }
-  /// Whether each of the three members names this limit of the history.
+  /// Returns whether all three members report this history limit.
   bool all_report_limit(std::uint64_t bytes) {
     for (std::size_t i = 0; i < 3; ++i)
       if (counter_value(status(i), "kv_history_limit_bytes") != bytes)

@@ -1,5 +1,5 @@
-// Two builds in one cluster: what the newer one adds begins when all know it, and nobody halts for
-// it who is still needed.
+// Tests mixed-version clusters: new features start when all members support them, and no node that
+// is still needed halts.
 #include "tests/driver/cluster.hpp"
 #include "tests/sim/checks/liveness.hpp"
 
@@ -16,7 +16,7 @@ using membership::park_intent;
 
 constexpr auto newest_level = membership::this_build.feature_level;
 
-/// Its process ends, and another build is started on its disk.
+/// Restarts the node as a build with the given feature level.
 void restart_at_level(cluster& c, std::size_t node, std::uint16_t feature_level) {
   c.world.crash(node, true);
   c.world.at(node).options.versions.feature_level = feature_level;
@@ -82,7 +82,8 @@ TEST(upgrade, admits_an_old_build_only_after_it_is_upgraded) {
   ASSERT_TRUE(c.comes_true([&] { return c.position(c.id(old)) == "auto_join/learner"; }));
 }
 
-// A build of release 0.1.0 halts when it applies a level beyond its own, also while it is leaving.
+// Release 0.1.0 halts when it applies a higher feature level than its own, even while it is
+// leaving.
 TEST(upgrade, by_replacement_completes_while_another_member_is_down) {
   for (const bool old_one_leads : {false, true}) {
     cluster c;

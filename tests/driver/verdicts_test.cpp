@@ -1,4 +1,4 @@
-// What a node was told of its own storage outlives its restarts; what passes doesn't.
+// Tests that halt reasons that retire the storage survive restarts, and transient reasons don't.
 #include "runtime/base/verdict.hpp"
 #include "tests/driver/cluster.hpp"
 
@@ -9,7 +9,8 @@
 namespace quorate::driver {
 namespace {
 
-/// A follower whose disk is what it was one restart ago, and that was told so.
+/// Rolls a follower's disk back by one restart, waits until the follower halts, and returns its
+/// index.
 std::size_t roll_back_a_follower(cluster& c) {
   const auto f = c.follower();
   const auto old = c.world.at(f).disk.durable();

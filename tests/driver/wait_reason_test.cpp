@@ -1,4 +1,4 @@
-// A node that can't join, or knows no leader, says for what it waits.
+// Tests the explanations of a node that can't join or has no leader.
 #include "runtime/driver/health/wait_reason.hpp"
 
 #include "runtime/storage/memory_store.hpp"

@@ -1,4 +1,4 @@
-// What an embedder's functions may do while quorate calls them.
+// Tests the operations that an embedder's callbacks may perform.
 #include "tests/embed/program.hpp"
 
 #include <atomic>
@@ -13,7 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// While `subscribe` and `run_on_leader` are still under way, as often as not.
+/// The callbacks often run before `subscribe` and `run_on_leader` have returned.
 void create_clients_in_callbacks() {
   auto n = start_single_node();
   unwrap(n.client().put("a", "b"));
@@ -36,7 +36,7 @@ void create_clients_in_callbacks() {
   EXPECT(calls > 0);
 }
 
-/// The recipe of leader_task.hpp, with one worker thread.
+/// Runs the example of leader_task.hpp with a single worker thread.
 void block_in_leader_task() {
   auto n = start_single_node();
   auto c = n.client();
@@ -69,7 +69,7 @@ void block_in_subscription() {
   EXPECT(unwrap(table.get()).rows.size() == 1);
 }
 
-/// There the answer would come on the thread that waits for it.
+/// A blocking call in a reply callback would deadlock, because its reply needs the same thread.
 void blocking_in_reply_callback_fails() {
   auto n = start_single_node();
   auto c = n.client();
@@ -90,7 +90,7 @@ void blocking_in_reply_callback_fails() {
   EXPECT(n.stop());
 }
 
-/// Each is called again, and so is everybody else.
+/// After a callback throws, that callback and all others are still called.
 void throw_from_all_callbacks() {
   auto n = start_single_node();
   auto c = n.client();
@@ -112,7 +112,7 @@ void throw_from_all_callbacks() {
   EXPECT(unwrap(c.get("a"))->value == "b");
 }
 
-/// As a service does whose node was removed.
+/// Destroys the node from a callback, as a service does when its node is removed.
 void destroy_the_node() {
   std::optional<node> n{start_single_node()};
   auto c = n->client();

@@ -1,4 +1,4 @@
-// How things end: in order, at once, or with the process.
+// Tests shutdown: stopping a node, exiting the process, and forking.
 #include "tests/embed/program.hpp"
 
 #include <sys/wait.h>
@@ -17,7 +17,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto prompt_reply_limit = 5s; // Deadlines are 30 s, and machines are slow sometimes.
+// Well below the 30 s deadlines, but enough for slow machines.
+constexpr auto prompt_reply_limit = 5s;
 
 void requests_fail_after_stop() {
   auto n = start_single_node();
@@ -37,7 +38,7 @@ void requests_fail_after_stop() {
          < prompt_reply_limit);
 }
 
-/// What it runs in the child; its end there.
+/// Runs `f` in a forked child. Returns the exit code, or the negated signal number.
 template <class F>
 int run_in_child(const F& f) {
   const auto child = ::fork();
@@ -52,7 +53,7 @@ int run_in_child(const F& f) {
   return WIFEXITED(status) ? WEXITSTATUS(status) : -WTERMSIG(status);
 }
 
-/// Writes as much as the disk takes, and exits in the middle of it.
+/// Writes at full speed, and calls `exit` while writes are in flight.
 void exit_while_writing(const std::string& dir, int run) {
   auto options = quick_options();
   options.data_dir = dir;
@@ -100,7 +101,7 @@ std::size_t thread_count() {
     std::distance(directory_iterator{"/proc/self/task"}, directory_iterator{}));
 }
 
-/// As many writes as make the storage engine write table files.
+/// Writes large values, to make the storage engine flush table files.
 void write_large_values(const std::string& dir, int puts) {
   auto options = quick_options();
   options.data_dir = dir;
@@ -135,8 +136,8 @@ int fork_under_load(node& n, const std::function<void()>& child_main) {
   return exit_code;
 }
 
-/// A child that can't start what it was made for ends by `exit`, as many do. Threads of the node's
-/// are busy at the moment of the fork, and nobody knows what they hold.
+/// Forked children often call `exit` after a failed `exec`. The node's threads are busy during the
+/// fork, so the child may inherit locked mutexes.
 void forked_child_can_exit() {
   const directory dir;
   for (const auto& data : {std::string{}, dir.path() + "/data"}) {
@@ -153,7 +154,8 @@ void forked_child_can_exit() {
       EXPECT(fork_under_load(n, [] { ::execl("/bin/sh", "sh", "-c", "exit 5", nullptr); }) == 5);
       EXPECT(fork_under_load(n,
                              [] {
-                               std::atexit([] { std::_Exit(4); }); // Its own, which it may rely on.
+                               // The child's own handlers must still run.
+                               std::atexit([] { std::_Exit(4); });
                                std::exit(127);
                              })
              == 4);
@@ -164,7 +166,7 @@ void forked_child_can_exit() {
   }
 }
 
-/// Its `main` returns while static objects of the service's are there, and callbacks are under way.
+/// Exits while the service's static objects exist and callbacks are running.
 void exit_with_static_objects() {
   for (int run = 0; run < 6; ++run) {
     const directory dir;
@@ -179,7 +181,7 @@ void exit_with_static_objects() {
       n = start_single_node(options);
       static_client = n->client();
       watch_options watch_settings;
-      watch_settings.from = revision{1}; // It may begin behind the write.
+      watch_settings.from = revision{1}; // The watch may start after the write.
       static_watch = static_client->watch(prefix(""), watch_settings,
                                           on_watch_update{[](const auto&) {
                                             called = true;

@@ -34,7 +34,7 @@ int run(const std::string& wanted) {
 
 } // namespace quorate::embed
 
-/// embedder PROGRAM
+/// Usage: embedder PROGRAM
 int main(int argc, char** argv) {
   return argc == 2 ? quorate::embed::run(argv[1]) : 2;
 }

@@ -1,4 +1,4 @@
-// What comes and goes leaves nothing in a node that stays.
+// Tests that short-lived objects leak no memory in a long-running node.
 #include "tests/embed/program.hpp"
 
 #include <malloc.h>
@@ -17,14 +17,14 @@ std::size_t bytes_in_use() {
   return ::mallinfo2().uordblks;
 }
 
-/// Each of them leaves an actor, a mailbox or a thousand bytes if it leaves anything. What caches,
-/// threads and the log take is less, and most of it is there after the first ones.
+/// The tolerated heap growth per object. A leak would cost an actor, a mailbox or about 1,000
+/// bytes; caches, threads and the log grow less, and mostly during warm-up.
 constexpr std::size_t growth_bytes_max = 700;
-/// The log keeps what was written for a while, and there are a few entries for each.
+/// The tolerated growth for objects that write, because the log retains a few entries for each.
 constexpr std::size_t growth_bytes_with_writes_max = 1'500;
 
-/// Makes and drops `count` of them repeatedly. What is let go a little later has its time, on a
-/// busy machine too; what stays, stays.
+/// Calls `use` in rounds of `count`, and fails if the heap keeps growing. Waits for memory that is
+/// freed asynchronously.
 template <class Use>
 void expect_no_leak(const char* label, std::size_t count, const Use& use,
                     std::size_t bytes_max = growth_bytes_max) {
@@ -33,7 +33,7 @@ void expect_no_leak(const char* label, std::size_t count, const Use& use,
       use();
   };
   use_all();
-  std::this_thread::sleep_for(500ms); // Less in use at the beginning makes the test stricter only.
+  std::this_thread::sleep_for(500ms); // A lower baseline only makes the test stricter.
   // A busy machine can raise the high-water mark of threads and caches once more. A leak grows in
   // every round.
   std::size_t before = 0;

@@ -1,4 +1,4 @@
-// Objects that call the service until they are destroyed, wherever that is done.
+// Tests that objects with callbacks can be destroyed from any thread or callback.
 #include "tests/embed/program.hpp"
 
 #include <pthread.h>
@@ -17,12 +17,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// What destroys one.
+/// A type-erased owner of the object under test.
 using object = std::shared_ptr<void>;
 
 struct object_kind {
   const char* name;
-  /// Makes one that calls `told` before long.
+  /// Creates an object that calls `notify` soon.
   std::function<object(node&, const std::function<void()>& notify)> make;
 };
 
@@ -31,7 +31,7 @@ object to_object(T x) {
   return std::make_shared<T>(std::move(x));
 }
 
-/// A watch that begins behind the write would hear nothing.
+/// Watches from revision 1, because a watch that starts after the write would get no event.
 watch_options from_first_revision() {
   watch_options options;
   options.from = revision{1};
@@ -147,11 +147,12 @@ void callback_destroys_own_object() {
   EXPECT(n.stop());
 }
 
-/// Both callbacks are under way when the first destructor is called.
+/// Both callbacks are running when the first destructor is called.
 void destroy_each_others_objects() {
   auto n = start_single_node();
   auto kinds = all_kinds();
-  kinds.erase(kinds.begin()); // That of `watch::next` brings the answers that the other one needs.
+  // Skips `watch::next`, whose callback would block the other object's replies.
+  kinds.erase(kinds.begin());
   for (std::size_t i = 0; i < kinds.size(); ++i) {
     const auto& other = kinds[(i + 1) % kinds.size()];
     std::mutex mutex;
@@ -183,7 +184,7 @@ void destroy_each_others_objects() {
   EXPECT(n.stop());
 }
 
-/// Each thread goes on, whose ever it is.
+/// Callbacks are still delivered after a callback calls `pthread_exit`.
 void callbacks_exit_their_threads() {
   auto n = start_single_node();
   for (const auto& kind : all_kinds()) {

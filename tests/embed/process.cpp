@@ -1,4 +1,4 @@
-// The process belongs to the service: its signals, its directory, its threads and files.
+// Tests that the service keeps control of its signals, working directory and resource limits.
 #include "tests/embed/program.hpp"
 
 #include <fcntl.h>
@@ -16,7 +16,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The node is there first, and with it all that has threads.
+/// The service blocks SIGTERM only after all library threads have started.
 void service_receives_signals() {
   const directory dir;
   auto options = quick_options();
@@ -65,7 +65,7 @@ void change_working_directory() {
   EXPECT(std::filesystem::is_empty(dir.path() + "/elsewhere"));
 }
 
-/// With so many files more than there are, for as long as `f` takes.
+/// Runs `f` with a limit that allows only `more` additional open files.
 template <class F>
 void with_file_limit(rlim_t more, const F& f) {
   rlimit before{};
@@ -93,7 +93,7 @@ void report_descriptor_exhaustion() {
   EXPECT(n.stop());
 }
 
-/// Stacks need addresses, and those may be limited for anybody, root too.
+/// Makes thread creation fail by limiting the address space, which also works for root.
 void report_thread_exhaustion() {
   rlimit before{};
   EXPECT(::getrlimit(RLIMIT_AS, &before) == 0);

@@ -1,4 +1,4 @@
-// Programs as an embedder writes them: against the public headers, each a process of its own.
+// Support for test programs that use only the public headers, each in a separate process.
 #pragma once
 
 #include <quorate/quorate.hpp>
@@ -13,7 +13,7 @@
 
 namespace quorate::embed {
 
-/// By name; each returns to `main`, or ends the process with 1 and a line about what isn't so.
+/// Test programs by name. Each returns on success, or prints the failed check and exits with 1.
 using programs = std::map<std::string, std::function<void()>>;
 
 programs callback_programs();
@@ -32,7 +32,7 @@ programs start_programs();
   std::_Exit(1);
 }
 
-/// Its value, or the end.
+/// Returns the value, or exits the process on an error.
 template <class T>
 T unwrap(result<T> x) {
   if (!x)
@@ -47,7 +47,7 @@ bool fails_with(const result<T>& x, errc code) {
   return !x && x.error().code == code;
 }
 
-/// How long `f` takes.
+/// Returns how long `f` takes.
 template <class F>
 std::chrono::milliseconds time_of(const F& f) {
   const auto began = std::chrono::steady_clock::now();
@@ -63,7 +63,7 @@ bool soon(const Condition& holds) {
   return holds();
 }
 
-/// Timers of milliseconds, and deadlines that nobody waits for in these programs.
+/// Returns options with a fast tick, and a deadline that these programs never reach.
 inline node_options quick_options(const std::string& name = "n1") {
   node_options options;
   options.name = name;
@@ -76,14 +76,14 @@ inline node_options quick_options(const std::string& name = "n1") {
   return options;
 }
 
-/// A cluster of one node.
+/// Starts and bootstraps a single-node cluster.
 inline node start_single_node(const node_options& options = quick_options()) {
   auto out = unwrap(node::start(options));
   unwrap(out.provision());
   return out;
 }
 
-/// A directory of its own, gone with the object.
+/// A temporary directory that the destructor removes.
 class directory {
 public:
   directory();

@@ -1,5 +1,5 @@
-// The rule for all callbacks (docs/embedding.md): never within the call, exactly once, and none
-// behind the destructor.
+// Tests the callback contract (docs/embedding.md): never called inline, called exactly once, and
+// never after the destructor has returned.
 #include "tests/embed/program.hpp"
 
 #include <atomic>
@@ -19,10 +19,10 @@ using namespace std::chrono_literals;
 
 // -- every call that takes a callback -------------------------------------------------------------
 
-/// A service that holds its mutex while it asks, and takes it in the callback.
+/// A service that holds its mutex while it sends a request, and locks it again in the callback.
 class locking_service {
 public:
-  /// Whatever is answered.
+  /// Returns a callback that accepts any reply.
   auto callback() {
     return [this](const auto&...) {
       EXPECT(std::this_thread::get_id() != requesting_thread_);
@@ -46,18 +46,18 @@ public:
   }
   void expect_one_reply_each() {
     EXPECT(soon([this] { return has_all_replies(); }));
-    std::this_thread::sleep_for(20ms); // For one that comes twice.
+    std::this_thread::sleep_for(20ms); // Gives a duplicate callback time to arrive.
     EXPECT(has_all_replies());
   }
 
 private:
-  std::mutex mutex_; ///< Of the counts.
+  std::mutex mutex_; ///< Guards the counts.
   std::atomic<std::thread::id> requesting_thread_{};
   int request_count_ = 0;
   int reply_count_ = 0;
 };
 
-/// What lives until its callback was called.
+/// Objects that must stay alive until their callbacks have run.
 struct kept_objects {
   std::vector<watch> watches;
   std::vector<lock> locks;
@@ -91,7 +91,7 @@ std::vector<std::function<void()>> all_calls(client& c, locking_service& s, kept
   };
 }
 
-/// These hear something only if there is nobody who could tell them news.
+/// Returns watch calls. Without writes, their callbacks only run if the node has stopped.
 std::vector<std::function<void()>> watch_calls(client& c, locking_service& s, kept_objects& kept) {
   const auto keys = prefix("");
   return {[&c, &s, &kept, keys] {
@@ -137,7 +137,7 @@ void callbacks_run_once_and_never_inline() {
       send_all_requests(each, true);
 }
 
-/// A watch has updates that nobody has taken, so they are there when they are asked for.
+/// Callbacks aren't called inline even if a watch update is already buffered.
 void buffered_updates_are_not_delivered_inline() {
   auto n = start_single_node();
   auto c = n.client();
@@ -168,7 +168,7 @@ void callbacks_run_once_on_shutdown() {
   }
 }
 
-/// Who asks again when it fails, without end.
+/// The callback keeps retrying while the node is destroyed.
 void callbacks_retry_during_shutdown() {
   auto n = std::make_unique<node>(start_single_node());
   auto c = n->client();
@@ -189,7 +189,7 @@ void callbacks_retry_during_shutdown() {
   last.get_future().wait();
 }
 
-/// The callback holds what has the node, and the last client of one that is gone.
+/// A callback holds the last reference to a node, or to the last client of a destroyed node.
 void hold_the_last_reference() {
   for (int run = 0; run < 20; ++run) {
     auto n = std::make_shared<node>(start_single_node());

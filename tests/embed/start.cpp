@@ -1,4 +1,4 @@
-// What an embedder hears of a node that can't work, of others, and of what happens to its own.
+// Tests the errors and notices that an embedder gets when nodes start, join or halt.
 #include "tests/embed/program.hpp"
 
 #include <algorithm>
@@ -16,7 +16,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// What a node has told, by any thread.
+/// Collects a node's notices from any thread.
 class notice_recorder {
 public:
   std::function<void(const notice&)> callback() {
@@ -37,7 +37,7 @@ private:
   std::vector<notice> notices_;
 };
 
-/// It starts, and everybody who asks is told at once why it does nothing.
+/// Checks that the node starts, and that every call immediately fails with the halt reason.
 void expect_halted(const node_options& options, errc reason) {
   notice_recorder notices;
   auto with_recorder = options;
@@ -71,7 +71,7 @@ void nodes_report_halt_reason() {
   other = options;
   other.data_dir = dir.path() + "/not/there";
   expect_halted(other, errc::storage_unreadable);
-  auto n = start_single_node(options); // It is as it was.
+  auto n = start_single_node(options); // The failed starts left the data intact.
   EXPECT(n.stop());
 }
 
@@ -85,7 +85,7 @@ void provision_requires_a_node() {
   EXPECT(time_of([&] { EXPECT(fails_with(outside.provision(""), errc::invalid_argument)); }) < 5s);
 }
 
-/// Three addresses that are free, and stay so for a moment.
+/// Returns three addresses that are currently free.
 std::array<std::string, 3> free_addresses() {
   std::array<std::string, 3> out;
   std::vector<node> holders;
@@ -96,7 +96,7 @@ std::array<std::string, 3> free_addresses() {
   return out;
 }
 
-/// All run the same program, which founds a cluster if there is none.
+/// All nodes run the same code, which bootstraps a cluster if there is none.
 void concurrent_bootstrap_forms_one_cluster() {
   for (int round = 0; round < 5; ++round) {
     const auto addresses = free_addresses();
@@ -124,7 +124,7 @@ void concurrent_bootstrap_forms_one_cluster() {
   }
 }
 
-/// Founded apart, and put together too late.
+/// Two separately bootstrapped clusters meet through a seed.
 void nodes_report_foreign_cluster() {
   notice_recorder first;
   notice_recorder second;

@@ -1,4 +1,4 @@
-// Messages of CAF as the bytes that reach another process's entities.
+// Tests the serialization of messages to entities, and of their replies.
 #include "api/sharding/entities/encoding.hpp"
 
 #include "runtime/base/random.hpp"
@@ -76,7 +76,7 @@ TEST(entity_encoding, survives_corrupted_input) {
       bytes[rng.below(bytes.size())] = static_cast<char>(rng.below(256));
     const auto decoded = api::decode_message(*known.all(), bytes);
     EXPECT_LE(decoded ? decoded->content.size() : 0, 2U);
-    api::decode_reply(*known.all(), bytes); // Always something that an actor can be given.
+    api::decode_reply(*known.all(), bytes); // Must not crash on any input.
   }
 }
 

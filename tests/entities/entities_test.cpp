@@ -30,7 +30,7 @@ TEST(entities, get_the_messages_of_one_sender_in_their_order) {
   EXPECT_EQ(app.request_and_wait(target, ask_sum{}).value, 500'500);
 }
 
-/// Each life ends when it has been quiet for a millisecond, and nothing is lost between two.
+/// Each activation is passivated after one idle millisecond, and no message is lost in between.
 TEST(entities, are_passivated_when_idle_and_reactivated) {
   service app;
   entities_options options;
@@ -71,7 +71,7 @@ TEST(entities, that_quit_or_drop_a_request_cause_outcome_unknown) {
   EXPECT_TRUE(soon([&] { return all.request_and_wait(a.at("one"), ask_sum{}).value == 0; }));
 }
 
-/// What is sent while shards move arrives once, and no key has two actors.
+/// Messages sent while shards move arrive exactly once, and no key has two actors.
 TEST(entities, lose_no_messages_while_shards_move) {
   service app;
   auto a = std::make_optional(app.join());
@@ -88,7 +88,7 @@ TEST(entities, lose_no_messages_while_shards_move) {
   for (int round = 0; round < 3; ++round) {
     auto b = std::make_optional(app.join());
     EXPECT_TRUE(wait_until_balanced(*a, *b));
-    a.reset(); // Ends in order.
+    a.reset(); // Shuts down gracefully.
     EXPECT_TRUE(soon([&] { return b->processes().mine().size() == 8; }));
     a = std::move(b);
   }
@@ -97,7 +97,7 @@ TEST(entities, lose_no_messages_while_shards_move) {
   EXPECT_EQ(app.activity->most_alive, 1);
 }
 
-/// Each waits for the other one, and would do so for 20 s.
+/// Two entities wait for each other's reply, with a timeout of 20 s.
 TEST(entities, that_deadlock_do_not_block_a_hand_off) {
   service app;
   auto a = std::make_optional(app.join());
@@ -108,7 +108,7 @@ TEST(entities, that_deadlock_do_not_block_a_hand_off) {
     const std::lock_guard guard{app.activity->mutex};
     return app.activity->activations == 2;
   }));
-  std::this_thread::sleep_for(50ms); // Both have asked by now, mostly.
+  std::this_thread::sleep_for(50ms); // Usually enough for both to send their request.
   const auto from = std::chrono::steady_clock::now();
   a.reset();
   EXPECT_LT(std::chrono::steady_clock::now() - from, 10s);
@@ -139,7 +139,7 @@ TEST(entities, report_lost_one_way_messages) {
   const auto a = app.join(options);
   actors::anon_send(a.at("one"), unnamed{});
   actors::anon_send(a.at("one"), add_to{1});
-  actors::anon_send(a.at("one"), fail{"quit"}); // Without having handled it.
+  actors::anon_send(a.at("one"), fail{"quit"}); // Quits without replying.
   EXPECT_TRUE(soon([&] { return unsent == 1 && unknown == 1; }));
   EXPECT_EQ(app.activity->sum_of("one"), 1);
 }

@@ -1,4 +1,4 @@
-// What users send to entities, as bytes and back.
+// Tests the serialization of the fields of entity messages.
 #include "quorate/entities/fields.hpp"
 
 #include "runtime/base/random.hpp"
@@ -58,7 +58,7 @@ TEST(entity_fields, reject_truncated_input_and_trailing_bytes) {
   EXPECT_FALSE(fields::read(bytes + '\0', x));
 }
 
-/// Whatever comes is refused, or is the one form of what it means.
+/// Any input is either rejected or the canonical encoding of its value.
 TEST(entity_fields, have_a_canonical_encoding) {
   const auto good = bytes_of(full_order());
   base::random rng{7};
@@ -86,9 +86,9 @@ TEST(entity_fields, reject_lengths_that_exceed_the_input) {
   EXPECT_FALSE(fields::read(count + "abc", text));
 }
 
-/// Without a bound, a short message could take a reader's whole stack.
+/// Without a depth limit, a short message could overflow the reader's stack.
 TEST(entity_fields, are_refused_when_they_are_nested_too_deeply) {
-  order nested; // Its pair is an object, too.
+  order nested; // Its `pair` field adds a second level.
   for (std::size_t depth = 2; depth < fields::depth_max; ++depth) {
     order outer;
     outer.parts.push_back(std::move(nested));

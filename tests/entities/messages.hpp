@@ -1,15 +1,15 @@
-// What the tests' entities are asked, and how they answer.
+// The requests and errors of the test entities.
 #pragma once
 
 #include "quorate/entities.hpp"
 #include "messages/inspect.hpp"
 #include "actors/framework/message_types.hpp"
-#include "api/sharding/participant_actor.hpp" // Its numbers of messages come before these.
+#include "api/sharding/participant_actor.hpp" // Its message type ids precede these.
 
 #include <cstdint>
 #include <string>
 
-/// Its name says to CAF 0.17 what its values are about, which may have ten letters.
+/// CAF 0.17 uses the enum's name as the error category, which is limited to ten characters.
 enum class sum_error : std::uint8_t { none = 0, too_much = 1, closed = 2 };
 
 inline std::string to_string(sum_error x) {
@@ -18,19 +18,19 @@ inline std::string to_string(sum_error x) {
 
 namespace quorate::entity_tests {
 
-/// Each test has a keeper of a sum for each key.
+/// Adds to the sum that the test entity keeps for its key.
 struct add_to {
   int summand = 0;
 };
 struct ask_sum {};
-struct add_later { ///< After an answer of another entity.
+struct add_later { ///< Requests another entity's sum, and adds it.
   std::string from;
 };
 struct fail {
   std::string mode;
 };
 
-struct unnamed {}; ///< Isn't among the messages that entities know.
+struct unnamed {}; ///< Not registered in `entity_messages`.
 
 template <class Inspector>
 inspected<Inspector, add_to> inspect(Inspector& f, add_to& x) {

@@ -1,4 +1,4 @@
-// Must not compile: its test looks for the sentence that says why.
+// Must not compile. The test checks the compiler's error message.
 #include "quorate/entities/fields.hpp"
 
 bool write_actor(quorate::fields::writer& f, caf::actor& x) {

@@ -16,7 +16,7 @@ namespace quorate::entity_tests {
 
 enum class color : std::int16_t { red = -300, green = 3 };
 
-/// As CAF 0.17 has it.
+/// Has an `inspect` in the style of CAF 0.17.
 struct line {
   std::string sku;
   int count = 0;
@@ -26,7 +26,7 @@ typename Inspector::result_type inspect(Inspector& f, line& x) {
   return f(x.sku, x.count);
 }
 
-/// As CAF 1.x has it.
+/// Has an `inspect` in the style of CAF 1.x.
 struct nothing {};
 template <class Inspector>
 bool inspect(Inspector& f, nothing& x) {

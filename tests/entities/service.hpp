@@ -27,12 +27,12 @@ namespace quorate::entity_tests {
 
 using namespace std::chrono_literals;
 
-/// What all actors of a test have done, to judge them by.
+/// Records the activity of all entities, for the test's assertions.
 struct activity_log {
   std::mutex mutex;
-  std::map<std::string, int> sums;  ///< What a store would keep.
-  std::map<std::string, int> alive; ///< By key.
-  int most_alive = 0;               ///< Of one key.
+  std::map<std::string, int> sums;  ///< Stands in for persistent state.
+  std::map<std::string, int> alive; ///< Live actors per key.
+  int most_alive = 0;               ///< The most concurrent actors of any key.
   int activations = 0;
 
   void on_activated(const std::string& key) {
@@ -50,7 +50,7 @@ struct activity_log {
   }
 };
 
-/// An entity, from its first message to its end.
+/// Registers one activation in the log for its lifetime.
 class activation_guard {
 public:
   activation_guard(std::shared_ptr<activity_log> in, std::string key)
@@ -97,14 +97,14 @@ protected:
           quit();
         if (x.mode == "error")
           return sum_error::too_much;
-        make_response_promise(); // And nobody keeps it.
+        make_response_promise(); // Dropped without a reply.
         return caf::delegated<int>{};
       },
     };
   }
 
 private:
-  /// Takes no other message until it has the answer.
+  /// Adds another entity's sum. Handles no other message while waiting for it.
   caf::delegated<int> add_sum_of(const std::string& other) {
     const auto promise = std::make_shared<caf::response_promise>(make_response_promise());
     request(me_.at(other), 20s, ask_sum{})
@@ -126,7 +126,7 @@ inline entity_messages all_messages() {
     .add_errors<sum_error>("sum_error");
 }
 
-/// What came of a question.
+/// The reply to a request, or its error.
 struct outcome {
   int value = -1;
   caf::error failure;
@@ -138,7 +138,7 @@ public:
     // nop
   }
 
-  /// One more process that takes part.
+  /// Joins the entity set as a new process.
   entities join(const entities_options& options = {}) {
     const auto keep = [this](const entity& me) -> caf::actor {
       return host_.spawn<sum_actor>(me, activity);
@@ -210,7 +210,7 @@ inline entities_options sender_only_options() {
   return options;
 }
 
-/// Both have some of the eight shards.
+/// Waits until each process owns four of the eight shards.
 inline bool wait_until_balanced(const entities& a, const entities& b) {
   return soon([&] { return a.processes().mine().size() == 4 && b.processes().mine().size() == 4; });
 }

@@ -1,4 +1,4 @@
-// What other processes say to entities.
+// Seed corpus of encoded entity messages.
 #include "quorate/entities/fields.hpp"
 #include "tests/entities/order.hpp"
 #include "tests/fuzz/corpora.hpp"

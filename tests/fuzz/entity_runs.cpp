@@ -1,4 +1,4 @@
-// What another process can say to an entity.
+// Fuzz target for the decoder of entity messages.
 #include "quorate/entities/fields.hpp"
 #include "runtime/base/check.hpp"
 #include "tests/entities/order.hpp"

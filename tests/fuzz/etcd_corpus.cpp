@@ -1,4 +1,4 @@
-// Databases as etcd has them, with pages so small that a few hundred bytes make a tree.
+// Seed corpus of etcd databases, with pages so small that a few hundred bytes form a tree.
 #include "runtime/backup/etcd/records.hpp"
 #include "tests/backup/etcd_files.hpp"
 #include "tests/fuzz/corpora.hpp"

@@ -1,11 +1,11 @@
-// What a file may have that is taken for a snapshot of etcd, behind a checksum that fits.
+// Fuzz target for importing etcd snapshots whose checksum is valid.
 #include "runtime/base/codec.hpp"
 #include "tests/backup/etcd_files.hpp"
 #include "tests/fuzz/targets.hpp"
 
 namespace quorate::fuzz {
 
-/// What is taken is a state that a node loads, and comes back from etcd with the same keys.
+/// An accepted snapshot must yield a loadable store, whose keys survive export and re-import.
 void run_etcd(std::string_view bytes) {
   const auto found = backup::imported_from(bytes);
   if (!found)

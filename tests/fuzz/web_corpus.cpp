@@ -1,4 +1,4 @@
-// What clients of HTTP say.
+// Seed corpus of HTTP requests.
 #include "tests/fuzz/corpora.hpp"
 
 namespace quorate::fuzz {

@@ -1,4 +1,4 @@
-// What somebody can say to a port that speaks HTTP.
+// Fuzz target for the HTTP request parser.
 #include "runtime/base/check.hpp"
 #include "runtime/base/random.hpp"
 #include "web/http1.hpp"
@@ -16,7 +16,8 @@ struct outcome {
   std::size_t used = 0;
 };
 
-/// In pieces of up to so many bytes, each behind what the reader has left of those before.
+/// Feeds the parser random chunks of up to `piece_bytes_max`, each appended to the unconsumed
+/// input.
 outcome read_request(std::string_view bytes, std::size_t piece_bytes_max) {
   base::random rng{bytes.size()};
   outcome out;
@@ -39,7 +40,7 @@ outcome read_request(std::string_view bytes, std::size_t piece_bytes_max) {
 
 } // namespace
 
-/// What is a request in small pieces is the same one at once.
+/// Parsing in small and in large chunks must yield the same request.
 void run_request(std::string_view bytes) {
   auto slow = read_request(bytes, 7);
   auto fast = read_request(bytes, bytes.size() + 1);

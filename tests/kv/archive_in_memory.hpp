@@ -1,4 +1,4 @@
-// A disk for chunks of history that tests can look at and damage.
+// An in-memory archive disk that tests can inspect and corrupt.
 #pragma once
 
 #include "runtime/storage/archive_disk.hpp"

@@ -1,4 +1,4 @@
-// One node's history on disk, compared with a store that keeps all of its own in memory.
+// Compares a node's on-disk history with a reference store that keeps all history in memory.
 #include "runtime/kv/archive/archive.hpp"
 
 #include "runtime/base/codec.hpp"
@@ -28,7 +28,7 @@ struct archived_store {
     start();
   }
 
-  /// A new life of the node, which has applied what `brief` has.
+  /// Simulates a node restart with the current state of `compacted`.
   void start(const fingerprint& cluster = test_cluster) {
     local_archive = archive{small_chunks};
     local_archive.open(disk.list());
@@ -91,7 +91,7 @@ struct archived_store {
     return out;
   }
 
-  /// What that watch hears, until nothing is left to do.
+  /// Runs a watch until it is idle, and returns its encoded events.
   std::vector<std::string> collect_events(const store& source, const watch_begin& spec,
                                           std::size_t per_scan) {
     watches registry{per_scan};

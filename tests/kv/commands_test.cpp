@@ -1,4 +1,4 @@
-// What is read of a command without reading all of it.
+// Tests the partial decoding of commands.
 #include "runtime/kv/commands.hpp"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,4 @@
-// The store from feature level 3 on: how history begins, ends and is kept small; the rules of
-// transactions; leases.
+// Tests the store's features of level 3: history, compaction, transactions and leases.
 #include "runtime/base/codec.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/store.hpp"
@@ -37,7 +36,7 @@ range_query query_of(key_range keys, std::uint64_t at = 0) {
 
 const key_range all_keys{};
 
-// -- how it begins --------------------------------------------------------------------------------
+// -- starting the history -------------------------------------------------------------------------
 
 TEST(history, starts_at_revision_1_in_an_empty_store) {
   auto s = store_with_history();
@@ -93,7 +92,7 @@ TEST(history, skipping_revisions_compacts_all_history) {
   EXPECT_EQ(loaded->state_hash(), s.state_hash());
 }
 
-// -- how it ends ----------------------------------------------------------------------------------
+// -- compaction -----------------------------------------------------------------------------------
 
 TEST(history, can_be_read_from_the_compacted_revision_on) {
   auto s = store_with_history();
@@ -119,7 +118,7 @@ TEST(history, is_freed_incrementally) {
   EXPECT_LT(s.history_bytes(), 1'000u);
   EXPECT_GT(s.memory_bytes(), full / 2);
   while (s.free_compacted(100)) {
-    // Piece by piece.
+    // Free all compacted events.
   }
   EXPECT_LT(s.memory_bytes(), full / 100);
 }

@@ -1,5 +1,4 @@
-// The store with history as one would write it without a thought for speed: the whole content after
-// each revision.
+// A simple reference model of the store, which keeps a full copy of the content per revision.
 #pragma once
 
 #include "messages/store.hpp"
@@ -20,7 +19,6 @@ inline bool operator==(const record& a, const record& b) {
          && a.version == b.version && a.lease == b.lease;
 }
 
-/// Every revision is a copy of everything.
 class naive_store {
 public:
   using table = std::map<std::string, record>;
@@ -36,7 +34,7 @@ public:
     return tables_[revision == 0 ? current() : revision];
   }
 
-  /// What is written together: one revision, if anything changes.
+  /// Groups writes. On destruction, commits them as one revision if anything changed.
   class change {
   public:
     explicit change(naive_store& model) : store_(model), content_(model.at_revision(0)) {
@@ -77,10 +75,10 @@ public:
   };
 
 private:
-  std::vector<table> tables_; ///< By revision.
+  std::vector<table> tables_; ///< Indexed by revision.
 };
 
-/// The records that a query has to find, without limits on bytes.
+/// Returns the expected records for a query, ignoring size limits.
 inline std::vector<record> expected_records(const naive_store::table& in_table,
                                             const range_query& query) {
   std::vector<record> out;

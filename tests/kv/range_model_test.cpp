@@ -105,7 +105,7 @@ private:
     model.put(target, has);
   }
 
-  /// A branch that is taken or not by the version of some key.
+  /// Executes a random transaction whose branch depends on a key's version.
   void write_transaction() {
     txn transaction;
     auto& block = transaction.blocks.emplace_back();
@@ -191,7 +191,7 @@ private:
     ASSERT_EQ(store_.readable_from(), std::max(to, before));
   }
 
-  /// In steps, with writes between them; the other one stands where this one stood.
+  /// Saves incrementally between writes, and checks that the snapshot has the state from its start.
   void save_and_load() {
     const auto hash = store_.state_hash();
     const auto expected = base::encode(store_);
@@ -212,7 +212,7 @@ private:
     ASSERT_EQ(base::encode(store_), now);
   }
 
-  /// They lead from one revision to the next.
+  /// Checks that each revision's events transform the previous state into the model's state.
   void compare_events() {
     const auto& events = store_.events();
     auto next = events.first_at_or_after(store_.events_from());

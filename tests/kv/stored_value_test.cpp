@@ -10,7 +10,7 @@ namespace quorate::kv {
 
 namespace {
 
-/// On both sides of each size at which it is kept in another way.
+/// Sizes on both sides of each threshold between representations.
 constexpr std::size_t stored_sizes[] = {
   0, 1, 8, 9, stored_value::copied_max, stored_value::copied_max + 1};
 

@@ -1,5 +1,5 @@
-// Watches on random histories: each hears every change of its keys once and in order, or that it is
-// too late.
+// Tests that each watch receives every change of its keys once and in order, or fails with
+// `compacted`.
 #include "runtime/kv/watches.hpp"
 
 #include "runtime/base/codec.hpp"
@@ -27,8 +27,9 @@ watch_begin watch_of(std::uint64_t id, key_range keys, std::uint64_t from) {
   return out;
 }
 
-/// What a watch has heard, and what it had to.
-using change = std::tuple<std::uint64_t, std::string, std::string>; ///< When, key, value or "-".
+/// A received or expected event.
+/// Revision, key, value or "-".
+using change = std::tuple<std::uint64_t, std::string, std::string>;
 
 class watched_store : public testing::Test {
 public:
@@ -87,8 +88,7 @@ public:
   std::map<std::uint64_t, std::vector<change>> received;
   std::map<std::uint64_t, bool> in_flight;
   std::map<std::uint64_t, errc> end_reasons;
-  std::map<std::uint64_t, std::uint64_t> reported_next; ///< Behind what it has looked at, by its
-                                                        ///< own word.
+  std::map<std::uint64_t, std::uint64_t> reported_next; ///< The highest `next` revision per watch.
 };
 
 TEST_F(watched_store, delivers_writes_made_after_the_watch_started) {
@@ -129,7 +129,7 @@ TEST_F(watched_store, delivers_compacted_events_to_an_up_to_date_watch) {
   write("a", "2");
   kv_store.execute(compaction{kv_store.current()});
   while (kv_store.free_compacted(10)) {
-    // All that it may.
+    // Free all events that aren't pinned.
   }
   scan_and_deliver();
   EXPECT_EQ(received[1], expected(single_key("a"), 0));
@@ -139,7 +139,7 @@ TEST_F(watched_store, reports_the_oldest_revision_to_a_compacted_watch) {
   registry.start(test_watcher, watch_of(1, single_key("a"), 2), kv_store);
   write("a", "1");
   scan_and_deliver();
-  write("a", "2"); // One batch is under way, so this is missed.
+  write("a", "2"); // A batch is in flight, so the watch starts to lag.
   scan_and_deliver();
   write("a", "3");
   kv_store.execute(compaction{kv_store.current()});
@@ -262,7 +262,7 @@ TEST_F(watched_store, resumes_watches_after_a_snapshot_is_installed) {
   EXPECT_EQ(end_reasons[1], errc::compacted);
 }
 
-/// Its node has dropped its log, and gets it again.
+/// Models a node that dropped its log and is receiving it again.
 TEST_F(watched_store, delivers_events_after_a_reset_to_a_lower_revision) {
   for (const auto* value : {"1", "2", "3"})
     write("a", value);
@@ -278,7 +278,7 @@ TEST_F(watched_store, delivers_events_after_a_reset_to_a_lower_revision) {
   EXPECT_EQ(received[1].size(), 1U);
 }
 
-/// Its node asks the leader first how far the store has come.
+/// Tests watches that can't start until their node has queried the leader.
 class pending_watches : public watched_store {
 public:
   pending_watch add_pending(std::uint64_t from) {

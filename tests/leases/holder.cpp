@@ -3,7 +3,7 @@
 //   lease_holder ADDRESSES leases COUNT SECONDS   holds so many leases, a key on each
 //   lease_holder ADDRESSES lock NAME SECONDS      takes the lock, and writes under it
 //
-// It says a line for all that happens, and does the next thing when it reads a line.
+// Prints a line for each event, and performs its next check or write for each line of input.
 #include <quorate/quorate.hpp>
 
 #include <algorithm>
@@ -18,7 +18,7 @@
 
 namespace {
 
-/// By one write, so that lines of several threads don't mix.
+/// Prints with a single write, so that lines of different threads don't interleave.
 void print_line(const std::string& line) {
   std::fputs((line + '\n').c_str(), stdout);
   std::fflush(stdout);
@@ -36,7 +36,7 @@ bool read_line() {
 
 using seconds = std::chrono::seconds;
 
-/// The next ones, together: a lease each, and a key on it.
+/// Grants `count` more leases concurrently, and attaches a key to each.
 quorate::result<void> hold_more(quorate::client& client, std::size_t count, seconds ttl,
                                 std::vector<quorate::lease>& leases) {
   std::vector<std::future<quorate::result<quorate::lease>>> granted;
@@ -60,7 +60,7 @@ quorate::result<void> hold_more(quorate::client& client, std::size_t count, seco
 }
 
 int hold_leases(quorate::client client, std::size_t count, seconds ttl) {
-  constexpr std::size_t batch_size = 100; // Less than a client has under way.
+  constexpr std::size_t batch_size = 100; // Below the client's limit of writes in flight.
   std::vector<quorate::lease> leases;
   while (leases.size() < count)
     if (auto held = hold_more(client, std::min(batch_size, count - leases.size()), ttl, leases);
@@ -77,10 +77,10 @@ int hold_leases(quorate::client client, std::size_t count, seconds ttl) {
                                      [](const quorate::lease& x) { return x.left().count() > 0; });
     print_line("alive " + std::to_string(alive) + ", keys " + std::to_string(found->count));
   }
-  std::_Exit(0); // The leases are left to themselves.
+  std::_Exit(0); // Exit without revoking the leases.
 }
 
-/// What only the holder may write, and the number by which a store elsewhere would know it.
+/// Acquires the lock and prints its fencing token. Attempts a guarded write for each line of input.
 int hold_lock(quorate::client client, const std::string& name, seconds ttl) {
   quorate::lock_options options;
   options.ttl = ttl;

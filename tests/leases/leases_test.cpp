@@ -1,4 +1,4 @@
-// Leases, locks and elections as their users have them, on a cluster in this process.
+// Tests the public API of leases, locks and elections on an in-process cluster.
 #include "quorate/election.hpp"
 #include "quorate/local_cluster.hpp"
 
@@ -23,7 +23,7 @@ using namespace std::chrono_literals;
 
 constexpr auto wait_timeout = 30s;
 
-/// What a callback was told, in order.
+/// Records the values passed to a callback, in order.
 template <class T>
 class callback_log {
 public:
@@ -32,7 +32,7 @@ public:
     values_.push_back(std::move(x));
     changed_.notify_all();
   }
-  /// Waits for the one with that number, from 0.
+  /// Waits for the value with the given zero-based index.
   std::optional<T> wait_for(std::size_t number) {
     std::unique_lock lock{mutex_};
     if (!changed_.wait_for(lock, wait_timeout, [&] { return values_.size() > number; }))
@@ -153,13 +153,13 @@ TEST_F(a_store, grants_a_lock_in_fifo_order) {
       order.add(i);
     }));
     range_options options;
-    options.count_only = true; // It stands in the queue before the next one comes.
+    options.count_only = true; // Wait until this waiter is queued before adding the next.
     while (store->range(prefix("job/"), options)->count != static_cast<std::uint64_t>(i) + 2)
       std::this_thread::sleep_for(1ms);
   }
   EXPECT_EQ(order.size(), 0U);
   EXPECT_FALSE(waiters[0].held());
-  EXPECT_TRUE(waiters[1].release()); // It doesn't want any more.
+  EXPECT_TRUE(waiters[1].release()); // This waiter gives up.
   auto last = (*first)->token();
   EXPECT_TRUE((*first)->release());
   std::size_t position = 0;
@@ -209,7 +209,7 @@ TEST_F(a_store, fences_the_writes_of_a_former_lock_holder) {
   write.when = {first->still_held()};
   write.then = {put_request{"result", "of the first"}};
   EXPECT_TRUE(store->run(write)->succeeded);
-  ASSERT_TRUE(store->erase(first->still_held().keys.from)); // An operator breaks it.
+  ASSERT_TRUE(store->erase(first->still_held().keys.from)); // An operator breaks the lock.
   const auto second = store->lock("job");
   ASSERT_TRUE(second);
   EXPECT_GT(second->token(), first->token());
@@ -220,7 +220,7 @@ TEST_F(a_store, fences_the_writes_of_a_former_lock_holder) {
 }
 
 TEST_F(a_store, provides_mutual_exclusion_between_threads) {
-  int inside = 0; // Not guarded by anything else.
+  int inside = 0; // Guarded only by the distributed lock.
   int done = 0;
   std::vector<std::thread> threads;
   for (int i = 0; i < 8; ++i)
@@ -293,7 +293,7 @@ TEST_F(a_store, keeps_a_detached_lock_until_its_lease_ends) {
   first->detach();
   auto self_leased = store->lock("other");
   ASSERT_TRUE(self_leased);
-  self_leased->detach(); // Its lease is its own, so it is released.
+  self_leased->detach(); // The lock owns its lease, so detaching releases it.
   lock_options impatient;
   impatient.wait = 100ms;
   EXPECT_EQ(store->lock("job", impatient).error().code, errc::deadline_exceeded);
@@ -309,9 +309,9 @@ TEST_F(a_store, deletes_the_key_of_an_abandoned_lock_request) {
   options.lease = lease->id;
   const auto first = store->lock("job");
   ASSERT_TRUE(first);
-  for (int i = 0; i < 20; ++i) // Its key may be there when it ends, or come later.
+  for (int i = 0; i < 20; ++i) // Destruction races with the creation of the key.
     static_cast<void>(store->lock("job", options, {}));
-  int alone = 0; // How often in a row.
+  int alone = 0; // Consecutive reads that found only the holder's key.
   for (const auto until = std::chrono::steady_clock::now() + wait_timeout;
        alone < 20 && std::chrono::steady_clock::now() < until; std::this_thread::sleep_for(10ms))
     alone = store->range(prefix("job/"))->entries.size() == 1 ? alone + 1 : 0;
@@ -334,7 +334,7 @@ TEST_F(a_store, reports_each_leader_of_an_election) {
   ASSERT_TRUE(first->announce("n1, busy"));
   EXPECT_EQ(seen.wait_for(2), "n1, busy");
   EXPECT_EQ((*scheduler.leader())->token, first->token());
-  ASSERT_TRUE(first->release()); // It resigns.
+  ASSERT_TRUE(first->release()); // The leader resigns.
   EXPECT_EQ(seen.wait_for(3), "n2");
   EXPECT_EQ(first->announce("still n1").error().code, errc::precondition_failed);
   EXPECT_EQ((*scheduler.leader())->value, "n2");

@@ -1,5 +1,4 @@
-// Commands as they stand in the log, and states as they stand in a snapshot: every later build has
-// to read them.
+// Golden tests of the log and snapshot formats, which every later build must be able to read.
 #include "runtime/base/codec.hpp"
 #include "runtime/kv/archive/chunk.hpp"
 #include "runtime/kv/commands.hpp"
@@ -34,7 +33,7 @@ shared_bytes write(std::uint64_t sequence, kv::write what) {
   return kv::make_write_request({session, sequence, 1, std::move(what)}).command;
 }
 
-/// If "a" has a value, it gets another, and "b" one that hangs on the lease.
+/// If "a" exists, overwrites it and puts "b" with the lease.
 kv::txn sample_txn() {
   kv::comparison is_there;
   is_there.keys = {"a", {}};
@@ -52,7 +51,7 @@ kv::txn sample_txn() {
   return {{{{is_there}, {to_a, to_b, all}, {kv::erase_step{{"a", {}}, true}}}}};
 }
 
-/// In the order of the log. Those of format 1 come first.
+/// Returns sample commands in log order, starting with format 1.
 std::vector<std::pair<std::string, shared_bytes>> commands(bool with_history) {
   std::vector<std::pair<std::string, shared_bytes>> out{
     {"open_session", kv::make_open_session()},
@@ -72,7 +71,8 @@ std::vector<std::pair<std::string, shared_bytes>> commands(bool with_history) {
   return out;
 }
 
-/// Behind those: one that is done, one whose session is unknown, and one that has built on that.
+/// Returns three entries that follow `commands()`: one succeeds, one has an unknown session, and
+/// one depends on the refused entry.
 std::vector<std::pair<std::string, shared_bytes>> procedure_entries() {
   const auto entry = [](kv::session_id in, std::uint64_t sequence) {
     const kv::txn writes{{{{}, {kv::put_step{"c", "4", lease, false, false, false}}, {}}}};
@@ -83,7 +83,7 @@ std::vector<std::pair<std::string, shared_bytes>> procedure_entries() {
           {"procedure_outdated", entry(session, 11)}};
 }
 
-/// A cluster of one node at that feature level, after all commands that it knows.
+/// Returns a single-node state after applying all sample commands of the feature level.
 machine state(std::uint16_t level, bool with_procedures = false) {
   auto build = membership::this_build;
   build.feature_level = level;
@@ -114,7 +114,7 @@ machine state(std::uint16_t level, bool with_procedures = false) {
   return out;
 }
 
-/// History goes on at disks, and most of it has left the memory.
+/// Returns a state with the archive enabled and most history compacted from memory.
 machine state_with_archive() {
   auto out = state(4);
   for (const auto& payload :
@@ -124,7 +124,7 @@ machine state_with_archive() {
   return out;
 }
 
-/// With all events of that state.
+/// Returns a chunk with all events of the store.
 shared_bytes chunk_of(const kv::store& from) {
   const auto& events = from.events();
   kv::chunk_writer out{0};

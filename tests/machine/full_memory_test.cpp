@@ -1,4 +1,4 @@
-// What is still proposed when the data takes as much memory as it may.
+// Tests which writes the leader still proposes at the memory limit.
 #include "runtime/base/codec.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/commands.hpp"
@@ -45,7 +45,7 @@ kv::comparison key_exists(const std::string& key) {
   return {kv::single_key(key), kv::compare_target::version, kv::relation::greater, 0, {}};
 }
 
-/// The machine of a cluster of one node, whose data is above any limit of some bytes.
+/// A single-node state machine. By default, checks use a memory limit of one byte.
 class full_memory : public testing::Test {
 public:
   full_memory() {
@@ -78,12 +78,12 @@ public:
     next.payload = std::move(payload);
     return apply(std::move(next));
   }
-  /// Whatever the limit is.
+  /// Writes a key, bypassing the memory limit.
   void fill(const std::string& key, std::size_t bytes) {
     apply(command(txn_of({put(key, bytes)})));
   }
 
-  /// Whether the leader proposes it.
+  /// Returns true if the leader would propose the write.
   template <class What>
   bool accepts(What request, std::uint64_t limit = 1) {
     const auto code = check_memory_limit(state, command(std::move(request)), limit).code;
@@ -91,7 +91,7 @@ public:
     return code == errc::none;
   }
 
-  /// Keys and values twice, a place for each key, and the session.
+  /// Counts keys and values twice, plus the per-key overhead and the session.
   std::uint64_t used_bytes() const {
     return 2 * state.store().bytes() + kv::store::key_overhead_bytes * state.store().size()
            + state.sessions().memory_bytes();
@@ -209,7 +209,7 @@ TEST_F(full_memory, drains_by_transactions_that_erase_two_keys_and_put_one) {
   constexpr std::uint64_t limit = 100'000;
   int last = 0;
   const auto next = [&last] { return "k" + std::to_string(1'000 + last++); };
-  while (used_bytes() < limit + 10'000) // Some writes were under way when it was reached.
+  while (used_bytes() < limit + 10'000) // Models writes in flight when the limit was hit.
     fill(next(), 1'000);
   const auto before = state.store().size();
   std::size_t rounds = 0;

@@ -1,4 +1,4 @@
-// The first entry of a cluster, as others send it.
+// Decoding and validation of a received bootstrap entry.
 #include "runtime/membership/agreement.hpp"
 
 #include "runtime/base/codec.hpp"

@@ -1,4 +1,4 @@
-// What a leader tells of very many nodes, and how it finds out how its members are.
+// Paged node lists of large clusters, and member health reports.
 #include "runtime/membership/answers/answers.hpp"
 
 #include "runtime/base/codec.hpp"
@@ -20,8 +20,8 @@ using namespace situations;
 
 constexpr std::uint32_t first_waiting_id = 10;
 
-/// Three members, a warm spare and two parked nodes, among so many that wait. Names and addresses
-/// have their full length.
+/// Returns a config with three members, a warm spare, two parked nodes and `waiting` outsiders,
+/// whose names and addresses have about the maximum length.
 nodes_config large_config(std::uint32_t waiting) {
   auto table = written_cluster{}.members({1, 2, 3}).learners({4}).parked({5, 6}).table();
   auto row = table.rows.front();
@@ -133,7 +133,7 @@ TEST(a_page, is_the_same_when_built_from_a_complete_table) {
     } while (wanted.after);
 }
 
-// -- how many there may be ------------------------------------------------------------------------
+// -- the node limit -------------------------------------------------------------------------------
 
 TEST(registration, has_a_limit_that_removed_nodes_dont_count_against) {
   const auto room = limits::nodes_max - 6;
@@ -151,7 +151,7 @@ TEST(registration, has_a_limit_that_removed_nodes_dont_count_against) {
   EXPECT_EQ(driver.registered().back().reply.refusal.code, errc::none);
 }
 
-// -- how the members are --------------------------------------------------------------------------
+// -- member health --------------------------------------------------------------------------------
 
 TEST(health, reports_which_members_stored_the_probe_entry) {
   stand_in_driver driver{written_cluster{}.members({1, 2, 3}).learners({4}).parked({5}).config()};
@@ -160,7 +160,7 @@ TEST(health, reports_which_members_stored_the_probe_entry) {
   seen.entry = log_index{90};
   seen.durable = log_index{90};
   seen.replicas = {{node_id{2}, log_index{90}, 10, true, true},
-                   {node_id{3}, log_index{89}, 20, true, true}, // It answers, and writes nothing.
+                   {node_id{3}, log_index{89}, 20, true, true}, // Responsive, but not writing.
                    {node_id{4}, log_index{40}, 0, true, false}};
   const auto reported = health(driver, seen);
   EXPECT_EQ(reported.leader_term, quorate::term{7});

@@ -1,6 +1,5 @@
-// How a cluster comes to this build's feature level while some of its nodes still run release
-// 0.1.0, which aborts on what it doesn't know, and halts when it sees a higher level; or 0.2.0,
-// which also halts.
+// Raising the feature level while some nodes still run an old release. Release 0.1.0 aborts on
+// unknown entries; both 0.1.0 and 0.2.0 halt when they see a higher level.
 #include "runtime/membership/feature_levels.hpp"
 
 #include "tests/membership/stand_in_driver.hpp"
@@ -21,7 +20,8 @@ const node_versions versions_of_0_1_0{1, 1, 1, 2};
 const node_versions reported_by_0_2_0{1, 1, 3, 2};
 constexpr auto newest = this_build.feature_level;
 
-/// Three members, a learner and an outsider. All run this build, but for one, and the level is 2.
+/// Returns a level-2 cluster of three members, a learner and an outsider. All nodes except `old`
+/// run this build.
 written_cluster all_new_but(std::uint32_t old) {
   auto out = written_cluster{}.members({1, 2, 3}).learners({4}).outsiders({5});
   for (std::uint32_t node = 1; node <= 5; ++node)
@@ -41,7 +41,8 @@ stand_in_driver ready_leader(const written_cluster& cluster) {
   return driver;
 }
 
-/// What the leader tells its controller of itself, whenever its row isn't as that would make it.
+/// Sends the leader's self-report to its controller, as the driver does when the leader's row is
+/// outdated.
 void report_leader_version(stand_in_driver& driver) {
   driver.tell(make_report(driver.config(), 1, reported_versions(this_build)));
 }
@@ -115,7 +116,7 @@ TEST(the_newest_feature_level, waits_until_an_old_voter_has_left) {
 
 TEST(the_newest_feature_level, is_not_reached_if_a_node_downgrades_in_the_same_entry) {
   auto driver = ready_leader(all_new_but(0));
-  driver.ask(set_target_intent{5, false}); // Meanwhile both tell their news.
+  driver.ask(set_target_intent{5, false}); // Both reports queue while this change is in flight.
   report_leader_version(driver);
   driver.tell(make_report(driver.config(), 2, versions_of_0_1_0));
   driver.apply();

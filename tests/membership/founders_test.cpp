@@ -1,6 +1,6 @@
-// Nodes that found their cluster together, by their decisions alone: letters are lost, late and
-// repeated, processes and disks die, lists differ, and operators found by force. The simulator has
-// whole nodes; here are many more histories.
+// Randomized tests of the bootstrap protocol in isolation, with lost, delayed and duplicated
+// messages, crashes, disk losses, differing lists and forced bootstraps. Covers many more histories
+// than the whole-node simulator.
 #include "runtime/membership/founders.hpp"
 
 #include "runtime/base/mutants.hpp"
@@ -28,13 +28,13 @@ key key_of(const fingerprint& x) {
   return {x.high, x.low};
 }
 
-/// What may go wrong beside letters and crashes.
+/// The faults to inject in addition to message faults and crashes.
 struct fault_options {
   std::size_t nodes = 3;
   int wipes = 0;
   bool lists_change = false;
   bool forced = false;
-  bool operators_are_right = true; ///< Nobody whom they leave out has a log.
+  bool operators_are_right = true; ///< Operators force a bootstrap only while no node has a log.
 };
 
 class bootstrap_simulation {
@@ -50,7 +50,7 @@ public:
     }
   }
 
-  /// Why a promise is broken, if one is.
+  /// Runs one history, and returns the violated invariant, if any.
   std::optional<std::string> run() {
     for (int step = 0; step < 400 && !violation_; ++step)
       random_step();
@@ -102,14 +102,14 @@ private:
     return out;
   }
 
-  /// The last node in the place of the second.
+  /// Returns the usual list with the second node replaced by the last.
   std::vector<std::size_t> other_list() const {
     auto out = usual_list();
     out[1] = nodes_.size() - 1;
     return out;
   }
 
-  // -- what a node does -------------------------------------------------------------------------------
+  // -- node actions -------------------------------------------------------------------------------
 
   void start(std::size_t i) {
     auto& member = nodes_[i];
@@ -217,7 +217,7 @@ private:
     collect_outputs(i);
   }
 
-  // -- what happens ---------------------------------------------------------------------------------------
+  // -- random steps -------------------------------------------------------------------------------
 
   void random_step() {
     const auto i = rng_.below(nodes_.size());
@@ -257,7 +257,7 @@ private:
     }
   }
 
-  /// Any of those under way; it may come again, however late.
+  /// Delivers or drops a random in-flight message, and sometimes keeps a duplicate for later.
   void deliver_one() {
     if (in_flight_.empty())
       return;
@@ -282,7 +282,7 @@ private:
     }
   }
 
-  // -- promises ---------------------------------------------------------------------------------------------
+  // -- invariants ---------------------------------------------------------------------------------
 
   std::set<std::size_t> nodes_with_log(const bootstrap_entry& first) const {
     std::set<std::size_t> out;
@@ -307,13 +307,14 @@ private:
     return std::any_of(data_.begin(), data_.end(), [](const auto& x) { return !x.second.empty(); });
   }
 
-  /// Whoever has no log may register with those that have one.
+  /// Returns whether every node without a log is free to register with a cluster.
   bool all_may_register() const {
     return std::none_of(nodes_.begin(), nodes_.end(),
                         [](const node& x) { return x.process->has_undecided_entry(); });
   }
 
-  /// A log has begun, and too many of its members' disks are gone: that is for an operator.
+  /// Returns whether a started cluster has lost its majority of disks, which only an operator can
+  /// repair.
   bool has_lost_majority() const {
     return std::any_of(nodes_.begin(), nodes_.end(), [this](const node& x) {
       if (!x.durable.id)
@@ -349,7 +350,8 @@ private:
   std::uint64_t now_ms_ = 1'000;
   std::uint64_t disks_ = 0;
   int wipes_left_ = 0;
-  std::map<key, std::set<std::size_t>> data_; ///< Whose disks may hold what clients wrote.
+  /// For each cluster, the nodes whose disks may hold client data.
+  std::map<key, std::set<std::size_t>> data_;
   std::optional<std::string> violation_;
 };
 

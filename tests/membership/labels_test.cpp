@@ -23,7 +23,7 @@ struct labels_of_a_node : testing::Test {
     return {node, row.boot, row.address, row.versions, zone, url};
   }
 
-  /// Goes through the encodings of an entry and of a snapshot.
+  /// Applies the proposal, round-tripping the entry and the table through their encodings.
   void commit(const proposal& request) {
     const auto change = make_plan(config, request, see(config)).value().change;
     ASSERT_TRUE(config.apply(base::decode<delta>(base::encode(change)).value()));

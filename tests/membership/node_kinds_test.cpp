@@ -1,4 +1,4 @@
-// What the policy does with in-memory nodes and workers.
+// How the policy treats in-memory nodes and workers.
 #include "runtime/membership/node_kinds.hpp"
 
 #include "runtime/base/codec.hpp"

@@ -1,4 +1,4 @@
-// A leader whose policy decides by what it sees over time.
+// A test leader that feeds observations to the policy over simulated time.
 #pragma once
 
 #include "runtime/membership/policy.hpp"
@@ -22,13 +22,13 @@ public:
     seen_.reset(node_id{leader}, 0, 3 * seconds);
   }
 
-  /// Lets that time pass, in which the leader sees this.
+  /// Advances time by `for_ms`, observing `reported` every second.
   observing_leader& advance(std::uint64_t for_ms, sight reported = {});
 
-  /// What the policy wants next; the table has to agree.
+  /// Returns the policy's next proposal, and expects the transition table to allow it.
   std::optional<proposal> next() const;
 
-  /// Carries out what the policy wants until it wants no more; says which events those were.
+  /// Applies the policy's proposals until there are no more, and returns the event names.
   std::string settle();
 
   const nodes_config& config() const {

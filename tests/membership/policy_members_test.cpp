@@ -76,8 +76,8 @@ TEST(policy, replaces_no_more_than_its_budget) {
   expect_proposal(leader.advance(400 * seconds, with_dead({3})).next(), e::replace, {3}, {4});
 }
 
-// Enable with the fix: the window is only looked at when some entry is applied, so a quiet cluster
-// never replaces a second member, however long ago the first was.
+// Regression test: the eviction window must advance even if no entry is applied, or an idle cluster
+// never replaces a second member.
 TEST(policy, has_its_budget_back_after_the_window_in_a_quiet_cluster) {
   observing_leader leader{three_members_and_a_spare().evicted_one().config()};
   leader.advance(700 * seconds, with_dead({3})); // The window is 600 s.

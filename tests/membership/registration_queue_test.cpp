@@ -1,4 +1,4 @@
-// Nodes that wait for their ids.
+// The queue of pending registrations.
 #include "runtime/membership/registration_queue.hpp"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Calls to whoever holds a shard, by connections between nodes.
+// Shard calls over network connections.
 #include "quorate/shards.hpp"
 #include "tests/network/files.hpp"
 #include "tests/network/network.hpp"

@@ -1,5 +1,4 @@
-// More clients than a node takes: nodes and operators get in all the same, and the others hear why
-// they don't.
+// A node at its client limit still admits nodes and operators, and tells refused clients why.
 #include "runtime/wire/messages.hpp"
 #include "tests/network/network.hpp"
 #include "tests/network/raw_peer.hpp"
@@ -19,7 +18,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// A founded node whose connections for clients are all taken.
+/// A bootstrapped node whose client slots are all in use.
 class a_node_at_its_client_limit : public ::testing::Test {
 protected:
   a_node_at_its_client_limit() : node_(started()) {
@@ -31,13 +30,13 @@ protected:
   static node started() {
     auto options = options_of("n1");
     options.connections_max = 16;
-    options.link_timeout = milliseconds{60'000}; // Those who have greeted say nothing more.
+    options.link_timeout = milliseconds{60'000}; // The test peers send no heartbeats.
     auto x = node::start(options);
     EXPECT_TRUE(x) << (x ? "" : to_string(x.error()));
     return std::move(x).value();
   }
 
-  /// What is answered to whoever says that it is this.
+  /// Connects with `role`, and returns the node's handshake reply.
   std::variant<error, wire::hello> connect_as(wire::peer_role role) {
     auto& peer = peers_.emplace_back(node_.address());
     peer.say(framed(greeting(role, "g" + std::to_string(peers_.size()))));

@@ -1,4 +1,4 @@
-// What a node finds in its data directory.
+// Starting a node in a data directory that contains etcd's files.
 #include "tests/network/files.hpp"
 #include "tests/network/network.hpp"
 

@@ -1,4 +1,4 @@
-// A node that ends without having been asked to.
+// A node that halts on an internal failure.
 #include "tests/network/network.hpp"
 #include "tests/network/throwing_store.hpp"
 

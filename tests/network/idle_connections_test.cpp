@@ -1,4 +1,4 @@
-// A connection that nobody needs at the moment says that it lives, whichever end has made it.
+// Idle connections send heartbeats, including from the dialing side.
 #include "runtime/base/limits.hpp"
 #include "runtime/wire/messages.hpp"
 #include "tests/network/network.hpp"
@@ -19,7 +19,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// Where somebody may connect, and is greeted by hand.
+/// A listening socket on which the test performs the handshake manually.
 class open_port {
 public:
   open_port() : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {

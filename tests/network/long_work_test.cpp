@@ -1,4 +1,4 @@
-// A node whose work takes many turns still looks at its sockets between them.
+// A node keeps serving its sockets during an operation that spans many event-loop iterations.
 #include "tests/network/network.hpp"
 
 #include <gtest/gtest.h>

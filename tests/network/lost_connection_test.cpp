@@ -17,7 +17,7 @@
 namespace quorate::network {
 namespace {
 
-/// Ends this process's connections to that node without a word, and says how many there were.
+/// Abruptly shuts down this process's connections to `target`, and returns their number.
 int cut_connections_to(const node& target) {
   int out = 0;
   for (const auto& each : std::filesystem::directory_iterator{"/proc/self/fd"}) {
@@ -31,7 +31,7 @@ int cut_connections_to(const node& target) {
   return out;
 }
 
-/// The host's thread for connections does nothing until the result is destroyed.
+/// Blocks the actor system's network thread until the returned promise is destroyed.
 std::promise<void> block_network_thread(caf::actor_system& host) {
   std::promise<void> released;
   const auto held = std::make_shared<std::promise<void>>();
@@ -50,7 +50,7 @@ TEST(a_watch, resumes_when_its_connection_is_lost_with_a_request_queued) {
   prepare(config);
   caf::actor_system host{config};
   auto options = options_of("parked");
-  options.parked = true; // Without data of its own, it watches at the other node.
+  options.parked = true; // A parked node has no data, so the other node serves its watches.
   options.seeds = {server[0].address()};
   auto parked = node::start(options, host);
   ASSERT_TRUE(parked && parked->wait_until_joined(std::chrono::seconds{30}));

@@ -1,4 +1,4 @@
-// A leader of an older build is asked what it knows, and nothing that would end the connection.
+// Clients send an older leader only the queries that it supports.
 #include "platform/sockets.hpp"
 #include "runtime/wire/messages.hpp"
 #include "tests/network/network.hpp"
@@ -18,9 +18,8 @@
 namespace quorate::network {
 namespace {
 
-/// Stands in front of a node, and makes it one of the build before feature level 3: its greeting
-/// says so, and a question of that level ends the connection. Serves one connection after the
-/// other.
+/// A proxy that makes a node look like a build below feature level 3: it rewrites the handshake,
+/// and closes the connection on a newer query. Serves one connection at a time.
 class older_build_proxy {
 public:
   explicit older_build_proxy(std::string node)
@@ -63,7 +62,7 @@ private:
     return ::poll(&what, 1, 5) > 0;
   }
 
-  /// Frame by frame, until either end has closed or says something that isn't known.
+  /// Relays frames until either side closes or sends an unsupported query.
   void relay(int client, int node) {
     wire::frame_reader from_client{limits::frame_payload_bytes_max};
     wire::frame_reader from_node{limits::frame_payload_bytes_max};

@@ -1,4 +1,4 @@
-// Clients behind a slow network: each value passes it once.
+// On a slow network, each value is transmitted only once.
 #include "tests/network/network.hpp"
 #include "tests/network/slow_relay.hpp"
 
@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::size_t mib = std::size_t{1} << 20;
 
-/// A node that a client reaches at so many bytes a second.
+/// A node that a client reaches through a bandwidth-limited relay.
 class a_slow_network : public ::testing::Test {
 protected:
   void connect(std::size_t bytes_per_second,
@@ -70,7 +70,8 @@ TEST_F(a_slow_network, does_not_transmit_expired_requests) {
     static_cast<void>(x.get());
   ASSERT_TRUE(eventually([&] {
     const auto before = relay_->bytes_to_target();
-    std::this_thread::sleep_for(std::chrono::milliseconds{200}); // Is the network quiet?
+    // Check whether the traffic has stopped.
+    std::this_thread::sleep_for(std::chrono::milliseconds{200});
     return relay_->bytes_to_target() < before + mib / 8;
   }));
   EXPECT_LT(relay_->bytes_to_target(), 12 * mib);

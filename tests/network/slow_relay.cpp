@@ -17,12 +17,12 @@ namespace quorate::network {
 namespace {
 
 constexpr std::chrono::milliseconds relay_interval{5};
-/// What it may make up for where it was held up: else a busy machine makes the network slower.
+/// The longest scheduling delay that the relay makes up for, so that a busy machine doesn't lower
+/// the rate.
 constexpr std::chrono::milliseconds catch_up_max{250};
 
-/// What the system holds on the way: little, or it would be a fast network with a slow end. But
-/// more than a few segments, which have 64 KiB on loopback: else the system waits for room for a
-/// whole one.
+/// Limits the kernel's buffers, which would otherwise hide the low rate. They must still hold
+/// several 64 KiB loopback segments, or the kernel stalls waiting for space for a whole segment.
 void limit_socket_buffers(int socket) {
   constexpr int bytes = 512 << 10;
   ::setsockopt(socket, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);
@@ -71,7 +71,7 @@ void slow_relay::run() {
                                   }),
                    pairs_.end());
     }
-    std::this_thread::sleep_for(relay_interval); // Of the network, not of a test.
+    std::this_thread::sleep_for(relay_interval); // Paces the relay; not test synchronization.
   }
 }
 
@@ -95,8 +95,8 @@ bool slow_relay::relay(pair& sockets, int from, std::size_t& left) {
   while (left > 0) {
     pollfd to{sockets.ends[1 - from], POLLOUT, 0};
     if (::poll(&to, 1, 0) != 1)
-      return true; // It doesn't read.
-    // No more than the other end has room for: what was read has to be said.
+      return true; // The receiver isn't reading.
+    // Read only as much as the writable receiver can take, because the relay has no buffer.
     const auto got = ::recv(sockets.ends[from], buffer.data(), std::min<std::size_t>(left, 4'096),
                             MSG_DONTWAIT);
     if (got < 0)

@@ -1,4 +1,4 @@
-// A slow network, in user space: passes on what two ends say, so many bytes a second.
+// A bandwidth-limited TCP relay that simulates a slow network.
 #pragma once
 
 #include <atomic>
@@ -10,8 +10,8 @@
 
 namespace quorate::network {
 
-/// Listens on loopback, and makes a connection to `target` for each that it takes. The rate is that
-/// of each direction, for all connections together.
+/// Listens on loopback, and connects to `target` for each accepted connection. The rate limit
+/// applies per direction, across all connections.
 class slow_relay {
 public:
   slow_relay(std::string target, std::size_t bytes_per_second);
@@ -23,7 +23,7 @@ public:
   const std::string& address() const noexcept {
     return address_;
   }
-  /// From those who connected to it.
+  /// Returns the bytes relayed from the clients to the target.
   std::size_t bytes_to_target() const noexcept {
     return relayed_bytes_[0];
   }
@@ -33,12 +33,12 @@ public:
 
 private:
   struct pair {
-    int ends[2]; ///< Who connected, and the target.
+    int ends[2]; ///< The client's socket and the target's socket.
   };
 
   void run();
   void accept_one();
-  /// What may go that way now; false: one end has closed.
+  /// Relays up to `left` bytes in one direction. Returns false if either side has closed.
   bool relay(pair& sockets, int from, std::size_t& left);
 
   const std::string target_;

@@ -9,7 +9,7 @@
 
 namespace quorate::network {
 
-/// Throws where it has to return an error: the node that loads it ends by itself.
+/// Throws from `load` instead of returning an error, which halts the node.
 class throwing_store final : public storage::store {
 public:
   throwing_store() = default;

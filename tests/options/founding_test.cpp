@@ -1,4 +1,4 @@
-// What the options of a node say of a cluster that several found together.
+// Tests the options with which several nodes bootstrap a cluster together.
 #include "runtime/options/table.hpp"
 
 #include <gtest/gtest.h>

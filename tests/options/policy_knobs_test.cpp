@@ -1,4 +1,4 @@
-// The knobs one by one: by their names, as text.
+// Tests reading and writing policy settings by name, as text.
 #include "quorate/option_list.hpp"
 
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 namespace quorate {
 namespace {
 
-/// The sentence that turning one ends with; empty: it went well.
+/// Applies one setting, and returns the error message, or an empty string on success.
 std::string try_set(policy_change& change, const std::string& setting, const std::string& value) {
   const auto applied = turn(change, setting, value);
   return applied ? "" : applied.error().message;

@@ -22,7 +22,7 @@ descriptor make_listener(const std::string& address = "127.0.0.1:0") {
   return socket ? std::move(*socket) : descriptor{};
 }
 
-/// Begins to connect; the system completes that without anybody who accepts.
+/// Starts a connect, which the kernel completes without an `accept`.
 descriptor connect_to(const descriptor& to) {
   const auto address = parse_address(to_string(local_endpoint(to.get())));
   EXPECT_TRUE(address);
@@ -63,12 +63,12 @@ TEST(listening, reports_an_address_in_use) {
 
 TEST(listening, distinguishes_malformed_from_non_local_addresses) {
   EXPECT_EQ(listen_on("localhost").error().code, errc::invalid_argument);
-  EXPECT_EQ(listen_on("192.0.2.1:0").error().code, errc::address_unusable); // Of documents.
+  EXPECT_EQ(listen_on("192.0.2.1:0").error().code, errc::address_unusable); // Reserved by RFC 5737.
 }
 
 TEST(listening, has_a_large_backlog) {
   const auto listener = make_listener();
-  // The system's queue doesn't say how long it is: beyond it, connecting takes a second and more.
+  // The backlog size can't be queried, but connects beyond it would take a second or more.
   std::vector<descriptor> clients;
   for (int i = 0; i < 300; ++i)
     clients.push_back(connect_to(listener));

@@ -40,7 +40,7 @@ TEST(task_thread, runs_a_delayed_task_when_it_is_due) {
   const auto begin = std::chrono::steady_clock::now();
   subject.run_after(std::chrono::hours{1}, [] { ADD_FAILURE() << "an hour early"; });
   subject.run_after(milliseconds{20}, [&] { ran.set_value(std::chrono::steady_clock::now()); });
-  wait_for_tasks_of(subject); // Others don't wait for it.
+  wait_for_tasks_of(subject); // Delayed tasks don't block due tasks.
   EXPECT_GE(ran.get_future().get() - begin, milliseconds{20});
 }
 
@@ -55,7 +55,7 @@ TEST(task_thread, lets_tasks_add_others) {
   EXPECT_EQ(inner.get_future().get(), outer);
 }
 
-/// Whether it was stopped: then tasks are dropped at once.
+/// Returns whether the thread is stopped, and so drops new tasks immediately.
 bool drops_tasks(task_thread& subject) {
   auto kept = std::make_shared<int>();
   const std::weak_ptr<int> seen{kept};

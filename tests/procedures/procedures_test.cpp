@@ -1,4 +1,4 @@
-// Procedures as users write and call them, on clusters with real threads.
+// Tests procedures through the public API, on clusters with real threads.
 #include "quorate/quorate.hpp"
 #include "tests/actors/real_time.hpp"
 
@@ -123,9 +123,9 @@ TEST(a_procedure, attaches_keys_to_a_lease) {
   EXPECT_FALSE(*client.get("key"));
 }
 
-// -- what harms its own call only -----------------------------------------------------------------
+// -- failures that affect only their own call -----------------------------------------------------
 
-/// Follows keys that name each other, with a large frame for each.
+/// Recursively follows keys whose values name other keys, with a large stack frame per level.
 std::string follow_links(procedure_call& call,
                          const std::string& key) { // NOLINT(misc-no-recursion)
   volatile char frame[4'096] = {};
@@ -181,7 +181,7 @@ std::vector<failure_case> limit_violations() {
        try {
          call.put("", "x");
        } catch (...) {
-         return; // It has failed all the same.
+         return; // The call fails even though the exception is caught.
        }
      }),
      "key_empty"},

@@ -42,7 +42,7 @@ public:
     return std::string{store.find_content(key)->value.view()};
   }
 
-  /// The first poll of a worker, whose lease is granted here.
+  /// Grants a lease for a new worker, and returns the worker's first poll.
   kv::poll_request new_worker(const std::string& name, std::uint32_t free_slots) {
     kv::poll_request out;
     out.queue = "jobs";
@@ -53,13 +53,13 @@ public:
     execute(kv::lease_grant{out.lease, 10'000});
     return out;
   }
-  /// Returns the number under which `replies` gets the answer.
+  /// Sends the poll, and returns the key of its reply in `replies`.
   std::uint64_t send(kv::poll_request& poll) {
     ++poll.sequence;
     dispatcher_->poll(membership::request_token{++polls_}, poll, view());
     return polls_;
   }
-  /// Sends the poll, waits for its answer, and prepares the worker's next poll.
+  /// Sends the poll, waits for the reply, and prepares the worker's next poll.
   kv::poll_reply poll_and_wait(kv::poll_request& poll) {
     const auto number = send(poll);
     while (replies.count(number) == 0)
@@ -130,7 +130,7 @@ inline void report(kv::poll_request& poll, const kv::assigned_job& job, kv::atte
   --poll.held;
 }
 
-/// Separated by spaces.
+/// Returns the names of the assigned jobs, separated by spaces.
 inline std::string names_in(const kv::poll_reply& reply) {
   std::string out;
   for (const auto& job : reply.jobs)

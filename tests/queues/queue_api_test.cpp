@@ -1,5 +1,5 @@
-// Queues and schedules as their users have them, on a cluster in this process: there, each client
-// counts as a process of its own.
+// Tests the public queue and schedule API on an in-process cluster, where each client counts as a
+// separate process.
 #include "quorate/local_cluster.hpp"
 #include "quorate/queue.hpp"
 
@@ -154,7 +154,7 @@ TEST_F(queue_of_jobs, runs_due_jobs_in_priority_order) {
   ASSERT_TRUE(mails.add("later", "", {9, 500ms}));
   ASSERT_TRUE(mails.add("small", "", {1, {}}));
   ASSERT_TRUE(mails.add("large", "", {2, {}}));
-  std::this_thread::sleep_for(100ms); // Until the worker knows of them all.
+  std::this_thread::sleep_for(100ms); // Let the worker learn of all jobs.
   goes_on = true;
   ASSERT_TRUE(wait_until([&] { return count(job_state::done) == 4; }));
   const std::lock_guard guard{mutex};

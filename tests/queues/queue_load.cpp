@@ -1,10 +1,10 @@
-// A process that adds jobs to the queue `chaos` and does some, for the scripts beside this file:
+// A process that adds and runs jobs of the queue `chaos`, for the scripts in this directory:
 //
 //   queue_load --cluster ADDRESSES --name NAME    as a client of nodes elsewhere
 //   queue_load --name NAME --initial-nodes ...    with a node of its own
 //
-// It says `added NAME` for each job of which it knows that it was added. With `--witness` it does
-// nothing but look at the queue (queue_witness.hpp).
+// Prints `added NAME` for each acknowledged job. With `--witness`, it checks the queue's history
+// instead (queue_witness.hpp).
 #include "tests/queues/queue_witness.hpp"
 
 #include <quorate/node_options_description.hpp>
@@ -55,7 +55,8 @@ quorate::result<std::string> do_job(const quorate::job& job) {
   return std::to_string(job.token.value) + ' ' + std::to_string(job.attempt);
 }
 
-/// As long as that file is there. What isn't known to be added is added again, under its name.
+/// Adds jobs while the `--adds-while` file exists. An unacknowledged add is retried under the same
+/// name.
 void add_jobs(quorate::queue jobs, const std::string& producer, const po::variables_map& line,
               const std::atomic<bool>& ends) {
   const auto file = line["adds-while"].as<std::string>();
@@ -85,7 +86,7 @@ void add_jobs(quorate::queue jobs, const std::string& producer, const po::variab
   }
 }
 
-/// Jobs and a schedule are there for as long as that file is.
+/// Checks the queue's events, and keeps a schedule while `file` exists.
 int run_witness(quorate::client store, const std::string& file, const std::atomic<bool>& ends) {
   queue_witness witness{"chaos"};
   quorate::watch_options options;
@@ -115,7 +116,7 @@ int run_witness(quorate::client store, const std::string& file, const std::atomi
   return 0;
 }
 
-/// Until it is told to end.
+/// Runs until SIGTERM.
 int run_until_signal(const quorate::client& store, const std::string& name,
                      const po::variables_map& line, const sigset_t& all_signals) {
   std::atomic<bool> ends{false};
@@ -187,7 +188,7 @@ int run_with_node(const quorate::node_options& options, const po::variables_map&
 } // namespace
 
 int main(int argc, char** argv) {
-  // Before there are threads, which inherit it.
+  // Block the signal before any thread starts, so that all threads inherit the mask.
   sigset_t ends;
   sigemptyset(&ends);
   sigaddset(&ends, SIGTERM);

@@ -26,7 +26,7 @@ queue_witness::queue_witness(std::string queue)
   // nop
 }
 
-/// Keys of others lie between them.
+/// The range also covers unrelated keys between the two prefixes.
 quorate::key_range queue_witness::keys() const {
   return {claims_, quorate::prefix(jobs_).to};
 }
@@ -53,7 +53,7 @@ void queue_witness::record_event(const quorate::key_event& event) {
   } else if (!begins_with(key, jobs_)) {
     return;
   } else if (begins_with(key, jobs_ + "done/")) {
-    if (event.erased) // After ten minutes.
+    if (event.erased) // Results expire after ten minutes.
       return;
     current_write_.done[name] = event.now.value.substr(0, event.now.value.find(' '));
     if (!ever_done_.insert(name).second)

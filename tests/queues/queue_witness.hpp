@@ -1,5 +1,5 @@
-// What the store shows of a queue while its processes are killed and stopped: each change of its
-// keys is looked at, so nothing is missed that was repaired later.
+// Checks a queue while its processes are killed and paused. Inspects every change of its keys, so
+// that even temporary violations are found.
 #pragma once
 
 #include <quorate/watch.hpp>
@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-/// Says a line for each job that is done, `done NAME`, and one for each fault, `wrong ...`. Results
-/// have to begin with the token that the job had.
+/// Prints `done NAME` for each completed job and `wrong ...` for each violation. A job's result
+/// must start with its fencing token.
 ///
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class queue_witness {
 public:
   explicit queue_witness(std::string queue);
@@ -22,10 +22,10 @@ public:
   void on_update(const quorate::watch_update& update);
 
 private:
-  /// Of one write, by the job's name.
+  /// The changes of one write, by job name.
   struct changes {
     std::set<std::string> removed;
-    std::map<std::string, std::string> done; ///< With the token that its result names.
+    std::map<std::string, std::string> done; ///< Maps to the token in the job's result.
     std::map<std::string, std::string> claims_ended;
   };
 
@@ -40,5 +40,5 @@ private:
   std::vector<std::string> faults_;
 };
 
-/// By one write, so that lines of several threads don't mix.
+/// Prints a line with a single write, so that lines from different threads don't interleave.
 void print_report_line(const std::string& text);

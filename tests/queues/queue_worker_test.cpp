@@ -1,4 +1,4 @@
-// The worker against a dispatcher, and against a store that has none, as below feature level 5.
+// Tests the queue worker with a dispatcher, and without one, as below feature level 5.
 #include "runtime/client/queues/queue_worker.hpp"
 
 #include "runtime/kv/validation.hpp"

@@ -11,7 +11,7 @@ protected:
     record.due_ms += leader.wall_ms;
     leader.write({{}, {put(leader.keys.schedule(name), to_text(record))}, {}});
   }
-  /// Lets time pass beside a worker without a free slot, and returns the number of waiting jobs.
+  /// Advances time while a worker without free slots polls. Returns the number of waiting jobs.
   std::uint64_t jobs_after(std::uint64_t ms) {
     for (const auto until = leader.now_ms + ms; leader.now_ms < until;)
       leader.poll_and_wait(worker);

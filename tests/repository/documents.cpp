@@ -20,7 +20,7 @@ std::vector<std::string> words_of(const std::string& text) {
   return {std::istream_iterator<std::string>{in}, {}};
 }
 
-/// All that a pattern finds in a line: its first group.
+/// Returns the first capture group of every match in `line`.
 std::vector<std::string> matches_in(const std::string& line, const std::regex& pattern) {
   std::vector<std::string> all;
   for (std::sregex_iterator i{line.begin(), line.end(), pattern}, end; i != end; ++i)
@@ -30,7 +30,7 @@ std::vector<std::string> matches_in(const std::string& line, const std::regex& p
 
 // -- code spans -----------------------------------------------------------------------------------
 
-/// What follows `quorate`, if that is no verb.
+/// Returns the subcommand at `tokens[first]` if it doesn't exist, or else an empty string.
 std::string unknown_subcommand(const std::vector<std::string>& tokens, std::size_t first,
                                const tree_names& known) {
   static const std::regex plain{"[a-z]+"};
@@ -47,7 +47,7 @@ std::string unknown_subcommand(const std::vector<std::string>& tokens, std::size
   return fits ? std::string{} : verb;
 }
 
-/// As it stands, from the page's folder on, or the end of a longer path.
+/// Returns whether `name` exists relative to the root or to the page, or as the suffix of a path.
 bool is_file(const std::string& path, std::string name, const tree_names& known) {
   while (!name.empty() && name.back() == '/')
     name.pop_back();
@@ -61,7 +61,7 @@ bool is_file(const std::string& path, std::string name, const tree_names& known)
          || std::any_of(known.files.begin(), known.files.end(), is_end);
 }
 
-/// A source file, or a path that begins with a folder of the tree.
+/// Returns whether the token looks like a source file, or like a path in the source tree.
 bool names_a_file(const std::string& token, const tree_names& known) {
   static const std::regex source{R"([\w./-]+\.(hpp|cpp|md|pml|cmake|py))"};
   static const std::regex in_a_folder{R"(([\w.-]+)/[\w./-]*)"};
@@ -74,7 +74,7 @@ bool is_third_party_name(const std::string& token) {
   return starts_with(token, "std::") || starts_with(token, "caf::");
 }
 
-/// Why a word within a code span isn't what it looks like; empty: it is.
+/// Returns a message if the token names something that doesn't exist, or else an empty string.
 std::string check_token(const std::string& path, const std::string& token,
                         const tree_names& known) {
   static const std::regex option{R"(\[?(--[a-z][a-z0-9-]+).*)"};
@@ -163,7 +163,7 @@ findings check_named_pages(const std::string& path, std::string_view text,
     if (line.find("docs/") == std::string::npos)
       continue;
     for (const auto& name : matches_in(line, page)) {
-      const auto found = known.files.lower_bound(name); // A decision is named by its number.
+      const auto found = known.files.lower_bound(name); // An ADR is referenced by its number only.
       const bool is_there = found != known.files.end()
                             && (*found == name
                                 || (starts_with(name, "docs/adr/") && starts_with(*found, name)));

@@ -1,5 +1,5 @@
-// What the documents say of the tree: links, headings, names in code spans, and figures that are
-// repeated. Pure functions over a page's path and text.
+// Checks the documentation against the source tree: links, headings, names in code spans, and
+// repeated figures. Pure functions over a page's path and text.
 #pragma once
 
 #include "tests/repository/rules.hpp"
@@ -12,37 +12,40 @@
 
 namespace quorate::repository {
 
-/// What a code span may name.
+/// The names in the source tree that a code span may refer to.
 struct tree_names {
-  std::set<std::string> files;       ///< With their folders, which are here, too.
+  std::set<std::string> files;       ///< Paths of files and directories.
   std::set<std::string> identifiers; ///< Identifiers, also those within strings.
   std::set<std::string> members; ///< `scope::name`, where a class, enum or namespace declares it.
   std::set<std::string> options; ///< `--name`
-  std::set<std::string> subcommands; ///< Of the command: `node explain`.
+  std::set<std::string> subcommands; ///< Subcommands, such as `node explain`.
 };
 
-/// Adds what a file of the tree has. Of the pages, only those count that are generated from the
+/// Adds the names in one file to `into`. Markdown pages only count if they are generated from the
 /// code.
 void collect_names(const std::string& path, std::string_view text, tree_names& into);
 
-/// Files, folders, `scope::name`, options, verbs of the command, and identifiers with an underscore
-/// that stand in code spans or in lines of a shell are there.
+/// Checks that the paths, `scope::name`s, options, subcommands and snake_case identifiers in code
+/// spans and shell examples exist.
 findings check_code_spans(const std::string& path, std::string_view text, const tree_names& known);
 
-/// Pages that code names, as `docs/membership.md` or `docs/adr/0003`, are there.
+/// Checks that the pages that code refers to, such as `docs/membership.md` or `docs/adr/0003`,
+/// exist.
 findings check_named_pages(const std::string& path, std::string_view text, const tree_names& known);
 
-/// The anchors of a page's headings, as GitHub makes them.
+/// Returns the anchors of a page's headings, as GitHub generates them.
 std::set<std::string> anchors_of(std::string_view text);
 
-/// Links to `#anchor` lead to a heading. `read` has the text of another page, if there is one.
+/// Checks that each `#anchor` link matches a heading. `read` returns another page's text, if it
+/// exists.
 findings check_anchors(const std::string& path, std::string_view text,
                        const std::function<std::optional<std::string>(const std::string&)>& read);
 
-/// All numbers of a row of the table below `## Figures` stand in one line of `source`.
+/// Checks that the numbers of each table row under `## Performance` appear together in one line of
+/// `source`.
 findings check_figures(const std::string& path, std::string_view text, std::string_view source);
 
-/// Amounts of memory and numbers beyond a thousand that a table has stand in `source`, too.
+/// Checks that the memory sizes and numbers from 1,000 up in tables also appear in `source`.
 findings check_quantities(const std::string& path, std::string_view text, std::string_view source);
 
 } // namespace quorate::repository

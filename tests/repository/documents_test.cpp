@@ -1,4 +1,4 @@
-// Each rule about documents finds a planted wrong page, and leaves right ones alone.
+// Tests that each documentation check reports a faulty page, and accepts correct pages.
 #include "tests/repository/documents.hpp"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@ namespace {
 
 using message_list = std::vector<std::string>;
 
-/// A small tree: a class, an enum, a script, and the page of the command.
+/// Returns the names of a small tree with a class, an enum, a script and the command reference.
 tree_names small_tree() {
   tree_names known;
   collect_names("runtime/driver/driver.hpp",
@@ -55,7 +55,7 @@ TEST(code_spans, that_name_a_missing_file_are_found) {
 }
 
 TEST(code_spans, that_name_a_missing_function_are_found) {
-  // The type of an argument, and what is called, are no members.
+  // Parameter types and called functions aren't members.
   EXPECT_EQ(span_findings("`driver::hand_over`"), message_list{"no such name: driver::hand_over"});
   EXPECT_EQ(span_findings("`driver::other_function`"),
             message_list{"no such name: driver::other_function"});
@@ -114,7 +114,8 @@ TEST(figures, must_match_their_source) {
   };
   EXPECT_EQ(found("| puts of 64 | 51,755 | 5,449 us |"), 0U);
   EXPECT_EQ(found("| puts of 64 | 51,756 | 5,449 |"), 1U);
-  EXPECT_EQ(found("| puts of 64 | 51,755 | 7,438 |"), 1U); // Of two rows.
+  // The numbers come from two different rows.
+  EXPECT_EQ(found("| puts of 64 | 51,755 | 7,438 |"), 1U);
 }
 
 TEST(quantities, must_match_their_source) {

@@ -1,4 +1,4 @@
-// The documents as they are installed: no link leads out of them.
+// Tests that the installed documentation has no links to files that aren't installed.
 #include "tests/repository/documents.hpp"
 #include "tests/repository/tree.hpp"
 #include "tests/storage/temporary_directory.hpp"

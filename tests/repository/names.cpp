@@ -1,4 +1,4 @@
-// The names that the tree has, for `check_code_spans`.
+// Collects the names in the source tree, for `check_code_spans`.
 #include "tests/repository/documents.hpp"
 #include "tests/repository/text.hpp"
 
@@ -10,7 +10,8 @@ namespace quorate::repository {
 
 namespace {
 
-/// Identifiers and single characters; `::` and `->` are one token each, strings are none.
+/// Splits code into identifiers and single characters. `::` and `->` are one token each, and string
+/// literals are skipped.
 std::vector<std::string> tokens_of(std::string_view code) {
   std::vector<std::string> tokens;
   for (std::size_t i = 0; i < code.size();) {
@@ -89,13 +90,14 @@ private:
   }
 
   std::set<std::string>& members_;
-  std::vector<std::string> open_scopes_; ///< Empty: a function, an initializer.
-  std::string name_;                     ///< Of the type that is about to be opened.
+  /// The open scopes; functions and initializers have an empty name.
+  std::vector<std::string> open_scopes_;
+  std::string name_; ///< The name of the type whose body opens next.
   bool in_type_ = false;
   bool in_bases_ = false;
 };
 
-/// Their own tests hold these pages to the code.
+/// Returns whether the page is generated. Other tests keep these pages in sync with the code.
 bool is_generated(const std::string& path) {
   return path == "docs/command.md" || path == "docs/options.md" || path == "docs/metrics.md"
          || path == "docs/errors.md";
@@ -123,14 +125,14 @@ void collect_words(std::string_view text, tree_names& into) {
   }
 }
 
-/// Targets of CMake.
+/// Collects CMake target names with the prefix `quorate::`.
 void collect_targets(std::string_view text, std::set<std::string>& into) {
   constexpr std::string_view scope = "quorate::";
   for (auto at = text.find(scope); at != std::string_view::npos; at = text.find(scope, at + 1))
     into.emplace(text.substr(at, end_of_word(text, at + scope.size(), false) - at));
 }
 
-/// Of the form `## quorate node explain`.
+/// Collects subcommands from headings such as `## quorate node explain`.
 void collect_subcommands(std::string_view text, std::set<std::string>& into) {
   constexpr std::string_view heading = "## quorate ";
   for (const auto& line : lines_of(text))

@@ -1,4 +1,4 @@
-// Text as several of these rules read it.
+// Text helpers that the repository checks share.
 #pragma once
 
 #include <cctype>

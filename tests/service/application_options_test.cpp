@@ -1,4 +1,4 @@
-// Options of a service that is a node, too.
+// Tests the option parsing of a service that embeds a node.
 #include "service/application_options.hpp"
 
 #include <gtest/gtest.h>

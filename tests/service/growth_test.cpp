@@ -1,4 +1,4 @@
-// Whoever looks at a node leaves nothing in it.
+// Tests that the monitoring endpoints leak no memory.
 #include "tests/web/growth.hpp"
 
 #include "service/monitor.hpp"
@@ -11,7 +11,7 @@ namespace quorate::service {
 
 namespace {
 
-/// A connection that leaves anything leaves its buffer, or an object of some hundred bytes.
+/// The tolerated heap growth per request. A leak would cost a buffer or several hundred bytes.
 constexpr std::size_t growth_per_request_max = 200;
 
 struct monitor_memory : testing::Test {

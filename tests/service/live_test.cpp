@@ -1,4 +1,4 @@
-// What the live page is sent, and that it is served.
+// Tests the live dashboard's JSON state and its HTTP endpoints.
 #include "service/live/live_json.hpp"
 #include "service/live/page_addresses.hpp"
 #include "service/live/sample_history.hpp"

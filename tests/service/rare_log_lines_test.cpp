@@ -1,5 +1,4 @@
-// What stands in the log of a node that waits, and of requests that took long: all of it, and
-// little.
+// Tests that waits and slow requests are logged completely, but with few lines.
 #include "service/rare_log_lines.hpp"
 
 #include <gtest/gtest.h>
@@ -19,7 +18,7 @@ struct wait_logging : testing::Test {
   wait_log_filter lines{seconds{2}};
   wait_log_filter::clock::time_point now;
 
-  /// Looks once a second; how many lines that makes.
+  /// Samples once per second for `time`, and returns the number of lines logged.
   int count_lines(const error& reason, std::chrono::seconds time) {
     int count = 0;
     for (const auto end = now + time; now < end; now += seconds{1})

@@ -19,7 +19,7 @@ struct numbered_call {
   std::future<quorate::result<std::string>> reply;
 };
 
-/// By one write, so that lines of several threads don't mix.
+/// Prints with a single write, so that lines of different threads don't interleave.
 void write_line(const std::string& text) {
   std::fputs((text + '\n').c_str(), stdout);
   std::fflush(stdout);

@@ -1,11 +1,11 @@
-// Numbered calls under load, as `shard_worker` makes and handles them. Each says a line when it is
-// handled, with the token of the holder, and one when its caller has heard of it:
+// Generates and handles numbered shard calls for `shard_worker`. Prints one line when a call is
+// handled, with the owner's fencing token, and one when its caller gets the result:
 //
 //   handled key3 n1.4711 17 42
 //   answered key3 n1.4711 17
 //
-// Instead of `answered`, the name of the error. check_calls reads them. Whoever handles `ping` asks
-// for `pong` first, and the other way round.
+// A failed call prints the error's name instead of `answered`. check_calls reads these lines. The
+// handlers of `ping` and `pong` call each other.
 #pragma once
 
 #include <quorate/shards.hpp>
@@ -15,22 +15,22 @@
 #include <thread>
 #include <utility>
 
-/// Calls for several keys, some of each at the same time.
+/// Keeps several calls in flight for each of several keys.
 ///
 /// Thread safety: `handle` may be called from any thread.
 class call_load {
 public:
-  /// `caller`: another name for each process.
+  /// `caller` must be unique for each process.
   explicit call_load(std::string caller) : caller_(std::move(caller)) {
     // nop
   }
 
-  /// Answers after a while, in one of several ways.
+  /// Replies immediately or after a delay, depending on the call's number.
   void handle(quorate::incoming_call call) const;
 
-  /// `all` has to be there until it is drained.
+  /// Starts the load. `set` must stay alive until it is drained.
   void start(const quorate::shards& all);
-  /// Returns when each call has ended.
+  /// Stops the load, and waits for all calls to complete.
   void stop();
 
 private:

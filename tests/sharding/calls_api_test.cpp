@@ -1,5 +1,5 @@
-// Calls to whoever holds a shard, on a cluster in this process: there, each client counts as a
-// process of its own.
+// Tests calls to shard owners on an in-process cluster, where each client counts as a separate
+// process.
 #include "quorate/local_cluster.hpp"
 #include "quorate/shards.hpp"
 
@@ -34,7 +34,7 @@ protected:
     cluster_.emplace(std::move(*made));
   }
 
-  /// A process of its own.
+  /// Joins the set as a new process.
   shards join(std::function<void(incoming_call)> on_call, std::uint32_t weight = 1) {
     shards_options options;
     options.count = 12;
@@ -45,7 +45,7 @@ protected:
     return std::move(*joined);
   }
 
-  /// One that only asks.
+  /// Joins as a process that makes calls but owns no shards.
   shards join_as_caller() {
     return join({}, 0);
   }

@@ -1,4 +1,4 @@
-// What the holder of shards does with calls: which begin, which wait, and what their callers hear.
+// Tests how a shard's owner admits, queues, starts and completes calls.
 #include "runtime/client/sharding/calls/inbound_calls.hpp"
 
 #include "runtime/base/limits.hpp"
@@ -26,7 +26,7 @@ protected:
     calls_.begin(0, revision{70});
   }
 
-  /// A call for the only shard that may take a second.
+  /// Returns a call to the only shard, with a timeout of one second.
   static request call_for(std::string key, std::uint64_t round = 1) {
     request out;
     out.shards = "carts";
@@ -41,7 +41,7 @@ protected:
     calls_.received(by, wire::call_id{id}, std::move(what), now_ms);
   }
 
-  /// Takes all effects; `begun()`, `answers()` and `refusals()` say what they were.
+  /// Starts all ready calls, and stores the effects for the accessors below.
   void step(std::uint64_t now_ms = 0) {
     started_.clear();
     while (auto next = calls_.next_call(now_ms))
@@ -61,7 +61,7 @@ protected:
       out.push_back(each.message.id.value);
     return out;
   }
-  /// None: there was another number of answers than one.
+  /// Returns the error code of the only reply, or `malformed` unless there is exactly one.
   errc reply_code() const {
     if (last_.replies.size() != 1)
       return errc::malformed;
@@ -112,7 +112,7 @@ TEST_F(a_call_receiver, starts_the_next_call_early_when_the_key_is_unblocked) {
   step();
   const auto first = only_started_call();
   calls_.unblock_key(first);
-  calls_.unblock_key(first); // That lets one begin, not two.
+  calls_.unblock_key(first); // Idempotent: only one more call starts.
   step();
   const auto second = only_started_call();
   ASSERT_TRUE(second);
@@ -137,7 +137,7 @@ TEST_F(a_call_receiver, refuses_calls_for_shards_it_does_not_own) {
   EXPECT_TRUE(started_keys().empty());
 }
 
-/// Its user needs so long for the beginning that the shard is given up, or the lease ends.
+/// The shard is given up, or the lease expires, while `on_begin` is still running.
 TEST_F(a_call_receiver, refuses_calls_for_a_shard_lost_during_on_begin) {
   calls_.prepare(8, revision{80});
   calls_.lose(8);
@@ -205,13 +205,13 @@ TEST_F(a_call_receiver, withholds_the_reply_after_its_lease_expires) {
   EXPECT_EQ(reply_code(), errc::outcome_unknown);
 }
 
-/// Another process has had the shard since.
+/// Another process may have owned the shard between the two leases.
 TEST_F(a_call_receiver, withholds_the_reply_to_a_call_from_an_earlier_lease) {
   receive(ann, 1, call_for("a"));
   step();
   const auto running = only_started_call();
-  calls_.drain(0, stop_reason::rebalance, 5); // The shard moves, and waits for the call,
-  calls_.set_valid_until(0);                  // which the lease doesn't.
+  calls_.drain(0, stop_reason::rebalance, 5); // The hand-off waits for the call.
+  calls_.set_valid_until(0);                  // The lease expires meanwhile.
   calls_.set_valid_until(2 * lease_end_ms);
   step();
   EXPECT_EQ(reply_code(), errc::outcome_unknown);

@@ -1,5 +1,4 @@
-// What processes of all builds and languages agree on: these texts and numbers never change within
-// a format.
+// Pins the key formats and hashes that all releases and client languages must agree on.
 #include "runtime/client/sharding/keys.hpp"
 
 #include "runtime/base/shard_of.hpp"

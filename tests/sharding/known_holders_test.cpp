@@ -1,4 +1,4 @@
-// Who has which shard, as somebody who only reads the keys sees it.
+// Tests how shard owners are derived from a set's keys.
 #include "runtime/client/sharding/known_holders.hpp"
 
 #include <gtest/gtest.h>

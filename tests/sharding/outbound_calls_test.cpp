@@ -1,5 +1,4 @@
-// What a process does with the calls of its users: when and to whom they are sent, and how they
-// end.
+// Tests the routing, ordering and completion of outgoing shard calls.
 #include "runtime/client/sharding/calls/outbound_calls.hpp"
 
 #include "runtime/base/limits.hpp"
@@ -22,7 +21,7 @@ protected:
   const error closed_error_ = make_error(errc::unreachable, "The other end has closed it.");
   const error refused_ = make_error(errc::unreachable, "Another process holds it.");
 
-  /// Asks for shard 7.
+  /// Starts a call to shard 7.
   wire::call_id start(std::uint64_t until_ms = 1'000, std::uint64_t now_ms = 0,
                       std::optional<origin> from = {}) {
     const auto out = calls_.start({7, "key", "input", until_ms, std::move(from)}, now_ms);
@@ -136,7 +135,7 @@ TEST_F(a_caller, sends_a_refused_round_again_in_order) {
     EXPECT_EQ(each.message.content.round, 2U);
 }
 
-/// Whoever was refused first may be late, and then nobody in front waits for the others.
+/// Order must be preserved even if the first refused call expires while later calls are in flight.
 TEST_F(a_caller, keeps_order_when_the_first_refused_call_expires) {
   connect(n2_);
   const auto first = start(50);
@@ -174,7 +173,7 @@ TEST_F(a_caller, distinguishes_sent_and_unsent_calls_on_timeout) {
   EXPECT_EQ(outcomes_.at(waiting_one), errc::deadline_exceeded);
 }
 
-/// The process stood still, and hears of the holder before it looks at the clock.
+/// After a process pause, the owner's update arrives before the next tick.
 TEST_F(a_caller, does_not_send_an_expired_call) {
   const auto call = start(50);
   const auto patient = start(500);

@@ -1,4 +1,4 @@
-// Who should have which shard, and how many of them move for it.
+// Tests the balance of shard assignments, and how many shards move.
 #include "runtime/client/sharding/plan.hpp"
 
 #include "runtime/base/random.hpp"
@@ -14,7 +14,7 @@
 namespace quorate::sharding {
 namespace {
 
-/// Processes that take and give back at once what the plan says.
+/// A model of a shard set whose members follow the plan immediately.
 class shard_set_model {
 public:
   explicit shard_set_model(std::size_t shards) : moves_(shards, 0) {
@@ -66,7 +66,7 @@ public:
 
 private:
   plan_input input_;
-  std::vector<std::size_t> moves_; ///< Of each shard.
+  std::vector<std::size_t> moves_; ///< The number of moves of each shard.
   std::uint64_t now_ = 0;
 };
 
@@ -103,7 +103,7 @@ TEST(a_plan, moves_only_the_shards_of_a_leaving_process) {
   EXPECT_EQ(model.settle(), had);
 }
 
-/// In any order, with each newcomer behind or before the one that it replaces.
+/// Restarts in random order. A replacement joins either before or after the old process leaves.
 TEST(a_plan, moves_each_shard_twice_at_most_in_a_rolling_restart) {
   for (std::uint64_t seed = 0; seed < 1'000; ++seed) {
     base::random rng{seed};

@@ -1,4 +1,4 @@
-// Calls that a process makes to itself, as one of those that share shards.
+// Tests calls from a process to its own shards.
 #include "runtime/client/sharding/calls/shard_calls.hpp"
 
 #include <gtest/gtest.h>
@@ -43,7 +43,7 @@ TEST_F(a_local_shard_call, needs_no_connection) {
   EXPECT_EQ(effects.completed.front().outcome->view(), "done");
 }
 
-/// The log says that it holds the shard before its user has begun it.
+/// The store shows the process as owner before its `on_begin` has returned.
 TEST_F(a_local_shard_call, waits_until_on_begin_has_returned) {
   start("a");
   start("a");

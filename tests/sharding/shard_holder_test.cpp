@@ -1,4 +1,4 @@
-// When a process gives a shard back, step by step.
+// Tests when a process releases a shard.
 #include "runtime/client/sharding/shard_holder.hpp"
 
 #include "runtime/kv/store.hpp"
@@ -22,7 +22,7 @@ protected:
     store_.begin_history();
     store_.execute(kv::change{kv::lease_grant{lease_id{5}, 100'000}});
     owner_.on_lease(lease_id{5}, name_state::registered, 0);
-    serve_requests(0); // It joins.
+    serve_requests(0); // Joins the set.
   }
 
   static shard_options options() {
@@ -32,7 +32,7 @@ protected:
     return out;
   }
 
-  /// The request that is sent now. Its answer may come later.
+  /// Executes the next request, and returns its reply without delivering it.
   std::optional<store_response> execute_next(std::uint64_t now_ms) {
     auto wanted = owner_.next_request(now_ms);
     if (!wanted)
@@ -71,7 +71,7 @@ TEST_F(a_shard_owner, releases_a_shard_whose_callback_times_out) {
   EXPECT_FALSE(is_held(0));
 }
 
-/// The process stood still, and hears late that its callback has returned.
+/// After a process pause, the callback's timeout fires before its return is reported.
 TEST_F(a_shard_owner, waits_for_on_end_even_if_on_begin_timed_out) {
   assign(0, 0);
   serve_requests(0);

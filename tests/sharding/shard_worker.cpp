@@ -1,10 +1,10 @@
-// A process that shares work, for the scripts beside this file:
+// A process that joins a shard set, for the test scripts in this directory:
 //
 //   shard_worker --cluster ADDRESSES --name NAME    as a client of nodes elsewhere
 //   shard_worker --name NAME --initial-nodes ...    with a node of its own
 //
-// It says a line for each shard that begins and ends, with the time in milliseconds, and one for
-// each write that the store refuses:
+// Prints a line, with the time in milliseconds, when a shard starts or stops, and when the store
+// refuses a fenced write:
 //
 //   1766394000123 begins 7 4711
 #include "tests/sharding/call_load.hpp"
@@ -31,7 +31,7 @@ namespace {
 namespace po = boost::program_options;
 using namespace std::chrono_literals;
 
-/// By one write, so that lines of several threads don't mix.
+/// Prints with a single write, so that lines of different threads don't interleave.
 void print_event(const std::string& event, const quorate::shard& shard) {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   const auto line = std::to_string(
@@ -47,7 +47,7 @@ int fail(const quorate::error& why) {
   return 1;
 }
 
-/// What this process has, by what callbacks say.
+/// The shards that this process owns, according to its callbacks.
 class known_shards {
 public:
   void add(const quorate::shard& x) {
@@ -70,8 +70,8 @@ private:
   std::map<std::uint32_t, quorate::shard> shards_;
 };
 
-/// Writes for what the process had a moment ago, as slow services do. So there is always a write to
-/// come that a pause makes too late.
+/// Keeps writing for the shards that the process owned a moment ago, as a slow service would. Any
+/// long pause therefore causes a write with a stale fencing token.
 void write_late(quorate::client store, const known_shards& owned,
                 const std::atomic<bool>& stop_signal) {
   for (auto former = owned.snapshot(); !stop_signal;) {
@@ -87,7 +87,7 @@ void write_late(quorate::client store, const known_shards& owned,
   }
 }
 
-/// Makes one call, and says what comes of it.
+/// Makes one call, and prints the result.
 int call_once(const quorate::shards& all, const std::string& key) {
   const auto answer = all.call(key, key + " asks 1", 20s);
   if (!answer)
@@ -96,7 +96,7 @@ int call_once(const quorate::shards& all, const std::string& key) {
   return 0;
 }
 
-/// Until it is told to end.
+/// Joins the shard set, and runs until SIGTERM.
 int run_worker(const quorate::client& store, const std::string& name, const po::variables_map& line,
                const sigset_t& stop_signal) {
   known_shards owned;
@@ -106,7 +106,7 @@ int run_worker(const quorate::client& store, const std::string& name, const po::
   options.patience = std::chrono::milliseconds{line["patience-ms"].as<std::uint32_t>()};
   const bool dies = line.count("dies") > 0;
   const bool hangs = line.count("hangs") > 0;
-  std::mutex dying; // Shards begin on several threads, and each life is to leave one line.
+  std::mutex dying; // Shards start concurrently, but a crashing process must print only one line.
   const auto begin = [&](const quorate::shard& x) {
     const auto alone = dies ? std::unique_lock{dying} : std::unique_lock<std::mutex>{};
     owned.add(x);
@@ -171,7 +171,7 @@ int run_with_node(const quorate::node_options& options, const po::variables_map&
 } // namespace
 
 int main(int argc, char** argv) {
-  // Before there are threads, which inherit it.
+  // Block SIGTERM before any thread starts, so that all threads inherit the mask.
   sigset_t stop_signal;
   sigemptyset(&stop_signal);
   sigaddset(&stop_signal, SIGTERM);

@@ -1,5 +1,5 @@
-// Presence and shards as their users have them, on a cluster in this process: there, each client
-// counts as a process of its own.
+// Tests the public API of presence and shards on an in-process cluster, where each client counts as
+// a separate process.
 #include "quorate/local_cluster.hpp"
 #include "quorate/presence.hpp"
 #include "quorate/shards.hpp"
@@ -24,7 +24,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Who works on which shard, by what callbacks say.
+/// Tracks each shard's owner from the callbacks, and records violations.
 class ledger {
 public:
   shard_callbacks callbacks_of(int process) {
@@ -32,7 +32,7 @@ public:
             [this, process](const shard& x) { on_end(process, x); }};
   }
 
-  /// Waits until each process has as many.
+  /// Waits until each process owns the given number of shards.
   bool wait_for(const std::map<int, std::size_t>& wanted) {
     std::unique_lock lock{mutex_};
     return changed_.wait_for(lock, 30s, [&] {
@@ -42,7 +42,7 @@ public:
       return now == wanted;
     });
   }
-  /// What was wrong, if anything was.
+  /// Returns the recorded violations.
   std::vector<std::string> faults() {
     const std::lock_guard guard{mutex_};
     return faults_;
@@ -89,7 +89,7 @@ protected:
     cluster_.emplace(std::move(*made));
   }
 
-  /// A process of its own.
+  /// Joins the set as a new process.
   shards join(int process, shards_options set_options = {}) {
     set_options.count = 12;
     set_options.value = "at " + std::to_string(process);
@@ -170,7 +170,7 @@ TEST_F(processes, join_once) {
   EXPECT_TRUE(shards::join(client, "jobs", {}));
 }
 
-/// Without a majority nobody can say that it has left.
+/// Without a quorum, the process can't record that it has left.
 TEST(a_process, rejoins_a_set_that_it_failed_to_leave) {
   local_cluster_options options;
   options.nodes = 1;

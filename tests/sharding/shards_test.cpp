@@ -1,4 +1,4 @@
-// What becomes of shards when processes come, go, die, stand still and are cut off.
+// Tests shard ownership when processes join, leave, crash, pause or are partitioned.
 #include "tests/base/seeds.hpp"
 #include "tests/sharding/world.hpp"
 
@@ -52,7 +52,7 @@ TEST_F(some_processes, take_over_released_shards_within_milliseconds) {
   EXPECT_TRUE(world_.run_until([this] { return world_.process_named("p2").is_drained(); }, 100));
 }
 
-/// One of them plans.
+/// One of the three is the coordinator.
 TEST(three_processes, hand_off_quickly_even_from_the_coordinator) {
   for (const auto* name : {"p1", "p2", "p3"}) {
     world sim{1, {}};
@@ -145,7 +145,7 @@ TEST_F(some_processes, refuse_a_process_with_a_different_shard_count) {
             "requests 8. All processes need the same count; to change it, stop all of them first.");
 }
 
-/// What the others do for it doesn't grow with them.
+/// The cost of a join doesn't grow with the number of members.
 TEST(a_thousand_processes, admit_another_process_at_constant_cost) {
   world_options options;
   options.shards = 4'096;
@@ -169,13 +169,13 @@ TEST(a_thousand_processes, admit_another_process_at_constant_cost) {
   RecordProperty("bytes", std::to_string(sim.bytes() - sent));
 }
 
-/// The next request of a process without others.
+/// Takes the entry's next request, and returns an error as its reply.
 store_response refuse_next_request(process_entry& x, errc code) {
   EXPECT_TRUE(x.next_request(0));
   return make_error(code);
 }
 
-/// With thousands of processes, all of them take their shards while one plans.
+/// Planning again for every claim would be too expensive with thousands of processes.
 TEST(a_plan, is_not_recomputed_when_a_shard_is_claimed) {
   using change = client_side::range_cache::change;
   const shard_keys keys{"jobs"};
@@ -227,7 +227,7 @@ TEST(a_process_without_a_lease, has_no_timer_left_after_a_failed_request) {
   EXPECT_EQ(holder.due_ms(), never);
 }
 
-/// Everything at once, and then peace: then each shard has one holder again.
+/// Injects random faults, then stops them and expects each shard to have one owner again.
 TEST(shards, converge_to_one_owner_after_random_faults) {
   for (std::uint64_t seed = 1; seed <= base::scaled(500); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
@@ -258,7 +258,7 @@ TEST(shards, converge_to_one_owner_after_random_faults) {
     sim.start("last");
     sim.stop_faults();
     EXPECT_TRUE(sim.run_until([&sim] { return sim.is_settled(); }, 1'000'000)) << sim.keys();
-    sim.run_for(20'000); // Whoever stands still loses its lease first.
+    sim.run_for(20'000); // Let the leases of paused processes expire.
     const auto before = sim.shard_starts();
     sim.run_for(100'000);
     EXPECT_TRUE(sim.is_settled()) << sim.keys();

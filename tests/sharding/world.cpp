@@ -95,8 +95,8 @@ void process::run_effects() {
                   [](process& x) { x.wake(); });
 }
 
-/// An answer that never comes is an unknown outcome in the end. The request may have been executed,
-/// at once or just before the next one.
+/// Sends a request. A lost reply times out as `outcome_unknown`, and the request may or may not
+/// have been executed.
 void process::send(const request& sent, const reply_handler& then) {
   ++requests_;
   ++world_.requests_;
@@ -180,7 +180,8 @@ void world::schedule(std::uint64_t delay_us, std::function<void()> action) {
   events_.emplace(now_us_ + delay_us, std::move(action));
 }
 
-/// Unless the process has ended by then. One that stands still does it as soon as it goes on.
+/// Schedules an action for a process. It is dropped if the process has died, and delayed while it
+/// is paused.
 void world::schedule(const process& target, std::uint64_t delay_us,
                      std::function<void(process&)> action) {
   auto* receiver = const_cast<process*>(&target);
@@ -240,7 +241,7 @@ void world::expire_leases() {
   store_.execute(over);
 }
 
-/// Events reach a process in their order.
+/// Delivers watch events to each process in order.
 void world::deliver_watch_events() {
   watches_.scan(store_);
   for (auto& notification : watches_.take_updates()) {
@@ -281,8 +282,8 @@ std::optional<std::uint64_t> world::run_until(const std::function<bool()>& condi
   const auto until_us = now_us_ + timeout_ms * 1'000;
   auto next_check_us = now_us_;
   while (!condition()) {
-    next_check_us = std::max(next_check_us, now_us_ / 10'000 * 10'000 + 10'000); // The leader looks
-                                                                                 // at leases.
+    // The leader's next lease check.
+    next_check_us = std::max(next_check_us, now_us_ / 10'000 * 10'000 + 10'000);
     const auto next = events_.begin();
     const bool has_event = next != events_.end() && next->first < next_check_us;
     now_us_ = std::max(now_us_, has_event ? next->first : next_check_us);
@@ -325,7 +326,8 @@ bool world::is_settled() const {
   return begun == options_.shards && most - least <= 1;
 }
 
-/// Whoever else still works on the shard has lost it: its lease is over, or it was too slow.
+/// Checks that any other process still running the shard has lost it, by lease expiry or a callback
+/// timeout.
 void world::check_begin(const process& owner, std::uint32_t number, revision token) {
   ++shard_starts_;
   EXPECT_GT(token, newest_tokens_[number]) << "tokens rise";

@@ -1,7 +1,7 @@
-// Processes that share shards, on one real store: a seed draws delays, lost answers and faults, and
-// every call of a user is checked. The cluster itself doesn't fail here; the simulator plays that.
+// Simulates the processes of a shard set on one real store, with seeded delays, lost replies and
+// faults, and checks every user callback. Cluster failures are covered by the main simulator.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "runtime/base/random.hpp"
@@ -24,35 +24,35 @@ namespace quorate::sharding {
 /// How callbacks behave.
 struct callback_faults {
   std::uint64_t call_ms_max = 5;
-  std::uint64_t hang_percent = 0; ///< They return after `patience_ms` only.
+  std::uint64_t hang_percent = 0; ///< Callbacks that exceed their timeout.
   std::uint64_t fail_percent = 0;
 };
 
 struct world_options {
   std::uint32_t shards = 16;
   std::uint64_t ttl_ms = 3'000;
-  std::uint64_t lost_percent = 0; ///< Answers that never come.
+  std::uint64_t lost_percent = 0; ///< The share of replies that are lost.
   callback_faults users;
 };
 
 class world;
 
-/// What a user was told of a shard.
+/// A shard for which `on_begin` was called.
 struct running_shard {
   revision token{};
-  lease_id lease{}; ///< On which it hangs.
+  lease_id lease{}; ///< The lease under which the shard was claimed.
 };
 
-/// A process from its start to its end.
+/// One incarnation of a simulated process.
 class process {
 public:
   process(world& sim, std::string name, std::uint32_t weight);
 
-  /// Returns when everything that it had is given back, or the time is over.
+  /// Starts to release all shards.
   void drain();
-  /// It does nothing for so long; what arrives waits.
+  /// Pauses the process. Its events are delayed until it resumes.
   void freeze(std::uint64_t for_ms);
-  /// Nothing leaves and nothing arrives for so long.
+  /// Partitions the process from the store for the given time.
   void partition(std::uint64_t for_ms);
   /// Whether all of its callbacks throw.
   void set_broken(bool is_broken) noexcept {
@@ -115,7 +115,7 @@ public:
   world(std::uint64_t seed, world_options options);
 
   process& start(const std::string& name, std::uint32_t weight = 1);
-  /// At once, without a word to anybody.
+  /// Kills the process without a graceful shutdown.
   void kill(const std::string& name);
   bool has(const std::string& name) const {
     return processes_.count(name) != 0;
@@ -125,21 +125,21 @@ public:
   }
   std::vector<std::string> names() const;
 
-  /// From now on no answer is lost, and no callback hangs or fails.
+  /// Stops injecting lost replies and callback faults.
   void stop_faults() noexcept {
     options_.lost_percent = options_.users.hang_percent = options_.users.fail_percent = 0;
   }
-  /// All keys with their values, for whoever reads about a failure.
+  /// Dumps all keys and values, for failure messages.
   std::string keys() const;
 
   /// Changes the store as an operator does.
   void write(kv::txn_step step);
 
   void run_for(std::uint64_t ms);
-  /// Returns how long it took; nothing if it didn't come true in time.
+  /// Runs until `condition` holds. Returns the elapsed time, or nullopt on timeout.
   std::optional<std::uint64_t> run_until(const std::function<bool()>& condition,
                                          std::uint64_t timeout_ms);
-  /// Whether each shard is worked on by one process, and all have their part.
+  /// Returns whether all shards are running and evenly distributed.
   bool is_settled() const;
 
   std::uint64_t now_ms() const noexcept {
@@ -151,11 +151,11 @@ public:
   kv::store& store() noexcept {
     return store_;
   }
-  /// How often users were told that a shard begins.
+  /// Returns the total number of `on_begin` calls.
   std::size_t shard_starts() const noexcept {
     return shard_starts_;
   }
-  /// Of all processes that have ever been: requests, answers and events, as they are encoded.
+  /// Returns the encoded size of all requests, replies and events so far.
   std::size_t bytes() const noexcept {
     return bytes_;
   }
@@ -179,12 +179,13 @@ private:
   base::random rng_;
   kv::store store_;
   kv::watches watches_;
-  std::map<lease_id, std::uint64_t> leases_; ///< Until when, as the leader counts.
+  std::map<lease_id, std::uint64_t> leases_; ///< The expiry times at the leader.
   std::map<std::string, std::unique_ptr<process>> processes_;
   std::vector<std::unique_ptr<process>> dead_processes_;
   std::multimap<std::uint64_t, std::function<void()>> events_;
   std::map<kv::watcher_id, process*> watchers_;
-  std::map<kv::watcher_id, std::uint64_t> last_delivery_us_; ///< Events arrive in order.
+  /// Keeps each watcher's events in order.
+  std::map<kv::watcher_id, std::uint64_t> last_delivery_us_;
   std::map<std::uint32_t, revision> newest_tokens_;
   std::uint64_t now_us_ = 1'000'000;
   std::uint64_t last_watcher_ = 0;

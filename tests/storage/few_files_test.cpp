@@ -1,4 +1,4 @@
-// The real storage in a process that may open no more files for a while.
+// Tests the RocksDB storage while the process is temporarily out of file descriptors.
 #include "quorate/testing/storage_batches.hpp"
 #include "storage/rocksdb/store.hpp"
 #include "tests/storage/simulated_files.hpp"
@@ -23,7 +23,7 @@ using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 using testing::HasSubstr;
 
-/// Opens no file while `problem` is an errno. What is open stays so.
+/// Fails every open while `open_errno` is nonzero. Open files keep working.
 class limited_files final : public rocksdb::FileSystemWrapper {
 public:
   using FileSystemWrapper::FileSystemWrapper;
@@ -93,7 +93,7 @@ public:
     EXPECT_TRUE(store->write(batch(++sequence).identity("n1", ++boots).state(1)));
     return found ? *found : recovered{};
   }
-  /// One entry of 16 KiB.
+  /// Appends and syncs one 16 KiB entry.
   result<write_sequence> append() {
     const auto accepted = store->write(
       batch(++sequence).entry(entry_at(++entries, 1, std::string(16'384, 'x'))));

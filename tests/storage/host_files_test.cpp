@@ -1,4 +1,4 @@
-// What the system's own files are to a node: whose, how locked, and how many more there may be.
+// Tests free space, locking and file ownership on the real file system.
 #include "storage/rocksdb/host_files.hpp"
 
 #include "tests/storage/on_disk.hpp"
@@ -23,14 +23,14 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// -- room -----------------------------------------------------------------------------------------
+// -- free space -----------------------------------------------------------------------------------
 
 struct statvfs full_for_users() {
   struct statvfs out {};
-  out.f_bsize = 1 << 20; // What it likes to be asked for at once.
+  out.f_bsize = 1 << 20; // The preferred I/O size.
   out.f_frsize = 4'096;
   out.f_blocks = 1'000;
-  out.f_bfree = 50; // Kept for the superuser.
+  out.f_bfree = 50; // Reserved for root.
   return out;
 }
 
@@ -53,7 +53,7 @@ TEST_F(on_disk, the_engine_reports_the_space_available_to_unprivileged_users) {
   const auto wanted = static_cast<double>(found.f_bavail) * static_cast<double>(found.f_frsize);
   const auto reported = (*engine)->free_bytes();
   ASSERT_TRUE(reported);
-  constexpr double tolerance = 2e9; // That are written meanwhile, or removed.
+  constexpr double tolerance = 2e9; // Allows for other processes' disk activity.
   EXPECT_NEAR(static_cast<double>(*reported), wanted, tolerance);
 }
 
@@ -73,7 +73,7 @@ TEST_F(on_disk, the_directory_lock_applies_under_every_path) {
   sync();
 }
 
-/// As a process of any build asks: for a lock of the process.
+/// Tries a classic POSIX lock from a child process, as any release might.
 bool another_process_can_lock(const std::string& file) {
   const auto child = ::fork();
   if (child == 0) {
@@ -98,7 +98,7 @@ TEST_F(on_disk, a_lock_survives_closing_another_descriptor_of_its_file) {
   EXPECT_TRUE(another_process_can_lock(path("lock")));
 }
 
-// -- whose the files are ---------------------------------------------------------------------------
+// -- file ownership -------------------------------------------------------------------------------
 
 class with_default_umask : public on_disk {
 public:
@@ -145,7 +145,7 @@ TEST_F(with_default_umask, world_access_is_removed_but_group_only_access_is_kept
     }
 }
 
-/// Notes which directories are synced, and what is in them then.
+/// Records each directory sync, with the directory's entries at that time.
 class sync_recording_files final : public rocksdb::FileSystemWrapper {
 public:
   struct sync_record {
@@ -195,7 +195,7 @@ private:
   };
 };
 
-// Else a power failure could take all that was promised with the name of a directory.
+// Otherwise a power failure could lose a directory entry, and all acknowledged data under it.
 TEST_F(on_disk, new_directories_are_synced_on_open) {
   const auto noting = std::make_shared<sync_recording_files>(directory);
   rocksdb_engine::settings options;
@@ -214,7 +214,7 @@ TEST_F(on_disk, new_directories_are_synced_on_open) {
 
 constexpr uid_t service_uid = 4'711;
 
-/// Its group may read all of it.
+/// Gives the directory tree to the service user, with read access for its group.
 void give_to_service(const std::string& directory) {
   const auto give = [](const std::string& path, bool is_directory) {
     ASSERT_EQ(::lchown(path.c_str(), service_uid, service_uid), 0);
@@ -225,7 +225,7 @@ void give_to_service(const std::string& directory) {
   give(directory, true);
 }
 
-/// Whoever may read a file, may look into a directory.
+/// Returns only the read bits, which are comparable between files and directories.
 unsigned read_bits_of(const struct stat& x) {
   return x.st_mode & 0444U;
 }
@@ -250,7 +250,7 @@ public:
   void TearDown() override {
     ::umask(saved_umask_);
   }
-  /// Everything that a life can make, under a mask that locks others out.
+  /// Creates every kind of storage file, under a restrictive umask.
   void create_all_files() {
     ::umask(077);
     open();
@@ -275,7 +275,7 @@ TEST_F(as_root, new_files_belong_to_the_owner_of_the_data) {
   expect_owned_by_service(directory);
 }
 
-// A volume belongs to whoever mounted it, and its service gets in by its group.
+// A volume often belongs to the user who mounted it, and the service has only group access.
 TEST_F(as_root, files_keep_their_owner_in_a_root_owned_directory) {
   write_log(3);
   give_to_service(directory);
@@ -295,7 +295,7 @@ TEST_F(as_root, a_new_node_gives_its_files_to_the_directory_owner) {
   expect_owned_by_service(directory, 0400);
 }
 
-/// As the service, in a process of its own: a snapshot over the file of one that root has left.
+/// Runs in a child process as the service user, and overwrites snapshot files owned by root.
 void take_snapshots_as_service(on_disk& on) {
   if (::setgid(service_uid) != 0 || ::setuid(service_uid) != 0)
     std::_Exit(2);
@@ -309,7 +309,7 @@ void take_snapshots_as_service(on_disk& on) {
 }
 
 TEST_F(as_root, the_next_snapshot_replaces_a_root_owned_file) {
-  testing::FLAGS_gtest_death_test_style = "threadsafe"; // The engine's threads don't come along.
+  testing::FLAGS_gtest_death_test_style = "threadsafe"; // Engine threads don't survive a fork.
   write_log(9);
   open();
   write(batch(1).image(2, 1, false));

@@ -1,4 +1,4 @@
-// Files of a data directory that are gone, and files that are there and can't be read now.
+// Tests data directories with missing or temporarily unreadable files.
 #include "runtime/storage/records.hpp"
 #include "tests/storage/on_disk.hpp"
 
@@ -15,7 +15,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// There, and not to be opened, whoever asks: a link to itself.
+/// Temporarily replaces a file with a symlink loop, which not even root can open.
 class unopenable_file {
 public:
   explicit unopenable_file(std::string path) : path_(std::move(path)) {
@@ -33,7 +33,7 @@ private:
   std::string path_;
 };
 
-/// A log that begins behind a snapshot.
+/// A storage whose log starts after a snapshot.
 class with_a_snapshot : public on_disk {
 public:
   void SetUp() override {
@@ -69,7 +69,7 @@ TEST_F(with_a_snapshot, a_missing_snapshot_file_is_reported_as_data_loss) {
 }
 
 TEST_F(with_a_snapshot, a_table_of_a_newer_rocksdb_is_not_reported_as_corrupt) {
-  expect_intact(); // Opening turns the engine's log into a table file.
+  expect_intact(); // Opening flushes the WAL to an SST file.
   // A footer ends with the format version in four bytes, and a magic number in eight.
   const auto replace_version = [this](char expected, char replacement) {
     int tables = 0;
@@ -89,9 +89,9 @@ TEST_F(with_a_snapshot, a_table_of_a_newer_rocksdb_is_not_reported_as_corrupt) {
   expect_intact();
 }
 
-// -- logs of the engine that are gone --------------------------------------------------------------
+// -- missing WAL files ----------------------------------------------------------------------------
 
-/// The engine without what a node's storage adds to it, which leaves its logs where they are.
+/// Opens the RocksDB database directly, without flushing, so that its WAL files remain.
 std::unique_ptr<rocksdb::DB> open_raw_database(const std::string& path) {
   rocksdb::Options options;
   options.avoid_flush_during_recovery = true;
@@ -111,7 +111,7 @@ std::uint64_t stored_checksum(rocksdb::DB& table, std::string_view key) {
   return table.Get({}, slice(key), &record).ok() ? checksum_of(record) : 0;
 }
 
-/// As the storage would write it, into a log of its own.
+/// Writes entries in the storage's format into a new WAL file.
 void write_raw_batch(const std::string& directory, const std::vector<raft::entry>& entries,
                      std::uint64_t number) {
   const auto table = open_raw_database(directory);
@@ -132,7 +132,8 @@ void write_raw_batch(const std::string& directory, const std::vector<raft::entry
 
 class with_several_wal_files : public on_disk {
 public:
-  /// Entries 5 to 7 are written anew in one log, and the next one in another. Returns the first.
+  /// Overwrites entries 5 to 7 in one WAL file, and writes entry 8 to another. Returns the first
+  /// file's path.
   std::string overwrite_entries() {
     open();
     write(batch(1).identity("n", 1).state(2));
@@ -140,7 +141,7 @@ public:
       write(batch(i + 1).entry(entry_at(i, 1, "old")));
     sync();
     store.abandon();
-    open(); // All of that goes to a table file.
+    open(); // Flushes these entries to an SST file.
     write(batch(1).truncate_from(5).entries(5, 7, 2));
     sync();
     store.abandon();
@@ -169,9 +170,9 @@ TEST_F(with_several_wal_files, a_missing_file_is_reported_as_corruption_on_every
   EXPECT_EQ(found.damage.code, errc::storage_corrupt);
 }
 
-// -- logs that the engine's table of contents names, and that are gone for good --------------------
+// -- deleted WAL files that the manifest still lists ----------------------------------------------
 
-/// CRC-32C, masked, as the engine's logs have it.
+/// Returns the masked CRC-32C that RocksDB's log format uses.
 std::uint32_t masked_crc32c(std::string_view bytes) {
   std::uint32_t crc = ~0U;
   for (const char byte : bytes) {
@@ -183,8 +184,8 @@ std::uint32_t masked_crc32c(std::string_view bytes) {
   return ((crc >> 15) | (crc << 17)) + 0xa282ead8U;
 }
 
-/// "Of log 9999, one byte was synced", as versions before 7.10 can note of one that was just
-/// removed.
+/// Appends the manifest record "WAL 9999 has one synced byte", as RocksDB before 7.10 can do for a
+/// WAL that it just deleted.
 void add_deleted_wal_to_manifest(const std::string& manifest) {
   const std::string note{"\x87\x40\x05\x8f\x4e\x02\x01\x01", 8};
   const auto sum = masked_crc32c(std::string(1, '\1') + note);

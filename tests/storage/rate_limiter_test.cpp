@@ -1,4 +1,4 @@
-// Threads that write tables while the rate changes.
+// Tests concurrent requests to the rate limiter while its rate changes.
 #include "storage/rocksdb/rate_limiter.hpp"
 
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@
 namespace quorate::storage {
 namespace {
 
-/// RocksDB's own limiter aborts here, or lets one of them wait for ever.
+/// In this scenario, RocksDB's own limiter aborts or blocks a thread forever.
 TEST(a_rate_limiter, serves_all_threads_while_the_rate_changes) {
   constexpr std::int64_t fast = std::int64_t{1} << 30;
   constexpr std::int64_t slow = std::int64_t{16} << 20;

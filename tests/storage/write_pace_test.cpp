@@ -1,4 +1,4 @@
-// How fast tables are written beside the log.
+// Tests how the rate limit for SST writes follows the WAL's write rate.
 #include "runtime/storage/write_pace.hpp"
 
 #include <gtest/gtest.h>

@@ -49,7 +49,8 @@ TEST(handshakes, with_any_byte_changed_establish_nothing) {
     auto initiator = dialer();
     initiator.start();
     auto hello = initiator.take_output();
-    // A change of the first hello may only be noticed by the dialer, of the answer by both.
+    // Corrupt either the client hello, which perhaps only the dialer detects, or the reply, which
+    // both sides detect.
     const bool early = rng.chance(50);
     auto& first = hello;
     if (early)
@@ -112,7 +113,7 @@ TEST(records, that_were_changed_end_the_connection) {
     const auto offset = rng.below(bytes.size());
     bytes[offset] ^= static_cast<char>(rng.between(1, 255));
     auto found = reaction(sessions.acceptor, bytes);
-    if (found.code == errc::none) { // It announces more than there is.
+    if (found.code == errc::none) { // The corrupted length exceeds the received data.
       EXPECT_TRUE(offset == 3 || offset == 4) << offset;
       found = reaction(sessions.acceptor, std::string(70'000, 'x'));
     }

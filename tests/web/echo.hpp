@@ -1,4 +1,4 @@
-// Somebody who takes over connections that speak HTTP/2, and says what it hears.
+// A fake HTTP/2 implementation that echoes its input.
 #pragma once
 
 #include "web/http2_handoff.hpp"

@@ -1,4 +1,4 @@
-// Whether what comes and goes leaves anything in the heap of this process.
+// Detects memory leaks by measuring this process's heap growth.
 #pragma once
 
 #include "tests/web/served.hpp"
@@ -10,9 +10,8 @@
 
 namespace quorate::web {
 
-/// Makes and drops `count` of something twice, and compares the heap after the first time with that
-/// after the second: caches and threads are there by then. What is let go a little later has its
-/// time, on a busy machine too; what stays, stays.
+/// Calls `use` in two rounds of `count`, and checks the heap growth of the second round; the first
+/// warms up caches and threads. Waits for memory that is freed asynchronously.
 template <class Use>
 testing::AssertionResult does_not_leak(std::size_t count, std::size_t bytes_each_max,
                                        const Use& use) {
@@ -22,7 +21,7 @@ testing::AssertionResult does_not_leak(std::size_t count, std::size_t bytes_each
       use();
   };
   use_all();
-  std::this_thread::sleep_for(std::chrono::milliseconds{300}); // Without it, it finds less.
+  std::this_thread::sleep_for(std::chrono::milliseconds{300}); // Lets the baseline settle.
   const auto before = bytes_in_use();
   use_all();
   const auto most = before + count * bytes_each_max;

@@ -1,4 +1,4 @@
-// Requests in pieces, and what is none.
+// Tests the parsing of fragmented and malformed HTTP requests.
 #include "web/http1.hpp"
 
 #include <gmock/gmock.h>
@@ -17,7 +17,7 @@ struct parse_result {
   std::string unconsumed;
 };
 
-/// In pieces of so many bytes, each behind what the reader has left of those before.
+/// Feeds `bytes` to a reader in fragments of `piece` bytes, each appended to the unconsumed input.
 parse_result read_in_pieces(std::string_view bytes, std::size_t piece, std::size_t head_bytes_max,
                             std::size_t body_bytes_max) {
   parse_result out{request_reader{head_bytes_max, body_bytes_max}, {}};

@@ -1,4 +1,4 @@
-// One port for HTTP/1.1 and for HTTP/2, which somebody else speaks.
+// Tests the hand-off of HTTP/2 connections on a port shared with HTTP/1.1.
 #include "tests/web/echo.hpp"
 #include "tests/web/served.hpp"
 
@@ -41,7 +41,7 @@ TEST(http_2, is_not_detected_from_a_partial_preface) {
     std::this_thread::sleep_for(std::chrono::milliseconds{1});
   }
   EXPECT_EQ(slow.read_response()->body, "PROPFIND / ");
-  // It can't become a request any more, and nobody waits for that.
+  // A partial preface followed by end-of-file is closed without waiting for the timeout.
   http_client short_one{server.address()};
   short_one.send("PRI");
   short_one.shutdown_output();

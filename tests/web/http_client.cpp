@@ -47,7 +47,7 @@ http_client::http_client(const std::string& address) {
   target.sin_port = htons(static_cast<std::uint16_t>(std::atoi(address.c_str() + colon + 1)));
   inet_pton(AF_INET, address.substr(0, colon).c_str(), &target.sin_addr);
   socket_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const int yes = 1; // Else a second packet waits for 40 ms, until the first is acknowledged.
+  const int yes = 1; // Without TCP_NODELAY, a second packet waits 40 ms for a delayed ACK.
   static_cast<void>(::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes));
   if (::connect(socket_, reinterpret_cast<const sockaddr*>(&target), sizeof target) != 0)
     ::close(std::exchange(socket_, -1));
@@ -70,7 +70,7 @@ void http_client::send(std::string_view bytes) const {
 }
 
 void http_client::send_nonblocking(std::string_view bytes) const {
-  // Whether any of it goes is the other end's business.
+  // Best effort: the peer may have stopped reading.
   static_cast<void>(::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT));
 }
 
@@ -164,7 +164,7 @@ std::optional<http_response> http_client::send_request(
   if (!body.empty())
     head += "Content-Length: " + std::to_string(body.size()) + "\r\n";
   send(head + "\r\n");
-  send(body); // In a packet of its own, as many clients send it.
+  send(body); // In a separate packet, as many clients do.
   return read_response(method == "HEAD");
 }
 

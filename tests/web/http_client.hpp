@@ -1,5 +1,4 @@
-// A client of HTTP/1.1 for tests: says what it is told to, in any pieces, and reads one answer at a
-// time.
+// An HTTP/1.1 client for tests, which sends raw bytes and reads one response at a time.
 #pragma once
 
 #include <chrono>
@@ -15,7 +14,7 @@ namespace quorate::web {
 struct http_response {
   int status = 0;
   std::string body;
-  std::map<std::string, std::string> fields; ///< By lower-case names.
+  std::map<std::string, std::string> fields; ///< Keyed by lower-case name.
 
   std::string field(const std::string& name) const {
     const auto found = fields.find(name);
@@ -23,10 +22,10 @@ struct http_response {
   }
 };
 
-/// One connection, blocking. Gone with this object.
+/// Owns one blocking connection.
 class http_client {
 public:
-  /// `host:port`, the host as a number.
+  /// Connects to `host:port`, where the host is an IPv4 address.
   explicit http_client(const std::string& address);
   http_client(http_client&& from) noexcept
     : socket_(std::exchange(from.socket_, -1)),
@@ -41,18 +40,18 @@ public:
   }
 
   void send(std::string_view bytes) const;
-  /// Says as much as the other end takes at the moment.
+  /// Sends as many bytes as the socket accepts without blocking.
   void send_nonblocking(std::string_view bytes) const;
-  /// Sends nothing more.
+  /// Half-closes the connection.
   void shutdown_output() const;
 
-  /// The next answer, as a whole; none if the connection ends before, or after ten seconds. `HEAD`
-  /// has no body, whatever its head says.
+  /// Returns the next complete response, or nullopt if the connection closes or stalls for ten
+  /// seconds. With `is_head`, expects no body regardless of the headers.
   std::optional<http_response> read_response(bool is_head = false);
-  /// As far as it has come: what there is within that time, up to so many bytes.
+  /// Returns up to `bytes_max` raw bytes, waiting at most `timeout` for input.
   std::string read_some(std::size_t bytes_max = 65'536,
                         std::chrono::milliseconds timeout = std::chrono::seconds{10});
-  /// Whether the other end closes within that time; what it says before is skipped.
+  /// Returns whether the peer closes within `timeout`. Discards any input.
   bool is_closed(std::chrono::milliseconds timeout = std::chrono::seconds{10});
 
   std::optional<http_response> send_request(
@@ -71,7 +70,7 @@ private:
   bool is_eof_ = false;
 };
 
-/// Of a connection of its own.
+/// Sends a GET request on a new connection.
 std::optional<http_response> get(const std::string& address, const std::string& path);
 
 } // namespace quorate::web

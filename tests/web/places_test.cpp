@@ -1,4 +1,4 @@
-// For whom a port has a place: those who are answered at once find one, however many stay.
+// Tests that short requests get a connection slot, however many long-lived requests there are.
 #include "tests/web/served.hpp"
 
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// Streams at `/stream`, requests that wait at `/lock`; all others are answered at once.
+/// `/stream` streams, `/lock` waits indefinitely, and all other paths respond immediately.
 class port_with_sixteen_slots : public ::testing::Test {
 protected:
   port_with_sixteen_slots() : server_(start_test_server(options())) {
@@ -72,7 +72,7 @@ TEST_F(port_with_sixteen_slots, reserves_slots_for_short_requests_despite_stream
   EXPECT_TRUE(soon([&] { return disconnects_ == 6; }));
   {
     const std::lock_guard guard{mutex_};
-    open_exchanges_.erase(open_exchanges_.begin()); // As whoever is at work for it does then.
+    open_exchanges_.erase(open_exchanges_.begin()); // As a handler does after a disconnect.
   }
   EXPECT_TRUE(soon([&] { return start_long_request("/stream") == "HTTP/1.1 200"; }));
 }

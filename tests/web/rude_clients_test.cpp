@@ -1,4 +1,4 @@
-// Clients that are slow, silent, greedy or deaf.
+// Tests clients that are slow, send nothing, send too much, or don't read.
 #include "tests/web/served.hpp"
 
 #include <gtest/gtest.h>
@@ -18,7 +18,7 @@ void expect_served(const server& x) {
   EXPECT_TRUE(reply && reply->status == 200);
 }
 
-/// More than the buffers of a connection take.
+/// Larger than a connection's socket buffers.
 constexpr std::size_t large_bytes = 16U << 20;
 
 server_options with_large_responses() {
@@ -130,7 +130,7 @@ TEST(slow_web_readers, get_one_pipelined_response_at_a_time) {
     non_reader.send("GET /large HTTP/1.1\r\n\r\n");
   expect_served(server);
   std::this_thread::sleep_for(milliseconds{50});
-  EXPECT_EQ(request_count, 2); // One of them was another client's.
+  EXPECT_EQ(request_count, 2); // One request came from `expect_served`.
 }
 
 TEST(slow_web_readers, apply_backpressure_to_streams) {
@@ -176,7 +176,7 @@ TEST(flooding_web_clients, are_not_read_while_a_request_is_pending) {
   http_client greedy{server.address()};
   greedy.send("GET / HTTP/1.1\r\n\r\n");
   EXPECT_TRUE(soon([&] { return is_requested.load(); }));
-  // All of it fits into the system's buffers, or it doesn't: the server takes little.
+  // The server reads little of this flood, regardless of how much the kernel buffers.
   for (int i = 0; i < 1'000; ++i)
     greedy.send_nonblocking(std::string(65'536, 'x'));
   kept->respond({200, "text/plain", "enough"});
@@ -187,7 +187,7 @@ TEST(flooding_web_clients, are_not_read_while_a_request_is_pending) {
 
 TEST(disconnecting_web_clients, do_not_affect_the_server) {
   const auto server = start_test_server(with_large_responses());
-  for (int i = 0; i < 12; ++i) { // Each second answer is a large one that nobody takes.
+  for (int i = 0; i < 12; ++i) { // Every other client abandons a large response.
     const http_client gone{server.address()};
     gone.send(i % 2 == 0 ? "GET /large HTTP/1.1\r\n\r\n" : "GET /lar");
   }

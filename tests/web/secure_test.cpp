@@ -1,4 +1,4 @@
-// TLS on the same port: by certificates of the cluster, for HTTP/1.1 and for HTTP/2.
+// Tests TLS with cluster certificates, for HTTP/1.1 and HTTP/2 on one port.
 #include "runtime/tls/session.hpp"
 #include "tests/network/files.hpp"
 #include "tests/web/echo.hpp"
@@ -23,7 +23,7 @@ std::string content_of(const std::string& path) {
   return {std::istreambuf_iterator<char>{file}, {}};
 }
 
-/// Speaks TLS, and what it is told to behind it.
+/// A TLS client that sends and receives raw application data.
 class secure_client {
 public:
   secure_client(const std::string& address, const tls_options& files,
@@ -33,7 +33,7 @@ public:
     session_.start();
     while (!session_.established() && exchange_records())
       continue;
-    client_.send(session_.take_output()); // Its last word of the handshake.
+    client_.send(session_.take_output()); // The final handshake message.
   }
 
   void send(std::string_view plain) {
@@ -41,7 +41,7 @@ public:
     client_.send(session_.take_output());
   }
 
-  /// What comes until it is as long as that, or nothing more does.
+  /// Reads `bytes` bytes, or fewer if no more arrive.
   std::string read(std::size_t bytes) {
     std::string out;
     while (out.size() < bytes) {
@@ -52,7 +52,7 @@ public:
     return out;
   }
 
-  /// Up to the end of this text.
+  /// Reads up to and including the text `end`.
   std::string read_until(std::string_view end) {
     std::string out;
     while (out.find(end) == std::string::npos) {
@@ -163,7 +163,7 @@ TEST(secure_web_server, rejects_plaintext_and_foreign_certificates) {
   const secure_port port;
   const auto server = start_test_server(port.options());
   const network::certificate_files elsewhere{"elsewhere"};
-  // With the right authority, so that only the server can refuse.
+  // A certificate from another cluster's CA.
   auto files = elsewhere.make(certificate_role::operator_, "eve");
   http_client plain{server.address()};
   const auto reply = plain.get("/");

@@ -1,4 +1,4 @@
-// Servers for these tests.
+// Helpers that start HTTP servers for tests.
 #pragma once
 
 #include "web/server.hpp"
@@ -10,14 +10,14 @@
 
 namespace quorate::web {
 
-/// On a free port of this machine. Without `asked`, it answers with what it was asked:
-/// `METHOD PATH BODY`.
+/// Starts a server on a free loopback port. Without `on_request`, the server responds with `METHOD
+/// PATH BODY`.
 server start_test_server(server_options options = {});
 
-/// With these limits.
+/// Starts a server with the given limits.
 server start_with_limits(const server_limits& limits);
 
-/// A server with bodies of up to a megabyte.
+/// Returns options that allow request bodies of up to 1 MB.
 server_options with_bodies();
 
 /// Calls `holds` until it is true; false after ten seconds.

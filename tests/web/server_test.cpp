@@ -1,4 +1,4 @@
-// The server and clients as they should be.
+// Tests the HTTP server with well-behaved clients.
 #include "tests/web/served.hpp"
 
 #include <gmock/gmock.h>
@@ -14,7 +14,7 @@ namespace {
 
 using testing::HasSubstr;
 
-/// Keeps what is asked until the test takes it.
+/// Holds an incoming request until the test takes it.
 class inbox {
 public:
   std::function<void(const exchange_ptr&)> handler() {
@@ -72,7 +72,7 @@ TEST(web_server, sends_100_continue) {
 TEST(web_server, answers_requests_in_their_order) {
   auto options = with_bodies();
   options.on_request = [](const exchange_ptr& x) {
-    // Somebody else answers, later than the next request comes.
+    // Another thread responds, after the next request has arrived.
     std::thread{[x] {
       std::this_thread::sleep_for(std::chrono::milliseconds{x->request().path == "/1" ? 50 : 0});
       x->respond({200, "text/plain", x->request().path});
@@ -169,7 +169,7 @@ TEST(web_server, reports_client_disconnects) {
   std::promise<void> again;
   pending->on_disconnect([&] { again.set_value(); });
   again.get_future().get();
-  // What is sent now reaches nobody, and sooner or later the system says so.
+  // Writes to the closed connection eventually fail.
   EXPECT_TRUE(soon([&] {
     std::promise<bool> taken;
     pending->send_chunk("more", [&](bool there) { taken.set_value(there); });
@@ -225,7 +225,7 @@ TEST(web_server, calls_nothing_once_it_has_stopped) {
   pending->on_disconnect([&] { ++gone; });
   server.stop();
   server.stop();
-  EXPECT_EQ(gone, 1); // While it stopped.
+  EXPECT_EQ(gone, 1); // Called during `stop`.
   pending->on_disconnect([&] { ++gone; });
   pending->begin_stream({});
   pending->send_chunk("more", [&](bool) { ++gone; });

@@ -1,4 +1,4 @@
-// Who gets the connections that a process has files for.
+// How a process's connection slots are divided among its ports.
 #include "runtime/wire/connection_budget.hpp"
 
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 namespace quorate::wire {
 namespace {
 
-/// As many as it gets, up to a million.
+/// Takes as many shared slots as possible, up to a million, and returns their number.
 std::size_t fill(connection_budget& budget, connection_budget::port_id port) {
   std::size_t out = 0;
   while (out < 1'000'000 && budget.take_shared(port, out + 1))

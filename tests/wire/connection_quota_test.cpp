@@ -1,4 +1,4 @@
-// For whom there is room where more clients come than a node takes.
+// Which peers are admitted when a node is at its client limit.
 #include "runtime/wire/connection_quota.hpp"
 
 #include <gtest/gtest.h>
@@ -9,7 +9,7 @@
 namespace quorate::wire {
 namespace {
 
-/// Sixteen clients, four nodes and two operators.
+/// A quota for 16 clients, 4 nodes and 2 operators, with all client slots in use.
 class a_full_quota : public ::testing::Test {
 protected:
   a_full_quota() : subject_({16, 4, 2, 8}) {

@@ -1,4 +1,4 @@
-// A watch by the port of a node without a log: which end hears what, under which id.
+// Routing and id translation for watches at a node without a log.
 #include "runtime/wire/forwarded_watches.hpp"
 
 #include <gtest/gtest.h>
@@ -25,7 +25,7 @@ kv::watch_calls start_request() {
   return {{begun}};
 }
 
-/// One watch that this process's node has sent to its leader.
+/// Returns a table with one watch that has been forwarded to the leader.
 forwarded_watches one_forwarded_watch() {
   forwarded_watches out;
   auto batch = start_request();

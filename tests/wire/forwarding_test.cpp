@@ -1,4 +1,4 @@
-// Requests by way of another node: who may ask for what, through two connections.
+// Authorization of forwarded requests, at the forwarding node and at the serving node.
 #include "runtime/wire/forwarding.hpp"
 
 #include "tests/wire/two_ends.hpp"
@@ -24,7 +24,7 @@ enclosed_request a_backup_request() {
   return enclose(kv::store_request{kv::image_request{kv::image_id{7}, "", 0}});
 }
 
-/// What the other end does with the only message that was sent: a refusal, or none.
+/// Delivers the single sent message, and returns the peer's refusal code, or `errc::none`.
 errc refusal_in(connection& x) {
   x.settle();
   const auto got = x.dialer.take_messages();

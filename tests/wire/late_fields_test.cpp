@@ -1,5 +1,5 @@
-// Fields that a message got after its release: who gets them, and what becomes of those that a
-// build doesn't know.
+// Fields added to a message after its release: which peers receive them, and how unknown fields are
+// skipped.
 #include "runtime/wire/late_fields.hpp"
 
 #include "runtime/base/tables/status_rows.hpp"
@@ -18,11 +18,11 @@ namespace {
 
 using namespace std::string_literals;
 
-/// A message of a release to come.
+/// A hypothetical message of a future release.
 struct extended_message {
   std::uint16_t size = 3;
   bool whole = true; ///< A late field whose default isn't zero.
-  std::string note;  ///< Likewise late.
+  std::string note;  ///< Another late field.
 };
 
 template <class Visitor>
@@ -43,7 +43,7 @@ std::string tail_of(const extended_call& x) {
   return out;
 }
 
-/// `whole` and `note` as they come out, or the refusal.
+/// Decodes a tail, and returns `whole` and `note` as text, or the error.
 std::string read_tail(std::string_view tail) {
   auto decoded = make_extended_call(true, {});
   base::decoder f{tail};
@@ -113,8 +113,7 @@ TEST(late_fields, that_are_damaged_make_a_message_malformed) {
   EXPECT_FALSE(read(frame_with(call<node_status>{}, "\x01\x02no")));
 }
 
-/// What the asker makes of `status` when an end of that feature level sends it, or it asks from a
-/// build of that level.
+/// Returns `status` as decoded by a requester, given the feature levels of both sides.
 node_status as_received(const node_status& status, std::uint16_t requester_level,
                         std::uint16_t sender) {
   auto requester = node_named("a");

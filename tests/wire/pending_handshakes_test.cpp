@@ -1,4 +1,4 @@
-// Who has to wait, and who has to go, when too many have connected and said nothing.
+// Admission and eviction when too many handshakes are pending.
 #include "runtime/wire/pending_handshakes.hpp"
 
 #include <gtest/gtest.h>

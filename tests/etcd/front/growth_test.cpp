@@ -1,4 +1,4 @@
-// Clients of etcd that come and go leave nothing in the node.
+// Checks that short-lived etcd clients leak no memory in the node.
 #include "tests/web/growth.hpp"
 
 #include "quorate/node.hpp"
@@ -20,9 +20,9 @@ namespace {
 
 namespace pb = ::etcdserverpb;
 
-/// A call, watch or connection that leaves anything leaves an object of some hundred bytes.
+/// A leaked RPC, watch or connection would take at least a few hundred bytes.
 constexpr std::size_t growth_per_rpc_bytes_max = 300;
-/// The log keeps what was written for a while, and a lease is two entries.
+/// The log retains recent writes, and each lease takes two entries.
 constexpr std::size_t growth_per_write_bytes_max = 1'500;
 
 struct etcd_server_memory : testing::Test {
@@ -35,8 +35,8 @@ struct etcd_server_memory : testing::Test {
     return front::start(nodes[0], options);
   }
 
-  /// Each on a connection of its own, and all on one: fewer than 500 then, as HTTP/2 ends a
-  /// connection that cancels a thousand streams at once.
+  /// Runs `use` on new connections, then on one shared connection. The second run stays below 500
+  /// iterations, because HTTP/2 closes a connection after a burst of 1,000 resets.
   template <class Client>
   void expect_no_leak(std::size_t bytes_each_max, const std::function<bool(Client&)>& use) {
     ASSERT_TRUE(open);

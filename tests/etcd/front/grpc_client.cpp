@@ -27,7 +27,7 @@ grpc_client::grpc_client(const std::string& address) : connection_(address) {
     callbacks, [](nghttp2_session*, std::uint8_t, std::int32_t id, const std::uint8_t* bytes,
                   std::size_t length, void* me) {
       auto& self = *static_cast<grpc_client*>(me);
-      if (id == self.stream_id_) // Not of a call that was cancelled.
+      if (id == self.stream_id_) // Ignore data of cancelled RPCs.
         self.received_.append(reinterpret_cast<const char*>(bytes), length);
       return 0;
     });
@@ -62,7 +62,7 @@ bool grpc_client::call(const std::string& path, const google::protobuf::MessageL
   body.read_callback = [](nghttp2_session*, std::int32_t, std::uint8_t* buffer, std::size_t bytes,
                           std::uint32_t* flags, nghttp2_data_source*, void* me) {
     auto& self = *static_cast<grpc_client*>(me);
-    if (self.unsent_.empty()) // A stream stays open, as there might be more questions.
+    if (self.unsent_.empty()) // A stream stays open for further requests.
       return ssize_t{NGHTTP2_ERR_DEFERRED};
     const auto length = self.unsent_.copy(reinterpret_cast<char*>(buffer), bytes);
     self.unsent_.erase(0, length);
@@ -86,7 +86,7 @@ bool grpc_client::call(const std::string& path, const google::protobuf::MessageL
   return is_answered;
 }
 
-/// Says what there is to say, and waits for what comes. False: nothing does.
+/// Sends pending output and waits for input. Returns false if none arrives.
 bool grpc_client::exchange_bytes() {
   const std::uint8_t* bytes = nullptr;
   for (auto length = nghttp2_session_mem_send(session_, &bytes); length > 0;

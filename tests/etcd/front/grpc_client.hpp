@@ -1,4 +1,4 @@
-// A client of gRPC for tests: one connection, and one call at a time.
+// A gRPC client for tests, with one connection and one RPC at a time.
 #pragma once
 
 #include "tests/web/http_client.hpp"
@@ -15,18 +15,18 @@ namespace quorate::etcd {
 
 class grpc_client {
 public:
-  /// `host:port`, the host as a number.
+  /// Connects to `host:port`; the host must be numeric.
   explicit grpc_client(const std::string& address);
   grpc_client(const grpc_client&) = delete;
   grpc_client& operator=(const grpc_client&) = delete;
   ~grpc_client();
 
-  /// Calls a method that has one answer. False: there is none.
+  /// Performs a unary RPC. Returns false if no response arrives.
   bool call_unary(const std::string& path, const google::protobuf::MessageLite& request,
                   google::protobuf::MessageLite& response) {
     return call(path, request, response, false);
   }
-  /// Opens a stream, waits for its first answer, and cancels it.
+  /// Opens a stream, waits for its first response, and cancels it.
   bool read_first_response(const std::string& path, const google::protobuf::MessageLite& request,
                            google::protobuf::MessageLite& response) {
     return call(path, request, response, true);
@@ -39,9 +39,9 @@ private:
 
   web::http_client connection_;
   nghttp2_session* session_ = nullptr;
-  std::int32_t stream_id_ = 0; ///< Of the call under way.
-  std::string unsent_;         ///< Of the question.
-  std::string received_;       ///< With their heads.
+  std::int32_t stream_id_ = 0; ///< The stream of the RPC in flight.
+  std::string unsent_;         ///< Request bytes not yet sent.
+  std::string received_;       ///< Response bytes, including frame headers.
   bool is_stream_ = false;
   bool is_closed_ = false;
 };

@@ -1,4 +1,4 @@
-// gRPC as bytes: a client of nghttp2's own, without sockets.
+// Tests the gRPC transport against an in-memory nghttp2 client.
 #include "etcd/grpc/connection.hpp"
 #include "etcd/grpc/messages.hpp"
 #include "etcd/grpc/session.hpp"
@@ -22,7 +22,7 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-/// Keeps what a client has sent in a call.
+/// Records the client's input of one RPC.
 struct recording_listener final : grpc_listener {
   void on_data(std::string_view bytes) override {
     received += bytes;
@@ -40,7 +40,7 @@ struct recording_listener final : grpc_listener {
   bool is_closed = false;
 };
 
-/// What a client has received of one call.
+/// The response to one RPC, as the client received it.
 struct received_response {
   std::map<std::string, std::string> fields;
   std::string body;
@@ -114,9 +114,9 @@ public:
     return call;
   }
 
-  bool sends_more_later = false; ///< The client, in each call.
+  bool sends_more_later = false; ///< Makes the client keep its request streams open.
 
-  /// Until nobody has more to say.
+  /// Exchanges bytes until both sides are idle.
   void pump() {
     for (bool more = true; more;) {
       const std::uint8_t* some = nullptr;
@@ -205,7 +205,7 @@ TEST_F(grpc_sessions, close_a_completed_rpc_while_the_client_is_still_sending) {
 TEST_F(grpc_sessions, wait_for_a_client_that_does_not_read) {
   const auto call = start_rpc("/a.B/C", "");
   std::vector<int> taken;
-  // More than a client takes without being asked.
+  // Together these exceed the client's flow-control window.
   server.send(call, std::string(50'000, 'a'), [&](bool there) { taken.push_back(there ? 1 : 0); });
   server.send(call, std::string(50'000, 'b'), [&](bool there) { taken.push_back(there ? 2 : -2); });
   for (int i = 0; i < 100; ++i)
@@ -239,7 +239,7 @@ TEST_F(grpc_sessions, notify_the_listener_when_a_client_cancels) {
   EXPECT_FALSE(there);
 }
 
-/// The bytes of a client that makes one call, and sends nothing more.
+/// Returns the bytes that a client sends for a single RPC.
 std::string encode_single_rpc() {
   nghttp2_session_callbacks* callbacks = nullptr;
   nghttp2_session_callbacks_new(&callbacks);

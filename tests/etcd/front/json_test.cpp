@@ -1,4 +1,4 @@
-// What clients of the gateway read and write.
+// Tests the JSON encoding of the gateway.
 #include "etcd/gateway/json.hpp"
 
 #include "etcd/proto/rpc.pb.h"

@@ -1,4 +1,4 @@
-// What a front refuses before it listens.
+// Tests the validation of `front_options`.
 #include "etcd/front.hpp"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// How responses of a stream reach a client that takes them one by one.
+// Tests that `stream_sender` delivers responses one at a time.
 #include "etcd/stream_sender.hpp"
 
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@
 namespace quorate::etcd {
 namespace {
 
-/// Responds with what the test has given it.
+/// A stream whose responses the test supplies.
 class scripted_stream final : public stream<int, int> {
 public:
   explicit scripted_stream(ready_callback on_ready) : on_ready_(std::move(on_ready)) {
@@ -148,7 +148,7 @@ TEST(stream_sender, finishes_when_the_client_disconnects) {
   EXPECT_EQ(client.finished[0].code, status_code::cancelled);
 }
 
-/// Takes each answer on a thread of its own, as servers do.
+/// Completes each write on a separate thread, as a server does.
 class quick_client final : public stream_sender<int, int> {
 public:
   quick_client() {
@@ -168,7 +168,7 @@ public:
   }
 
   std::shared_ptr<scripted_stream> stream;
-  std::vector<int> written; ///< Of whoever brings them.
+  std::vector<int> written; ///< Written by whichever thread is sending.
   std::atomic<bool> finished{false};
 
 private:

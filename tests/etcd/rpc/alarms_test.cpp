@@ -1,4 +1,4 @@
-// Alarms that are raised by hand, on a cluster of one node.
+// Tests manually raised alarms on a single-node cluster.
 #include "tests/etcd/rpc/cluster_fixture.hpp"
 #include "tests/etcd/rpc/stream_reader.hpp"
 
@@ -15,7 +15,7 @@ class etcd_alarms : public cluster_fixture {
 public:
   static constexpr auto no_space = "etcdserver: mvcc: database space exceeded";
 
-  /// The members that the answer names, or its refusal.
+  /// Sends an alarm request. Returns the member ids in the response, or the error message.
   std::string alarm(pb::AlarmRequest::AlarmAction action, std::uint64_t member = 0,
                     pb::AlarmType type = pb::NOSPACE) {
     pb::AlarmRequest x;

@@ -1,4 +1,4 @@
-// A test fixture: etcd's calls on a local cluster, each of which waits for its response.
+// A test fixture that makes blocking etcd RPCs on a local cluster.
 #pragma once
 
 #include "quorate/local_cluster.hpp"

@@ -1,4 +1,4 @@
-// The service KV, on a cluster of one node.
+// Tests the KV service on a single-node cluster.
 #include "tests/etcd/rpc/cluster_fixture.hpp"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// The service Lease, on a cluster of one node.
+// Tests the Lease service on a single-node cluster.
 #include "tests/etcd/rpc/cluster_fixture.hpp"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// The services Lock and Election, on a cluster of one node.
+// Tests the Lock and Election services on a single-node cluster.
 #include "tests/etcd/rpc/cluster_fixture.hpp"
 #include "tests/etcd/rpc/stream_reader.hpp"
 
@@ -16,7 +16,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-/// A call whose response may take long. It is cancelled when this is destroyed.
+/// A long-running RPC, which the destructor cancels.
 template <class Request, class Response>
 class pending_rpc : public stream_reader<Request, Response> {
 public:

@@ -1,4 +1,4 @@
-// The services Cluster and Maintenance, and what happens to calls when the leader dies.
+// Tests the Cluster and Maintenance services, and RPCs during leader failure.
 #include "etcd/rpc/announcements.hpp"
 #include "etcd/rpc/headers.hpp"
 #include "tests/etcd/rpc/cluster_fixture.hpp"
@@ -248,8 +248,8 @@ TEST_F(etcd_cluster, adds_a_parked_node_and_removes_it) {
   EXPECT_EQ(call<pb::MemberRemoveResponse>(request).status.message, "etcdserver: member not found");
 }
 
-/// Each write says what the one before it has left, so one that happens twice, or not at all,
-/// shows.
+/// Each write compares against the previous write's revision, which exposes duplicate and lost
+/// writes.
 TEST_F(etcd_cluster, writes_exactly_once_across_failovers) {
   std::atomic<bool> over{false};
   std::uint64_t counted = 0;

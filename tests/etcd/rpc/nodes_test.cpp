@@ -1,4 +1,4 @@
-// Endpoints of nodes that have sockets of their own, as in several processes.
+// Tests etcd endpoints on nodes that communicate over real sockets.
 #include "etcd/rpc/calls.hpp"
 #include "tests/etcd/rpc/cluster_fixture.hpp"
 #include "tests/network/network.hpp"
@@ -46,7 +46,7 @@ TEST(etcd_endpoints, learn_of_each_other_from_the_nodes) {
 TEST(etcd_endpoints, report_the_current_term_of_their_node) {
   auto nodes = network::joined_nodes(1);
   auto backend = cluster_of(nodes[0], "http://one:2379");
-  backend.status = [] { return node_status{}; }; // The last look at the node is older.
+  backend.status = [] { return node_status{}; }; // Simulates a stale status.
   pb::PutRequest put;
   put.set_key("k");
   const auto done = [&] {

@@ -1,4 +1,4 @@
-// What `member add`, `update`, `promote` and `remove` make of a cluster's nodes, without a cluster.
+// Tests the roster logic of `member add`, `update`, `promote` and `remove`, without a cluster.
 #include "etcd/rpc/roster.hpp"
 
 #include "etcd/rpc/headers.hpp"
@@ -29,7 +29,7 @@ struct a_roster : testing::Test {
       set_node(id, node_role::voter);
   }
 
-  /// The cluster changes, and the roster is read again, by way of its text.
+  /// Applies `change` to the node table, and rebuilds the roster from its serialized announcements.
   template <class Change>
   void change_nodes(Change change) {
     auto nodes = members.nodes();
@@ -48,7 +48,7 @@ struct a_roster : testing::Test {
     change_nodes([](auto& rows) { rows.pop_back(); });
   }
 
-  /// Those from the third on.
+  /// Lists the members, omitting the first two.
   std::vector<std::string> listed() const {
     std::vector<std::string> out;
     for (const auto& each : members_of(members, {}))

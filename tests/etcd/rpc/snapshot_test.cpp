@@ -1,4 +1,4 @@
-// The stream of a snapshot. What is in it is in tests/backup, and with etcd itself in ../clients.
+// Tests snapshot streaming. The content is tested in tests/backup, and against etcd in ../clients.
 #include "tests/etcd/rpc/cluster_fixture.hpp"
 #include "tests/etcd/rpc/stream_reader.hpp"
 

@@ -32,7 +32,7 @@ public:
     stream_->on_request(request);
   }
 
-  /// None: there is nothing in time, or the stream is over.
+  /// Returns the next response, or `nullopt` on timeout or at the end of the stream.
   std::optional<Response> next(std::chrono::milliseconds wait = std::chrono::seconds{10}) {
     const auto until = std::chrono::steady_clock::now() + wait;
     for (;;) {

@@ -1,4 +1,4 @@
-// Messages in, words of the store out, and back: without a store.
+// Tests the conversion between etcd messages and store types, without a store.
 #include "quorate/error_kind.hpp"
 #include "etcd/rpc/headers.hpp"
 #include "etcd/rpc/members.hpp"
@@ -183,7 +183,7 @@ TEST(etcd_members, are_listed_with_their_own_url_or_none) {
               ElementsAre("n1 http://a", "n2 http://b", "n3 - learner", "n5 http://e learner"));
 }
 
-// A member is looked at anew soon after it had no log yet: no answer has term 0 for a second.
+// Incomplete headers trigger faster polling, so that a new member does not keep reporting term 0.
 TEST(etcd_headers, are_complete_once_the_node_knows_its_term) {
   headers known;
   node_status of_node;

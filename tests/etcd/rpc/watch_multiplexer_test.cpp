@@ -1,4 +1,4 @@
-// The decisions of a stream of watches, without a store or threads.
+// Tests `watch_multiplexer` without a store or threads.
 #include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
 
 #include <gmock/gmock.h>
@@ -22,8 +22,7 @@ std::string revision_suffix(revision x) {
   return " at " + std::to_string(x.value);
 }
 
-/// What was asked of the store, as a word and the watch; `opened` keeps the sources, `timer` the
-/// last one.
+/// Formats an action as text. Records opened sources in `opened`, and the last timer in `timer`.
 struct describe_action {
   std::map<std::int64_t, watch_source>& opened;
   watch_timer& timer;
@@ -63,7 +62,7 @@ protected:
   void send_progress_request() {
     subject.on_request(progress_request{});
   }
-  /// With the store's answer.
+  /// Requests progress, and supplies the store's newest revision.
   void send_progress_request(std::uint64_t newest) {
     send_progress_request();
     subject.on_newest_revision(progress_purpose::request, revision{newest});
@@ -79,7 +78,7 @@ protected:
     return out;
   }
 
-  /// As `WATCH KIND at REVISION`. The client takes them.
+  /// Consumes the queued responses, and formats each as `WATCH KIND at REVISION`.
   std::vector<std::string> responses() {
     constexpr const char* kinds[] = {"created", "empty",    "taken",   "refused",
                                      "events",  "progress", "canceled"};
@@ -108,7 +107,7 @@ protected:
     subject.on_batch(sources.at(id), std::move(updates));
   }
 
-  /// With more bytes than may wait for the client.
+  /// Returns an update that exceeds the response queue's limit.
   static watch_update oversized_update(std::uint64_t at) {
     auto out = events(at, 1);
     out.events[0].now.value.resize(std::size_t{5} << 20);
@@ -128,7 +127,7 @@ protected:
   }
 
   watch_multiplexer subject;
-  std::map<std::int64_t, watch_source> sources; ///< The newest opening of each watch.
+  std::map<std::int64_t, watch_source> sources; ///< The current source of each watch.
   watch_timer timer;
 };
 

@@ -1,4 +1,4 @@
-// The service Watch, on a cluster of one node.
+// Tests the Watch service on a single-node cluster.
 #include "tests/etcd/rpc/cluster_fixture.hpp"
 #include "tests/etcd/rpc/stream_reader.hpp"
 
@@ -96,7 +96,7 @@ TEST_F(etcd_watch, sends_created_and_canceled_exactly_once) {
   constexpr std::int64_t watches = 200;
   for (std::int64_t id = 1; id <= watches; ++id) {
     watch("a", 0, 2 * id);
-    watch("a", 1, 2 * id + 1); // Has begun before the one ahead of it, more often than not.
+    watch("a", 1, 2 * id + 1); // Usually opens before the preceding watch.
     cancel(2 * id + 1);
     cancel(2 * id);
   }

@@ -1,5 +1,5 @@
-// What clients of a store with history were answered: transactions, ranges and watches beside
-// operations of one key. Keys and values are text here: such histories are shorter.
+// A recorded client history of transactions, ranges, watches and single-key operations. These
+// histories are short, so keys and values are kept as text.
 #pragma once
 
 #include "tests/history/history.hpp"
@@ -11,7 +11,7 @@
 
 namespace quorate::history {
 
-/// The keys from `from` on and below `to`; without that, there is no end.
+/// The key range [from, to); unbounded if `to` is unset.
 struct interval {
   std::string from;
   std::optional<std::string> to;
@@ -23,7 +23,7 @@ struct interval {
 
 struct entry {
   std::string key;
-  std::string value; ///< Empty: it wasn't asked for. No client puts an empty one.
+  std::string value; ///< Empty if not requested; clients never put empty values.
   std::uint64_t created = 0;
   std::uint64_t modified = 0;
   std::uint64_t version = 0;
@@ -34,7 +34,7 @@ inline bool operator==(const entry& a, const entry& b) {
          && a.version == b.version;
 }
 
-/// No key hangs on a lease here.
+/// These histories use no leases, so a key's lease is always zero.
 enum class compared : std::uint8_t { value, version, created, modified, lease };
 enum class relation : std::uint8_t { equal, unequal, less, greater };
 
@@ -50,7 +50,7 @@ enum class step_kind : std::uint8_t { put, erase, range };
 
 struct step {
   step_kind kind = step_kind::range;
-  interval keys; ///< Of a put: `from` is its key.
+  interval keys; ///< For a put, `from` is the key.
   std::string value;
   bool previous = false;
   bool descending = false;
@@ -59,19 +59,20 @@ struct step {
 };
 
 struct step_result {
-  std::vector<entry> entries; ///< Found, or there before.
-  std::uint64_t count = 0;    ///< Of keys erased or found.
-  bool more = false;          ///< The limit has left some out, and `count` means nothing.
+  std::vector<entry> entries; ///< The entries read, or the previous entries of a write.
+  std::uint64_t count = 0;    ///< Number of keys deleted or found.
+  bool more = false;          ///< The limit truncated the result, and `count` is meaningless.
 };
 
 enum class request_kind : std::uint8_t { get, put, erase, txn };
 
-/// A range is a transaction of one step. A put or erase of one key has its condition as a
-/// comparison, too.
+/// A client request. A range is recorded as a single-step transaction; the precondition of a
+/// single-key write is recorded as a comparison.
 struct request {
   std::int64_t call = 0;
   std::int64_t ret = never;
-  std::uint64_t revision = 0; ///< As in `operation`; of a transaction: of the store after it.
+  /// As in `operation`; for a transaction, the store revision after it.
+  std::uint64_t revision = 0;
   std::uint32_t client = 0;
   std::uint32_t line = 0;
   request_kind kind = request_kind::txn;
@@ -83,8 +84,8 @@ struct request {
   std::vector<step> otherwise;
   std::vector<step_result> results;
 
-  std::string key;   ///< If it is of one key.
-  std::string value; ///< Read by a get; empty: none.
+  std::string key;   ///< Set for single-key requests.
+  std::string value; ///< The value that a get returned; empty if the key was absent.
 
   const std::vector<step>& executed_steps() const {
     return succeeded ? then : otherwise;
@@ -93,14 +94,15 @@ struct request {
 
 struct observed_event {
   bool erased = false;
-  entry now; ///< Of an erasure: the key alone.
+  entry now; ///< For a deletion, only the key is set.
 };
 
 inline bool operator==(const observed_event& a, const observed_event& b) {
   return a.erased == b.erased && (a.erased ? a.now.key == b.now.key : a.now == b.now);
 }
 
-/// What a watch heard of one revision; without events: all up to that one is compacted.
+/// The events that a watch received for one revision. No events means a compaction up to that
+/// revision.
 struct notification {
   std::uint64_t revision = 0;
   std::int64_t received_at = 0;
@@ -112,8 +114,8 @@ struct watch {
   interval keys;
   std::int64_t call = 0;
   std::int64_t ret = 0;
-  std::uint64_t first = 0; ///< The first revision that it looks at.
-  std::uint64_t until = 0; ///< It was asked to hear everything up to this one.
+  std::uint64_t first = 0; ///< The watch's start revision.
+  std::uint64_t until = 0; ///< The watch must receive all events up to this revision.
   std::uint32_t line = 0;
   std::vector<notification> notifications;
 };

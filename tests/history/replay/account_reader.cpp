@@ -25,7 +25,7 @@ Enum parse_enum(std::initializer_list<std::string_view> names, const json& from)
   throw bad_history{"'" + text + "' is an unknown word"};
 }
 
-/// A value, or nothing.
+/// Returns the string, or an empty string for null.
 std::string string_or_empty(const json& from) {
   return from.is_null() ? std::string{} : from.get<std::string>();
 }

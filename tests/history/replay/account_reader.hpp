@@ -1,5 +1,5 @@
-// Reads an account: one JSON object a line. Those of `get`, `put` and `erase` are as in a history
-// (tests/history/reader.hpp); the others have a member `op`, too:
+// Reads a `txn_history` with one JSON object per line. The lines for `get`, `put` and `erase` are
+// described in tests/history/reader.hpp. The other values of `op` and their fields are:
 //
 //   txn, range  client, call, return, outcome, revision (of the store after it), succeeded,
 //               when     [{"keys":K,"field":F,"how":H,"number":N or "value":V}]
@@ -12,7 +12,7 @@
 //   compacted   watch, at, revision: nothing up to this one can be told any more
 //   end         watch, revision: it should have heard everything up to this one
 //
-// K: [key], or [from, to]; an empty `to`: there is no end. E: [key, value, created, modified,
+// K: [key], or [from, to], where an empty `to` means unbounded. E: [key, value, created, modified,
 // version]. F: value, version, created, modified or lease. H: equal, unequal, less or greater.
 #pragma once
 
@@ -22,10 +22,10 @@
 
 namespace quorate::history {
 
-/// Whether some line is of that kind, and not only of operations of one key.
+/// Returns whether the input contains a transaction, a range or a watch.
 bool has_transactions(std::istream& in);
 
-/// Throws `bad_history`, naming the first line that is none.
+/// Throws `bad_history` with the number of the first invalid line.
 txn_history read_txn_history(std::istream& in);
 
 } // namespace quorate::history

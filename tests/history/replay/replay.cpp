@@ -13,7 +13,7 @@ namespace quorate::history {
 
 namespace {
 
-/// Thrown where several writes may have made a revision.
+/// Thrown if several writes could have produced a revision.
 struct undecidable {
   std::string reason;
 };
@@ -37,7 +37,7 @@ std::string text_of(const std::vector<T>& all) {
   return out.empty() ? "nothing" : out;
 }
 
-/// Those of some keys.
+/// Returns the changes whose keys lie in `keys`.
 changes within(const interval& keys, const changes& all) {
   changes out;
   for (const auto& x : all)
@@ -113,9 +113,9 @@ private:
   std::uint64_t gaps_ = 0;
 };
 
-/// Whoever may have made a revision that nobody claims: a write of unknown outcome, or an erase,
-/// which doesn't say whether there was something to erase. What those erases found is gone by then
-/// in any case, as is what watches have told of.
+/// Returns the candidates for a revision with no known writer: writes with an unknown outcome, and
+/// erases, whose reply does not show whether the key existed. Appends the changes that the revision
+/// must contain to `required`: those erases and all watched events.
 std::vector<std::uint32_t> replay_checker::candidate_writers(std::uint64_t now,
                                                              changes& required) const {
   std::vector<std::uint32_t> out;
@@ -135,8 +135,8 @@ std::vector<std::uint32_t> replay_checker::candidate_writers(std::uint64_t now,
   return out;
 }
 
-/// Equal changes come to the same, so the one that was called first will do. It isn't used up,
-/// because another of its kind may take its place elsewhere.
+/// Among candidates with identical changes, picks the earliest. It stays a candidate for other
+/// revisions, where an equivalent request could stand in for it.
 std::uint32_t replay_checker::find_writer(std::uint64_t now) const {
   if (writers_.by_revision[now] != nothing)
     return writers_.by_revision[now];
@@ -192,7 +192,7 @@ void replay_checker::write(const request& req, std::uint64_t now) {
   log_[now] = std::move(done.changes);
 }
 
-/// All that was answered at that revision and hasn't made it.
+/// Checks the requests that reported revision `now` without producing it.
 void replay_checker::check_non_writers(std::uint64_t now) {
   for (const auto i : writers_.reported_by[now]) {
     if (i == writers_.by_revision[now])
@@ -208,7 +208,7 @@ void replay_checker::check_non_writers(std::uint64_t now) {
   }
 }
 
-/// What a read or a refused write says of its key.
+/// Checks the key state that a get or a failed conditional write observed.
 void replay_checker::check_key_observation(const request& req) {
   if (req.kind == request_kind::get && req.value.empty() != (req.revision == 0))
     refute(describe_request(req) + " has a value without a revision, or the other way round",
@@ -240,7 +240,7 @@ void replay_checker::compare(const request& req, const store_model::execution& f
   }
 }
 
-/// It hears every change of its keys once and in order, and nothing else.
+/// Checks that the watch received exactly the changes of its keys, once and in order.
 void replay_checker::check_watch(const watch& watched) const {
   const auto label = "the watch of line " + std::to_string(watched.line);
   auto next = watched.notifications.begin();
@@ -250,7 +250,7 @@ void replay_checker::check_watch(const watch& watched) const {
       refute(label + " heard of revision " + std::to_string(next->revision) + " again, or too late",
              {watched.line, next->line});
     if (next != end && next->events.empty()) {
-      now = next++->revision; // Compacted up to there.
+      now = next++->revision; // Skip the compacted revisions.
       continue;
     }
     const auto due = within(watched.keys, log_[now]);

@@ -1,18 +1,18 @@
-// Decides whether clients of a store with history saw strict serializability: one order of all that
-// they did, in real time, that a single store explains.
+// Checks a history for strict serializability: all requests must fit one order that respects real
+// time and that a single store explains.
 //
-// Nothing has to be searched. Every write is answered with its revision, and a write of unknown
-// outcome shows its revision wherever its value, or what it erased, is seen: so the writes have one
-// order. They are executed in it on a plain model (table.hpp), and every answer is compared: which
-// branch was taken, what was there before, what a range found at the revision that it names.
+// No search is needed. An acknowledged write carries its revision, and a write with an unknown
+// outcome reveals its revision when its effect is observed. The writes are replayed in that order
+// on a reference model, and every reply is compared: the branch taken, previous values, and range
+// results.
 //
-// Then come times. Whatever names a revision of the store has its place; a read of one key gets the
-// lowest that explains it. What began after another was answered, or after a watch had told of a
-// revision, has no lower place. In the end each watch has to have heard every change of its keys
-// once, in order, and nothing else, but for what was compacted.
+// Real-time order is checked next. A request is placed at the revision that it reports, and a
+// single-key read at the lowest revision that explains it. No request may be placed before a reply
+// or watch event that preceded its start. Finally, each watch must have received exactly the
+// changes of its keys, once and in order, except for compacted ones.
 //
-// It is undecided only where a revision was seen by nobody, and several writes of unknown outcome
-// may have made it. With a watch of all keys that can't be.
+// The result is undecided only if several writes with unknown outcomes could have produced an
+// unobserved revision. A watch on all keys rules that out.
 #pragma once
 
 #include "tests/history/replay/account.hpp"
@@ -20,7 +20,7 @@
 
 namespace quorate::history {
 
-/// O(n log n). The store was empty at revision 1 before.
+/// Checks the history in O(n log n), assuming that the store starts empty at revision 1.
 verdict check(const txn_history& recorded);
 
 } // namespace quorate::history

@@ -1,4 +1,4 @@
-// One history with everything in it, and what is found when one answer in it is another.
+// Tests the replay checker by corrupting single replies of a valid history.
 #include "tests/history/replay/replay.hpp"
 
 #include "tests/history/replay/account_reader.hpp"
@@ -16,8 +16,8 @@ namespace {
 
 using testing::HasSubstr;
 
-/// A put of `a`, a transaction that sees it and puts `b`, one that takes its other branch and
-/// erases both; then a put and an erase that were never answered; and a watch of it all.
+/// A valid history: a put of `a`; a transaction that reads it and puts `b`; a transaction whose
+/// else branch erases both; an unacknowledged put and erase; and a watch on all keys.
 const std::vector<std::string> valid_history{
   R"({"op":"watch","watch":0,"keys":["k","l"],"call":1,"return":2,"revision":2})",
   R"({"client":0,"op":"put","key":"k1","value":"a","pre":"none","expect":0,"call":10,"return":20,"outcome":"ok","revision":2})",
@@ -103,7 +103,7 @@ TEST(replay, finds_a_wrong_answer_of_a_step) {
 
 TEST(replay, finds_a_stale_range) {
   expect_violation(with_replacement(7, R"("revision":5)", R"("revision":4)"), "there was nothing");
-  // One that names its revision honestly has to be new enough.
+  // A range that is correct for its revision must also be recent enough.
   auto old = with_replacement(7, R"([["k3",null,5,5,1]],"count":1)", R"([],"count":0)");
   const auto replace = [&](const std::string& from, const std::string& to) {
     old[6].replace(old[6].find(from), from.size(), to);

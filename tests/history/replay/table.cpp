@@ -21,7 +21,7 @@ bool satisfies(relation how, const T& a, const T& b) {
   }
 }
 
-/// Numbers of a key that isn't there are zero, and nothing is true of its value.
+/// For a missing key, all numbers are zero and every value comparison fails.
 bool holds_for(const comparison& test, const entry& has) {
   switch (test.field) {
   case compared::value:

@@ -1,4 +1,4 @@
-// What a store with history promises, written down without a thought for speed.
+// A simple, unoptimized reference model of the store.
 #pragma once
 
 #include "tests/history/replay/account.hpp"
@@ -15,11 +15,11 @@ public:
   struct execution {
     bool succeeded = false;
     std::vector<step_result> answers;
-    std::vector<observed_event> changes; ///< By key.
+    std::vector<observed_event> changes; ///< Sorted by key.
   };
 
-  /// All comparisons come before the first step; steps see what those before them did. What changes
-  /// is of revision `at`.
+  /// Executes a request at revision `rev`. All comparisons are evaluated first; each step sees the
+  /// effects of earlier steps.
   execution run(const request& req, std::uint64_t rev);
 
   bool has(const std::string& key) const {

@@ -29,8 +29,8 @@ void timeline::record_key_read(const request& x) {
   add(kind::reads_key, x, x.revision);
 }
 
-/// What it looks at first is what comes after the state in which it began; and what it has told is
-/// there for all.
+/// A watch's creation counts as a read of the revision before its first. Each event proves that its
+/// revision was visible by then.
 void timeline::record_watch(const watch& x) {
   observations_.push_back({kind::reads, x.first - 1, x.call, x.ret, x.line, nullptr});
   for (const auto& each : x.notifications)
@@ -52,7 +52,7 @@ void timeline::refute_order(const observation& observed, std::uint64_t at,
          {observed.line, before.line});
 }
 
-/// Of the states from `reached` on in which the key was as it was seen.
+/// Returns the lowest revision from `reached` on at which the key had the observed state.
 std::uint64_t timeline::lowest_matching_revision(const observation& observed,
                                                  std::uint64_t reached) const {
   const auto& req = *observed.source;

@@ -1,4 +1,5 @@
-// Real time: whatever began after another had been answered has no lower place in the order.
+// Checks real-time order: a request that starts after another has completed must not be ordered
+// before it.
 #pragma once
 
 #include "tests/history/replay/account.hpp"
@@ -12,18 +13,18 @@ namespace quorate::history {
 
 class timeline {
 public:
-  /// At that revision the key was written, with that value; empty: erased. In their order.
+  /// Records a write of `key`; an empty value means a deletion. Call in revision order.
   void record_change(const std::string& key, std::uint64_t revision, const std::string& value);
 
-  /// It made that revision.
+  /// Records that the request produced `revision`.
   void record_write(const request& x, std::uint64_t revision);
-  /// It saw the store as of that revision.
+  /// Records that the request observed the store at `revision`.
   void record_read(const request& x, std::uint64_t revision);
-  /// It saw one key, and says no more than that.
+  /// Records a request that observed one key, at an unknown store revision.
   void record_key_read(const request& x);
   void record_watch(const watch& x);
 
-  /// Throws a `refutation` if there is no order.
+  /// Throws a `refutation` if no valid order exists.
   void check() const;
 
 private:
@@ -34,7 +35,7 @@ private:
     std::int64_t call;
     std::int64_t ret;
     std::uint32_t line;
-    const request* source; ///< Null: a watch.
+    const request* source; ///< Null for a watch.
   };
   struct state {
     std::uint64_t from;

@@ -9,13 +9,13 @@ namespace quorate::history {
 
 namespace {
 
-/// It can't have left the store as it was.
+/// Returns whether the request must have modified the store.
 bool surely_wrote(const request& req) {
   if (req.result != outcome::ok || req.kind == request_kind::get)
     return false;
   if (req.kind == request_kind::put)
     return true;
-  if (req.kind == request_kind::erase) // It says nothing; where it expected a value, there was one.
+  if (req.kind == request_kind::erase) // Only a precondition proves that the key existed.
     return !req.conditions.empty() && req.conditions.front().number != 0;
   for (std::size_t i = 0; i < req.executed_steps().size(); ++i)
     if (const auto kind = req.executed_steps()[i].kind;
@@ -24,7 +24,7 @@ bool surely_wrote(const request& req) {
   return false;
 }
 
-/// Its place is the revision that it was answered with.
+/// Returns whether the reply carries the store's revision, which fixes the request's order.
 bool reports_store_revision(const request& x) {
   return x.result == outcome::ok && x.kind != request_kind::get;
 }
@@ -63,7 +63,7 @@ writers::writers(const txn_history& from) : history_(from), seen_at_(from.reques
   }
 }
 
-/// Bounded by the number of writes, because there is one list entry for each revision.
+/// Rejects a revision above the number of writes, which bounds the per-revision tables.
 void writers::find_last_revision() {
   std::uint64_t writes = 0;
   const request* source = nullptr;
@@ -111,7 +111,7 @@ void writers::observe_all() {
     }
 }
 
-/// A value names its put, and that the revision.
+/// Values are unique, so an observed value identifies its put and that put's revision.
 void writers::observe(const entry& observed, std::uint32_t line) {
   if (observed.value.empty())
     return;

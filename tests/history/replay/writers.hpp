@@ -1,4 +1,4 @@
-// Which request made which revision, as far as answers and what was seen say so.
+// Determines which request produced each revision, from replies and observed values.
 #pragma once
 
 #include "tests/history/replay/account.hpp"
@@ -10,27 +10,26 @@
 
 namespace quorate::history {
 
-/// The first revision: the empty store's.
 constexpr std::uint64_t empty_store_revision = 1;
 
-/// `line 7 (txn of client 2, revision 9)`.
+/// Formats a request like `line 7 (txn of client 2, revision 9)`.
 std::string describe_request(const request& req);
 
-/// Throws a `refutation` of that text, with the lines.
+/// Throws a `refutation` with the reason and the offending line numbers.
 [[noreturn]] void refute(const std::string& reason, std::vector<std::uint32_t> lines);
 
 class writers {
 public:
-  /// Throws a `refutation` where two things that were seen exclude each other.
+  /// Throws a `refutation` if two observations contradict each other.
   explicit writers(const txn_history& recorded);
 
-  std::uint64_t last = empty_store_revision; ///< The highest revision that anybody saw.
-  std::vector<std::uint32_t> by_revision;    ///< By revision; `nothing`: it isn't known yet.
-  /// By revision: what was answered at it, and isn't its writer for sure.
+  std::uint64_t last = empty_store_revision; ///< The highest observed revision.
+  std::vector<std::uint32_t> by_revision;    ///< Request indexes; `nothing` if not yet known.
+  /// For each revision, the requests that reported it but are not known to have produced it.
   std::vector<std::vector<std::uint32_t>> reported_by;
-  std::vector<std::uint32_t> unobserved_writes; ///< Of unknown outcome, and no value of theirs was
-                                                ///< seen.
-  /// By revision: what the watches told of it.
+  /// Writes with an unknown outcome whose values were never observed.
+  std::vector<std::uint32_t> unobserved_writes;
+  /// The watch notifications for each revision.
   std::unordered_map<std::uint64_t, std::vector<std::pair<const watch*, const notification*>>>
     notifications_at;
 
@@ -43,7 +42,7 @@ private:
 
   const txn_history& history_;
   std::unordered_map<std::string, std::uint32_t> writer_by_value_;
-  std::vector<std::uint64_t> seen_at_; ///< By request: the revision of its values.
+  std::vector<std::uint64_t> seen_at_; ///< For each request, the revision of its observed values.
 };
 
 } // namespace quorate::history
