@@ -16,8 +16,8 @@ namespace quorate::sim {
 
 namespace {
 
-/// What may go wrong beside crashes and cuts. Not all at once: an operator who is wrong about lost
-/// disks has lost them.
+/// The extra fault of a run, in addition to crashes and partitions. These are never combined: a
+/// mistaken operator together with lost disks does lose data.
 enum class bootstrap_fault : std::uint8_t { lost_disks, changed_lists, mistaken_operators };
 
 using node_list = std::vector<std::size_t>;
@@ -61,7 +61,8 @@ public:
   }
 
 private:
-  /// Its checkers know one cluster, and there may be several that never serve anybody.
+  /// Disables the world's checkers, which assume one cluster. Here, several clusters may form
+  /// without ever serving clients.
   static world_conditions conditions() {
     world_conditions out;
     out.control.live_window_ms = 800;
@@ -69,7 +70,7 @@ private:
     return out;
   }
 
-  /// Some of the nodes, in any order.
+  /// Returns `count` random nodes in random order.
   node_list random_node_list(std::size_t count) {
     node_list all(world_.size());
     for (std::size_t i = 0; i < all.size(); ++i)
@@ -126,7 +127,7 @@ private:
         world_.crash(i, true);
         world_.wipe(i);
       } else if (clusters_on_disks().empty()) {
-        force_bootstrap(i); // It is true that nobody has data.
+        force_bootstrap(i); // Safe, because no node has data.
       }
       break;
     case bootstrap_fault::changed_lists:
@@ -145,7 +146,8 @@ private:
                [](const driver::reply_body&) {});
   }
 
-  /// Of a cluster that there is, one disk at most, and none of two members that have nobody else.
+  /// Allows an existing cluster to lose at most one disk, and only if it has at least three
+  /// members.
   bool may_lose_disk() {
     for (const auto& [cluster, disks] : clusters_on_disks())
       if (has_lost_member_disk_ || world_.at(disks.front()).disk.durable().entries().empty()
@@ -160,13 +162,13 @@ private:
     return first.config != nullptr ? first.config->voters.size() : 0;
   }
 
-  // -- promises -----------------------------------------------------------------------------------
+  // -- invariants ---------------------------------------------------------------------------------
 
   static bool has_log(const process& p) {
     return has_log(p.disk.durable());
   }
 
-  /// A disk that was lost since counted when it said so.
+  /// Includes lost disks, whose acknowledgements counted at the time.
   bool had_log(const raft::replica& member) const {
     for (std::size_t i = 0; i < world_.size(); ++i)
       for (const auto* disk : {&world_.at(i).disk.durable(), &world_.at(i).lost_disk})
@@ -181,7 +183,7 @@ private:
 
   using clusters = std::map<std::pair<std::uint64_t, std::uint64_t>, node_list>;
 
-  /// Of which clusters there are logs, and where.
+  /// Maps each cluster to the nodes whose disks hold its log.
   clusters clusters_on_disks() const {
     clusters out;
     for (std::size_t i = 0; i < world_.size(); ++i)
@@ -221,7 +223,7 @@ private:
     }
   }
 
-  // -- the end ------------------------------------------------------------------------------------
+  // -- healing ------------------------------------------------------------------------------------
 
   void heal() {
     world_.net().mend();
@@ -239,8 +241,7 @@ private:
                     static_cast<int>(kind_), "clusters", clusters_on_disks().size());
   }
 
-  /// A log has begun while its members lost their disks: too few are left, which is for an
-  /// operator.
+  /// Returns whether so many initial members lost their disks that an operator must intervene.
   bool has_lost_majority() const {
     const auto is_there = [this](const raft::replica& member) {
       for (std::size_t i = 0; i < world_.size(); ++i)
@@ -261,8 +262,8 @@ private:
     return false;
   }
 
-  /// All belong to the cluster of the leader, or to one that never had clients: their disks say so
-  /// for ever, and an operator has to empty them.
+  /// Returns whether every node belongs to the leader's cluster, or to a cluster that never served
+  /// clients. An operator must wipe nodes of the latter kind.
   bool has_converged() const {
     const auto leader = world_.leader();
     if (!leader)

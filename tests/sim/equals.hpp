@@ -1,9 +1,9 @@
-// Nodes that found their cluster together, with faults from the first moment on: crashes, cuts,
-// lost disks, lists that differ, operators who found by force.
+// Simulates a multi-node bootstrap with faults from the start: crashes, partitions, lost disks,
+// differing node lists, and forced bootstraps.
 //
-// Whoever leads serves clients, so these promises are looked at when somebody leads:
-// - never two clusters: none serves clients while a disk has the log of another one that did;
-// - nobody serves clients before a majority of the members has the first entry.
+// A leader serves clients, so these invariants are checked when a cluster first has a leader:
+// - no cluster serves clients while a disk holds the log of another cluster that did;
+// - no node serves clients before a majority of the members has the first entry.
 #pragma once
 
 #include "tests/sim/runner/coverage.hpp"
@@ -13,7 +13,7 @@
 
 namespace quorate::sim {
 
-/// Throws `violation`, or `stall` if they aren't one cluster in the end.
+/// Runs one seed. Throws `violation`, or `stall` if the nodes don't converge to one cluster.
 void simulate_bootstrap(std::uint64_t seed, trace& lines, coverage& situations);
 
 } // namespace quorate::sim

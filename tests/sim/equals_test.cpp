@@ -1,5 +1,5 @@
-// Nodes that found their cluster together, in thousands of histories. A failure prints the seed and
-// the end of its trace.
+// Simulates multi-node bootstrap with many seeds. A failure prints the seed and the end of its
+// trace.
 #include "tests/sim/equals.hpp"
 
 #include "runtime/base/mutants.hpp"
@@ -15,7 +15,7 @@
 namespace quorate::sim {
 namespace {
 
-/// What breaks with that seed, if anything does.
+/// Returns the violation that `seed` causes, if any.
 std::optional<std::string> violation_for_seed(std::uint64_t seed, trace& lines) {
   coverage situations;
   try {
@@ -38,7 +38,7 @@ TEST(simulated_bootstrap, converges_to_one_cluster_despite_faults) {
   }
 }
 
-/// The seed of the first founding that shows the planted bug; nothing if none of so many does.
+/// Returns the first seed up to `seeds` that exposes the mutant, if any.
 std::optional<std::uint64_t> first_seed_exposing(base::mutant planted, std::uint64_t seeds) {
   base::set_mutant(planted);
   std::optional<std::uint64_t> out;
@@ -51,7 +51,8 @@ std::optional<std::uint64_t> first_seed_exposing(base::mutant planted, std::uint
   return out;
 }
 
-// Whole runs seldom begin with a founding by equals, so they would take minutes to find these.
+// Full simulations seldom start with a multi-node bootstrap, so they would take minutes to find
+// these mutants.
 TEST(simulated_bootstrap, exposes_the_bootstrap_mutants) {
   if (!base::hunts_planted_bugs)
     GTEST_SKIP() << "hunted in the plain build";

@@ -10,7 +10,7 @@ namespace quorate::sim {
 
 namespace {
 
-/// Null if it is anything else.
+/// Returns the entry's housekeeping command, if it is one.
 std::optional<kv::housekeeping> housekeeping_in(const raft::entry& x) {
   if (x.kind != raft::entry_kind::command || kv::write_id_of(x.payload))
     return std::nullopt;
@@ -35,7 +35,7 @@ void lease_checks::observe(const process& p, micros now) {
   }
 }
 
-/// What a leader proposes by itself, as it appears in its log.
+/// Scans a leader's new log entries for lease expiries.
 void lease_checks::scan_leader_log(const process& p, micros now) {
   if (p.core() == nullptr || !p.node->leads())
     return;
@@ -63,7 +63,7 @@ void lease_checks::record_decision(const process& p, const tenure& r, const raft
   require(p.woke_ms <= r.awake_ms || p.awake_ms >= p.woke_ms + timeout_ms,
           "a leader that stood still reads its mail before leases end", p.options.name, "awake for",
           p.awake_ms - p.woke_ms);
-  // A leap counts as a tick that was late. Besides, clocks are rounded.
+  // A clock jump counts as a late tick, and clock readings are rounded.
   constexpr std::uint64_t rounded_ms = 5;
   const auto unsure_ms = rounded_ms + 2 * p.clock_leaps * p.options.tick_ms;
   decisions_[{entry.index, entry.entry_term}] = {p.index, r,         p.awake_at(now),
@@ -74,14 +74,14 @@ void lease_checks::on_committed(const process& p, const raft::entry& entry, micr
   if (entry.kind != raft::entry_kind::command)
     return;
   for (const auto& [id, ttl_ms] : log_.store().leases())
-    if (ttls_ms_.try_emplace(id, ttl_ms).second) // Whoever was granted it has asked before.
+    if (ttls_ms_.try_emplace(id, ttl_ms).second) // The grant was requested before now.
       record_promise(id, {p.index, tenure_of(p), {now, p.awake_at(now)}, ttl_ms});
   const auto found = housekeeping_in(entry);
   const auto known = decisions_.find({entry.index, entry.entry_term});
   if (!found || known == decisions_.end())
     return;
   for (const auto id : found->expired_leases) {
-    // It may have been revoked in between.
+    // The lease may have been revoked meanwhile.
     if (ttls_ms_.count(id) == 0)
       continue;
     situations_.hit(situation::lease_ended);
@@ -98,8 +98,8 @@ void lease_checks::check_expiry(lease_id id, const expiry_decision& d) const {
     require_promise_kept(id, given->second, d);
 }
 
-/// By the clock of the leader that let it end; if another one gave the promise, within what two
-/// clocks may differ.
+/// Checks a promise by the expiring leader's clock. Allows for clock drift if another leader made
+/// the promise.
 void lease_checks::require_promise_kept(lease_id id, const promise& given,
                                         const expiry_decision& d) {
   constexpr const char* text = "a lease lives for as long as was answered";

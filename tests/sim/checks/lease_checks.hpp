@@ -1,6 +1,6 @@
-// Leases of the store, held to the word of those who answered for them.
+// Checks that no lease expires earlier than a leader promised.
 //
-// Thread safety: none. Errors: a broken promise is a `violation`.
+// Thread safety: not thread-safe. Errors: a failed check throws `violation`.
 #pragma once
 
 #include "messages/store.hpp"
@@ -16,10 +16,10 @@
 
 namespace quorate::sim {
 
-/// When a caller's question reached its node.
+/// The time at which a request reached its node.
 struct arrival_time {
   micros since = 0;
-  std::uint64_t awake_ms = 0; ///< Of that node.
+  std::uint64_t awake_ms = 0; ///< The node's running time, excluding pauses.
 };
 
 class lease_checks {
@@ -28,34 +28,33 @@ public:
     // nop
   }
 
-  /// After every call of its driver, when the ledger knows what is committed.
+  /// Call after each driver step, once the ledger has recorded the committed entries.
   void observe(const process& p, micros now);
-  /// What its node says of leases.
+  /// Records the lease lifetimes promised in a node's reply.
   void on_reply(const process& p, const arrival_time& arrival, const kv::store_reply& reply,
                 micros now);
-  /// How long it may live by all that was answered: a retried grant gives its full time again, too.
-  /// Zero: nothing was.
+  /// Returns the latest expiry that any reply promised, or zero. A retried grant also promises the
+  /// full TTL.
   micros promised_until(lease_id id) const;
 
 private:
-  /// One life of a process in one term.
+  /// The leadership of one process incarnation in one term.
   struct tenure {
     std::uint64_t incarnation = 0;
     quorate::term leader_term{};
-    std::uint64_t awake_ms = 0; ///< When it was established.
-    log_index scanned_to{};     ///< Its own log, up to there.
+    std::uint64_t awake_ms = 0; ///< When leadership was established.
+    log_index scanned_to{};     ///< The last inspected index of the leader's log.
   };
-  /// A leader has decided that leases are over.
+  /// A leader's decision to expire leases.
   struct expiry_decision {
     std::size_t leader = 0;
     tenure leadership;
     std::uint64_t awake_ms = 0;
     micros decided_at = 0;
-    std::uint64_t clock_error_ms = 0; ///< By how much its clock may be ahead of the time that
-                                      ///< passed.
+    std::uint64_t clock_error_ms = 0; ///< How far the leader's clock may run ahead of elapsed time.
     std::uint64_t rate_ppm = 0;
   };
-  /// It lives on for so long since.
+  /// A promise that a lease lasts `left_ms` from the request's arrival.
   struct promise {
     std::size_t leader = 0;
     tenure leadership;
@@ -73,12 +72,13 @@ private:
 
   const ledger& log_;
   coverage& situations_;
-  std::vector<tenure> tenures_; ///< By process.
+  std::vector<tenure> tenures_; ///< Indexed by process.
   std::map<std::pair<log_index, quorate::term>, expiry_decision> decisions_;
   std::map<lease_id, std::uint64_t> ttls_ms_;
-  std::map<lease_id, promise> promises_;        ///< The one that lasts longest.
-  std::map<lease_id, micros> promised_until_;   ///< Counted from answers, not from questions.
-  std::map<lease_id, expiry_decision> expired_; ///< By their time.
+  std::map<lease_id, promise> promises_;      ///< The longest-lasting promise for each lease.
+  std::map<lease_id, micros> promised_until_; ///< Measured from reply time, not request time.
+  /// Leases that expired, as opposed to being revoked.
+  std::map<lease_id, expiry_decision> expired_;
   log_index seen_{};
 };
 

@@ -78,7 +78,7 @@ void auth_user::administer() {
   world_.ask(*leader,
              kv::store_request{auth::session_change{session_, sequence_, 1, random_change()}},
              nullptr);
-  write(*leader); // While the change is in flight.
+  write(*leader); // Races with the auth change.
   if (draw_.chance(30))
     watch();
 }
@@ -117,7 +117,8 @@ void auth_user::read_everywhere() {
   }
 }
 
-/// The entry that has given the node its present log; the last one if that isn't committed yet.
+/// Returns the index of the entry that admitted this replica, or the last index if that entry is
+/// uncommitted.
 log_index auth_user::admission_of(const process& node) const {
   const raft::replica self{node.node->identity().id, node.storage()};
   for (const auto& [index, config] : world_.log().configs())
@@ -126,7 +127,7 @@ log_index auth_user::admission_of(const process& node) const {
   return world_.log().last();
 }
 
-/// The node has decided somewhere between the index at the request and that at the reply.
+/// The read must match the auth state at some index between the request and the reply.
 void auth_user::check_read(std::size_t node, log_index request_index, const principal& user,
                            const std::string& key, errc outcome) {
   const auto& process = world_.at(node);

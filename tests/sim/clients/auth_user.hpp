@@ -1,7 +1,7 @@
-// An administrator who keeps changing users, roles and permissions and toggling auth, and the users
-// whom that affects: they write, watch, and read locally at every node, also while it restarts.
+// Simulates an administrator who changes users, roles and permissions and toggles auth, and the
+// affected users, who write, watch and read locally at every node, even during restarts.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "tests/sim/clients/caller.hpp"
@@ -38,7 +38,7 @@ private:
   workload& shared_;
   kv::session_id session_{};
   std::uint64_t sequence_ = 0;
-  /// The newest index by which each storage has decided a read, in any life.
+  /// For each disk, the highest log index that has authorized a read, across restarts.
   std::map<storage_id, log_index> enforced_;
   std::deque<kv::watcher_id> watchers_;
 };

@@ -1,7 +1,7 @@
-// A client that changes the store by more than single writes: each change is repeated until it is
-// answered, or given up.
+// Base class for clients that send transactions and other compound changes. Each change is retried
+// until it gets a reply or is abandoned.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "messages/store.hpp"
@@ -13,7 +13,7 @@
 
 namespace quorate::sim {
 
-/// Null: it was answered as it should be. Else why nothing came of the question.
+/// Returns the error in a reply, or null on success.
 const error* refusal_in(const driver::reply_body& reply);
 
 class change_client : public caller {
@@ -23,10 +23,10 @@ protected:
   }
   ~change_client() = default;
 
-  /// Null: it was given up, and may have been done or not.
+  /// Receives null if the change was abandoned; it may still have taken effect.
   using result_handler = std::function<void(const kv::change_result*)>;
 
-  /// One at a time, and no other `attempt` meanwhile.
+  /// Sends a change. No other change or `attempt` may be in flight.
   void change(kv::change content, result_handler then);
 
   workload& shared_;

@@ -30,7 +30,7 @@ void hasty_caller::open_session() {
     });
 }
 
-/// The ledger judges what comes of them.
+/// Sends two calls in reverse order. The ledger checks their effects.
 void hasty_caller::send_reordered_calls() {
   if (const auto leader = world_.leader()) {
     sequence_ += 2;

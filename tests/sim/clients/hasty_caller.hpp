@@ -1,7 +1,7 @@
-// A client that gives up on calls of procedures as soon as it has sent them, and whose next call
-// overtakes them. So a leader runs what its session will refuse, and others build on that.
+// A client that abandons procedure calls immediately, and whose next call overtakes them. The
+// leader thus runs calls that the session later refuses, while other calls depend on their writes.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "tests/sim/clients/caller.hpp"

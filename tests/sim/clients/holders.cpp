@@ -10,7 +10,7 @@ namespace quorate::sim {
 
 namespace {
 
-/// Leases that others may hang their keys on.
+/// Number of recent leases that other clients may attach keys to.
 constexpr std::size_t known_leases_max = 6;
 
 } // namespace
@@ -20,7 +20,7 @@ void lease_holder::begin() {
   after(shared_.pause, [this] { next_action(); });
 }
 
-/// It renews a lease three times in its life.
+/// Schedules the next action, about three times per TTL.
 void lease_holder::schedule_next() {
   after(lease_ ? ms(ttl_ms_) / 3 : shared_.pause, [this] { next_action(); });
 }
@@ -33,7 +33,7 @@ void lease_holder::next_action() {
     return grant();
   const auto roll = draw_.below(100);
   if (roll < 8) {
-    lease_ = {}; // It forgets it.
+    lease_ = {}; // Let the lease expire.
     return schedule_next();
   }
   if (roll < 12)

@@ -1,6 +1,6 @@
-// Clients that hold leases: they renew them, stop doing so, or revoke them, and hang keys on them.
+// Clients that grant, renew, abandon and revoke leases, and attach keys to them.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "tests/sim/clients/changer.hpp"
@@ -16,7 +16,7 @@ public:
   }
 
   void begin();
-  /// It renews nothing any more.
+  /// Stops renewing the lease.
   void stop() {
     stopped_ = true;
   }
@@ -31,7 +31,7 @@ private:
   void on_keep_alive_reply(const kv::lease_reply& reply);
   void query_lease();
 
-  lease_id lease_{}; ///< None: it has none, or lets it end.
+  lease_id lease_{}; ///< Zero if the client has no lease or has abandoned it.
   std::uint64_t ttl_ms_ = 0;
 };
 

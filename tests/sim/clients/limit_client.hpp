@@ -1,6 +1,6 @@
 // A client whose keys, values and transactions are at their size limits, or a byte beyond.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "tests/sim/clients/caller.hpp"

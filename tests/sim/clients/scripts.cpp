@@ -19,11 +19,11 @@ namespace quorate::sim {
 namespace {
 
 struct script {
-  std::uint64_t number = 0; ///< Tells it from all others.
+  std::uint64_t number = 0; ///< Makes the script unique.
   std::vector<kv::comparison> comparisons;
   std::vector<kv::txn_step> steps; ///< A range without a limit is a `get` of its first key.
-  std::uint64_t more_keys = 0;     ///< It puts so many at its end,
-  bool refuses = false;            ///< and returns an error after all.
+  std::uint64_t more_keys = 0;     ///< Number of extra keys to put at the end.
+  bool refuses = false;            ///< Return an error after all steps.
   std::uint64_t takes_us = 0;
 };
 
@@ -34,7 +34,7 @@ inspected<Inspector, script> inspect(Inspector& f, script& x) {
                             f.field("refuses", x.refuses), f.field("takes_us", x.takes_us));
 }
 
-/// Long values differ at their ends.
+/// Returns the value's suffix, which is where long values differ.
 std::string value_suffix(const shared_bytes& value) {
   constexpr std::size_t shown_max = 16;
   return std::string{value.view().substr(value.size() - std::min(value.size(), shown_max))};
@@ -66,7 +66,7 @@ result<std::string> interpret_script(const script& program, Store& on) {
   return program.refuses ? result<std::string>{make_error(errc::procedure_failed, seen)} : seen;
 }
 
-/// A run on a copy of all there is.
+/// A procedure execution context over a copy of the whole model.
 class model_context {
 public:
   explicit model_context(const store_model& on) : model_(on), records_(on.now()) {
@@ -101,7 +101,7 @@ public:
     steps[key] = kv::erase_step{kv::single_key(key), false};
   }
 
-  std::map<std::string, kv::txn_step> steps; ///< The last one of each key.
+  std::map<std::string, kv::txn_step> steps; ///< The last write of each key.
   errc failure = errc::none;
 
 private:
@@ -143,7 +143,7 @@ kv::invocation random_script(base::random& rng, workload& load, const store_mode
     out.steps.push_back(random_script_step(rng, load));
   if (rng.chance(25))
     out.comparisons.push_back(random_comparison(rng, load, store));
-  if (rng.chance(15)) // Whether that was written after some of the entries that are under way.
+  if (rng.chance(15)) // Compare with a revision that an entry in flight may produce.
     out.comparisons.push_back({kv::single_key(random_key(rng, load)),
                                kv::compare_target::modified,
                                kv::relation::greater,
@@ -151,7 +151,7 @@ kv::invocation random_script(base::random& rng, workload& load, const store_mode
                                {}});
   out.more_keys = rng.chance(1) ? limits::txn_steps_max + 1 : 0;
   out.refuses = rng.chance(5);
-  out.takes_us = rng.chance(5) ? 5'000 : 1; // Then the next ones wait for another turn.
+  out.takes_us = rng.chance(5) ? 5'000 : 1; // A slow run defers the following calls.
   return {"script", base::encode(out)};
 }
 

@@ -1,8 +1,8 @@
-// The simulator's one procedure: it does what its input says, and answers with all that it has
-// seen. What it writes depends on that, too. The same script runs on the model of the store, where
-// nothing is ever under way, and has to come to the same.
+// The simulator's only procedure. It interprets its input as a script, returns everything it read,
+// and derives its writes from those reads. Running the script serially on the store model must give
+// the same result.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "messages/procedure.hpp"
@@ -17,13 +17,13 @@ namespace quorate::sim {
 
 struct workload;
 
-/// What nodes are started with.
+/// Returns the procedure table for simulated nodes.
 std::shared_ptr<const procedures::table> script_procedures();
 
-/// A call of it that is like no other.
+/// Generates a random, unique call of the script procedure.
 kv::invocation random_script(base::random& rng, workload& load, const store_model& store);
 
-/// Runs the script alone on the model, and says what it has to be answered with.
+/// Runs the script on the model, and returns the expected reply.
 kv::procedure_reply run_script(const std::string& input, store_model& on);
 
 } // namespace quorate::sim

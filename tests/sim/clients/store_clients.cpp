@@ -105,7 +105,7 @@ void store_client::check_read_reply(const kv::store_request& request,
   schedule_next();
 }
 
-/// The next page is of the same revision, whatever has been written since.
+/// Reads the next page at the same revision, regardless of later writes.
 void store_client::next_page(kv::range_request request, const kv::range_reply& found) {
   if (request.query.at_revision && request.query.at_revision < found.store_revision)
     world_.situations().hit(situation::range_of_the_past);

@@ -1,6 +1,6 @@
-// Clients that read and write many keys at once, and compact what was.
+// Clients that run range reads, transactions and compactions.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "tests/sim/clients/changer.hpp"
@@ -14,7 +14,7 @@ public:
   }
 
   void begin();
-  /// It finishes what it has begun, and begins nothing new.
+  /// Lets the current operation finish, and starts no more.
   void stop() {
     stopped_ = true;
   }

@@ -18,7 +18,7 @@ kv::key_range random_key_range(base::random& rng, const workload& load) {
   case 0:
     return kv::single_key(random_key(rng, load));
   case 1:
-    return {"", ""}; // All there is.
+    return {"", ""}; // All keys.
   case 2:
     return kv::prefix_range("k" + std::to_string(rng.below(3)));
   default:
@@ -28,7 +28,7 @@ kv::key_range random_key_range(base::random& rng, const workload& load) {
 
 namespace {
 
-/// Mostly at either end of what can be read.
+/// Prefers revisions near either end of the readable history.
 revision random_revision(base::random& rng, const store_model& store) {
   const auto near = rng.below(6);
   if (rng.chance(40))
@@ -47,7 +47,7 @@ kv::range_query random_query(base::random& rng, const workload& load, const stor
   out.limit = rng.chance(60) ? 0 : rng.between(1, 4);
   out.sort_by = static_cast<kv::ordering>(rng.chance(80) ? 1 : rng.between(1, 5));
   out.descending = rng.chance(20);
-  out.keys_only = load.large_values || rng.chance(10); // An answer isn't cut into pages by bytes.
+  out.keys_only = load.large_values || rng.chance(10); // Avoids pagination by size.
   out.count_only = rng.chance(10);
   out.with_count = rng.chance(20);
   if (rng.chance(10))
@@ -76,7 +76,7 @@ kv::comparison random_comparison(base::random& rng, const workload& in, const st
   out.keys = rng.chance(80) ? kv::single_key(key) : random_key_range(rng, in);
   out.target = static_cast<kv::compare_target>(rng.between(1, 5));
   out.op = static_cast<kv::relation>(rng.between(1, 4));
-  // What is there now will often be there still.
+  // Compare with the current state, which often still holds at execution.
   const auto known = store.now().find(key);
   if (known == store.now().end())
     return out;
@@ -111,7 +111,7 @@ kv::txn_step random_step(base::random& rng, workload& load, const store_model& s
     return kv::erase_step{random_key_range(rng, load), !load.large_values && rng.chance(50)};
   auto query = random_query(rng, load, store);
   if (rng.chance(80))
-    query.at_revision = {}; // Else most would fail.
+    query.at_revision = {}; // Past revisions would make most transactions fail.
   return query;
 }
 

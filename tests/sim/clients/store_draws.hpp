@@ -1,4 +1,4 @@
-// What clients ask of many keys: ranges and transactions, drawn.
+// Generates random ranges, watches and transactions.
 //
 // Thread safety: functions without shared state.
 #pragma once
@@ -13,14 +13,14 @@
 
 namespace quorate::sim {
 
-/// Few keys get most of the traffic.
+/// Returns a key from a skewed distribution, so that a few keys get most of the traffic.
 std::string random_key(base::random& rng, const workload& in);
 kv::key_range random_key_range(base::random& rng, const workload& load);
-/// Now or then, also where there is nothing any more, or not yet.
+/// Returns a range query at a current, past, compacted or future revision.
 kv::range_query random_query(base::random& rng, const workload& load, const store_model& store);
-/// From now on, or from what was acknowledged last. Without an id.
+/// Returns a watch, without an id, that starts now or at the last acknowledged revision.
 kv::watch_begin random_watch(base::random& rng, const workload& load);
-/// One that is valid. Values are new in the whole run.
+/// Returns a valid transaction whose values are unique within the run.
 kv::txn random_txn(base::random& rng, workload& load, const store_model& store);
 
 kv::comparison random_comparison(base::random& rng, const workload& in, const store_model& store);

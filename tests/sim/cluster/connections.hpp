@@ -1,7 +1,6 @@
-// Connections of those who watch keys: what is said on one arrives in order, or the connection
-// ends.
+// Simulated watch connections, which deliver messages in order until they close.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "messages/watch.hpp"
@@ -18,12 +17,12 @@ namespace quorate::sim {
 
 struct connection {
   std::size_t node = 0;
-  std::uint64_t incarnation = 0; ///< Of its process.
+  std::uint64_t incarnation = 0; ///< The incarnation of the node's process.
   base::random rng;
   std::function<void(const kv::watch_notification&)> on_update;
-  std::function<void()> on_closed; ///< The process has ended.
-  micros last_request_at = 0;      ///< When the last call arrives,
-  micros last_update_at = 0;       ///< and the last news.
+  std::function<void()> on_closed; ///< Called when the node's process exits.
+  micros last_request_at = 0;      ///< Arrival time of the last request sent.
+  micros last_update_at = 0;       ///< Arrival time of the last update sent.
 };
 
 using connections = std::map<kv::watcher_id, connection>;

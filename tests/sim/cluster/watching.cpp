@@ -1,4 +1,4 @@
-// How the world joins nodes with those who watch keys.
+// Connects simulated nodes to their watch clients.
 #include "tests/sim/checks/violation.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/runner/describe.hpp"
@@ -11,7 +11,7 @@ namespace quorate::sim {
 
 namespace {
 
-/// Whether only a leader says this.
+/// Returns whether only a leader sends this kind of message.
 bool is_leader_message(const node_mail& mail) {
   const auto* m = std::get_if<raft::envelope>(&mail.message);
   return m != nullptr
@@ -33,7 +33,7 @@ kv::watcher_id world::connect(std::size_t i, base::random draw,
   return id;
 }
 
-/// Behind all that was said before on that connection.
+/// Delivers `action` after all earlier messages on the connection.
 void world::say(kv::watcher_id client, on_process action) {
   const auto found = connections_.find(client);
   if (found == connections_.end())
@@ -53,7 +53,7 @@ void world::watch(kv::watcher_id client, std::vector<kv::watch_request> requests
       p.node->watch(client, each);
     }
     touch(p);
-    for (const auto& each : batch) // One that began by the same mail has ended, too.
+    for (const auto& each : batch) // Also covers a watch that started in the same message.
       if (const auto* ended = std::get_if<kv::watch_end>(&each))
         p.watches.erase({client, ended->id});
   });
@@ -97,19 +97,19 @@ void world::tell(process& p, kv::watcher_update update) {
     const auto known = connections_.find(sent.recipient);
     if (known == connections_.end())
       return;
-    const auto hears = known->second.on_update; // It may hang up.
+    const auto hears = known->second.on_update; // Copied, because the callback may disconnect.
     hears(sent.update);
   });
 }
 
-// -- whom a node still hears ----------------------------------------------------------------------------------------
+// -- leader contact -------------------------------------------------------------------------------
 
 void world::note_leader(process& p, const node_mail& mail) {
   if (is_leader_message(mail))
     p.leader_ms = p.ticked_ms;
 }
 
-/// The time that passes for a node.
+/// Advances the node's clocks, and detects pauses.
 void world::pass_time(process& p) const {
   const auto passed_ms = local_ms(p) - p.ticked_ms;
   const auto awake_ms = p.awake_at(now());
@@ -119,7 +119,7 @@ void world::pass_time(process& p) const {
   p.ticked_ms += passed_ms;
 }
 
-/// Who watches keys at a node that is cut off has to hear it.
+/// Checks that a partitioned node cancels its watches, so that their clients notice.
 void world::require_no_false_peace(process& p) {
   if (p.core() != nullptr && p.core()->current().role == raft::role_kind::leader)
     p.leader_ms = p.ticked_ms;

@@ -1,10 +1,10 @@
-// Who may do what at each index of the log, computed without the production registry and
+// A model of the permissions at each log index, independent of the production registry and
 // authorizer.
 //
-// It covers what `auth_user` draws: users with at most the role of their own name, and roles with
-// permissions for single keys.
+// Covers the cases that `auth_user` generates: each user has at most the role of the same name, and
+// permissions cover single keys.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "quorate/principal.hpp"
@@ -19,8 +19,8 @@
 
 namespace quorate::sim {
 
-/// The value that a user writes names the user, because an entry that the leader has authorized
-/// for good carries no principal.
+/// Returns a value that identifies its writer, because an entry that the leader has conclusively
+/// authorized carries no principal.
 std::string value_with_writer(const principal& requester, std::uint64_t number);
 std::optional<principal> writer_of(std::string_view value);
 
@@ -29,14 +29,14 @@ bool is_denial(errc code) noexcept;
 
 class auth_model {
 public:
-  /// For each change that took effect, in the order of the log. `store`: the store's revision then.
+  /// Records a successful auth change; call in log order. `store` is the store revision at that
+  /// index.
   void apply(log_index index, revision store, const auth::change& change);
 
-  /// After the entry at `index` was applied.
+  /// Returns whether the access is allowed after applying the entry at `index`.
   bool allows(log_index index, const principal& requester, auth::mode wanted,
               const std::string& key) const;
-  /// Whether `who` was allowed to read the key when that revision was written, or at any time
-  /// since.
+  /// Returns whether `requester` could read the key at revision `written` or at any later time.
   bool has_allowed_since(revision written, const principal& requester,
                          const std::string& key) const;
 

@@ -1,4 +1,4 @@
-// Transactions, and what is like them, in the ledger: what each did, and what nodes say of it.
+// The ledger's checks of transactions, other compound changes and range reads.
 #include "runtime/base/codec.hpp"
 #include "tests/sim/checks/violation.hpp"
 #include "tests/sim/models/ledger.hpp"
@@ -9,7 +9,7 @@ namespace quorate::sim {
 
 namespace {
 
-/// To the last field.
+/// Compares all fields by comparing the encodings.
 template <class T>
 bool encodings_equal(const T& a, const T& b) {
   return base::encode(a) == base::encode(b);
@@ -34,7 +34,8 @@ const ledger::executed_change* ledger::find_change(kv::session_id session,
   return found != changes_.end() ? &found->second : nullptr;
 }
 
-/// Done once, and as the model does it. A retry gets the first answer.
+/// Checks that a change executes once and matches the model, and that a retry gets the first
+/// result.
 void ledger::changed(const raft::entry& entry, const kv::session_change& request,
                      const kv::change_result& result, revision before) {
   const write_key key{request.session, request.sequence};

@@ -1,4 +1,5 @@
-// Procedures in the ledger: each call does what it would have done alone, where its entry stands.
+// The ledger's checks of procedures: each call must behave as if it ran serially at its log
+// position.
 #include "runtime/base/codec.hpp"
 #include "tests/sim/checks/violation.hpp"
 #include "tests/sim/clients/scripts.hpp"
@@ -20,7 +21,7 @@ void ledger::forbid_call(const std::string& input) {
   forbidden_calls_.insert(input);
 }
 
-/// `reply` null: the entry was outdated.
+/// `reply` is null if the entry was outdated.
 void ledger::called(const raft::entry& x, const kv::session_procedure& entry,
                     const kv::procedure_reply* reply, revision before) {
   const auto index = x.index.value;

@@ -119,7 +119,7 @@ void store_model::execute(const kv::archiving& request) {
     archived_from_.reset();
 }
 
-/// With the keys that are on it now.
+/// Removes the lease and its attached keys.
 void store_model::remove_lease(lease_id id) {
   leases_.erase(id);
   changes batch;
@@ -131,7 +131,7 @@ void store_model::remove_lease(lease_id id) {
   commit(std::move(batch));
 }
 
-// -- what was -----------------------------------------------------------------------------------------------------
+// -- history --------------------------------------------------------------------------------------
 
 std::size_t store_model::first_event(revision at) const {
   const auto found = std::partition_point(events_.begin(), events_.end(),
@@ -168,7 +168,7 @@ std::uint64_t store_model::times_put(const std::string& key, const std::string& 
                   [&](const version& x) { return x.record && x.record->value.view() == value; }));
 }
 
-// -- answers ------------------------------------------------------------------------------------------------------
+// -- reads ----------------------------------------------------------------------------------------
 
 kv::range_result store_model::range(const kv::range_query& request, revision then) const {
   return range_of(contents_at(request.at_revision ? request.at_revision : then), request);

@@ -1,7 +1,6 @@
-// What the store has to hold and to answer, written as one would explain it: every version of every
-// key, and not a thought for speed.
+// A simple, unoptimized reference model of the store, which keeps every version of every key.
 //
-// Thread safety: none. Complexity: O(keys) for most.
+// Thread safety: not thread-safe. Complexity: most operations are O(keys).
 #pragma once
 
 #include "messages/store.hpp"
@@ -25,59 +24,59 @@ public:
     std::string key;
     revision rev{};
     bool erased = false;
-    /// By a put of a transaction, which may delete the key again.
+    /// The record that a transaction put; the same transaction may delete the key again.
     std::optional<kv::record> written{};
   };
 
-  // -- what is committed ------------------------------------------------------------------------------------------
+  // -- committed writes ---------------------------------------------------------------------------
 
   /// One write, at the next revision.
   void put(const std::string& key, const shared_bytes& value);
   void erase(const std::string& key);
-  /// The cluster has reached the level of history.
+  /// Called when the cluster reaches the feature level that enables history.
   void begin_history();
-  /// Says what it has to be answered with.
+  /// Applies the change and returns the expected result.
   kv::change_result execute(const kv::change& request);
   void execute(const kv::housekeeping& request);
   void execute(const kv::archiving& request);
 
-  // -- what it is -------------------------------------------------------------------------------------------------
+  // -- state --------------------------------------------------------------------------------------
 
   revision current() const noexcept {
     return current_;
   }
-  /// The first revision that can be read, and the first whose events are all there.
+  /// These return the oldest readable revision, and the oldest revision with complete events.
   revision readable_from() const noexcept {
     return compacted_;
   }
   revision events_from() const noexcept {
     return events_from_;
   }
-  /// The first revision that can be read with the help of the members' disks.
+  /// Returns the oldest readable revision, including the on-disk archive.
   revision retained_from() const noexcept {
     return archived_from_.value_or(compacted_);
   }
-  /// All that there ever were, compacted or not.
+  /// Returns all events, including compacted ones.
   const std::vector<event>& events() const noexcept {
     return events_;
   }
-  /// The place of the first event at that revision or a later one.
+  /// Returns the index of the first event at or after revision `at`.
   std::size_t first_event(revision at) const;
   const std::map<lease_id, std::uint64_t>& leases() const noexcept {
-    return leases_; // With their times in milliseconds.
+    return leases_; // Maps to TTLs in milliseconds.
   }
 
   const table& now() const noexcept {
     return records_;
   }
-  /// As it was. Zero: now.
+  /// Returns the contents at revision `then`; zero means the current revision.
   table contents_at(revision then) const;
   std::optional<kv::record> find(const std::string& key, revision then) const;
   std::uint64_t times_put(const std::string& key, const std::string& value) const;
 
-  // -- what it answers --------------------------------------------------------------------------------------------
+  // -- expected read results ----------------------------------------------------------------------
 
-  /// When the store was at `then`.
+  /// Returns the result of the query when the store was at revision `then`.
   kv::range_result range(const kv::range_query& request, revision then) const;
   kv::txn_result read(const kv::txn& request, revision then) const;
 
@@ -88,7 +87,7 @@ private:
     revision rev{};
     std::optional<kv::record> record;
   };
-  /// What is done together.
+  /// The effects of one atomic write.
   struct changes {
     table now;
     std::vector<event> events;

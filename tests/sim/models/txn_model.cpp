@@ -18,7 +18,7 @@ bool compares(kv::relation op, const T& a, const T& b) {
                                        : a > b;
 }
 
-/// Without a record, numbers are zero and no value is anything.
+/// For a missing key, all numbers are zero and every value comparison fails.
 bool is_true_of(const kv::comparison& test, const kv::record* has) {
   if (test.target == kv::compare_target::value)
     return has != nullptr && compares(test.op, has->value.view(), test.value.view());
@@ -95,7 +95,7 @@ bool txn_model::holds(const kv::comparison& test) const {
   return any ? all_hold : is_true_of(test, nullptr);
 }
 
-// -- whether it can be done ---------------------------------------------------------------------------------------
+// -- validation -----------------------------------------------------------------------------------
 
 errc txn_model::check_step(const kv::txn_step& step) const {
   if (const auto* query = std::get_if<kv::range_query>(&step);
@@ -124,7 +124,7 @@ std::pair<errc, revision> txn_model::refusal() const {
   return {errc::none, {}};
 }
 
-// -- doing it -----------------------------------------------------------------------------------------------------
+// -- execution ------------------------------------------------------------------------------------
 
 kv::txn_result txn_model::run() {
   kv::txn_result out;

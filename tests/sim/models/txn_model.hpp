@@ -1,6 +1,6 @@
-// What a transaction has to do, step by step on a copy of the whole store.
+// A reference model that executes a transaction step by step on a copy of the store.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "tests/sim/models/store_model.hpp"
@@ -12,19 +12,21 @@
 
 namespace quorate::sim {
 
-/// What a query finds in that content.
+/// Evaluates a range query on `records`.
 kv::range_result range_of(const store_model::table& records, const kv::range_query& query);
 
-/// Puts a key, and returns what it was. Before there is history, nobody counts versions.
+/// Puts a key and returns its previous record. `counts` is false before history is enabled, when
+/// versions are not tracked.
 std::optional<kv::record> put_into(store_model::table& records, const kv::put_step& put,
                                    revision next, bool counts);
 
 class txn_model {
 public:
-  /// When the store was at `then`; zero: now.
+  /// Prepares the transaction against revision `then`; zero means the current revision.
   txn_model(const store_model& on, const kv::txn& transaction, revision then);
 
-  /// Why it does nothing, and the revision that is said with it. `none`: it can be run.
+  /// Returns the error that rejects the transaction, and the revision reported with it; `none` if
+  /// it can run.
   std::pair<errc, revision> refusal() const;
   kv::txn_result run();
 

@@ -1,4 +1,4 @@
-// What stands in traces of ranges, transactions, leases and watches.
+// Formats ranges, transactions, leases and watches for traces.
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "tests/sim/runner/describe.hpp"

@@ -246,7 +246,7 @@ std::vector<base::mutant> quickly_found_mutants() {
     mutant::old_life_moves_row,
     mutant::outdated_answer_retires,
     mutant::read_requests_count_anew,
-    // Beside what they are about, in tests/driver and tests/raft
+    // Covered by their features' tests in tests/driver and tests/raft
     mutant::confirms_against_admission,
     mutant::floor_campaigns,
     mutant::image_wipes_longer_log,
@@ -257,7 +257,7 @@ std::vector<base::mutant> quickly_found_mutants() {
     mutant::old_answers_count,
     mutant::promise_ends_with_a_restart,
     mutant::uncommitted_removal_silences,
-    // tests/sim/equals_test.cpp
+    // tests/sim/bootstrap_simulation_test.cpp
     mutant::forced_founding_given_up,
     mutant::founded_by_a_majority,
   };

@@ -1,4 +1,4 @@
-// The planted bugs of runtime/base/mutants.hpp in words.
+// Names and descriptions of the mutants in runtime/base/mutants.hpp.
 #pragma once
 
 #include "runtime/base/mutants.hpp"
@@ -10,18 +10,18 @@
 
 namespace quorate::sim {
 
-/// All of them, by number.
+/// Returns all mutants in numeric order.
 std::vector<base::mutant> all_mutants();
-/// Those that drawn runs find within seconds, whatever a change of the code makes of their seeds.
-/// Each of the others needs a situation that comes up in one seed of a thousand or less; a test
-/// sets it up (docs/testing.md).
+/// Returns the mutants that random runs find within seconds, even when code changes reshuffle the
+/// seeds. The rest need a situation that at most one seed in 1,000 produces, and have dedicated
+/// tests (docs/testing.md).
 std::vector<base::mutant> quickly_found_mutants();
 
-/// By number or name; none if there is no such mutant.
+/// Looks up a mutant by number or name.
 std::optional<base::mutant> find_mutant(const std::string& text);
 std::string name_of(base::mutant m);
 
-/// `A retry is executed twice.`
+/// Returns a one-sentence description, such as "A retry is executed twice."
 std::string_view mutant_description(base::mutant m);
 
 } // namespace quorate::sim

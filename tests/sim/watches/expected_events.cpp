@@ -9,7 +9,7 @@
 
 namespace quorate::sim {
 
-/// Its place; the end if there is none.
+/// Returns the index of the next matching event, or the number of events if none matches.
 std::size_t expected_events::next_matching(const store_model& store) const {
   const auto& events = store.events();
   const auto is_wanted = [this](const store_model::event& x) {

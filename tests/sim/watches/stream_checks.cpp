@@ -33,7 +33,7 @@ kv::watch_begin to_store_watch(const etcd::watch_creation& x) {
           x.options.erasures};
 }
 
-/// Less than any encoding takes.
+/// Returns a lower bound of the events' encoded size.
 std::size_t size_lower_bound(const std::vector<key_event>& all) {
   constexpr std::size_t numbers_bytes = 32;
   const auto size_of = [](const key_value& x) {
@@ -72,7 +72,8 @@ void stream_checks::create(const etcd::watch_creation& message, revision acknowl
                                });
   requested_.push_back({message, acknowledged, message.id != 0 && may_be_taken});
   latest_start_ = std::max(latest_start_, message.options.from);
-  if (message.options.from.value > acknowledged.value + 1) // The store may not be there.
+  // The start revision may be in the future.
+  if (message.options.from.value > acknowledged.value + 1)
     waive_progress_responses();
 }
 
@@ -104,7 +105,7 @@ void stream_checks::on_response(const etcd::watch_response& response) {
   }
 }
 
-/// The oldest request for a watch.
+/// Matches a response to the oldest pending create request.
 void stream_checks::check_create_response(const etcd::watch_response& response) {
   require(!requested_.empty(), "a request for a watch is answered once", response.id);
   const auto pending = std::move(requested_.front());
@@ -193,7 +194,7 @@ void stream_checks::check_cancellation(const watch& watched, const error& reason
           "a stream's watch misses only what was compacted", "said", reason.at.value);
 }
 
-// -- what is left -------------------------------------------------------------------------------------------------
+// -- final state ----------------------------------------------------------------------------------
 
 std::vector<std::int64_t> stream_checks::ids() const {
   std::vector<std::int64_t> out;

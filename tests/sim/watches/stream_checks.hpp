@@ -1,6 +1,6 @@
-// What the client of a stream of etcd's watches has to be told, compared with the log.
+// Checks the responses of an etcd watch stream against the log.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
@@ -22,35 +22,36 @@ public:
     // nop
   }
 
-  /// `acknowledged`: the newest revision that any client knows by now.
+  /// Records a request. `acknowledged` is the newest revision known to any client.
   void on_request(const etcd::watch_request& message, revision acknowledged);
   void on_response(const etcd::watch_response& response);
-  /// Requests for progress that were made so far may stay without a response.
+  /// Allows the progress requests made so far to get no response.
   void waive_progress_responses() noexcept {
     progress_due_.reset();
   }
 
-  /// Of watches that were created and not canceled.
+  /// Returns the ids of watches that were created and not canceled.
   std::vector<std::int64_t> ids() const;
-  /// Watches that are there or asked for.
+  /// Returns the number of active and requested watches.
   std::size_t size() const noexcept {
     return watches_.size() + requested_.size();
   }
-  /// All requests are answered, and all events and reports told.
+  /// Returns whether all expected responses, events and progress notifications have arrived.
   bool is_complete() const;
 
 private:
   struct request {
     etcd::watch_creation creation;
     revision acknowledged{};
-    bool may_be_taken = false;            ///< Its id.
-    std::vector<std::int64_t> canceled{}; ///< Ids that were canceled before it was answered.
+    bool may_be_taken = false;            ///< The requested id may already be in use.
+    std::vector<std::int64_t> canceled{}; ///< Ids canceled while this request was pending.
   };
   struct watch {
     etcd::watch_creation creation;
     expected_events events;
-    std::optional<revision> position; ///< It would go on behind it. None: it wasn't told any.
-    bool is_canceled = false;         ///< By a request.
+    /// The revision after which the watch would resume, if known.
+    std::optional<revision> position;
+    bool is_canceled = false; ///< The client requested cancellation.
   };
 
   void create(const etcd::watch_creation& message, revision acknowledged);
@@ -68,11 +69,12 @@ private:
   const etcd::stream_settings settings_;
   std::deque<request> requested_;
   std::map<std::int64_t, watch> watches_;
-  std::optional<std::int64_t> fragmented_watch_; ///< The watch whose response goes on.
-  /// What was acknowledged at each request for progress. One response may do for several.
+  /// The watch whose fragmented response is incomplete.
+  std::optional<std::int64_t> fragmented_watch_;
+  /// The acknowledged revision at each progress request. One response may cover several requests.
   std::deque<revision> progress_requests_;
-  std::optional<revision> progress_due_; ///< A response with that revision or a later one.
-  revision latest_start_{};              ///< Of all watches that were asked for.
+  std::optional<revision> progress_due_; ///< A progress response at this revision or later is due.
+  revision latest_start_{};              ///< The highest start revision of any requested watch.
 };
 
 } // namespace quorate::sim

@@ -30,7 +30,8 @@ void add_updates(std::vector<watch_update>& updates, const kv::watch_batch& batc
   updates.back().complete = batch.is_complete;
 }
 
-/// Takes all up to the first event of a revision that has more, as if that were a large write.
+/// Takes the updates up to the first event of a multi-event revision, to mimic a large write that
+/// is split.
 std::vector<watch_update> take_partial_batch(std::vector<watch_update>& updates) {
   const auto cut = std::find_if(updates.begin(), updates.end(),
                                 [](const watch_update& x) { return x.events.size() > 1; });
@@ -79,12 +80,12 @@ stream_host::stream_host(world& sim_world, base::random rng, const etcd::stream_
   // nop
 }
 
-// -- its client ---------------------------------------------------------------------------------------------------
+// -- client interface -----------------------------------------------------------------------------
 
 void stream_host::request(const etcd::watch_request& message) {
   handle([&] { watches_.on_request(message); });
   if (const auto* canceled = std::get_if<etcd::watch_cancellation>(&message))
-    closed_at_.erase(canceled->id); // The next watch of that id is another one.
+    closed_at_.erase(canceled->id); // The id may be reused by a new watch.
 }
 
 std::optional<etcd::watch_response> stream_host::take() {

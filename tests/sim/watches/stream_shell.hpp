@@ -1,8 +1,7 @@
-// Connects the multiplexer of a stream of etcd's watches to the simulated cluster, as
-// etcd/rpc/watches/watch_stream.cpp and the public `watch` do to a real one. Each action takes a
-// time of its own, as on threads.
+// Connects a `watch_multiplexer` to the simulated cluster, as etcd/rpc/watches/watch_stream.cpp
+// does to a real one. Each action gets a random delay, to mimic threads.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
@@ -19,39 +18,40 @@
 
 namespace quorate::sim {
 
-/// Asks for the store's newest revision, one question at a time.
+/// Queries the store's newest revision, one query at a time.
 class revision_reader final : public caller {
 public:
   using caller::caller;
 
-  /// `then` gets zero if nobody has answered.
+  /// Calls `then` with the revision, or with zero if all attempts fail.
   void query(int attempts, const std::function<void(revision)>& then);
 };
 
 class stream_host {
 public:
-  /// `ready`: there are responses. `unanswered`: a request for progress has found no leader.
+  /// Calls `ready` when responses are queued, and `unanswered` when a progress request finds no
+  /// leader.
   stream_host(world& sim_world, base::random rng, const etcd::stream_settings& with,
               std::function<void()> ready, std::function<void()> unanswered);
 
   void request(const etcd::watch_request& message);
   std::optional<etcd::watch_response> take();
   void break_connection();
-  /// Nothing happens any more.
+  /// Cancels all watches, and ignores further events.
   void close();
 
-  /// Nothing waits or is under way, and so many watches of the store are open.
+  /// Returns whether nothing is queued or in flight, and exactly `watches` store watches are open.
   bool is_idle_with(std::size_t watches) const;
 
 private:
   struct store_watch {
     etcd::watch_source source;
     bool begun = false;
-    bool is_awaited = false; ///< The multiplexer wants its next batch.
+    bool is_awaited = false; ///< The multiplexer has requested the next batch.
     bool needs_acknowledgement = false;
     std::vector<watch_update> waiting{};
     error failure{};
-    revision delivered_from{}; ///< Of the first event of the last batch that had one.
+    revision delivered_from{}; ///< The first event revision of the last batch with events.
   };
 
   void handle(const std::function<void()>& event);
@@ -77,10 +77,10 @@ private:
   revision_reader report_reader_;
   etcd::watch_multiplexer watches_;
   std::map<kv::watch_id, store_watch> store_watches_;
-  std::map<std::int64_t, revision> closed_at_; ///< `handed` of the last opening of a watch.
+  std::map<std::int64_t, revision> closed_at_; ///< `delivered_from` of each paused watch.
   std::deque<etcd::watch_response> queue_;
   std::size_t queued_bytes_ = 0;
-  std::size_t in_flight_ = 0; ///< Timers and questions, but for those of the regular reports.
+  std::size_t in_flight_ = 0; ///< Pending timers and queries, excluding periodic progress.
   bool closed_ = false;
 };
 

@@ -12,10 +12,10 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::size_t stream_watches_max = 5;
-/// So few that they are used again, and meet those that the stream chooses.
+/// A small id range causes reuse, and collisions with server-assigned ids.
 constexpr std::uint64_t explicit_id_max = 4;
 
-/// So small that some events fill them.
+/// Picks limits small enough for a few events to reach them.
 etcd::stream_settings random_stream_settings(base::random rng) {
   etcd::stream_settings out;
   out.queued_bytes_max = rng.between(100, rng.chance(50) ? 1'000 : 10'000);
@@ -66,7 +66,7 @@ bool stream_user::is_up_to_date() const {
   return checks_.is_complete() && host_.is_idle_with(checks_.size());
 }
 
-/// Requests often follow each other at once, or before their answers.
+/// Delays are often short, so that requests overlap with earlier responses.
 void stream_user::schedule_random_request() {
   const auto pause = rng_.chance(50) ? rng_.below(ms(5)) : rng_.below(ms(600));
   world_.time().after(pause, [this] {

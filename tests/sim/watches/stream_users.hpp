@@ -1,7 +1,7 @@
-// Clients of etcd with a stream of watches: they create and cancel watches, ask for their progress,
-// and read quickly, slowly, or for a while not at all.
+// Simulated etcd watch clients. They create and cancel watches, request progress, and sometimes
+// stop reading for a while.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
@@ -20,11 +20,12 @@ public:
   stream_user(world& sim_world, base::random rng, const workload& shared);
 
   void begin();
-  /// It goes on reading, but asks for nothing more.
+  /// Stops sending requests, but keeps reading.
   void quiesce() {
     quiescing_ = true;
   }
-  /// Nothing is left that it has to be told, and the stream does nothing but report.
+  /// Returns whether all expected responses have arrived and the stream is idle, apart from
+  /// periodic progress.
   bool is_up_to_date() const;
   void close() {
     host_.close();
@@ -43,7 +44,7 @@ private:
   const etcd::stream_settings settings_;
   stream_checks checks_;
   stream_host host_;
-  bool read_scheduled_ = false; ///< It is about to.
+  bool read_scheduled_ = false;
   bool quiescing_ = false;
 };
 

@@ -9,7 +9,7 @@ namespace quorate::sim {
 
 namespace {
 
-/// Nodes may move.
+/// Returns the nodes' current addresses, which may change during a run.
 std::vector<std::string> present_addresses(const world& in) {
   std::vector<std::string> out;
   for (std::size_t i = 0; i < in.size(); ++i)
@@ -41,7 +41,7 @@ void watch_connections::run_later(micros about, std::function<void()> task) {
   world_.time().after(rng_.between(about / 2, about * 3 / 2), std::move(task));
 }
 
-/// What it says and hears, until there is nothing more; and it comes back when something is due.
+/// Sends requests and delivers updates until none remain, then schedules the next wake-up.
 void watch_connections::run_effects() {
   for (;;) {
     const auto todo = client_.take_effects();
@@ -50,7 +50,7 @@ void watch_connections::run_effects() {
     for (const auto& [to, calls] : todo.calls)
       send(to, calls);
     if (!world_.watched())
-      continue; // The log of what is committed ends there.
+      continue; // The ledger has stopped recording commits.
     for (const auto& [id, news] : todo.notifications)
       on_update_(id, news);
   }
@@ -63,7 +63,7 @@ void watch_connections::run_effects() {
 
 void watch_connections::wake() {
   if (now_ms() < wake_at_ms_)
-    return; // Something earlier was due in between.
+    return; // This timer was superseded by an earlier one.
   wake_at_ms_ = ~std::uint64_t{0};
   client_.tick(now_ms());
   run_effects();
@@ -109,7 +109,7 @@ void watch_connections::connect(const std::string& address) {
     connections_[address] = {made, number};
 }
 
-/// As a link does that finds nobody.
+/// Fails the new watches with `unreachable`, as a real link does.
 void watch_connections::refuse(const std::string& from, const kv::watch_calls& calls) {
   for (const auto& each : calls.requests)
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))
@@ -119,8 +119,8 @@ void watch_connections::refuse(const std::string& from, const kv::watch_calls& c
       });
 }
 
-/// A connection breaks. Its watches end with it. That the node is gone the client hears a little
-/// later, and may have made another connection by then.
+/// Breaks a random connection and fails its watches. The client learns of the node's loss slightly
+/// later, possibly after reconnecting.
 void watch_connections::break_connection() {
   if (connections_.empty())
     return;

@@ -1,8 +1,7 @@
-// The production client's watches (runtime/client/watch_client), with a connection to each node
-// that it has asked. Nodes stand still, and connections break at either end, so that begins, ends
-// and answers overtake each other.
+// Runs the production `watch_client` over simulated connections. Nodes pause and connections break
+// on either side, so that watch starts, cancellations and replies are reordered.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "messages/watch.hpp"
@@ -23,10 +22,10 @@ class watch_connections {
 public:
   using update_handler = std::function<void(kv::watch_id, const client_side::watch_notification&)>;
 
-  /// `draw` is its owner's.
+  /// `rng` belongs to the caller.
   watch_connections(world& in, base::random& rng, update_handler on_update);
 
-  /// What is asked of it takes effect with `work`.
+  /// Call `run_effects` after using the returned client.
   client_side::watch_client& client() noexcept {
     return client_;
   }
@@ -41,8 +40,8 @@ public:
 private:
   struct connection {
     kv::watcher_id id{};
-    std::uint64_t number = 0;             ///< Of all that it has made.
-    std::vector<kv::watch_id> attempts{}; ///< That were begun by it.
+    std::uint64_t number = 0;             ///< Unique among this client's connections.
+    std::vector<kv::watch_id> attempts{}; ///< Watch attempts started on this connection.
   };
 
   void wake();
@@ -55,7 +54,7 @@ private:
   update_handler on_update_;
   client_side::watch_client client_;
   std::map<std::string, connection> connections_; ///< By address.
-  kv::watch_id last_started_{}; ///< By the word that was heard last; none: it said something else.
+  kv::watch_id last_started_{}; ///< The watch whose start the last message confirmed, if any.
   std::uint64_t last_connection_ = 0;
   std::uint64_t wake_at_ms_ = ~std::uint64_t{0};
 };

@@ -61,7 +61,7 @@ void watch_user::schedule_random_action() {
   });
 }
 
-// -- what it is told ------------------------------------------------------------------------------------------------
+// -- updates --------------------------------------------------------------------------------------
 
 void watch_user::on(kv::watch_id id, const client_side::watch_started& update) {
   auto& watched = watches_.at(id);
@@ -101,7 +101,7 @@ void watch_user::on(kv::watch_id id, const client_side::watch_availability& upda
   x.served = update.is_available;
 }
 
-/// The last word. It watches the same keys anew.
+/// Handles a watch's final error by watching the same keys again.
 void watch_user::on(kv::watch_id id, const error& failure) {
   auto next = watches_.at(id).request;
   watches_.erase(id);

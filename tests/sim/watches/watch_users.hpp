@@ -1,7 +1,6 @@
-// Users of the production client's watches (runtime/client/watch_client): what they are told,
-// compared with the log.
+// Simulated users of the production `watch_client`, which check its updates against the log.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "messages/watch.hpp"
@@ -22,21 +21,22 @@ public:
   watch_user(world& in, base::random rng, const workload& shared);
 
   void begin();
-  /// It goes on watching, but changes its mind no more.
+  /// Keeps watching, but stops making random changes.
   void quiesce() {
     quiescing_ = true;
   }
-  /// Nothing is left that it has to be told.
+  /// Returns whether all expected updates have arrived.
   bool is_up_to_date() const;
 
 private:
   struct watch {
     kv::watch_begin request;
     expected_events events;
-    revision starts_after{};    ///< It begins behind this one, unless it says where.
-    revision progress_target{}; ///< It wants to know when it has come so far.
+    /// Without an explicit start, the watch must start after this revision.
+    revision starts_after{};
+    revision progress_target{}; ///< The revision for which progress was requested.
     bool begun = false;
-    bool served = true; ///< Unless it was told otherwise.
+    bool served = true; ///< False while the watch is interrupted.
   };
 
   void add_watch(kv::watch_begin request);

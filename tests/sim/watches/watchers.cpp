@@ -26,13 +26,13 @@ void watcher::connect() {
   if (connection_)
     return;
   const auto number = ++connections_;
-  const auto node = rng_.below(world_.size()); // Compilers differ in what they draw first.
+  const auto node = rng_.below(world_.size()); // Argument evaluation order is unspecified.
   connection_ = world_.connect(
     node, rng_.fork(rng_.next()),
     [this](const kv::watch_notification& update) { on_update(update); },
     [this, number] {
       if (number != connections_)
-        return; // It has left it before.
+        return; // This connection was already replaced.
       connection_ = {};
       run_later(ms(50), [this] { connect(); });
     });
@@ -49,7 +49,7 @@ void watcher::disconnect() {
   run_later(ms(150), [this] { connect(); });
 }
 
-/// From time to time its connection breaks, or it wants to see something else.
+/// Periodically breaks the connection or replaces a watch.
 void watcher::schedule_random_action() {
   run_later(ms(1'500), [this] {
     if (quiescing_)
@@ -76,7 +76,7 @@ void watcher::add_watch() {
   watches_.emplace(request.id, std::move(x));
 }
 
-/// At times, as a client of release 0.2.0 that tries again: by the same id.
+/// Starts the watch. Sometimes retries with the same id, as clients of release 0.2.0 do.
 void watcher::start_watch(watch& watched) {
   watched.begun = false;
   watched.repeated = watched.received;
@@ -91,15 +91,15 @@ void watcher::start_watch(watch& watched) {
     world_.watch(connection_, {watched.request});
 }
 
-// -- what it is told ------------------------------------------------------------------------------------------------
+// -- updates --------------------------------------------------------------------------------------
 
 void watcher::on_update(const kv::watch_notification& update) {
   if (!world_.watched())
-    return; // The log of what is committed ends there.
+    return; // The ledger has stopped recording commits.
   std::visit([this](const auto& x) { on(x); }, update);
 }
 
-/// None: it has ended that one, and says so again.
+/// For a cancelled watch, repeats the cancellation and returns null.
 watcher::watch* watcher::find(kv::watch_id id) {
   const auto found = watches_.find(id);
   if (found != watches_.end())
@@ -177,7 +177,7 @@ void watcher::on(const kv::watch_ended& update) {
   if (update.reason.code != errc::compacted)
     return disconnect();
   if (watched.requested_twice && watched.next == update.at_revision)
-    return; // It was told so twice.
+    return; // A duplicate reply.
   const auto& store = world_.log().store();
   require(watched.next < update.at_revision && update.at_revision <= store.events_from(),
           "a watch misses only what was compacted", "from", watched.next.value, "said",

@@ -1,6 +1,7 @@
-// Clients that watch keys on one connection after the other, and miss nothing.
+// Clients that use the watch protocol directly, and check that they miss no event across
+// reconnects.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "messages/watch.hpp"
@@ -28,23 +29,23 @@ public:
   }
 
   void begin();
-  /// It goes on watching, but changes its mind no more.
+  /// Keeps watching, but stops making random changes.
   void quiesce() {
     quiescing_ = true;
   }
-  /// Nothing is left that it has to see.
+  /// Returns whether all expected events have arrived.
   bool is_up_to_date() const;
 
 private:
   struct watch {
     kv::watch_begin request;
     expected_events events;
-    revision next{};              ///< Where it goes on. None: it has never begun.
-    std::size_t received = 0;     ///< Events of that revision that came already,
-    std::size_t repeated = 0;     ///< of which so many come again.
-    revision starts_after{};      ///< It begins behind this one.
-    bool begun = false;           ///< On this connection.
-    bool requested_twice = false; ///< At some time: then an answer may come twice.
+    revision next{};              ///< The revision to resume at; zero if not yet known.
+    std::size_t received = 0;     ///< Events of revision `next` already received.
+    std::size_t repeated = 0;     ///< Events that will be redelivered after resuming.
+    revision starts_after{};      ///< The watch must start after this revision.
+    bool begun = false;           ///< Started on the current connection.
+    bool requested_twice = false; ///< A duplicate request was sent, so replies may repeat.
   };
 
   void connect();
@@ -68,7 +69,7 @@ private:
   kv::watcher_id connection_{};
   std::map<kv::watch_id, watch> watches_;
   std::uint64_t last_id_ = 0;
-  std::uint64_t connections_ = 0; ///< That it has begun.
+  std::uint64_t connections_ = 0; ///< Number of connection attempts so far.
   bool quiescing_ = false;
 };
 

@@ -8,15 +8,14 @@ namespace quorate::sim {
 
 namespace {
 
-/// Processes count in milliseconds.
+/// Tolerance for the processes' millisecond clocks.
 constexpr micros rounding = ms(2);
-/// In a healed cluster, also for one whose shard moves: its user ends it, and another one begins
-/// it.
+/// The latency bound in a healed cluster, including a shard hand-off with both callbacks.
 constexpr micros success_latency_max = seconds(3);
 
 } // namespace
 
-// -- of the caller --------------------------------------------------------------------------------------------------
+// -- caller side ----------------------------------------------------------------------------------
 
 call_number call_checks::on_call_sent(worker_number sender, std::string key, micros until,
                                       micros now) {
@@ -41,7 +40,7 @@ void call_checks::on_call_completed(call_number id, const result<std::string>& a
                        "a call ends by its deadline", "call", id, "until", tracked.deadline, "now",
                        now);
   const auto outcome = answer ? errc::none : answer.error().code;
-  // It went to a process that had given its shards back, and has ended without reading it.
+  // The call went to a process that had released its shards and exited without reading it.
   const bool owner_exited = outcome == errc::outcome_unknown && tracked.stage == phase::waiting
                             && tracked.sent_at <= last_exit_ + ms(100);
   if (tracked.has_to_succeed && expects_success_ && !owner_exited) {
@@ -81,7 +80,7 @@ void call_checks::require_in_time(worker_number sender, micros paused_until, mic
                        "a call ends by its deadline", "call", id, "until", until, "now", now);
 }
 
-// -- of the holder --------------------------------------------------------------------------------------------------
+// -- owner side -----------------------------------------------------------------------------------
 
 void call_checks::require_may_start(const calls::started_call& started, micros now) {
   const auto& content = started.content;

@@ -1,7 +1,7 @@
-// What is promised about calls to the holders of shards: by what callers and handlers see, and by
-// the log, which says who holds what.
+// Checks the guarantees of shard calls, from what callers and handlers observe and from shard
+// ownership in the log.
 //
-// Thread safety: none. Errors: a broken promise is a `violation`.
+// Thread safety: not thread-safe. Errors: a failed check throws `violation`.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -21,7 +21,7 @@
 
 namespace quorate::sim {
 
-/// Names a call over all processes, in the order in which they are made; it is the call's input.
+/// A global sequence number that identifies a call, and is also its input.
 using call_number = std::uint64_t;
 
 class call_checks {
@@ -32,30 +32,30 @@ public:
     // nop
   }
 
-  /// From now on nothing fails any more, so calls succeed, and soon; or only the latter, if
-  /// processes leave.
+  /// Sets whether calls must succeed promptly, as in a healed cluster. Deadlines are checked either
+  /// way.
   void expect_success(bool expects) noexcept {
     expects_success_ = expects;
   }
 
-  // -- of the caller ------------------------------------------------------------------------------------------------
+  // -- caller side --------------------------------------------------------------------------------
 
   call_number on_call_sent(worker_number sender, std::string key, micros until, micros now);
   /// The call may fail although the cluster has healed.
   void allow_failure(call_number id) {
     call_at(id).has_to_succeed = false;
   }
-  /// `still_until`: when the caller last went on after it had stood still.
+  /// Checks a call's result. `paused_until` is the end of the caller's latest pause.
   void on_call_completed(call_number id, const result<std::string>& answer, micros paused_until,
                          micros now);
-  /// Its process waits for no answer any more.
+  /// Stops tracking the deadlines of this process's calls.
   void remove_caller(worker_number sender);
-  /// None of its calls is late. It doesn't stand still.
+  /// Checks that none of the process's calls is overdue. The process must not be paused.
   void require_in_time(worker_number sender, micros paused_until, micros now) const;
 
-  // -- of the holder ------------------------------------------------------------------------------------------------
+  // -- owner side ---------------------------------------------------------------------------------
 
-  /// The call leaves its queue.
+  /// Called when a call is dequeued for execution.
   void require_may_start(const calls::started_call& started, micros now);
   /// An actor may take a delivered message after its shard has moved. Its writes are fenced then.
   void on_entity_delivery(call_number id, worker_number owner, std::uint32_t shard, revision token,
@@ -65,7 +65,7 @@ public:
   bool has_running_handler(worker_number owner, std::uint32_t shard) const;
   void on_handler_started(call_number id, worker_number at, std::uint32_t shard, revision token);
   void on_key_released(call_number id);
-  /// The handler has answered.
+  /// Records the handler's reply.
   void on_handler_replied(call_number id, micros now);
   void on_process_exit(worker_number id, micros now);
 
@@ -73,7 +73,7 @@ public:
   std::size_t count() const noexcept {
     return calls_.size();
   }
-  /// Whether nobody waits for one of the first so many, or handles it.
+  /// Returns whether the first `first` calls have completed for both caller and handler.
   bool have_completed(std::size_t first) const;
 
 private:
@@ -85,13 +85,13 @@ private:
     micros deadline = 0;
     bool has_to_succeed = false;
     bool has_completed = false;
-    bool may_begin = true; ///< Its caller wasn't told that nobody has seen it.
+    bool may_begin = true; ///< False once the caller was told that the call did not run.
     phase stage = phase::waiting;
-    worker_number owner = 0; ///< Its holder.
+    worker_number owner = 0; ///< The process that handled the call.
     std::uint32_t shard = 0;
     revision token{};
     bool holds_key = false;
-    bool was_owned = false; ///< When it was answered.
+    bool was_owned = false; ///< The handler's process could still own the shard when it replied.
   };
 
   void record_start(call_number id, worker_number owner, std::uint32_t shard, revision token);
@@ -103,10 +103,10 @@ private:
   shard_checks& shards_;
   coverage& situations_;
   bool expects_success_ = false;
-  micros last_exit_ = 0; ///< Of a process.
+  micros last_exit_ = 0; ///< When a process last exited.
   std::vector<call> calls_;
   std::map<std::pair<worker_number, std::string>, call_number> last_begun_; ///< By caller and key.
-  std::set<std::pair<worker_number, call_number>> running_;                 ///< By holder.
+  std::set<std::pair<worker_number, call_number>> running_;                 ///< Keyed by owner.
   std::map<worker_number, std::set<std::pair<micros, call_number>>> due_;   ///< By caller.
 };
 

@@ -8,7 +8,6 @@ namespace quorate::sim {
 
 namespace {
 
-/// For the other end to answer a new connection.
 constexpr micros handshake_timeout = seconds(1);
 
 } // namespace
@@ -18,7 +17,7 @@ bool call_connections::is_isolated(const call_peer* peer) const {
   return found != isolated_until_.end() && world_.now() < found->second;
 }
 
-/// After what was sent before it on the same connection.
+/// Returns an arrival time that preserves the order on the connection.
 micros call_connections::next_arrival(micros& last) {
   last = std::max(last, world_.now() + world_.net().latency(rng_));
   return last;
@@ -47,8 +46,7 @@ void call_connections::connect(call_peer& from, const std::string& address) {
   });
 }
 
-/// The caller's connection before this one ends first: what is still on its way there comes too
-/// late.
+/// First closes the caller's older connections, so that their requests in flight are dropped.
 void call_connections::accept(const channel_ptr& link) {
   if (link->closed_at_callee)
     return;
@@ -95,7 +93,7 @@ void call_connections::close_at_callee(const channel_ptr& link) {
   });
 }
 
-/// Requests that are under way may still arrive. Both ends hear of it a little later.
+/// Breaks a connection. Requests in flight may still arrive; both sides notice after a delay.
 void call_connections::sever(const channel_ptr& link) {
   if (std::exchange(link->is_broken, true))
     return;
@@ -131,7 +129,7 @@ void call_connections::leave(const call_peer& peer) {
   }
 }
 
-// -- what is said ---------------------------------------------------------------------------------------------------
+// -- messages -------------------------------------------------------------------------------------
 
 bool call_connections::send(const call_peer& from, const std::string& address,
                             wire::call<calls::request> message) {
@@ -142,7 +140,7 @@ bool call_connections::send(const call_peer& from, const std::string& address,
     return false;
   const auto& link = found->second;
   if (link->is_broken)
-    return true; // Its sender doesn't know yet.
+    return true; // The sender has not noticed the break yet.
   link->requests.push_back(std::move(message));
   world_.time().at(next_arrival(link->last_request_at), [link] {
     link->to->run_when_active([link] {

@@ -1,7 +1,7 @@
-// The connections by which processes ask the holders of shards: made on demand, in order within
-// one, and lost with some of what is under way when they break.
+// Simulated connections for shard calls. They open on demand, deliver in order, and may lose
+// messages in flight when they break.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "messages/calls.hpp"
@@ -20,12 +20,12 @@
 
 namespace quorate::sim {
 
-/// A process that asks others, and is asked. The methods are those of `network::call_events`.
+/// A process that sends and receives shard calls. The methods mirror `network::call_events`.
 class call_peer {
 public:
   virtual ~call_peer() = default;
 
-  /// Does that once the process has time for it: never, if it has died.
+  /// Runs `task` once the process is not paused; drops it if the process has died.
   virtual void run_when_active(std::function<void()> task) = 0;
 
   virtual void on_open(const std::string& address) = 0;
@@ -42,21 +42,22 @@ public:
     // nop
   }
 
-  /// From now on it is reached at that address. It has to outlive all events.
+  /// Makes `peer` reachable at `address`. It must outlive all scheduled events.
   void join(const std::string& address, call_peer& peer) {
     peers_by_address_[address] = &peer;
   }
-  /// The process has ended. What it has said still arrives, and the others hear of its end then.
+  /// Reports a process exit. Its sent messages still arrive, and then its peers see the connections
+  /// close.
   void leave(const call_peer& peer);
-  /// All connections of that process break, and it makes no new ones for so long.
+  /// Breaks all of the process's connections, and blocks new ones for `duration`.
   void isolate(const call_peer& peer, micros duration);
   void reconnect(const call_peer& party) {
     isolated_until_.erase(&party);
   }
 
-  /// Answered by `on_open` or `on_closed`.
+  /// Connects asynchronously, and calls `on_open` or `on_closed`.
   void connect(call_peer& from, const std::string& address);
-  /// False: there is no connection.
+  /// Returns false if there is no open connection.
   bool send(const call_peer& from, const std::string& address, wire::call<calls::request> x);
   void send_reply(calls::caller_id to,
                   std::variant<wire::call<calls::reply>, wire::call_refused> x);
@@ -69,13 +70,13 @@ private:
     call_peer* to = nullptr;
     std::string address;
     calls::caller_id id{};
-    bool is_open = false;          ///< As its caller knows.
-    bool is_broken = false;        ///< Nothing new gets through.
-    bool closed_at_caller = false; ///< And its caller knows.
-    bool closed_at_callee = false; ///< And the other end knows.
+    bool is_open = false;          ///< The caller has seen the connection open.
+    bool is_broken = false;        ///< New messages are dropped.
+    bool closed_at_caller = false; ///< The caller has seen the connection close.
+    bool closed_at_callee = false; ///< The callee has seen the connection close.
     std::deque<wire::call<calls::request>> requests;
     std::deque<reply_or_refusal> replies;
-    micros last_request_at = 0; ///< When what was sent last arrives.
+    micros last_request_at = 0; ///< Arrival time of the last request sent.
     micros last_reply_at = 0;
   };
   using channel_ptr = std::shared_ptr<channel>;
@@ -91,7 +92,7 @@ private:
   base::random rng_;
   std::map<std::string, call_peer*> peers_by_address_;
   std::map<const call_peer*, micros> isolated_until_;
-  std::map<calls::caller_id, channel_ptr> channels_; ///< Until both ends know that it is over.
+  std::map<calls::caller_id, channel_ptr> channels_; ///< Kept until both sides have seen the close.
   std::uint64_t last_channel_id_ = 0;
 };
 

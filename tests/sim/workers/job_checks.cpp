@@ -11,7 +11,7 @@ namespace quorate::sim {
 
 namespace {
 
-/// A worker may be idle beside a ready job for the time of a few requests on a slow network.
+/// A worker may idle despite a ready job for a few round trips on a slow network.
 constexpr std::uint64_t idle_with_ready_job_ms_max = 6'000;
 
 } // namespace

@@ -1,7 +1,7 @@
-// The promises of the queue that the simulated processes share, checked against the log and against
-// what the handlers receive.
+// Checks the guarantees of the simulated job queue against the log and the jobs that handlers
+// receive.
 //
-// Thread safety: none. Errors: a broken promise is a `violation`.
+// Thread safety: not thread-safe. Errors: a failed check throws `violation`.
 #pragma once
 
 #include "runtime/client/queues/queue_worker.hpp"
@@ -33,21 +33,23 @@ public:
   static std::string value_of(const std::string& name);
 
   void on_job_started(const std::string& process, const kv::assigned_job& job);
-  /// Checks all that is committed by now.
+  /// Checks the newly committed events.
   void check_new_events();
-  /// In a healed cluster: one worker has had a free slot, and has started nothing, since that time.
+  /// Fails if a job has been ready for too long while this worker was idle. Valid only in a healed
+  /// cluster.
   void require_no_ready_job(const std::string& process, std::uint64_t idle_since_ms,
                             std::uint64_t now_ms);
-  /// The keys that must disappear in the end: all but those of completed jobs.
+  /// Counts the queue's keys that must eventually disappear, which excludes completed jobs.
   std::size_t remaining_keys() const;
 
 private:
   const ledger& log_;
   coverage& situations_;
   queue_checker checker_;
-  std::size_t seen_ = 0; ///< Events of the log.
+  std::size_t seen_ = 0; ///< Number of store events checked so far.
   std::size_t names_ = 0;
-  std::map<std::string, std::set<revision>> tokens_; ///< Under which each job has started.
+  /// The tokens under which each job has started.
+  std::map<std::string, std::set<revision>> tokens_;
   /// When `require_no_ready_job` first saw each job ready, and as of which revision.
   std::map<std::pair<std::string, revision>, std::uint64_t> ready_since_ms_;
 };

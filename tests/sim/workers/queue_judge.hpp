@@ -30,9 +30,9 @@ private:
     std::set<std::string> added;
     std::set<std::string> removed;
     std::set<std::string> dead_lettered;
-    std::map<std::string, std::string> done; ///< With the token in the result.
+    std::map<std::string, std::string> done; ///< Maps to the token in the job's result.
     std::map<std::string, revision> claims_ended;
-    std::vector<std::string> occurrences; ///< That their schedule has passed.
+    std::vector<std::string> occurrences; ///< Occurrences that a schedule advanced past.
   };
 
   void check_revision();

@@ -15,7 +15,7 @@ shard_checks::shard_checks(const ledger& log, coverage& situations, limits confi
   // nop
 }
 
-// -- what users are told --------------------------------------------------------------------------------------------
+// -- user callbacks -------------------------------------------------------------------------------
 
 bool shard_checks::is_too_slow(const ownership& x, micros now) const {
   return x.was_too_slow
@@ -119,7 +119,7 @@ void shard_checks::check_new_events(micros now) {
     if (!key)
       continue;
     apply_event(*key, event);
-    // What is written together is one change, in whatever order.
+    // Check only after a revision's last event, because its changes are atomic.
     const bool is_last = seen_ + 1 == events.size() || events[seen_ + 1].rev != event.rev;
     for (std::uint32_t i = 0; is_last && i < config_.count; ++i)
       require(assignees_[i].size() <= 1, "the plan gives a shard to one process", "shard", i, "at",

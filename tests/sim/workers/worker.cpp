@@ -81,7 +81,7 @@ void worker::begin() {
   run_until_idle();
 }
 
-/// A process that stands still does it as soon as it goes on; one that has died never does.
+/// Runs `task` now or after the current pause. A dead process drops it.
 void worker::run_when_active(action task) {
   if (!is_alive_)
     return;
@@ -92,7 +92,7 @@ void worker::run_when_active(action task) {
   run_until_idle();
 }
 
-// -- what its actors do ---------------------------------------------------------------------------------------------
+// -- event loop -----------------------------------------------------------------------------------
 
 void worker::run_until_idle() {
   while (is_alive_ && run_once()) {
@@ -109,7 +109,7 @@ void worker::run_until_idle() {
   schedule_wakeup();
 }
 
-/// Whether there was anything to do.
+/// Performs pending effects, and returns whether there were any.
 bool worker::run_once() {
   participant_.set_has_queue_workers(jobs_ && !jobs_->queue().is_drained());
   auto wanted = participant_.take_effects(now_ms());
@@ -148,7 +148,7 @@ bool worker::run_once() {
          || !watched.calls.empty() || !watched.notifications.empty();
 }
 
-/// Until something is due.
+/// Schedules a wake-up for the earliest deadline.
 void worker::schedule_wakeup() {
   const auto due = std::min({participant_.due_ms(), calls_.due_ms(),
                              jobs_ ? jobs_->queue().due_ms() : sharding::never,
@@ -159,7 +159,7 @@ void worker::schedule_wakeup() {
   wakeup_ms_ = due;
   world_.time().at(std::max(world_.now(), due * 1'000), [this, due] {
     if (due != wakeup_ms_)
-      return; // Something earlier was due in between.
+      return; // This timer was superseded by an earlier one.
     run_when_active([this] {
       wakeup_ms_ = sharding::never;
       calls_.tick();
@@ -180,10 +180,10 @@ void worker::submit(sharding::request request, store_callback then) {
     std::move(request.content));
 }
 
-// -- its user -------------------------------------------------------------------------------------------------------
+// -- user callbacks -------------------------------------------------------------------------------
 
-/// In the order of `api::participant_actor`: what is lost ends before the validity of a new lease
-/// is known, under which others may begin.
+/// Uses the order of `api::participant_actor`: release lost shards, publish the new lease's
+/// validity, then run the other callbacks.
 void worker::notify_user(const sharding::participant::effects& effects) {
   for (const auto& each : effects.callbacks)
     if (each.event.is_lost())
@@ -221,7 +221,7 @@ void worker::start_user_callback(const sharding::participant::user_callback& cal
                [this, callback](bool is_graceful) { run_callback(callback, is_graceful); });
 }
 
-/// The process hears a little later that it has returned, because it has threads.
+/// The participant sometimes learns of a callback's return slightly late, as with real threads.
 void worker::run_callback(const sharding::participant::user_callback& callback, bool is_graceful) {
   const bool fails = rng_.chance(options_.fail_percent) || !is_graceful;
   const auto lasts_ms = rng_.chance(options_.hang_percent)
@@ -244,7 +244,7 @@ void worker::run_callback(const sharding::participant::user_callback& callback, 
     });
 }
 
-// -- what befalls it ------------------------------------------------------------------------------------------------
+// -- faults ---------------------------------------------------------------------------------------
 
 void worker::pause(micros duration) {
   world_.lines().line(world_.now(), trace::nobody, "process", name(), " stands still for us ",
@@ -272,7 +272,7 @@ void worker::retire() {
   });
 }
 
-/// Whether it has taken another step.
+/// Advances a graceful exit. Returns true if it closed the shard set.
 bool worker::finish_retirement() {
   if (!is_retiring_)
     return false;

@@ -1,8 +1,8 @@
-// A process that shares shards with others, from its start to its end: `sharding::participant` on
-// top of the production client, joined as the actors join them. Its connections are those of the
-// network's actors: what is asked on one is answered, or the process hears that the node is gone.
+// One incarnation of a simulated sharding process: `sharding::participant` and the production
+// client, wired as the actors wire them. As on real connections, each request gets a reply or the
+// process learns that the node disconnected.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "runtime/base/random.hpp"
@@ -28,15 +28,15 @@ namespace quorate::sim {
 struct worker_options {
   sharding::entry_options process;
   sharding::shard_options shards;
-  // How the callbacks of its user behave:
+  // Behaviour of the user callbacks:
   std::uint64_t callback_ms_max = 5;
-  std::uint64_t hang_percent = 0; ///< They take longer than they may.
+  std::uint64_t hang_percent = 0; ///< Callbacks that exceed their timeout.
   std::uint64_t fail_percent = 0;
   call_profile calls;
   job_profile jobs;
 };
 
-/// What all of them have in common.
+/// The checkers and connections that all workers share.
 struct worker_environment {
   shard_checks shards;
   call_checks calls;
@@ -51,24 +51,24 @@ public:
 
   void begin();
 
-  // -- what befalls it ----------------------------------------------------------------------------------------------
+  // -- faults -------------------------------------------------------------------------------------
 
-  /// What arrives waits, and its clock goes on.
+  /// Pauses the process: events are delayed while its clock keeps running.
   void pause(micros duration);
   /// Pauses when the next call arrives, so that the call is the first event after the pause.
   void pause_at_next_call(micros duration) {
     calls_.before_next_request([this, duration] { pause(duration); });
   }
-  /// It reaches none of these nodes, and hears nothing of them.
+  /// Partitions the process from the nodes in the bit mask `nodes`.
   void partition_from_nodes(std::uint64_t nodes, micros duration);
-  /// Its connections to other processes break, and it makes none for so long.
+  /// Partitions the process from all other workers for `duration`.
   void partition_from_workers(micros duration);
   void kill();
-  /// It gives back what it has, and leaves.
+  /// Releases all shards and exits gracefully.
   void retire();
-  /// History is gone that somebody may need.
+  /// Compacts the store, possibly dropping history that a watch needs.
   void compact(revision to);
-  /// From now on its callbacks neither hang nor fail, and it reaches all nodes.
+  /// Stops injecting callback faults, and heals the process's partitions.
   void quiesce() {
     options_.hang_percent = options_.fail_percent = 0;
     partitioned_until_.clear();
@@ -77,7 +77,7 @@ public:
       jobs_->quiesce();
   }
 
-  // -- how it stands ------------------------------------------------------------------------------------------------
+  // -- state --------------------------------------------------------------------------------------
 
   const std::string& name() const noexcept {
     return options_.process.name;
@@ -108,8 +108,8 @@ private:
   using store_callback = std::function<void(sharding::store_response)>;
   struct connection {
     kv::watcher_id id{};
-    std::uint64_t number = 0; ///< Of all that it has made.
-    bool is_broken = false;   ///< The process hears of that soon.
+    std::uint64_t number = 0; ///< Unique among this process's connections.
+    bool is_broken = false;   ///< Broken, but the process has not noticed yet.
   };
 
   void run_when_active(action task);
@@ -146,7 +146,7 @@ private:
   sharding::participant participant_;
   sharding::set_id shards_;
   worker_calls calls_;
-  std::optional<worker_jobs> jobs_; ///< None: the shards have no queue.
+  std::optional<worker_jobs> jobs_; ///< Empty if the run has no queue.
   std::map<client_side::call_id, store_callback> requests_;
   std::uint64_t last_call_ = 0;
   std::map<std::string, connection> connections_; ///< By address.

@@ -13,7 +13,7 @@ namespace quorate::sim {
 
 namespace {
 
-/// So few that calls for one key meet.
+/// Few keys, so that calls for the same key often overlap.
 constexpr const char* called_keys[] = {"apples", "beans", "carrots", "dates"};
 
 } // namespace
@@ -50,8 +50,7 @@ void worker_calls::quiesce() {
     entities_->quiesce();
   for (const auto& each : std::exchange(unanswered_, {}))
     run_when_active([this, each] { send_reply(each.first, each.second); });
-  profile_.pause_ms_max = std::max<std::uint64_t>(profile_.pause_ms_max, 400); // No key has a
-                                                                               // queue.
+  profile_.pause_ms_max = std::max<std::uint64_t>(profile_.pause_ms_max, 400); // Avoids backlogs.
 }
 
 void worker_calls::on_process_exit() {
@@ -87,7 +86,7 @@ void worker_calls::require_in_time() const {
                          "a hand-off has a deadline", "shard", shard, "at", host_.process);
 }
 
-// -- what it does ---------------------------------------------------------------------------------------------------
+// -- effects --------------------------------------------------------------------------------------
 
 bool worker_calls::run_once() {
   auto todo = calls_.take_effects(now_ms());
@@ -215,8 +214,8 @@ void worker_calls::handle(const calls::started_call& started) {
         calls_.inbound().unblock_key(id);
       });
     });
-  // Those that ask in a circle wait for each other, so that happens only while anything may fail.
-  // So does a move that gives up on a handler.
+  // Nested calls can form a cycle or outlast a hand-off. Both cause failures, so they are avoided
+  // once the cluster has healed.
   const auto key = rng_.below(std::size(called_keys));
   const bool may_ask = !quiescing_
                        || (profile_.handoff_awaits_nested_calls

@@ -1,7 +1,7 @@
-// The calls of a process that shares shards: `calls::shard_calls` joined as the API joins it, users
-// who ask for a few keys again and again, and handlers that take their time.
+// The shard calls of a simulated process: `calls::shard_calls` wired as in the API, users that
+// repeatedly call a few keys, and handlers with random delays.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "runtime/base/random.hpp"
@@ -21,19 +21,19 @@
 namespace quorate::sim {
 
 struct call_profile {
-  std::uint64_t pause_ms_max = 100; ///< Between two calls of a user.
+  std::uint64_t pause_ms_max = 100; ///< Maximum delay between a user's calls.
   std::uint64_t deadline_ms_max = 2'000;
   std::uint64_t handler_ms_max = 20;
   std::uint64_t long_percent = 0; ///< Handlers that take up to `long_ms_max`.
   std::uint64_t long_ms_max = 0;
-  std::uint64_t nested_call_percent = 0; ///< Handlers that ask for another key.
+  std::uint64_t nested_call_percent = 0; ///< Handlers that make a nested call.
   std::uint64_t release_key_early_percent = 0;
-  /// A shard that moves waits longer for its handlers than these wait for their own calls.
+  /// The hand-off timeout is long enough for handlers to finish their nested calls.
   bool handoff_awaits_nested_calls = false;
   std::uint64_t no_reply_percent = 0; ///< Handlers that return without a reply.
   std::uint64_t burst_max = 1;        ///< Calls that a user makes for one key at a time.
   std::size_t mailbox_max = limits::calls_in_flight_max;
-  std::optional<entity_profile> entities; ///< None: plain handlers take the calls.
+  std::optional<entity_profile> entities; ///< If unset, plain handlers serve the calls.
 };
 
 class worker_calls final : public call_peer {
@@ -47,28 +47,28 @@ public:
     std::uint64_t lease_ms = 0;
     std::function<void(const calls::reachability&)> report;
     std::function<void(std::function<void()>)> run_when_active;
-    std::function<micros()> paused_until; ///< When the process went on last.
+    std::function<micros()> paused_until; ///< Returns the end of the process's latest pause.
   };
 
   worker_calls(world& sim_world, base::random rng, const call_profile& profile, call_checks& checks,
                call_connections& lines, owner host);
 
-  /// Its users begin to call.
+  /// Starts generating calls.
   void begin();
   void quiesce();
   /// Runs `fault` once, after the next call has arrived and before the process handles the call.
   void before_next_request(std::function<void()> fault) {
     before_next_request_ = std::move(fault);
   }
-  /// Its users make no more calls.
+  /// Stops generating calls.
   void stop() noexcept {
     stopped_ = true;
   }
-  /// Whether nothing that it has asked is under way.
+  /// Returns whether no outgoing call is in flight.
   bool is_idle() const noexcept {
     return outgoing_.empty();
   }
-  /// The process has ended.
+  /// Called when the process exits.
   void on_process_exit();
   void isolate(micros duration) {
     connections_.isolate(*this, duration);
@@ -82,7 +82,7 @@ public:
   void activate(std::uint32_t shard, revision token) {
     calls_.inbound().begin(shard, token);
   }
-  /// `then`: once no call of it runs any more.
+  /// Drains the shard, and calls `then` once none of its calls is running.
   void drain(std::uint32_t shard, stop_reason reason, std::function<void(bool)> then);
   void lose(std::uint32_t shard) {
     calls_.inbound().lose(shard);
@@ -99,12 +99,12 @@ public:
 
   // -- time ---------------------------------------------------------------------------------------------------------
 
-  /// Whether there was anything to do.
+  /// Performs pending effects, and returns whether there were any.
   bool run_once();
   void tick() {
     calls_.tick(now_ms());
   }
-  /// Everything that was due is done.
+  /// Checks that no call or hand-off is overdue.
   void require_in_time() const;
   std::uint64_t due_ms() const {
     return std::min(calls_.due_ms(), entities_ ? entities_->due_ms() : calls::never);
@@ -131,7 +131,7 @@ public:
   }
 
 private:
-  /// What a call's maker does when it has ended.
+  /// Runs when an outgoing call completes.
   using continuation = std::function<void()>;
   struct outgoing_call {
     call_number number = 0;
@@ -167,7 +167,7 @@ private:
   std::map<wire::call_id, outgoing_call> outgoing_;
   std::map<std::uint32_t, hand_off> draining_; ///< Shards that wait for their calls.
   std::optional<worker_entities> entities_;
-  std::map<calls::run_id, call_number> unanswered_; ///< Until the cluster heals.
+  std::map<calls::run_id, call_number> unanswered_; ///< Replies withheld until the cluster heals.
   bool stopped_ = false;
   bool quiescing_ = false;
 };

@@ -1,7 +1,7 @@
 // The entities of a simulated process: the production `entity_table`, hosted as `entity_host_actor`
 // hosts it, and a model of CAF's actors whose handlers are slow, throw, quit or never reply.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "runtime/base/random.hpp"
@@ -57,7 +57,7 @@ private:
     sharding::entity_commands::spawn identity;
     std::deque<sharding::entity_commands::any> mailbox{};
     std::set<calls::run_id> promises{};
-    bool is_busy = true; ///< Also after it has terminated.
+    bool is_busy = true; ///< Stays true after the actor has terminated.
     bool is_killed = false;
     bool is_abandoned = false;
     bool has_terminated = false;

@@ -1,7 +1,7 @@
 // The part of a simulated process that adds jobs to a queue and runs them with a
 // `queues::queue_worker`. Its wall clock is slightly wrong.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "runtime/base/random.hpp"
@@ -20,15 +20,15 @@ namespace quorate::sim {
 
 struct job_profile {
   std::size_t concurrency = 0;    ///< Zero: there is no queue.
-  std::uint64_t pause_ms_max = 0; ///< Between the jobs that a process adds.
+  std::uint64_t pause_ms_max = 0; ///< Maximum delay between adding two jobs.
   std::uint64_t work_ms_max = 0;
   std::uint64_t timeout_ms = 0;
   std::uint32_t crashes_max = 1'000;
   std::uint64_t long_percent = 0; ///< Jobs that may outlast a lease.
   std::uint64_t fail_percent = 0;
-  std::uint64_t lost_reply_percent = 0; ///< Answers that are lost permanently.
+  std::uint64_t lost_reply_percent = 0; ///< Replies that are lost permanently.
   std::uint64_t refused_percent = 0;    ///< Results that the cluster refuses permanently.
-  std::size_t burst = 0;                ///< Jobs that each process adds at once, one time.
+  std::size_t burst = 0;                ///< Size of a one-time burst of jobs from each process.
   bool has_longest_names = false;
   /// Some values and results are at their limit, and some results above it.
   bool has_large_values = false;
@@ -61,7 +61,7 @@ public:
   }
   /// Returns whether a request was sent.
   bool run_once(lease_id lease);
-  /// For a healed cluster.
+  /// Checks that the worker does not idle while a job is ready. Valid only in a healed cluster.
   void require_not_idle();
 
 private:

@@ -1,4 +1,4 @@
-// How a process that shares shards reaches nodes, and what it hears of them.
+// A simulated worker's connections to the cluster's nodes.
 #include "tests/sim/checks/violation.hpp"
 #include "tests/sim/workers/worker.hpp"
 
@@ -7,7 +7,7 @@
 
 namespace quorate::sim {
 
-/// The number of the present connection; zero: nobody is there.
+/// Connects if necessary. Returns the connection's number, or zero if the node is unreachable.
 std::uint64_t worker::connect(const std::string& address) {
   if (const auto known = connections_.find(address); known != connections_.end())
     return known->second.number;
@@ -37,7 +37,7 @@ void worker::on_disconnected(const std::string& address, std::uint64_t connectio
   watch_client_.on_disconnect(address, now_ms());
 }
 
-/// The connection breaks. The process hears of it a little later.
+/// Breaks the connection; the process notices after a delay.
 void worker::break_connection(const std::string& address) {
   const auto found = connections_.find(address);
   if (found == connections_.end() || std::exchange(found->second.is_broken, true))
@@ -89,7 +89,7 @@ void worker::send(const client_side::outgoing_request& request) {
                         [this, request, then] { deliver(request, then); });
 }
 
-/// To the node itself, or to one that forwards it, as the connections there do it.
+/// Delivers a request directly, or through a forwarding node as the real network does.
 void worker::deliver(const client_side::outgoing_request& request, const reply_callback& then) {
   const auto node = world_.index_of(request.address);
   if (request.forward_to.empty())

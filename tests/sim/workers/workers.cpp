@@ -11,13 +11,14 @@ namespace quorate::sim {
 
 namespace {
 
-/// A process that is lost with its shards again and again gets none for ever longer. So often it
-/// may be lost that it has its part back within seconds.
+/// Each crash lengthens the backoff before a process gets shards again. This limit keeps that
+/// backoff within seconds.
 constexpr std::size_t losses_max = 2;
 
-/// While processes live that don't stand still. Callbacks that failed rest for ten seconds.
+/// Time for every shard to get an owner, given running processes. Covers the 10 s cooldown after a
+/// failed callback.
 constexpr micros ownership_timeout = seconds(20);
-/// Whoever has given a shard back by itself gets it again after a minute.
+/// A process that gave up a shard can get it back only after a minute.
 constexpr micros balance_timeout = seconds(75);
 
 call_profile random_call_profile(base::random& rng, std::uint64_t ttl_ms) {
@@ -147,7 +148,7 @@ void workers::start_later(worker_slot& x, micros about) {
   });
 }
 
-// -- what befalls them ----------------------------------------------------------------------------------------------
+// -- faults ---------------------------------------------------------------------------------------
 
 void workers::schedule_fault() {
   world_.time().after(rng_.between(ms(100), ms(1'500)), [this] {
@@ -178,12 +179,12 @@ void workers::inject_fault(worker_slot& slot) {
     slot.current->retire();
   else
     lose_lease(slot);
-  // Who has retired comes back, too.
+  // Retired processes also restart.
   if (slot.current->is_retiring())
     start_later(slot, seconds(2));
 }
 
-/// Its lease may end meanwhile.
+/// Pauses, partitions or kills the process, so that its lease may expire.
 void workers::lose_lease(worker_slot& slot) {
   if (slot.losses == losses_max)
     return;
@@ -220,9 +221,9 @@ void workers::quiesce() {
   }
 }
 
-// -- what has to come of it -----------------------------------------------------------------------------------------
+// -- liveness checks ------------------------------------------------------------------------------
 
-/// Looked at fifty times a second: it costs a walk over all shards.
+/// Polls only every 20 ms, because each check scans all shards.
 bool workers::run_until(const std::function<bool()>& condition, micros timeout) {
   for (const auto until = world_.now() + timeout; world_.now() < until; world_.run_for(ms(20))) {
     checks_.check_new_events(world_.now());
@@ -243,7 +244,7 @@ bool workers::all_shards_active() const {
   return out == options_.shards.count;
 }
 
-/// Whether each process is within one shard of its part.
+/// Returns whether all shards are active and the processes' shard counts differ by at most one.
 bool workers::is_balanced() const {
   std::size_t least = SIZE_MAX;
   std::size_t most = 0;
@@ -276,9 +277,10 @@ void workers::require_convergence() {
                                      [](const auto& x) { return x->is_alive(); });
   if (options_.jobs.concurrency == 1 && producer != incarnations_.end()) {
     (*producer)->jobs()->add_blocking_job();
-    run_until([] { return false; }, seconds(4)); // Until both jobs are stored.
+    run_until([] { return false; }, seconds(4)); // Wait until both jobs are stored.
   }
-  // Hundreds may have piled up, and one hand on a slow network does four a second.
+  // Hundreds of jobs may be queued, and one worker slot on a slow network completes four per
+  // second.
   for (auto left = common_.jobs.remaining_keys(); left != 0; left = common_.jobs.remaining_keys())
     require_in_time(run_until(
                       [this, left] {
@@ -291,12 +293,12 @@ void workers::require_convergence() {
     return common_.calls.have_completed(so_far);
   };
   require_in_time(run_until(are_done, seconds(30)), "calls end");
-  world_.run_for(seconds(1)); // Until all know which connections have broken.
+  world_.run_for(seconds(1)); // Let all processes notice broken connections.
   common_.calls.expect_success(true);
   require_stable_placement();
   require_minimal_moves_on_join();
   require_departure({newcomer_.current});
-  common_.calls.expect_success(false); // Soon nobody is there who could answer.
+  common_.calls.expect_success(false); // Soon no process will be left to reply.
   std::vector<worker*> all;
   for (const auto& x : incarnations_)
     all.push_back(x.get());
@@ -304,7 +306,7 @@ void workers::require_convergence() {
   require(checks_.held() == 0, "whoever leaves gives back what it has", "held", checks_.held());
 }
 
-/// What had begun before may end in the first moments: then once more.
+/// Checks that shards stop moving. Retries, because earlier moves may still be completing.
 void workers::require_stable_placement() {
   constexpr int attempts_max = 4;
   for (int attempt = 1; attempt <= attempts_max; ++attempt) {
@@ -320,7 +322,7 @@ void workers::require_stable_placement() {
   }
 }
 
-/// It takes what it gets, and nobody else takes anything.
+/// Checks that a join moves only the shards that the new process receives.
 void workers::require_minimal_moves_on_join() {
   const auto claims = checks_.claims();
   start(newcomer_);

@@ -1,7 +1,7 @@
-// The processes that share shards: which of them there are, what befalls them while the cluster has
-// its own faults, and what has to come of it once everything is healed.
+// Manages the simulated sharding processes: starts them, injects faults, and checks liveness after
+// the cluster has healed.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "runtime/base/random.hpp"
@@ -21,18 +21,18 @@ public:
   workers(world& sim_world, base::random rng, std::size_t count, bool large_values);
 
   void begin();
-  /// Some are gone for good, the others come back, and nothing befalls them any more.
+  /// Stops injecting faults. Some processes stay down permanently, and the rest restart.
   void quiesce();
-  /// In a healed cluster: each shard finds its holder and each process its part, all jobs are done,
-  /// nothing moves without need, and all leave in the end.
+  /// Checks that in a healed cluster all shards get an owner and are balanced, all jobs complete,
+  /// no shard moves needlessly, and all processes can leave.
   void require_convergence();
 
 private:
   struct worker_slot {
     worker_options options;
-    worker* current = nullptr; ///< Its last life.
-    std::size_t losses = 0;    ///< How often it was lost with its shards.
-    bool stays_down = false;   ///< When the others come back.
+    worker* current = nullptr; ///< The latest incarnation.
+    std::size_t losses = 0;    ///< Number of faults that could expire its lease.
+    bool stays_down = false;   ///< The process is not restarted after healing.
   };
 
   void start(worker_slot& slot);
@@ -49,7 +49,7 @@ private:
 
   world& world_;
   base::random rng_;
-  worker_options options_; ///< Of all.
+  worker_options options_; ///< Options common to all workers.
   worker_environment common_;
   shard_checks& checks_ = common_.shards;
   std::vector<worker_slot> slots_;
