@@ -1,4 +1,4 @@
-// Base64 (RFC 4648), as header fields and etcd's hashed passwords have it.
+// Base64 (RFC 4648), as used in HTTP headers and etcd's password hashes.
 #pragma once
 
 #include <string>
@@ -6,7 +6,7 @@
 
 namespace quorate::web {
 
-/// Up to the first character that is no digit of it.
+/// Decodes `text` up to the first character that isn't valid base64.
 std::string from_base64(std::string_view text);
 
 std::string to_base64(std::string_view bytes);

@@ -35,10 +35,10 @@ std::size_t body_reader::consume(std::string_view bytes, std::string& body) {
   return used;
 }
 
-/// Returns its length; 0 if it isn't complete yet, or invalid.
+/// Parses one framing line, and returns its length, or 0 if it is incomplete or invalid.
 std::size_t body_reader::read_line(std::string_view bytes, std::size_t body_size) {
   const auto end = bytes.find('\n');
-  // A line break that has yet to come needs room, too.
+  // Counts the line break even if it hasn't arrived yet.
   const auto size = (end == std::string_view::npos ? bytes.size() : end) + 1;
   if (trailer_bytes_ + size > line_bytes_max_) {
     error_status_ = 431;
@@ -47,7 +47,7 @@ std::size_t body_reader::read_line(std::string_view bytes, std::size_t body_size
   if (end == std::string_view::npos)
     return 0;
   const auto text = bytes.substr(0, end);
-  if (text.find('\r') != text.size() - 1) { // It has to stand at the end, and only there.
+  if (text.find('\r') != text.size() - 1) { // The only CR must be at the end of the line.
     error_status_ = 400;
     return 0;
   }
@@ -59,7 +59,7 @@ std::size_t body_reader::read_line(std::string_view bytes, std::size_t body_size
     error_status_ = text.size() == 1 ? 0 : 400;
     expected_line_ = line::size;
     break;
-  case line::trailer: // Ignored.
+  case line::trailer: // Trailer fields are ignored.
     is_complete_ = text.size() == 1;
     trailer_bytes_ += size;
     break;

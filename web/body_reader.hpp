@@ -10,25 +10,24 @@
 
 namespace quorate::web {
 
-/// Strict: it refuses what two programs could parse differently, because a proxy in front of the
-/// server could then be made to see other requests than the server does.
+/// Rejects any ambiguous framing, which would allow request smuggling through a proxy.
 ///
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class body_reader {
 public:
-  /// Without a length, the body comes in chunks. `line_bytes_max` bounds each line between them,
-  /// and all lines behind the last one together.
+  /// Without `length`, the body is chunked. `line_bytes_max` limits each chunk header, and the
+  /// total size of the trailer.
   body_reader(std::optional<std::uint64_t> length, std::size_t bytes_max,
               std::size_t line_bytes_max);
 
-  /// Parses from the front of `bytes`, and returns how many are done. Appends the body to `to`,
-  /// which must contain nothing else.
+  /// Parses a prefix of `bytes`, and returns the number of bytes consumed. Appends to `body`, which
+  /// must contain nothing but this body.
   std::size_t consume(std::string_view bytes, std::string& body);
 
   bool is_complete() const noexcept {
     return is_complete_;
   }
-  /// The status to refuse it with: 400, 413 or 431; 0 if nothing is wrong.
+  /// Returns the HTTP status for an invalid body (400, 413 or 431), or 0.
   int error_status() const noexcept {
     return error_status_;
   }
@@ -42,7 +41,7 @@ private:
   const bool is_chunked_;
   const std::size_t bytes_max_;
   const std::size_t line_bytes_max_;
-  std::uint64_t remaining_bytes_; ///< Bytes that are missing of the chunk, or of the whole body.
+  std::uint64_t remaining_bytes_; ///< Bytes left in the current chunk, or in an unchunked body.
   line expected_line_ = line::size;
   std::size_t trailer_bytes_ = 0;
   bool is_complete_ = false;

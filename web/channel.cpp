@@ -14,9 +14,9 @@ namespace quorate::web {
 
 namespace {
 
-/// How much is read at once: the longest record of TLS.
+/// The size of one read: the maximum TLS record.
 constexpr std::size_t piece_bytes = std::size_t{16} << 10;
-/// TLS makes a copy of what it encrypts, and a long body shouldn't be in memory twice.
+/// Limits the encrypted buffer, so that a long body isn't in memory twice.
 constexpr std::size_t encrypted_bytes_max = std::size_t{64} << 10;
 
 /// Returns what `recv` does: the number of bytes, 0 at the end, -1 for an error.
@@ -47,7 +47,7 @@ channel::progress channel::receive(std::string& input) {
     return count > 0 ? progress::some : progress::none;
   if (first_byte_ == 0 && count > 0)
     first_byte_ = encrypted.front();
-  // If good records came before a bad one, the error is reported by the next call.
+  // If valid records precede an invalid one, the next call reports the error.
   if (count > 0 && !secure_->received(encrypted))
     return progress::broken;
   if (secure_->established() && !secure_->read(input, input.max_size()))
@@ -107,7 +107,7 @@ channel::progress channel::flush_plain() {
   return made;
 }
 
-/// Encrypts the next output. False if there is none.
+/// Encrypts the next part of the output. Returns false if there is none.
 bool channel::encrypt_more() {
   encrypted_.clear();
   encrypted_offset_ = 0;
@@ -145,7 +145,7 @@ channel::progress channel::flush_encrypted() {
   }
   encrypted_ = {}; // Idle connections keep no buffer.
   encrypted_offset_ = 0;
-  // If TLS has failed, it has left some of the output.
+  // Output that remains unencrypted means that TLS has failed.
   return secure_->established() && !unsent_.empty() ? progress::broken : made;
 }
 

@@ -1,5 +1,5 @@
-// Reads and writes the bytes of one connection, with or without TLS. It never blocks: the owner of
-// the socket waits until there is something to read, or room to write.
+// Non-blocking reads and writes on one connection, with or without TLS. The socket's owner waits
+// for readiness.
 #pragma once
 
 #include <quorate/result.hpp>
@@ -15,53 +15,55 @@
 
 namespace quorate::web {
 
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class channel {
 public:
-  /// Called once: with true when the system has taken all the bytes, with false if it never will.
+  /// Called once: with true when the kernel has accepted all bytes, with false if they are
+  /// discarded.
   using on_sent = std::function<void(bool sent)>;
 
   enum class progress : std::uint8_t { some, none, broken };
 
-  /// The connection is plain if there is no `secure`. The caller keeps the socket, which must not
-  /// block.
+  /// Without `secure`, the connection is plaintext. The socket must be non-blocking, and the caller
+  /// keeps ownership.
   channel(int socket, std::optional<secure_connection> secure);
 
-  /// Appends a piece of what has come; the rest waits, so that other connections get their turn.
-  /// Call `flush` afterwards also on `none`: TLS may have produced output.
+  /// Appends a bounded amount of input, so that other connections aren't starved. Call `flush`
+  /// afterwards, even on `none`, because TLS may have produced output.
   progress receive(std::string& input);
-  /// Whether the client has said that it sends nothing more.
+  /// Returns whether the client has closed its sending side.
   bool is_input_closed() const noexcept {
     return input_closed_;
   }
 
   /// Queues the bytes; `flush` sends them.
   void send(std::string bytes, on_sent callback = {});
-  /// Gives the system as much as it takes, and calls the callbacks of what it has taken.
+  /// Writes as much queued output as the socket accepts, and calls the callbacks of completed
+  /// writes.
   progress flush();
   bool has_output() const noexcept {
     return !unsent_.empty() || encrypted_offset_ < encrypted_.size();
   }
 
-  /// Tells the client that nothing more is sent. To be called when there is no output left.
+  /// Shuts down the sending side. Call only after all output is flushed.
   void shutdown_output();
-  /// Drops all output, and calls its callbacks.
+  /// Discards all queued output, and calls its callbacks with false.
   void discard();
 
-  /// Null if the connection is plain, or TLS isn't established yet.
+  /// Returns null if the connection is plaintext, or the TLS handshake isn't complete.
   const secure_connection* secure() const noexcept {
     return secure_ && secure_->established() ? &*secure_ : nullptr;
   }
-  /// Whether bytes can be exchanged: always true of a plain connection.
+  /// Returns whether application data can be exchanged, which is always true without TLS.
   bool is_established() const noexcept {
     return !secure_ || secure_->established();
   }
-  /// Whether the client has begun to agree on TLS.
+  /// Returns whether a TLS handshake is in progress.
   bool is_handshaking() const noexcept {
     return !is_established() && first_byte_ != 0;
   }
-  /// After `receive` has failed: true if the client speaks HTTP without TLS. The channel is plain
-  /// from then on, so that an answer can tell the client about it.
+  /// Call after `receive` has failed. If the client sent plaintext HTTP to a TLS port, switches to
+  /// plaintext so that an error response can be sent, and returns true.
   bool fall_back_to_plain();
 
 private:
@@ -77,12 +79,13 @@ private:
 
   const int socket_;
   std::optional<secure_connection> secure_;
-  std::list<piece> unsent_;       ///< Not encrypted yet, if there is TLS.
-  std::size_t unsent_offset_ = 0; ///< How much of the first piece is done.
-  std::string encrypted_;         ///< Encrypted, and not all of it sent.
+  std::list<piece> unsent_;       ///< Queued output, before encryption.
+  std::size_t unsent_offset_ = 0; ///< Bytes of the first piece that are already consumed.
+  std::string encrypted_;         ///< Encrypted output that isn't completely sent.
   std::size_t encrypted_offset_ = 0;
-  std::list<on_sent> encrypted_callbacks_; ///< Of the pieces that end within `sealed_`.
-  char first_byte_ = 0;                    ///< From the client; 0 until it has sent something.
+  /// Callbacks of the pieces that end within `encrypted_`.
+  std::list<on_sent> encrypted_callbacks_;
+  char first_byte_ = 0; ///< The client's first byte; 0 until it arrives.
   bool input_closed_ = false;
 };
 

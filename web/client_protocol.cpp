@@ -29,7 +29,7 @@ client_protocol detect_protocol(int socket) noexcept {
   const bool needs_more = count > 0 && received.size() < preface.size()
                           && preface.substr(0, received.size()) == received
                           && !has_peer_closed(socket);
-  // Otherwise the bytes that stay unread would wake the server again and again.
+  // Raises the low-water mark, because the peeked bytes would otherwise keep waking the server.
   const int wanted = needs_more ? static_cast<int>(preface.size()) : 1;
   if (count > 0)
     ::setsockopt(socket, SOL_SOCKET, SO_RCVLOWAT, &wanted, sizeof wanted);

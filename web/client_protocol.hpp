@@ -1,4 +1,4 @@
-// Tells clients of HTTP/1.1 from those of HTTP/2 on one port.
+// Distinguishes HTTP/1.1 clients from HTTP/2 clients on a shared port.
 #pragma once
 
 #include <cstdint>
@@ -6,13 +6,13 @@
 namespace quorate::web {
 
 enum class client_protocol : std::uint8_t {
-  undecided, ///< Too little has come.
+  undecided, ///< Too few bytes have arrived.
   http_1,
   http_2
 };
 
-/// The protocol of a client that speaks without TLS, by its first bytes, which stay unread. While
-/// it is undecided, the socket counts as readable again only when more has come.
+/// Detects a plaintext client's protocol by peeking at its first bytes. While the result is
+/// `undecided`, the socket only becomes readable again when more bytes arrive.
 client_protocol detect_protocol(int socket) noexcept;
 
 } // namespace quorate::web

@@ -11,8 +11,8 @@ namespace quorate::web {
 
 namespace {
 
-/// How much a client may send before its last request is answered. Beyond that, the server reads
-/// nothing until then, and so doesn't notice either if the client closes.
+/// The maximum pipelined input while a response is pending. Beyond it the server stops reading, and
+/// so doesn't notice a disconnect either.
 constexpr std::size_t pipelined_bytes_max = std::size_t{64} << 10;
 
 constexpr const char* connection_limit_message =
@@ -37,7 +37,7 @@ std::shared_ptr<connection> connection::self() {
 }
 
 void connection::start() {
-  if (!socket_.is_open()) // The system can't watch another socket.
+  if (!socket_.is_open()) // The event loop couldn't register the socket.
     return close();
   set_state(connection_state::idle, context_.options.limits.request_timeout);
   wait_to_read();
@@ -52,7 +52,7 @@ void connection::set_state(connection_state state, std::chrono::milliseconds tim
 }
 
 void connection::on_timeout() {
-  // A client that was answered and has no further request doesn't count as timed out.
+  // An idle keep-alive connection that has had a response doesn't count as timed out.
   if (state() != connection_state::closing
       && (state() != connection_state::idle || request_number_ == 0))
     ++context_.timed_out;
@@ -161,14 +161,14 @@ void connection::hand_off_http2() {
 
 void connection::read_request() {
   if (!reader_) {
-    // Some clients send an empty line behind a body.
+    // Some clients send an empty line after a body.
     if (request_number_ > 0)
       input_.erase(0, input_.find_first_not_of("\r\n"));
     if (input_.empty())
       return;
     const auto& limits = context_.options.limits;
     reader_.emplace(limits.head_bytes_max, limits.body_bytes_max);
-    if (request_number_ > 0) // The time for the first request has begun with the connection.
+    if (request_number_ > 0) // The first request's timeout started at accept.
       set_state(connection_state::reading, limits.request_timeout);
     else
       context_.connections.set_state(*this, connection_state::reading);
@@ -201,14 +201,15 @@ void connection::dispatch_request() {
     context_.options.on_request(
       std::make_shared<exchange>(context_.tasks, self(), request_number_, std::move(request)));
   } catch (...) {
-    // The exchange is destroyed without an answer, so the client gets status 500.
+    // The exchange is destroyed without a response, so the client gets status 500.
   }
 }
 
 // -- output
 
 void connection::refuse(int status, const std::string& message) {
-  auto response = context_.make_error_response(status, message); // `why` may belong to the reader.
+  // `message` may belong to the reader.
+  auto response = context_.make_error_response(status, message);
   ++request_number_;
   is_http1_ = true;
   reader_.reset();
@@ -219,7 +220,7 @@ void connection::refuse(int status, const std::string& message) {
   respond(request_number_, std::move(response));
 }
 
-/// A client that gets no place is refused, and its connection is closed behind that answer.
+/// If no slot is available, the connection is closed after the current response.
 bool connection::try_keep_open(std::uint64_t number) {
   const bool is_kept = !is_closed_ && number == request_number_ && is_handling()
                        && context_.connections.try_keep_open(*this);
@@ -243,7 +244,7 @@ void connection::begin_stream(std::uint64_t number, response first) {
   if (is_closed_ || number != request_number_ || !is_handling() || is_streaming_)
     return;
   if (context_.options.keep_streams_open && !try_keep_open(number)) {
-    report_disconnect(); // So that the request's handler stops working on it.
+    report_disconnect(); // Makes the handler abandon the request.
     return respond(number, context_.make_error_response(503, connection_limit_message));
   }
   is_streaming_ = true;
@@ -305,7 +306,7 @@ void connection::flush() {
   if (progress == channel::progress::broken)
     return close();
   if (channel_.has_output()) {
-    // A client that has taken some of it gets more time.
+    // Write progress restarts the write timeout.
     if ((is_handling() || state() == connection_state::writing)
         && (progress == channel::progress::some || !socket_.waits_to_write()))
       set_state(state(), context_.options.limits.write_timeout);
@@ -326,7 +327,7 @@ void connection::on_response_sent() {
     input_ = {}; // Idle connections keep no buffer.
     return wait_to_read();
   }
-  // The next request may have come already. Other connections get their turn first.
+  // A pipelined request may be buffered. Posting it lets other connections run first.
   context_.tasks->post([me = self()] {
     if (me->is_closed_)
       return;

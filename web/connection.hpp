@@ -1,4 +1,4 @@
-// A client of HTTP/1.1, or one whose protocol isn't known yet.
+// A client connection that uses HTTP/1.1, or whose protocol isn't known yet.
 #pragma once
 
 #include "platform/descriptor.hpp"
@@ -17,7 +17,7 @@
 
 namespace quorate::web {
 
-/// Reads a request, sends its answer, and then reads the next request.
+/// Handles one request at a time: reads it, sends the response, and then reads the next request.
 ///
 /// Thread safety: none; it belongs to the server's thread.
 class connection final : public connection_base {
@@ -25,12 +25,13 @@ public:
   connection(server_context& context, platform::descriptor socket,
              std::optional<secure_connection> secure);
 
-  /// To be called once it is in the table of connections.
+  /// Starts reading. Call after the connection is added to the connection table.
   void start();
   void read_available() override;
   void close() override;
 
-  // Answers request `number`, for its `exchange`. Calls that come too late, or twice, do nothing.
+  // `exchange` calls these methods to respond to request `number`. Late or repeated calls do
+  // nothing.
   bool try_keep_open(std::uint64_t number);
   void respond(std::uint64_t number, response whole);
   void begin_stream(std::uint64_t number, response first);
@@ -42,7 +43,7 @@ public:
 private:
   std::shared_ptr<connection> self();
   void set_state(connection_state state, std::chrono::milliseconds timeout);
-  /// Whether its request has been passed on, and isn't answered yet.
+  /// Returns whether a request has been dispatched, and its response isn't complete yet.
   bool is_handling() const noexcept {
     return state() == connection_state::handling || state() == connection_state::kept_open;
   }
@@ -69,14 +70,14 @@ private:
   bool is_http1_ = false; ///< False until the protocol is known.
   std::string input_;     ///< Bytes that aren't parsed yet.
 
-  // About the request that is being read or answered.
+  // The state of the current request.
   std::optional<request_reader> reader_;
   std::uint64_t request_number_ = 0;
   bool keeps_alive_ = false;
   bool wants_body_ = true; ///< False for HEAD.
   body_framing framing_ = body_framing::by_length;
-  bool is_streaming_ = false;    ///< The answer comes in pieces, and the first one is there.
-  bool is_disconnected_ = false; ///< The client has gone before the answer was complete.
+  bool is_streaming_ = false;    ///< A streaming response has started.
+  bool is_disconnected_ = false; ///< The client disconnected before the response was complete.
   std::vector<std::function<void()>> on_disconnect_;
 };
 

@@ -9,9 +9,10 @@ namespace {
 
 using clock = std::chrono::steady_clock;
 
-/// Three round trips to the other side of the world, with a slow processor there.
+/// Allows for three intercontinental round trips and a slow client.
 constexpr std::chrono::seconds handshake_time_max{2};
-/// Most answers take milliseconds; without a leader, they may take some seconds.
+/// Requests count as long-lived after this time. Most take milliseconds, or seconds during an
+/// election.
 constexpr std::chrono::seconds short_request_time_max{5};
 
 } // namespace
@@ -43,12 +44,12 @@ void connection_table::remove(connection_base& connection) {
     return;
   connection.is_listed_ = false;
   --size_;
-  const auto alive = *connection.position_; // The table may be the last to hold it.
+  const auto alive = *connection.position_; // The table may hold the last reference.
   list_of(connection.state_).erase(connection.position_);
   reserve_slots(size_, kept_open_count());
 }
 
-/// False if there aren't so many places.
+/// Reserves slots for the given numbers of connections. Returns false if too few are available.
 bool connection_table::reserve_slots(std::size_t total, std::size_t kept_open) {
   const auto others = total - kept_open;
   return slots_.take_shared(kept_open + others - std::min(others, slots_.own()));
@@ -70,7 +71,7 @@ bool connection_table::try_keep_open(connection_base& connection) {
 }
 
 bool connection_table::remains_in_state(connection_base& connection, connection_state state) {
-  // Its next request may have come already, and wait behind many new connections.
+  // A request may have arrived, but still be unread because of a burst of new connections.
   if (state <= connection_state::reading)
     connection.read_available();
   return connection.state_ == state;
@@ -106,8 +107,8 @@ void connection_table::enforce_limits() {
     if (!evict_one(connection_state::idle))
       break;
   for (auto n = surplus.any; n > 0 && kept_open_count() > 0; --n) {
-    const auto newest = list_of(connection_state::kept_open).back(); // The others have more to
-                                                                     // lose.
+    // Older connections have more state to lose.
+    const auto newest = list_of(connection_state::kept_open).back();
     newest->close();
   }
 }

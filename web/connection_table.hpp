@@ -1,4 +1,4 @@
-// The connections of one server, and which of them are closed when it is full.
+// Tracks a server's connections, and chooses which to evict when the server is full.
 #pragma once
 
 #include <quorate/port_places.hpp>
@@ -12,19 +12,19 @@
 
 namespace quorate::web {
 
-/// What a connection does. When the server is full, connections are closed in this order.
+/// The state of a connection. A full server evicts connections in this order.
 enum class connection_state : std::uint8_t {
-  closing,     ///< The last answer is sent, and the client has yet to close.
-  idle,        ///< Nothing of the next request has come.
-  reading,     ///< A part of a request has come.
-  handshaking, ///< TLS is being agreed on. Closed for others only if that takes long.
-  writing,     ///< The answer is complete, and not all of it is sent.
-  handling,    ///< A request is being answered. Never closed for others.
-  kept_open    ///< Likewise, for as long as the client likes.
+  closing,     ///< The last response is sent; waiting for the client to close.
+  idle,        ///< No byte of the next request has arrived.
+  reading,     ///< A request has partly arrived.
+  handshaking, ///< In the TLS handshake. Evicted only if the handshake is slow.
+  writing,     ///< The response is complete, but not fully sent.
+  handling,    ///< A handler is working on the request. Never evicted.
+  kept_open    ///< Like `handling`, for a long-lived request such as a stream.
 };
 
-/// A connection as its table sees it. It lives as long as the table or one of its own pending calls
-/// holds it.
+/// The interface of a connection for `connection_table`. The table and the connection's pending
+/// callbacks share ownership.
 class connection_base : public std::enable_shared_from_this<connection_base> {
 public:
   connection_base() = default;
@@ -32,9 +32,9 @@ public:
   connection_base& operator=(const connection_base&) = delete;
   virtual ~connection_base() = default;
 
-  /// Reads what has come by now, so that its state is up to date.
+  /// Reads the available input, which brings `state` up to date.
   virtual void read_available() = 0;
-  /// Also removes it from the table. Idempotent.
+  /// Closes the connection, and removes it from the table. Idempotent.
   virtual void close() = 0;
 
   connection_state state() const noexcept {
@@ -49,11 +49,10 @@ private:
   bool is_listed_ = false;
 };
 
-/// The connections to one port. Some places are reserved for requests that are answered at once, so
-/// connections that are kept open can't take them all. The other places are shared with all ports
-/// of the process.
+/// The connections of one port. Some slots are reserved for short requests, so that long-lived
+/// connections can't take them all. The remaining slots are shared by all ports of the process.
 ///
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class connection_table {
 public:
   explicit connection_table(std::size_t connections_max) : connections_max_(connections_max) {
@@ -61,7 +60,7 @@ public:
   }
 
   void add(const std::shared_ptr<connection_base>& connection);
-  /// Puts it behind all others in that state.
+  /// Moves the connection to the back of the list for `state`.
   void set_state(connection_base& connection, connection_state state);
   void remove(connection_base& connection);
 
@@ -69,17 +68,16 @@ public:
     return size_;
   }
 
-  /// Whether one more connection may be added.
+  /// Returns whether another connection may be added.
   bool has_capacity();
-  /// Closes one connection whose state is `last` or before it: of the first such state, the one
-  /// that has been in it for longest. False if there is none.
+  /// Closes the oldest connection of the first non-empty state up to `last`. Returns false if no
+  /// connection can be evicted.
   bool evict_one(connection_state last = connection_state::writing);
-  /// Reserves a place for as long as the client likes. False if all such places are taken.
+  /// Reserves a slot for a long-lived request. Returns false if no such slot is free.
   bool try_keep_open(connection_base& connection);
 
-  /// To be called once a second. A request that is handled for long needs a place as those that are
-  /// kept open. When the process runs out of places, some connections are closed, as if the server
-  /// had ended.
+  /// Call once per second. Moves slow requests to long-lived slots, and closes connections if the
+  /// process has run out of slots.
   void enforce_limits();
 
   void close_all();
@@ -98,7 +96,7 @@ private:
 
   const std::size_t connections_max_;
   port_places slots_{port_use::other};
-  std::array<connection_list, 7> lists_; ///< By state.
+  std::array<connection_list, 7> lists_; ///< Indexed by state.
   std::size_t size_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// A time limit that is mostly kept, and extended again and again.
+// A timeout that is cheap to extend, for deadlines that rarely expire.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -11,7 +11,7 @@
 
 namespace quorate::web {
 
-/// Thread safety: none. The callback may destroy it, and its owner.
+/// Thread safety: not thread-safe. The callback may destroy this object and its owner.
 class deadline {
 public:
   using clock = std::chrono::steady_clock;
@@ -22,8 +22,8 @@ public:
     // nop
   }
 
-  /// Replaces the time that was set before. To extend it costs nothing: the timer goes on, and
-  /// looks at the new time when it expires.
+  /// Replaces the previous deadline. An extension doesn't restart the timer, which rechecks the
+  /// deadline when it fires.
   void set(std::chrono::milliseconds from_now) {
     expires_at_ = clock::now() + from_now;
     if (expires_at_ < timer_expires_at_)

@@ -1,4 +1,4 @@
-// A request to the server, and the way back to its client.
+// An HTTP request, and the handle for sending its response.
 #pragma once
 
 #include "web/http_types.hpp"
@@ -18,22 +18,22 @@ class connection;
 
 struct request {
   std::string method;
-  std::string path;  ///< Up to the `?`; `%20` and the like are decoded.
-  std::string query; ///< Behind the `?`, as it came.
+  std::string path;  ///< The percent-decoded part before `?`.
+  std::string query; ///< The raw part after `?`.
   headers fields;
   std::string body;
   peer from;
 
-  /// The first header of that name, whatever its case; empty if there is none.
+  /// Returns the first header with this case-insensitive name, or an empty string.
   std::string_view field(std::string_view name) const noexcept;
 };
 
-/// A request and its answer. The answer is sent once: as a whole by `answer`, or in pieces by
-/// `begin`, any number of `send`, and `end`. If the exchange is destroyed before, the client gets
-/// status 500; between `begin` and `end`, its connection is closed, so that it sees that something
-/// is missing.
+/// A request and its response. Respond once: with `respond`, or with `begin_stream`, any number of
+/// `send_chunk`, and `end_stream`. If the exchange is destroyed without a response, the client gets
+/// status 500. If it is destroyed in mid-stream, the connection is closed, so that the client
+/// notices the truncation.
 ///
-/// It may outlive the connection, and the server.
+/// An exchange may outlive its connection and the server.
 ///
 /// Thread safety: all methods may be called from any thread, and none of them blocks. Callbacks run
 /// on the server's thread; after `server::stop` they are dropped.
@@ -49,23 +49,22 @@ public:
     return request_;
   }
 
-  /// Reserves a place for a client that waits for as long as it likes. False if all such places are
-  /// taken. Only to be called by `server_options::on_request`.
+  /// Reserves a slot for a long-lived request. Returns false if no such slot is free. Call only
+  /// from `server_options::on_request`.
   bool try_keep_open();
 
   void respond(response whole);
 
-  /// The body is sent as a first chunk, unless it is empty.
+  /// Starts a streaming response. A non-empty body is sent as the first chunk.
   void begin_stream(response first);
-  /// Sends one HTTP chunk at once. `on_sent` is called with true when the system has taken it, and
-  /// with false if the client has gone. Send the next chunk then: a client that doesn't read delays
-  /// the call.
+  /// Sends one HTTP chunk immediately. `on_sent` gets true when the kernel has accepted the chunk,
+  /// or false if the client has disconnected. For backpressure, wait for that call before sending
+  /// more.
   void send_chunk(std::string chunk, std::function<void(bool sent)> on_sent);
   void end_stream();
 
-  /// Calls `callback` once when the client has gone before the answer was complete, also if that
-  /// has happened already. A client that only says that it sends nothing more looks the same, and
-  /// still gets its answer.
+  /// Calls `callback` once if the client disconnects, or has disconnected, before the response is
+  /// complete. A half-close also triggers the callback, but that client still gets its response.
   void on_disconnect(std::function<void()> callback);
 
 private:

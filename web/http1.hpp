@@ -1,4 +1,4 @@
-// Parses requests of HTTP/1.1, and writes the heads of answers. Knows no sockets.
+// Parses HTTP/1.1 requests and formats response headers, without I/O.
 #pragma once
 
 #include "web/exchange.hpp"
@@ -11,39 +11,38 @@
 
 namespace quorate::web {
 
-/// Parses one request that may come in any pieces. Beside the body, it keeps no more than the
-/// maximum length of a head.
+/// Parses one request incrementally. Apart from the body, buffers at most `head_bytes_max` bytes.
 ///
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class request_reader {
 public:
   enum class progress : std::uint8_t { incomplete, complete, invalid };
 
-  /// With `body_bytes_max` 0, a request ends with its head, whatever the client sends behind it.
+  /// If `body_bytes_max` is 0, a request is complete after its headers, and any body stays unread.
   request_reader(std::size_t head_bytes_max, std::size_t body_bytes_max);
   request_reader(request_reader&&) noexcept;
   request_reader& operator=(request_reader&&) noexcept;
   ~request_reader();
 
-  /// Parses from the front of `bytes`, and returns how many are done. Pass the others again, with
-  /// more behind them.
+  /// Parses a prefix of `bytes`, and returns the number of bytes consumed. Pass the remainder again
+  /// when more input has arrived.
   std::size_t consume(std::string_view bytes);
 
   progress state() const noexcept;
 
-  /// Whether the client waits for `100 Continue` before it sends the body. True once.
+  /// Returns true, once, if the client waits for `100 Continue` before it sends the body.
   bool needs_continue();
 
-  // What to answer to an invalid request.
+  // The HTTP status and the message for an invalid request.
   int status() const noexcept;
   const std::string& error_message() const noexcept;
 
-  /// Moves out what has been parsed: everything, if it is complete. To be called once.
+  /// Moves out the request as parsed so far. Call at most once.
   request take_request();
 
-  /// Whether another request may follow a complete one on the same connection.
+  /// Returns whether the connection may be reused after this complete request.
   bool keeps_alive() const noexcept;
-  /// Whether an answer may come in chunks, which HTTP/1.0 doesn't know.
+  /// Returns whether the response may be chunked, which HTTP/1.0 doesn't support.
   bool supports_chunks() const noexcept;
 
 private:
@@ -54,17 +53,17 @@ private:
 /// How a client recognizes the end of a body.
 enum class body_framing : std::uint8_t { by_length, by_chunks, by_closing };
 
-/// The head of an answer. `body_bytes` only matters for a body that ends `by_length`.
+/// Formats the status line and headers. `body_bytes` is only used with `by_length`.
 std::string format_response_head(const response& reply, body_framing framing,
                                  std::size_t body_bytes, bool keeps_alive);
 
-/// Whether answers with this status have a body at all.
+/// Returns whether responses with this status may have a body.
 bool has_body(int status) noexcept;
 
-/// One chunk of a body. An empty one ends the body.
+/// Encodes one HTTP chunk. An empty chunk terminates the body.
 std::string encode_chunk(std::string_view bytes);
 
-/// Decodes `%20` and the like. An incomplete code stays as it is.
+/// Decodes percent escapes such as `%20`. Leaves malformed escapes unchanged.
 std::string percent_decoded(std::string_view text);
 
 } // namespace quorate::web

@@ -9,7 +9,7 @@
 namespace quorate::web {
 
 struct http2_handoff {
-  platform::descriptor socket; ///< The one that `channel` uses.
+  platform::descriptor socket; ///< The socket that `channel` uses.
   web::channel channel;
   std::string received; ///< Bytes that were read already, decrypted.
 };

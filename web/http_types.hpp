@@ -1,4 +1,4 @@
-// Plain values of the HTTP server that services see, too.
+// Value types of the HTTP server that are part of the service API.
 #pragma once
 
 #include <cstdint>
@@ -14,14 +14,14 @@ struct response {
   int status = 200;
   std::string content_type = "application/json";
   std::string body;
-  headers fields{}; ///< Further ones; the server adds length, date and the like.
+  headers fields{}; ///< Extra headers; the server adds Content-Length, Date and the like.
 };
 
-/// Connections and requests since the start.
+/// Counts of connections and requests since the server started.
 struct server_counts {
   std::uint64_t accepted = 0;
-  std::uint64_t answered = 0;    ///< Requests.
-  std::uint64_t timed_out = 0;   ///< Connections, before a request or its answer was complete.
+  std::uint64_t answered = 0;    ///< Requests whose response was sent.
+  std::uint64_t timed_out = 0;   ///< Connections that timed out during a request or a response.
   std::uint64_t crowded_out = 0; ///< Connections that were closed because the server was full.
 };
 

@@ -9,12 +9,12 @@
 
 namespace quorate::web {
 
-/// What a client's certificate says (docs/security.md). On plain connections, every client has the
-/// rights of an operator.
+/// The identity in a client's certificate (docs/security.md). On plaintext connections, every
+/// client has an operator's permissions.
 struct peer {
-  bool secure = false; ///< Whether it has shown a valid certificate.
+  bool secure = false; ///< The client presented a valid certificate.
   certificate_role role = certificate_role::operator_;
-  std::string name; ///< From its certificate.
+  std::string name; ///< The name in the certificate.
   /// A client of an external CA, or an anonymous client that such a port admits. As in etcd, it has
   /// full access while auth is disabled.
   bool external = false;
@@ -27,7 +27,7 @@ struct external_clients {
   bool admit_unnamed = false;
 };
 
-/// Of a connection with TLS.
+/// Returns the identity of a TLS client.
 inline peer peer_of(const certificate_owner& owner,
                     const std::optional<external_clients>& external = {}) {
   const bool is_named = !owner.name.empty();
@@ -38,7 +38,7 @@ inline peer peer_of(const certificate_owner& owner,
           is_named || external->admit_unnamed};
 }
 
-/// Who that is for the store, unless a password or a token says otherwise.
+/// Returns the client's principal for authorization. A password or a token may override it.
 inline principal principal_of(const peer& client) {
   const bool is_client = client.role == certificate_role::client;
   if (!client.secure)
@@ -46,7 +46,8 @@ inline principal principal_of(const peer& client) {
   return is_client ? principal{proof::certificate, client.name, 0, false} : principal{};
 }
 
-/// Whether the client may change members, hand over leadership and the like. Nodes may do so, too.
+/// Returns whether the client may run operator requests, such as membership changes and leadership
+/// transfers. Nodes may, too.
 inline bool has_operator_access(const peer& client) noexcept {
   return client.role != certificate_role::client || client.external;
 }

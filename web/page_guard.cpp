@@ -8,7 +8,7 @@ namespace quorate::web {
 
 namespace {
 
-/// More people and programs than look at one node.
+/// The capacity of the login cache; more than one node has HTTP users in practice.
 constexpr std::size_t logins_max = 256;
 
 response access_error_response(const error& failure) {
@@ -33,7 +33,7 @@ principal http_authorizer::identify(const request& incoming) {
   auto identity = principal_of(incoming.from);
   if (authorization.compare(0, scheme.size(), scheme) == 0) {
     const bool needs_rights = identity.needs_rights;
-    // A wrong password counts for nothing while rights are off.
+    // A wrong password is ignored while auth is disabled.
     identity = log_in(authorization).value_or(principal{proof::invalid, {}, 0, false});
     identity.needs_rights = needs_rights;
   }

@@ -1,4 +1,4 @@
-// Who may see a page while rights are on: known by HTTP's Basic scheme, or by a certificate.
+// Authorizes HTTP requests while auth is enabled, by Basic authentication or a client certificate.
 #pragma once
 
 #include "web/exchange.hpp"
@@ -13,24 +13,25 @@
 
 namespace quorate::web {
 
-/// Thread safety: `refusal` may be called from any thread that may wait.
+/// Thread safety: `check_access` may be called from any thread that may block.
 class http_authorizer {
 public:
   explicit http_authorizer(access_control auth) : auth_(std::move(auth)) {
     // nop
   }
 
-  /// The answer in place of the page: 401, 403 or 503. None: it may be shown.
+  /// Returns the error response (401, 403 or 503), or nullopt if access is allowed.
   std::optional<response> check_access(const request& incoming, clearance needed);
-  /// The identity that the request claims. The store still has to authorize each call.
+  /// Returns the identity that the request claims. The store still has to authorize each operation.
   principal identify(const request& incoming);
 
 private:
   result<principal> log_in(const std::string& authorization);
 
   const access_control auth_;
-  std::mutex mutex_; ///< Guards `known_`.
-  /// By their header fields: a browser sends its password with each request, and hashing is slow.
+  std::mutex mutex_; ///< Guards `login_cache_`.
+  /// Successful logins by Authorization header. Browsers send the password with every request, and
+  /// hashing is slow.
   std::map<std::string, principal> login_cache_;
 };
 

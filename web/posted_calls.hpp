@@ -1,4 +1,4 @@
-// Brings calls from any thread to the server's own.
+// A queue of tasks that any thread can post to the server's thread.
 #pragma once
 
 #include <functional>
@@ -18,12 +18,11 @@ public:
     // nop
   }
 
-  /// Calls run in the order in which they were posted. They are dropped once the server has
-  /// stopped.
+  /// Queues a task. Tasks run in FIFO order, and are dropped once the server has stopped.
   void post(task next) {
     const std::lock_guard<std::mutex> guard{mutex_};
     if (closed_)
-      return; // What the call owns is destroyed with the parameter, after the lock is released.
+      return; // The task's captures are destroyed after the lock is released.
     tasks_.push_back(std::move(next));
     if (tasks_.size() == 1)
       wake_();
@@ -39,7 +38,7 @@ public:
       std::exchange(next, nullptr)();
   }
 
-  /// Drops all calls, also those that are posted later.
+  /// Drops all queued and future tasks.
   void close() {
     std::vector<task> dropped;
     const std::lock_guard<std::mutex> guard{mutex_};
@@ -49,7 +48,7 @@ public:
 
 private:
   const std::function<void()> wake_;
-  std::mutex mutex_; ///< Guards what follows.
+  std::mutex mutex_; ///< Guards the following members.
   std::vector<task> tasks_;
   bool closed_ = false;
 };

@@ -22,18 +22,18 @@ namespace quorate::web {
 
 namespace {
 
-/// After so many, the connections that are there get their turn.
+/// Limits the accepts per event-loop iteration, so that existing connections aren't starved.
 constexpr int accept_batch_max = 64;
 
-/// How long to wait when the process can open no more files.
+/// The backoff when the process has run out of file descriptors.
 constexpr std::chrono::milliseconds no_descriptors_backoff{100};
-/// How long to wait when all places are taken by requests that are being handled.
+/// The backoff when all slots are taken by requests that are being handled.
 constexpr std::chrono::milliseconds no_slots_backoff{20};
-/// How long to wait for the latest connections before one is closed for another: their requests may
-/// be on their way, and one of them may end by itself.
+/// The delay before evicting a connection: the requests of recent connections may be in transit, or
+/// a connection may close by itself.
 constexpr std::chrono::milliseconds eviction_delay{1};
 
-constexpr std::chrono::seconds limits_check_interval{1}; // Between two calls of `enforce_limits`.
+constexpr std::chrono::seconds limits_check_interval{1}; // The interval of `enforce_limits`.
 
 result<void> validate(const server_options& options) {
   const auto refused = [](const char* reason) {
@@ -112,8 +112,8 @@ private:
     }
 
     boost::asio::posix::stream_descriptor socket;
-    platform::descriptor next; ///< Accepted, and waits for a place.
-    bool has_waited = false;   ///< The connections before it have had `settling_time`.
+    platform::descriptor next; ///< An accepted connection that waits for a slot.
+    bool has_waited = false;   ///< `eviction_delay` has already passed for `next`.
     deadline timer;
     const bool plaintext;
   };
@@ -129,7 +129,7 @@ private:
     for (int i = 0; i < accept_batch_max; ++i) {
       if (!source.next.is_open()) {
         auto accepted = platform::accept_connection(source.socket.native_handle());
-        if (!accepted) // To try at once again would only keep the processor busy.
+        if (!accepted) // An immediate retry would spin.
           return source.timer.set(no_descriptors_backoff);
         if (!accepted->is_open())
           break;
@@ -138,15 +138,15 @@ private:
         ++context_.accepted;
       }
       if (const auto backoff = free_slot_for_next(source); backoff.count() > 0)
-        return source.timer.set(backoff); // The others wait in the system's queue.
+        return source.timer.set(backoff); // Other clients wait in the listen backlog.
       if (source.next.is_open())
         accept(std::exchange(source.next, {}), source.plaintext);
     }
     wait_for_clients(source);
   }
 
-  /// Returns how long the next connection has to wait for a place; zero if it needn't. It is closed
-  /// if the port has its own maximum of connections, and none of them can be closed.
+  /// Returns how long the accepted connection must wait for a slot, or zero. Closes that connection
+  /// if the port is at `connections_max` and nothing can be evicted.
   std::chrono::milliseconds free_slot_for_next(listener& source) {
     auto& connections = context_.connections;
     if (connections.has_capacity())
@@ -203,7 +203,7 @@ private:
   std::list<listener> listeners_;
   deadline limits_timer_;
   std::mutex stop_mutex_;
-  std::thread thread_; ///< Last: it uses all of the above.
+  std::thread thread_; ///< Declared last, because it uses all other members.
 };
 
 result<server> server::start(server_options options) {
@@ -211,7 +211,7 @@ result<server> server::start(server_options options) {
     return valid.error();
   std::optional<secure_server> tls;
   if (options.tls.wanted()) {
-    // Clients that offer both get HTTP/1.1: the other protocol is for gRPC alone.
+    // Clients that offer both get HTTP/1.1, because HTTP/2 is only used for gRPC.
     std::vector<std::string> protocols{"http/1.1"};
     if (options.accept_http2)
       protocols.emplace_back("h2");

@@ -7,8 +7,7 @@
 //   };
 //   auto server = web::server::start(std::move(options));
 //
-// Whatever a client sends or doesn't read, it neither delays other clients nor takes memory without
-// bound.
+// A slow or malicious client can neither delay other clients nor use unbounded memory.
 #pragma once
 
 #include "web/exchange.hpp"
@@ -33,50 +32,50 @@ struct server_context;
 struct http2_handoff;
 
 struct server_limits {
-  /// Beyond so many, the connection that has been idle for longest is closed for the next one.
-  /// Those whose request is being handled stay.
+  /// At this limit, a new connection evicts the connection that has been idle the longest.
+  /// Connections whose request is being handled are never evicted.
   std::size_t connections_max = 4'096;
-  /// The length of a request's first line and headers.
+  /// The maximum size of the request line and headers.
   std::size_t head_bytes_max = 8'192;
-  /// 0: no body is read. A client that sends one is answered, and its connection is closed.
+  /// If 0, bodies aren't read: a request with a body gets its response, and the connection is
+  /// closed.
   std::size_t body_bytes_max = 0;
-  /// From a request's first byte to its last; the first request's time begins with the connection.
+  /// The timeout for receiving a request, from its first byte; for the first request, from the
+  /// accept.
   std::chrono::milliseconds request_timeout{5'000};
-  /// How long a client may take nothing of what was sent to it.
+  /// How long a write may make no progress.
   std::chrono::milliseconds write_timeout{10'000};
-  /// Between two requests of one connection; 0: a connection is answered once.
+  /// The keep-alive timeout between requests; 0 disables keep-alive.
   std::chrono::milliseconds idle_timeout{75'000};
-  /// How long a client may take to close after the last answer. If the server closed at once, the
-  /// client could lose what it hasn't read yet.
+  /// How long to wait for the client to close after the last response. Closing immediately could
+  /// make the client lose unread data.
   std::chrono::milliseconds linger{1'000};
 };
 
 struct extra_listener {
   std::string address;
-  bool plaintext = false; ///< Even if the server has TLS.
+  bool plaintext = false; ///< Disables TLS on this listener.
 };
 
 struct server_options {
-  /// `host:port`, `[ipv6]:port` or `:port` for all addresses of the machine; port 0: any that is
-  /// free.
+  /// `host:port`, `[ipv6]:port`, or `:port` for all interfaces. Port 0 picks a free port.
   std::string listen;
   server_limits limits;
-  /// Called for each request on the server's thread, so it has to return soon. It may answer later.
+  /// Called for each request on the server's thread, so it must not block. It may respond later.
   std::function<void(const exchange_ptr&)> on_request;
-  /// Makes the answer to a request that the server refuses (400, 413, 417, 431, 503) or that nobody
-  /// has answered (500). `why` is a sentence. Without it, that sentence is sent as plain text.
+  /// Builds the response for a request that the server refuses (400, 413, 417, 431, 503) or that
+  /// the handler abandons (500). By default, `message` is sent as plain text.
   std::function<response(int status, const std::string& message)> make_error_response;
-  /// Takes over a connection that speaks HTTP/2, on the server's thread. The server adds the result
-  /// to its connections, and calls its `read_available`. Without it, HTTP/2 is refused.
+  /// Takes over an HTTP/2 connection, on the server's thread. The server adds the result to its
+  /// connections, and calls its `read_available`. If empty, HTTP/2 is refused.
   std::function<std::shared_ptr<connection_base>(server_context&, http2_handoff&&)> accept_http2;
-  /// Whether each answer that comes in pieces reserves a place, and is refused with status 503 if
-  /// there is none. Otherwise `on_request` has to call `exchange::try_keep_open` where it is
-  /// needed.
+  /// If true, each streaming response reserves a long-lived slot, or is refused with status 503.
+  /// Otherwise `on_request` must call `exchange::try_keep_open` where needed.
   bool keep_streams_open = true;
-  /// The files of a node: clients have to show a certificate of its cluster. Clients that offer
-  /// both HTTP/1.1 and `h2` get HTTP/1.1. Without files, connections are plain.
+  /// A node's TLS files; clients must present a certificate of its cluster. Clients that offer both
+  /// HTTP/1.1 and `h2` get HTTP/1.1. Without files, connections are plaintext.
   tls_options tls;
-  /// With TLS, whoever shows no certificate is heard, too.
+  /// Also accepts TLS clients that present no certificate.
   bool allows_anonymous = false;
   /// If set, `tls` has certificates of any CA instead of those of a node.
   std::optional<external_clients> external_ca;
@@ -94,16 +93,16 @@ public:
 
   server(server&&) noexcept;
   server& operator=(server&&) noexcept;
-  /// Stops.
+  /// Stops the server.
   ~server();
 
-  /// `host:port` that it listens on, in numbers.
+  /// Returns the numeric `host:port` of the listening socket.
   const std::string& address() const noexcept;
   std::uint16_t port() const noexcept;
   server_counts counts() const;
 
-  /// Closes all connections, and returns when no callback runs any more. Idempotent. Not to be
-  /// called by a callback.
+  /// Closes all connections, and waits for running callbacks. Idempotent. Must not be called from a
+  /// callback.
   void stop();
 
 private:

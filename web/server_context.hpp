@@ -1,4 +1,4 @@
-// What the connections of one server share.
+// The state that all connections of one server share.
 #pragma once
 
 #include "web/connection_table.hpp"
@@ -27,7 +27,7 @@ struct server_context {
   std::atomic<std::uint64_t> timed_out{0};
   std::atomic<std::uint64_t> crowded_out{0};
 
-  /// The answer to a request that the server refuses by itself.
+  /// Builds the response to a request that the server itself refuses.
   response make_error_response(int status, const std::string& message) const {
     return options.make_error_response
              ? options.make_error_response(status, message)
