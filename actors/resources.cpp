@@ -1,6 +1,6 @@
 #include "actors/resources.hpp"
 
-#include "platform/held_signals.hpp"
+#include "platform/signal_blocker.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

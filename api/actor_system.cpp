@@ -2,7 +2,7 @@
 
 #include "actors/framework/foreign_actors.hpp"
 #include "actors/framework/scheduling.hpp"
-#include "platform/held_signals.hpp"
+#include "platform/signal_blocker.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

@@ -2,9 +2,9 @@
 #include "quorate/client.hpp"
 
 #include "messages/kv.hpp"
-#include "api/answers.hpp"
 #include "api/facade.hpp"
-#include "api/user_calls.hpp"
+#include "api/replies.hpp"
+#include "api/user_callbacks.hpp"
 
 #include <functional>
 #include <string>

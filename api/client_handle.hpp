@@ -4,7 +4,7 @@
 #include "quorate/client.hpp"
 #include "actors/lease_signals.hpp"
 #include "actors/signals.hpp"
-#include "api/callbacks/call_queue.hpp"
+#include "api/callbacks/callback_queue.hpp"
 #include "api/common_deadline.hpp"
 
 #include <caf/actor.hpp>

@@ -1,8 +1,8 @@
 // Implements the public client's ranges, transactions and store-wide operations.
 #include "quorate/client.hpp"
-#include "api/answers.hpp"
 #include "api/facade.hpp"
 #include "api/records.hpp"
+#include "api/replies.hpp"
 #include "runtime/kv/txn_rules.hpp"
 
 #include <algorithm>

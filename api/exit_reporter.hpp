@@ -3,7 +3,7 @@
 
 #include "quorate/node_options.hpp"
 #include "quorate/notice.hpp"
-#include "api/callbacks/call_queue.hpp"
+#include "api/callbacks/callback_queue.hpp"
 
 #include <caf/error.hpp>
 

@@ -4,7 +4,7 @@
 #include "quorate/client.hpp"
 #include "quorate/membership_client.hpp"
 #include "api/client_handle.hpp"
-#include "api/sharding/work_host.hpp"
+#include "api/sharding/sharding_host.hpp"
 #include "runtime/base/random.hpp"
 
 #include <algorithm>

@@ -2,8 +2,8 @@
 #include "quorate/membership_client.hpp"
 
 #include "api/facade.hpp"
-#include "api/user_calls.hpp"
-#include "runtime/membership/answers/answers.hpp"
+#include "api/user_callbacks.hpp"
+#include "runtime/membership/answers/replies.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -1,11 +1,11 @@
 #include "api/procedures.hpp"
 
 #include "quorate/client.hpp"
-#include "api/answers.hpp"
 #include "api/records.hpp"
-#include "api/user_calls.hpp"
+#include "api/replies.hpp"
+#include "api/user_callbacks.hpp"
 #include "runtime/base/limits.hpp"
-#include "runtime/procedures/turn.hpp"
+#include "runtime/procedures/execution_context.hpp"
 
 #include <chrono>
 #include <cstdint>

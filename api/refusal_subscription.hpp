@@ -3,7 +3,7 @@
 
 #include "quorate/events.hpp"
 #include "quorate/history.hpp"
-#include "api/callbacks/call_queue.hpp"
+#include "api/callbacks/callback_queue.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -10,11 +10,11 @@
 #include "actors/process_exit.hpp"
 #include "actors/subscription_signals.hpp"
 #include "actors/ticker_actor.hpp"
-#include "api/callbacks/call_queue.hpp"
+#include "api/callbacks/callback_queue.hpp"
 #include "api/client_handle.hpp"
 #include "api/common_deadline.hpp"
 #include "api/sharding/calls/in_process_calls.hpp"
-#include "api/sharding/work_host.hpp"
+#include "api/sharding/sharding_host.hpp"
 #include "network/network_settings.hpp"
 #include "platform/task_thread.hpp"
 

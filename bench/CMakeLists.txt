@@ -15,7 +15,7 @@ quorate_executable(
   SOURCES kv_load/chaos.cpp kv_load/chaos_counts.cpp kv_load/disk.cpp kv_load/histogram.cpp kv_load/history.cpp
           kv_load/load_client.cpp kv_load/main.cpp kv_load/options.cpp kv_load/pacer.cpp kv_load/report.cpp
           kv_load/run.cpp kv_load/tally.cpp kv_load/target.cpp kv_load/transactions.cpp
-          kv_load/watches/heard.cpp kv_load/watches/watchers.cpp kv_load/workload.cpp own_process.cpp
+          kv_load/watches/watch_log.cpp kv_load/watches/watchers.cpp kv_load/workload.cpp own_process.cpp
           ${checks}
   LIBRARIES Boost::program_options nlohmann_json::nlohmann_json)
 # Its own headers and runtime/base/random.hpp are included from the project's root.
@@ -108,7 +108,7 @@ endif()
 if(gRPC_FOUND)
   add_executable(
     etcd_load etcd_load/clients.cpp etcd_load/connections.cpp etcd_load/gap.cpp etcd_load/main.cpp
-              etcd_load/options.cpp etcd_load/questions.cpp etcd_load/restate.cpp etcd_load/watchers.cpp kv_load/histogram.cpp)
+              etcd_load/options.cpp etcd_load/request_builder.cpp etcd_load/restate.cpp etcd_load/watchers.cpp kv_load/histogram.cpp)
   add_executable(etcd_ceiling etcd_load/ceiling.cpp)
   foreach(program IN ITEMS etcd_load etcd_ceiling)
     quorate_compile_settings(${program})

@@ -1,7 +1,7 @@
 // A stream wrapper that buffers requests until the client's token has been verified.
 #pragma once
 
-#include "etcd/rpc/calls.hpp"
+#include "etcd/rpc/rpc_service.hpp"
 #include "etcd/rpc/texts.hpp"
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // Checks the size and authorization of a gRPC or JSON request, and passes it to `rpc_service`.
 #pragma once
 
-#include "etcd/rpc/calls.hpp"
+#include "etcd/rpc/rpc_service.hpp"
 
 #include <chrono>
 #include <cstddef>

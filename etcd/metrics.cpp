@@ -1,7 +1,7 @@
 #include "etcd/metrics.hpp"
 
-#include "etcd/rpc/calls.hpp"
-#include "etcd/rpc/node_figures.hpp"
+#include "etcd/rpc/member_status.hpp"
+#include "etcd/rpc/rpc_service.hpp"
 
 #include <sys/resource.h>
 #include <unistd.h>

@@ -3,7 +3,7 @@
 // Thread safety: stateless; reads /proc.
 #pragma once
 
-#include "etcd/grpc/call_counts.hpp"
+#include "etcd/grpc/rpc_counts.hpp"
 
 #include <quorate/status.hpp>
 

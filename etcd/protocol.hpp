@@ -1,7 +1,7 @@
 // Lists every RPC of the protocol, with its gRPC method name and optional gateway path.
 #pragma once
 
-#include "etcd/rpc/calls.hpp"
+#include "etcd/rpc/rpc_service.hpp"
 
 #include <type_traits>
 

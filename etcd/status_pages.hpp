@@ -10,11 +10,11 @@
 // | /metrics | Prometheus metrics |
 #pragma once
 
-#include "etcd/grpc/call_counts.hpp"
-#include "etcd/pending_calls.hpp"
-#include "etcd/rpc/calls.hpp"
+#include "etcd/grpc/rpc_counts.hpp"
+#include "etcd/pending_rpcs.hpp"
+#include "etcd/rpc/rpc_service.hpp"
 #include "platform/task_thread.hpp"
-#include "web/page_guard.hpp"
+#include "web/http_authorizer.hpp"
 #include "web/server.hpp"
 
 #include <quorate/result.hpp>

@@ -21,7 +21,7 @@ using digest = strong<struct digest_tag, std::uint64_t>;
 /// - Feature level 2: `re_register`, `update`, `set_policy`, and what becomes of members whose disk
 ///   is lost.
 /// - Feature level 3: the store has history (messages/store.hpp), nodes answer `health_request` and
-///   `page_request`, and found clusters as equals (messages/founding.hpp).
+///   `page_request`, and found clusters as equals (messages/bootstrap.hpp).
 /// - Feature level 4: the policy removes outsiders that are gone for good, and they join again if
 ///   they come back (`node_forgotten`). Messages on a connection have late fields
 ///   (runtime/wire/late_fields.hpp). The log has calls of procedures (messages/procedure.hpp),

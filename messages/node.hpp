@@ -3,7 +3,7 @@
 #pragma once
 
 #include "messages/archive.hpp"
-#include "messages/founding.hpp"
+#include "messages/bootstrap.hpp"
 #include "messages/kv.hpp"
 #include "messages/membership.hpp"
 #include "messages/raft.hpp"

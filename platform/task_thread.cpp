@@ -1,6 +1,6 @@
 #include "platform/task_thread.hpp"
 
-#include "platform/held_signals.hpp"
+#include "platform/signal_blocker.hpp"
 
 #include <utility>
 

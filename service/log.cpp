@@ -1,10 +1,10 @@
 #include "service/log.hpp"
 
-#include "platform/held_signals.hpp"
+#include "platform/signal_blocker.hpp"
+#include "service/diagnostics_log.hpp"
 #include "service/log_fields.hpp"
+#include "service/log_filters.hpp"
 #include "service/log_writer.hpp"
-#include "service/rare_log_lines.hpp"
-#include "service/trouble_lines.hpp"
 
 #include <quorate/endpoint.hpp>
 #include <quorate/errc.hpp>

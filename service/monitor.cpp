@@ -1,6 +1,6 @@
 #include "service/monitor.hpp"
 
-#include "platform/held_signals.hpp"
+#include "platform/signal_blocker.hpp"
 #include "platform/sockets.hpp"
 #include "service/live/feed.hpp"
 #include "service/live/page_files.hpp"
@@ -8,7 +8,7 @@
 #include "service/readiness.hpp"
 #include "service/render.hpp"
 #include "service/sampler.hpp"
-#include "web/page_guard.hpp"
+#include "web/http_authorizer.hpp"
 
 #include <quorate/endpoint.hpp>
 #include <quorate/errc.hpp>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "service/node_service.hpp"
-#include "service/process_end.hpp"
+#include "service/shutdown_request.hpp"
 
 #include <quorate/node.hpp>
 #include <quorate/result.hpp>

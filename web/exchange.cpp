@@ -1,7 +1,7 @@
 #include "web/exchange.hpp"
 
 #include "web/connection.hpp"
-#include "web/posted_calls.hpp"
+#include "web/task_queue.hpp"
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #include "web/server.hpp"
 
-#include "platform/held_signals.hpp"
+#include "platform/signal_blocker.hpp"
 #include "platform/sockets.hpp"
 #include "web/connection.hpp"
 #include "web/server_context.hpp"

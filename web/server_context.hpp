@@ -2,8 +2,8 @@
 #pragma once
 
 #include "web/connection_table.hpp"
-#include "web/posted_calls.hpp"
 #include "web/server.hpp"
+#include "web/task_queue.hpp"
 
 #include <atomic>
 #include <cstdint>

@@ -1,7 +1,7 @@
 // How many actors of one `system` haven't ended yet.
 #pragma once
 
-#include "actors/lifetime/end_listeners.hpp"
+#include "actors/lifetime/exit_listeners.hpp"
 
 #include <caf/actor.hpp>
 

@@ -1,7 +1,7 @@
 // Lets an actor monitor the termination of other actors.
 #pragma once
 
-#include "actors/lifetime/end_listeners.hpp"
+#include "actors/lifetime/exit_listeners.hpp"
 #include "actors/signals.hpp"
 
 #include <caf/actor.hpp>

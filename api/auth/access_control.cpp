@@ -1,10 +1,10 @@
 #include "quorate/access_control.hpp"
 
 #include "messages/auth.hpp"
-#include "api/answers.hpp"
 #include "api/auth/secrets.hpp"
 #include "api/facade.hpp"
 #include "api/records.hpp"
+#include "api/replies.hpp"
 #include "runtime/auth/failed_login.hpp"
 
 #include <atomic>

@@ -1,7 +1,7 @@
 // The permissions that shard sets and queues need for their internal keys.
 #include "quorate/access_control.hpp"
 #include "runtime/client/sharding/keys.hpp"
-#include "runtime/kv/own_keys.hpp"
+#include "runtime/kv/internal_keys.hpp"
 #include "runtime/queues/keys.hpp"
 
 #include <algorithm>

@@ -1,11 +1,11 @@
 // Downloads a replica's snapshot image into a backup file.
 #include "quorate/backup.hpp"
-#include "api/answers.hpp"
 #include "api/backup/backup_file.hpp"
 #include "api/backup/etcd_snapshot.hpp"
 #include "api/backup/output_file.hpp"
 #include "api/facade.hpp"
 #include "api/process/seed.hpp"
+#include "api/replies.hpp"
 #include "runtime/backup/file_format.hpp"
 #include "runtime/base/limits.hpp"
 

@@ -1,7 +1,7 @@
 #include "api/callbacks/user_threads.hpp"
 
-#include "api/user_calls.hpp"
-#include "platform/held_signals.hpp"
+#include "api/user_callbacks.hpp"
+#include "platform/signal_blocker.hpp"
 
 #include <algorithm>
 #include <system_error>

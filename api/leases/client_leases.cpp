@@ -1,9 +1,9 @@
 // Implements the public client's lease operations.
 #include "quorate/client.hpp"
-#include "api/answers.hpp"
 #include "api/facade.hpp"
 #include "api/leases/lease.hpp"
 #include "api/process/seed.hpp"
+#include "api/replies.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/lease_ids.hpp"
 

@@ -1,7 +1,7 @@
 #include "quorate/election.hpp"
 
 #include "quorate/watched_map.hpp"
-#include "api/callbacks/call_queue.hpp"
+#include "api/callbacks/callback_queue.hpp"
 #include "api/facade.hpp"
 #include "runtime/client/lock_queue_entry.hpp"
 

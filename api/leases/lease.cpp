@@ -1,7 +1,7 @@
 #include "api/leases/lease.hpp"
 
 #include "quorate/client.hpp"
-#include "api/answers.hpp"
+#include "api/replies.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -3,7 +3,7 @@
 
 #include "quorate/lease.hpp"
 #include "actors/lease_signals.hpp"
-#include "api/callbacks/call_queue.hpp"
+#include "api/callbacks/callback_queue.hpp"
 #include "api/facade.hpp"
 
 #include <chrono>

@@ -1,7 +1,7 @@
 #include "api/leases/lock.hpp"
 
-#include "api/answers.hpp"
 #include "api/records.hpp"
+#include "api/replies.hpp"
 
 #include <limits>
 #include <utility>

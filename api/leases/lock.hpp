@@ -3,7 +3,7 @@
 
 #include "quorate/client.hpp"
 #include "quorate/lock.hpp"
-#include "api/callbacks/call_queue.hpp"
+#include "api/callbacks/callback_queue.hpp"
 #include "api/facade.hpp"
 #include "api/watches/watch.hpp"
 #include "runtime/client/lock_queue_entry.hpp"

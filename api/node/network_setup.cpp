@@ -3,7 +3,7 @@
 #include "api/process/paths.hpp"
 #include "network/calls/call_network.hpp"
 #include "network/tls_files.hpp"
-#include "runtime/wire/greeting.hpp"
+#include "runtime/wire/handshake.hpp"
 
 #include <utility>
 

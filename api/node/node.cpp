@@ -6,7 +6,7 @@
 #include "api/node/node_request.hpp"
 #include "api/node/node_state.hpp"
 #include "api/process/data_directory.hpp"
-#include "api/process/few_files.hpp"
+#include "api/process/file_limit.hpp"
 #include "api/process/host.hpp"
 #include "api/process/paths.hpp"
 #include "api/sharding/calls/call_host.hpp"

@@ -6,7 +6,7 @@
 #include "actors/signals.hpp"
 #include "api/facade.hpp"
 #include "api/system.hpp"
-#include "api/user_calls.hpp"
+#include "api/user_callbacks.hpp"
 
 #include <caf/all.hpp>
 

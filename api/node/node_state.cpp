@@ -3,7 +3,7 @@
 #include "actors/join_wait_actor.hpp"
 #include "api/node/network_setup.hpp"
 #include "api/node/procedure_watchdog.hpp"
-#include "api/process/few_files.hpp"
+#include "api/process/file_limit.hpp"
 #include "api/process/seed.hpp"
 #include "api/settings.hpp"
 #include "api/sharding/calls/call_host.hpp"

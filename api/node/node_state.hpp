@@ -7,7 +7,7 @@
 #include "api/exit_reporter.hpp"
 #include "api/facade.hpp"
 #include "api/system.hpp"
-#include "api/user_calls.hpp"
+#include "api/user_callbacks.hpp"
 #include "network/network_settings.hpp"
 #include "runtime/base/random.hpp"
 

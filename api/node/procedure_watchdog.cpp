@@ -2,8 +2,8 @@
 
 #include "network/direct_mail.hpp"
 #include "platform/crash_hook.hpp"
-#include "platform/held_signals.hpp"
-#include "runtime/procedures/turn.hpp"
+#include "platform/signal_blocker.hpp"
+#include "runtime/procedures/execution_context.hpp"
 
 #include <poll.h>
 #include <semaphore.h>

@@ -3,7 +3,7 @@
 #include "platform/descriptor.hpp"
 #ifdef QUORATE_ROCKSDB
 #include "api/process/archive_files.hpp"
-#include "platform/held_signals.hpp"
+#include "platform/signal_blocker.hpp"
 #include "storage/rocksdb/store.hpp"
 
 #include <memory>

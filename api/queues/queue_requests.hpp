@@ -4,7 +4,7 @@
 #pragma once
 
 #include "quorate/queue.hpp"
-#include "api/answers.hpp"
+#include "api/replies.hpp"
 #include "runtime/queues/keys.hpp"
 
 #include <chrono>

@@ -1,10 +1,10 @@
 // Runs the user's handlers for a `queues::queue_worker`, each job on a thread of its own.
 #include "quorate/queue.hpp"
-#include "api/callbacks/call_queue.hpp"
+#include "api/callbacks/callback_queue.hpp"
 #include "api/queues/queue_requests.hpp"
 #include "api/queues/zones.hpp"
 #include "api/sharding/participant_actor.hpp"
-#include "api/sharding/work_host.hpp"
+#include "api/sharding/sharding_host.hpp"
 #include "runtime/base/limits.hpp"
 
 #include <atomic>

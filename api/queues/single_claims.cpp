@@ -3,7 +3,7 @@
 #include "quorate/queue.hpp"
 #include "actors/lease_signals.hpp"
 #include "api/queues/queue_requests.hpp"
-#include "api/sharding/work_host.hpp"
+#include "api/sharding/sharding_host.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/client/queues/queue_worker.hpp"
 

@@ -1,7 +1,7 @@
 #include "api/sharding/participant_actor.hpp"
 
 #include "actors/framework/mail.hpp"
-#include "api/answers.hpp"
+#include "api/replies.hpp"
 
 #include <caf/all.hpp>
 

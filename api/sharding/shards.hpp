@@ -2,12 +2,12 @@
 #pragma once
 
 #include "quorate/shards.hpp"
-#include "api/answers.hpp"
-#include "api/callbacks/call_queue.hpp"
+#include "api/callbacks/callback_queue.hpp"
 #include "api/facade.hpp"
-#include "api/sharding/calls/set_calls.hpp"
+#include "api/replies.hpp"
+#include "api/sharding/calls/shard_set_calls.hpp"
 #include "api/sharding/participant_actor.hpp"
-#include "api/sharding/work_host.hpp"
+#include "api/sharding/sharding_host.hpp"
 
 #include <atomic>
 #include <chrono>

@@ -1,9 +1,9 @@
 #include "api/watches/watch.hpp"
 
 #include "quorate/client.hpp"
-#include "api/answers.hpp"
 #include "api/facade.hpp"
 #include "api/records.hpp"
+#include "api/replies.hpp"
 
 #include <algorithm>
 #include <cstdint>

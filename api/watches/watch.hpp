@@ -3,7 +3,7 @@
 
 #include "quorate/client.hpp"
 #include "quorate/watch.hpp"
-#include "api/callbacks/call_queue.hpp"
+#include "api/callbacks/callback_queue.hpp"
 #include "api/client_handle.hpp"
 #include "api/facade.hpp"
 

@@ -1,10 +1,10 @@
 #include "quorate/watched_map.hpp"
 
-#include "api/answers.hpp"
-#include "api/callbacks/call_queue.hpp"
+#include "api/callbacks/callback_queue.hpp"
 #include "api/records.hpp"
+#include "api/replies.hpp"
 #include "runtime/base/backoff.hpp"
-#include "runtime/client/range_copy.hpp"
+#include "runtime/client/range_cache.hpp"
 
 #include <atomic>
 #include <condition_variable>

@@ -1,7 +1,7 @@
 #include "quorate/certificates.hpp"
 #include "apps/quorate/cert_text.hpp"
 #include "apps/quorate/demo/demo.hpp"
-#include "apps/quorate/own_verbs.hpp"
+#include "apps/quorate/local_commands.hpp"
 #include "apps/quorate/private_files.hpp"
 
 #include <boost/program_options.hpp>

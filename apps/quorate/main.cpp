@@ -2,7 +2,7 @@
 #include "apps/quorate/command/command.hpp"
 #include "apps/quorate/connection.hpp"
 #include "apps/quorate/etcd_variables.hpp"
-#include "apps/quorate/own_verbs.hpp"
+#include "apps/quorate/local_commands.hpp"
 #include "apps/quorate/standard_streams.hpp"
 #include "apps/quorate/verbs/verbs.hpp"
 

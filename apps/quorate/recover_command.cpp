@@ -1,6 +1,6 @@
 #include "quorate/recover.hpp"
 #include "apps/quorate/demo/demo.hpp"
-#include "apps/quorate/own_verbs.hpp"
+#include "apps/quorate/local_commands.hpp"
 #include "apps/quorate/recover_text.hpp"
 
 #include <boost/program_options.hpp>

@@ -1,4 +1,4 @@
-#include "apps/quorate/own_verbs.hpp"
+#include "apps/quorate/local_commands.hpp"
 #include "apps/quorate/serve.hpp"
 
 namespace quorate::app {

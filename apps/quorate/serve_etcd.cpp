@@ -1,6 +1,6 @@
 // The executable that `quorate serve --etcd` execs: a node with the etcd-compatible server.
 #include "etcd/front.hpp"
-#include "etcd/rpc/calls.hpp"
+#include "etcd/rpc/rpc_service.hpp"
 #include "apps/quorate/etcd_config/etcd_command.hpp"
 #include "apps/quorate/private_files.hpp"
 #include "apps/quorate/serve.hpp"

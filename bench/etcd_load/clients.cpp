@@ -1,6 +1,6 @@
 #include "bench/etcd_load/clients.hpp"
 
-#include "bench/etcd_load/questions.hpp"
+#include "bench/etcd_load/request_builder.hpp"
 
 #include <grpcpp/alarm.h>
 #include <grpcpp/client_context.h>

@@ -2,7 +2,7 @@
 
 #include "bench/etcd_load/clients.hpp"
 #include "bench/etcd_load/connections.hpp"
-#include "bench/etcd_load/questions.hpp"
+#include "bench/etcd_load/request_builder.hpp"
 
 #include <grpcpp/client_context.h>
 

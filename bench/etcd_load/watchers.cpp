@@ -1,6 +1,6 @@
 #include "bench/etcd_load/watchers.hpp"
 
-#include "bench/etcd_load/questions.hpp"
+#include "bench/etcd_load/request_builder.hpp"
 
 #include <grpcpp/client_context.h>
 

@@ -7,7 +7,7 @@
 #include "bench/kv_load/history.hpp"
 #include "bench/kv_load/pacer.hpp"
 #include "bench/kv_load/tally.hpp"
-#include "bench/kv_load/watches/heard.hpp"
+#include "bench/kv_load/watches/watch_log.hpp"
 #include "bench/kv_load/workload.hpp"
 
 #include <chrono>

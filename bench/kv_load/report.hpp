@@ -5,7 +5,7 @@
 #include "bench/kv_load/disk.hpp"
 #include "bench/kv_load/options.hpp"
 #include "bench/kv_load/tally.hpp"
-#include "bench/kv_load/watches/heard.hpp"
+#include "bench/kv_load/watches/watch_log.hpp"
 
 #include <nlohmann/json.hpp>
 

@@ -1,7 +1,7 @@
 /* Nodes that found a cluster together: who agrees to what, what each disk remembers, and what
    becomes of it when disks are lost, lists are changed, and operators found by force.
 
-   The rules are those of runtime/membership/founders.cpp and founders_rules.cpp. founding.md says
+   The rules are those of runtime/membership/bootstrapper.cpp and bootstrapper_rules.cpp. founding.md says
    what is modelled, what isn't, and what came out. scripts/model runs it, and the variants: each is
    a bug, defined by -D, that has to be found.
 

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "etcd/open_streams.hpp"
-#include "etcd/pending_calls.hpp"
+#include "etcd/pending_rpcs.hpp"
 #include "etcd/protocol.hpp"
-#include "etcd/rpc/calls.hpp"
+#include "etcd/rpc/rpc_service.hpp"
 #include "platform/task_thread.hpp"
 #include "web/server.hpp"
 

@@ -1,7 +1,7 @@
 #include "etcd/grpc/exchange.hpp"
 
 #include "etcd/grpc/connection.hpp"
-#include "web/posted_calls.hpp"
+#include "web/task_queue.hpp"
 
 #include <utility>
 

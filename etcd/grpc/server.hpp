@@ -2,13 +2,13 @@
 // implements the transport.
 #pragma once
 
-#include "etcd/grpc/call_counts.hpp"
 #include "etcd/grpc/exchange.hpp"
 #include "etcd/grpc/messages.hpp"
+#include "etcd/grpc/rpc_counts.hpp"
 #include "etcd/open_streams.hpp"
-#include "etcd/pending_calls.hpp"
+#include "etcd/pending_rpcs.hpp"
 #include "etcd/protocol.hpp"
-#include "etcd/rpc/calls.hpp"
+#include "etcd/rpc/rpc_service.hpp"
 #include "platform/task_thread.hpp"
 
 #include <functional>

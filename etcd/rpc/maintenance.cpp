@@ -1,5 +1,5 @@
 // etcd's Maintenance service, except for Hash, HashKV, Snapshot and MoveLeader.
-#include "etcd/rpc/node_figures.hpp"
+#include "etcd/rpc/member_status.hpp"
 #include "etcd/rpc/state.hpp"
 
 #include <cstdint>

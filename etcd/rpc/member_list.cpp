@@ -1,7 +1,7 @@
 #include "etcd/rpc/member_list.hpp"
 
 #include "etcd/rpc/headers.hpp"
-#include "etcd/rpc/node_figures.hpp"
+#include "etcd/rpc/member_status.hpp"
 #include "etcd/rpc/replace_value.hpp"
 
 #include <algorithm>

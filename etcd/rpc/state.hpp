@@ -1,8 +1,8 @@
 // State that each RPC keeps alive until it completes.
 #pragma once
 
-#include "etcd/rpc/call_context.hpp"
-#include "etcd/rpc/calls.hpp"
+#include "etcd/rpc/rpc_context.hpp"
+#include "etcd/rpc/rpc_service.hpp"
 #include "etcd/rpc/texts.hpp"
 
 #include <future>

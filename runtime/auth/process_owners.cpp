@@ -1,7 +1,7 @@
 #include "runtime/auth/process_owners.hpp"
 
 #include "runtime/base/hash.hpp"
-#include "runtime/kv/own_keys.hpp"
+#include "runtime/kv/internal_keys.hpp"
 
 #include <utility>
 #include <variant>

@@ -3,8 +3,8 @@
 #include "runtime/base/codec.hpp"
 #include "runtime/base/hash.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_ranges.hpp"
-#include "runtime/kv/own_keys.hpp"
 
 #include <algorithm>
 #include <tuple>

@@ -15,7 +15,7 @@
 
 namespace quorate::base {
 
-/// Command lines select a mutant by number; tests/sim/runner/planted_bugs.cpp describes each
+/// Command lines select a mutant by number; tests/sim/runner/mutant_table.cpp describes each
 /// mutant.
 enum class mutant : std::uint8_t {
   none = 0,

@@ -23,7 +23,7 @@
 #include "messages/wire.hpp"
 #include "runtime/base/boxed.hpp"
 #include "runtime/base/random.hpp"
-#include "runtime/client/detours.hpp"
+#include "runtime/client/forwarding_routes.hpp"
 
 #include <atomic>
 #include <cstdint>

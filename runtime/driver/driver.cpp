@@ -5,7 +5,7 @@
 #include "runtime/base/codec.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
-#include "runtime/base/verdict.hpp"
+#include "runtime/base/retirement.hpp"
 #include "runtime/membership/feature_levels.hpp"
 
 #include <algorithm>

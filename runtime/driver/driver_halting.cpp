@@ -1,7 +1,7 @@
 // Halts a node. A halted node sends nothing, and persists the reason if it concerns the storage.
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
-#include "runtime/base/verdict.hpp"
+#include "runtime/base/retirement.hpp"
 #include "runtime/driver/driver.hpp"
 
 #include <string>

@@ -5,7 +5,7 @@
 #include "runtime/base/mutants.hpp"
 #include "runtime/base/succession.hpp"
 #include "runtime/driver/driver.hpp"
-#include "runtime/membership/answers/answers.hpp"
+#include "runtime/membership/answers/replies.hpp"
 #include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/labels.hpp"
 #include "runtime/membership/plan.hpp"

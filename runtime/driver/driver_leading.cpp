@@ -4,7 +4,7 @@
 #include "runtime/base/mutants.hpp"
 #include "runtime/driver/driver.hpp"
 #include "runtime/membership/added_learners.hpp"
-#include "runtime/membership/answers/answers.hpp"
+#include "runtime/membership/answers/replies.hpp"
 #include "runtime/membership/plan.hpp"
 #include "runtime/membership/registrations.hpp"
 #include "runtime/raft/configurations.hpp"

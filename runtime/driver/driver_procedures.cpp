@@ -4,7 +4,7 @@
 #include "runtime/base/mutants.hpp"
 #include "runtime/driver/driver.hpp"
 #include "runtime/kv/commands.hpp"
-#include "runtime/procedures/turn.hpp"
+#include "runtime/procedures/execution_context.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -6,7 +6,7 @@
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/validation.hpp"
 #include "runtime/machine/memory.hpp"
-#include "runtime/membership/answers/answers.hpp"
+#include "runtime/membership/answers/replies.hpp"
 #include "runtime/membership/labels.hpp"
 #include "runtime/raft/configurations.hpp"
 

@@ -1,7 +1,7 @@
 // The options with which a driver starts.
 #pragma once
 
-#include "messages/founding.hpp"
+#include "messages/bootstrap.hpp"
 #include "messages/membership.hpp"
 #include "runtime/kv/archive/archive.hpp"
 #include "runtime/procedures/catalog.hpp"

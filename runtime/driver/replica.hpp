@@ -5,9 +5,9 @@
 #include "runtime/base/random.hpp"
 #include "runtime/driver/auth_replay.hpp"
 #include "runtime/driver/effects.hpp"
-#include "runtime/driver/image_copy.hpp"
 #include "runtime/driver/options.hpp"
 #include "runtime/driver/pending_requests.hpp"
+#include "runtime/driver/snapshot_download.hpp"
 #include "runtime/machine/machine.hpp"
 #include "runtime/raft/core.hpp"
 

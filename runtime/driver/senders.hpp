@@ -10,7 +10,7 @@
 #pragma once
 
 #include "messages/node.hpp"
-#include "runtime/membership/answers/answers.hpp"
+#include "runtime/membership/answers/replies.hpp"
 #include "runtime/membership/nodes_config.hpp"
 
 #include <cstddef>

@@ -1,10 +1,10 @@
 # The key-value state machine's parts: the store, and the sessions that make a retry harmless.
 quorate_runtime_sources(
-  awaited_watches.cpp
+  pending_watches.cpp
   commands.cpp key_names.cpp
   history.cpp
   image_index.cpp
-  late_watches.cpp
+  lagging_watches.cpp
   leases.cpp
   sessions.cpp
   sessions_snapshot.cpp

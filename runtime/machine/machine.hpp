@@ -11,7 +11,7 @@
 #include "messages/membership.hpp"
 #include "messages/raft.hpp"
 #include "messages/store.hpp"
-#include "runtime/auth/judge.hpp"
+#include "runtime/auth/authorizer.hpp"
 #include "runtime/auth/registry.hpp"
 #include "runtime/base/encoder.hpp"
 #include "runtime/kv/image_index.hpp"

@@ -2,8 +2,8 @@
 
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/commands.hpp"
+#include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_ranges.hpp"
-#include "runtime/kv/own_keys.hpp"
 #include "runtime/kv/txn_rules.hpp"
 
 #include <algorithm>

@@ -16,7 +16,7 @@
 #pragma once
 
 #include "messages/controller.hpp"
-#include "runtime/membership/answers/answers.hpp"
+#include "runtime/membership/answers/replies.hpp"
 #include "runtime/membership/nodes_config.hpp"
 #include "runtime/membership/observations.hpp"
 #include "runtime/membership/plan.hpp"

@@ -3,11 +3,11 @@
 #pragma once
 
 #include "quorate/result.hpp"
-#include "messages/founding.hpp"
+#include "messages/bootstrap.hpp"
 #include "messages/membership.hpp"
-#include "runtime/membership/knobs.hpp"
 #include "runtime/membership/nodes_config.hpp"
 #include "runtime/membership/observations.hpp"
+#include "runtime/membership/policy_settings.hpp"
 
 #include <optional>
 #include <string>

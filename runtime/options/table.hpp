@@ -6,7 +6,7 @@
 
 #include "quorate/option_list.hpp"
 #include "quorate/options.hpp"
-#include "messages/founding.hpp"
+#include "messages/bootstrap.hpp"
 #include "runtime/options/rules.hpp"
 
 #include <chrono>

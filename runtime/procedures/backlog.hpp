@@ -13,7 +13,7 @@
 #include "messages/controller.hpp"
 #include "messages/procedure.hpp"
 #include "runtime/kv/commands.hpp"
-#include "runtime/procedures/footprint.hpp"
+#include "runtime/procedures/key_set.hpp"
 
 #include <cstddef>
 #include <cstdint>

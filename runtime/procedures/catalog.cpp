@@ -2,7 +2,7 @@
 
 #include "runtime/base/limits.hpp"
 #include "runtime/base/tables/metrics.hpp"
-#include "runtime/procedures/turn.hpp"
+#include "runtime/procedures/execution_context.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -11,7 +11,7 @@
 #include "quorate/types.hpp"
 #include "messages/txn.hpp"
 #include "runtime/kv/store.hpp"
-#include "runtime/procedures/footprint.hpp"
+#include "runtime/procedures/key_set.hpp"
 
 #include <deque>
 #include <functional>

@@ -1,7 +1,7 @@
 #include "runtime/queues/key_feed.hpp"
 
+#include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_ranges.hpp"
-#include "runtime/kv/own_keys.hpp"
 
 #include <utility>
 

@@ -2,9 +2,9 @@
 
 #include "runtime/base/limits.hpp"
 #include "runtime/base/shard_of.hpp"
+#include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_names.hpp"
 #include "runtime/kv/key_ranges.hpp"
-#include "runtime/kv/own_keys.hpp"
 
 #include <utility>
 

@@ -1,7 +1,7 @@
 #include "runtime/recover/survivor.hpp"
 
 #include "runtime/base/codec.hpp"
-#include "runtime/base/verdict.hpp"
+#include "runtime/base/retirement.hpp"
 #include "runtime/kv/commands.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/tls/identity.hpp"
-#include "runtime/wire/greeting.hpp"
+#include "runtime/wire/handshake.hpp"
 #include "runtime/wire/principals.hpp"
 
 #include <type_traits>

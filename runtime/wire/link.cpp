@@ -3,7 +3,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/tables/status_rows.hpp"
 #include "runtime/wire/forwarding.hpp"
-#include "runtime/wire/greeting.hpp"
+#include "runtime/wire/handshake.hpp"
 #include "runtime/wire/required_level.hpp"
 
 #include <algorithm>

@@ -1,9 +1,9 @@
 #include "service/queues/queue_server.hpp"
 
-#include "platform/held_signals.hpp"
+#include "platform/signal_blocker.hpp"
 #include "service/queues/queue_api.hpp"
 #include "service/render.hpp"
-#include "web/page_guard.hpp"
+#include "web/http_authorizer.hpp"
 #include "web/server.hpp"
 
 #include <atomic>

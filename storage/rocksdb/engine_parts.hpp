@@ -2,7 +2,7 @@
 // errors.
 #pragma once
 
-#include "runtime/storage/write_pace.hpp"
+#include "runtime/storage/flush_rate.hpp"
 #include "storage/rocksdb/engine.hpp"
 #include "storage/rocksdb/formats.hpp"
 #include "storage/rocksdb/rate_limiter.hpp"

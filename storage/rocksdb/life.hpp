@@ -3,9 +3,9 @@
 
 #include "quorate/storage_rules.hpp"
 #include "runtime/base/hash.hpp"
+#include "runtime/storage/disk_space_gauge.hpp"
 #include "runtime/storage/records.hpp"
 #include "runtime/storage/recovery.hpp"
-#include "runtime/storage/room_gauge.hpp"
 #include "storage/rocksdb/durable_mark.hpp"
 #include "storage/rocksdb/engine.hpp"
 #include "storage/rocksdb/store.hpp"

@@ -1,5 +1,5 @@
 # The judge by itself, and rights as users meet them. Clients of etcd are in tests/etcd/clients.
-quorate_test(NAME authorizer_tests SOURCES judge_test.cpp plain_judge_test.cpp process_owners_test.cpp)
+quorate_test(NAME authorizer_tests SOURCES authorizer_test.cpp authorizer_model_test.cpp process_owners_test.cpp)
 target_compile_definitions(authorizer_tests PRIVATE QUORATE_AUTH_TESTS="${CMAKE_CURRENT_SOURCE_DIR}")
 
 quorate_test(NAME auth_tests SOURCES access_control_test.cpp certificates_test.cpp ../network/files.cpp

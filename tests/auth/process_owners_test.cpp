@@ -1,8 +1,8 @@
 #include "runtime/auth/process_owners.hpp"
 
 #include "runtime/base/codec.hpp"
+#include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_ranges.hpp"
-#include "runtime/kv/own_keys.hpp"
 
 #include <gtest/gtest.h>
 

@@ -6,9 +6,9 @@ find_package(nlohmann_json 3 REQUIRED)
 set(load "${PROJECT_SOURCE_DIR}/bench/kv_load")
 quorate_test(
   NAME bench_tests
-  SOURCES heard_test.cpp histogram_test.cpp history_test.cpp options_test.cpp report_test.cpp tally_test.cpp
+  SOURCES watch_log_test.cpp histogram_test.cpp history_test.cpp options_test.cpp report_test.cpp tally_test.cpp
           workload_test.cpp ${load}/chaos_counts.cpp ${load}/disk.cpp ${load}/histogram.cpp ${load}/history.cpp ${load}/options.cpp
-          ${load}/report.cpp ${load}/tally.cpp ${load}/watches/heard.cpp
+          ${load}/report.cpp ${load}/tally.cpp ${load}/watches/watch_log.cpp
           ${load}/workload.cpp
   LIBRARIES Boost::program_options nlohmann_json::nlohmann_json)
 

@@ -1,6 +1,5 @@
-#include "runtime/driver/leader_calls.hpp"
-
 #include "runtime/base/random.hpp"
+#include "runtime/driver/leader_callbacks.hpp"
 
 #include <gtest/gtest.h>
 

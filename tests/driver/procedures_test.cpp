@@ -2,7 +2,7 @@
 // simulator checks that calls are serializable.
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/commands.hpp"
-#include "runtime/procedures/turn.hpp"
+#include "runtime/procedures/execution_context.hpp"
 #include "tests/driver/cluster.hpp"
 
 #include <gmock/gmock.h>

@@ -1,7 +1,7 @@
 // Scenarios that random simulations rarely reach. Each one detects a mutant that no other test
 // does.
 #include "runtime/kv/commands.hpp"
-#include "runtime/membership/answers/answers.hpp"
+#include "runtime/membership/answers/replies.hpp"
 #include "tests/driver/cluster.hpp"
 #include "tests/sim/checks/violation.hpp"
 

@@ -3,7 +3,7 @@ if(NOT QUORATE_BUILD_ACTORS OR NOT QUORATE_BUILD_ROCKSDB)
   return()
 endif()
 
-add_executable(embedder main.cpp callbacks.cpp ending.cpp memory.cpp objects.cpp process.cpp rule.cpp start.cpp)
+add_executable(embedder main.cpp callbacks.cpp shutdown.cpp memory.cpp objects.cpp process.cpp callback_contract.cpp start.cpp)
 quorate_compile_settings(embedder)
 target_link_libraries(embedder PRIVATE quorate_checked)
 

@@ -1,7 +1,7 @@
 // What somebody says on a connection in plain words, and what stands in a file of options.
 #include "quorate/option_list.hpp"
 #include "runtime/base/check.hpp"
-#include "runtime/wire/greeting.hpp"
+#include "runtime/wire/handshake.hpp"
 #include "runtime/wire/link.hpp"
 #include "runtime/wire/messages.hpp"
 #include "tests/fuzz/greetings.hpp"

@@ -10,8 +10,8 @@
 // file is wrong; 3: there are too many ways in which it could be linearizable to try them all.
 #include "tests/history/checker.hpp"
 #include "tests/history/reader.hpp"
-#include "tests/history/replay/account_reader.hpp"
 #include "tests/history/replay/replay.hpp"
+#include "tests/history/replay/txn_history_reader.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,5 +1,5 @@
 // Leaders that hand over, die in the middle of a transition, or meet a node that they parked.
-#include "runtime/membership/answers/answers.hpp"
+#include "runtime/membership/answers/replies.hpp"
 #include "runtime/membership/controller.hpp"
 #include "tests/membership/planted.hpp"
 #include "tests/membership/stand_in_driver.hpp"

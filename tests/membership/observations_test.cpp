@@ -2,7 +2,7 @@
 // some.
 #include "runtime/membership/observations.hpp"
 
-#include "runtime/membership/answers/answers.hpp"
+#include "runtime/membership/answers/replies.hpp"
 #include "runtime/membership/policy.hpp"
 #include "tests/membership/situations.hpp"
 

@@ -1,6 +1,6 @@
 #include "tests/membership/observing_leader.hpp"
 
-#include "runtime/membership/answers/answers.hpp"
+#include "runtime/membership/answers/replies.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 #include "runtime/membership/policy.hpp"
 
-#include "runtime/membership/answers/answers.hpp"
+#include "runtime/membership/answers/replies.hpp"
 #include "runtime/membership/feature_levels.hpp"
 #include "tests/membership/observing_leader.hpp"
 

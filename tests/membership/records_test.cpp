@@ -1,6 +1,6 @@
 // What a leader says of the past: the fate of an op id, the history, and what it refused.
 #include "runtime/base/limits.hpp"
-#include "runtime/membership/answers/answers.hpp"
+#include "runtime/membership/answers/replies.hpp"
 #include "runtime/membership/controller.hpp"
 #include "tests/membership/stand_in_driver.hpp"
 

@@ -1,6 +1,6 @@
 // How the policy spreads voters over zones.
-#include "runtime/membership/answers/answers.hpp"
 #include "runtime/membership/answers/explain.hpp"
+#include "runtime/membership/answers/replies.hpp"
 #include "runtime/membership/intents.hpp"
 #include "tests/membership/observing_leader.hpp"
 

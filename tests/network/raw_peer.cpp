@@ -1,7 +1,7 @@
 #include "tests/network/raw_peer.hpp"
 
 #include "platform/sockets.hpp"
-#include "runtime/wire/greeting.hpp"
+#include "runtime/wire/handshake.hpp"
 #include "runtime/wire/messages.hpp"
 
 #include <poll.h>

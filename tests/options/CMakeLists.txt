@@ -3,6 +3,6 @@ find_package(Boost REQUIRED COMPONENTS program_options)
 
 quorate_test(
   NAME options_tests
-  SOURCES cases.cpp command_line_test.cpp document.cpp document_test.cpp file_test.cpp founding_test.cpp list_test.cpp
-          policy_knobs_test.cpp policy_test.cpp validate_test.cpp values_test.cpp
+  SOURCES cases.cpp command_line_test.cpp document.cpp document_test.cpp file_test.cpp bootstrap_test.cpp list_test.cpp
+          policy_settings_test.cpp policy_test.cpp validate_test.cpp values_test.cpp
   LIBRARIES Boost::program_options)

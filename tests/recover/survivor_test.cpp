@@ -2,7 +2,7 @@
 #include "runtime/recover/survivor.hpp"
 
 #include "runtime/base/codec.hpp"
-#include "runtime/base/verdict.hpp"
+#include "runtime/base/retirement.hpp"
 #include "tests/recover/left_disk.hpp"
 
 #include <gtest/gtest.h>

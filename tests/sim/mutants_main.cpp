@@ -8,7 +8,7 @@
 // the seeds that a file names, and writes there which have found them now. Exit code 1: one
 // survived; 2: the command line is wrong.
 #include "tests/sim/runner/hunt.hpp"
-#include "tests/sim/runner/planted_bugs.hpp"
+#include "tests/sim/runner/mutant_table.hpp"
 
 #include <algorithm>
 #include <cstdio>

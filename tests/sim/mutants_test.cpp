@@ -5,7 +5,7 @@
 #include "tests/base/seeds.hpp"
 #include "tests/sim/runner/farm.hpp"
 #include "tests/sim/runner/hunt.hpp"
-#include "tests/sim/runner/planted_bugs.hpp"
+#include "tests/sim/runner/mutant_table.hpp"
 
 #include <gtest/gtest.h>
 

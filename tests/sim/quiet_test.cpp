@@ -5,7 +5,7 @@
 #include "tests/base/seeds.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/faults/swarm.hpp"
-#include "tests/sim/runner/planted_bugs.hpp"
+#include "tests/sim/runner/mutant_table.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/wait.h>

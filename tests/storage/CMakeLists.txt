@@ -7,7 +7,7 @@ endif()
 quorate_test(
   NAME storage_tests
   SOURCES image_test.cpp memory_store_test.cpp records_test.cpp recovery_test.cpp
-          room_gauge_test.cpp write_pace_test.cpp
+          room_gauge_test.cpp flush_rate_test.cpp
           ${rocksdb_sources})
 target_compile_definitions(storage_tests PRIVATE
                            QUORATE_STORAGE_TESTS="${CMAKE_CURRENT_SOURCE_DIR}")

@@ -1,4 +1,4 @@
-#include "runtime/storage/room_gauge.hpp"
+#include "runtime/storage/disk_space_gauge.hpp"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 
 #include "runtime/base/random.hpp"
 #include "runtime/base/succession.hpp"
-#include "runtime/wire/greeting.hpp"
+#include "runtime/wire/handshake.hpp"
 #include "tests/wire/examples.hpp"
 #include "tests/wire/two_ends.hpp"
 

@@ -1,7 +1,7 @@
 // Two ends of a connection, and the bytes between them.
 #pragma once
 
-#include "runtime/wire/greeting.hpp"
+#include "runtime/wire/handshake.hpp"
 #include "runtime/wire/link.hpp"
 #include "tests/wire/examples.hpp"
 

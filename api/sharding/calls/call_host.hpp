@@ -3,7 +3,7 @@
 
 #include "quorate/status.hpp"
 #include "api/sharding/calls/call_permits.hpp"
-#include "api/sharding/calls/set_calls.hpp"
+#include "api/sharding/calls/shard_set_calls.hpp"
 #include "network/calls/call_connection.hpp"
 #include "platform/task_thread.hpp"
 #include "runtime/client/sharding/calls/shard_calls.hpp"

@@ -1,7 +1,7 @@
 // In-memory transport for shard calls between the simulated processes of a `local_cluster`.
 #pragma once
 
-#include "api/callbacks/call_queue.hpp"
+#include "api/callbacks/callback_queue.hpp"
 #include "network/calls/call_connection.hpp"
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 
 #include "quorate/shard.hpp"
 #include "messages/calls.hpp"
-#include "api/sharding/calls/set_calls.hpp"
+#include "api/sharding/calls/shard_set_calls.hpp"
 
 #include <atomic>
 #include <memory>

@@ -3,7 +3,7 @@
 
 #include "quorate/entities.hpp"
 #include "actors/framework/mail.hpp"
-#include "api/sharding/calls/set_calls.hpp"
+#include "api/sharding/calls/shard_set_calls.hpp"
 #include "api/sharding/entities/encoding.hpp"
 #include "api/sharding/participant_actor.hpp"
 

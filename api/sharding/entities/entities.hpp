@@ -2,7 +2,7 @@
 #pragma once
 
 #include "quorate/entities.hpp"
-#include "api/callbacks/call_queue.hpp"
+#include "api/callbacks/callback_queue.hpp"
 #include "api/sharding/entities/encoding.hpp"
 #include "api/sharding/shards.hpp"
 

@@ -1,6 +1,6 @@
 #include "apps/quorate/demo/demo.hpp"
 #include "apps/quorate/demo/settings.hpp"
-#include "apps/quorate/own_verbs.hpp"
+#include "apps/quorate/local_commands.hpp"
 
 #include <boost/program_options.hpp>
 

@@ -4,7 +4,7 @@
 #include "quorate/client.hpp"
 #include "quorate/watch.hpp"
 #include "bench/kv_load/history.hpp"
-#include "bench/kv_load/watches/heard.hpp"
+#include "bench/kv_load/watches/watch_log.hpp"
 #include "bench/kv_load/workload.hpp"
 
 #include <atomic>

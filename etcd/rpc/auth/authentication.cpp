@@ -1,5 +1,5 @@
 // etcd's Auth service: enabling and disabling auth, and logging in.
-#include "etcd/rpc/auth/answers.hpp"
+#include "etcd/rpc/auth/auth_rpc.hpp"
 #include "etcd/rpc/auth/signed_tokens.hpp"
 
 #include <quorate/error_kind.hpp>

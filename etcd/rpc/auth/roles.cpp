@@ -1,5 +1,5 @@
 // etcd's Auth service: roles and their permissions.
-#include "etcd/rpc/auth/answers.hpp"
+#include "etcd/rpc/auth/auth_rpc.hpp"
 #include "etcd/rpc/ranges.hpp"
 
 namespace quorate::etcd {

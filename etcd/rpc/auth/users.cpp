@@ -1,5 +1,5 @@
 // etcd's Auth service: user management.
-#include "etcd/rpc/auth/answers.hpp"
+#include "etcd/rpc/auth/auth_rpc.hpp"
 #include "web/base64.hpp"
 
 namespace quorate::etcd {

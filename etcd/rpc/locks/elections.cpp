@@ -1,6 +1,6 @@
 // etcd's Election service. Most clients build elections from transactions and watches instead.
 #include "etcd/rpc/auth/stream_users.hpp"
-#include "etcd/rpc/locks/lock_call.hpp"
+#include "etcd/rpc/locks/lock_rpc.hpp"
 #include "etcd/rpc/ranges.hpp"
 #include "etcd/rpc/state.hpp"
 

@@ -1,5 +1,5 @@
 // etcd's Lock service. Most clients build locks from transactions and watches instead.
-#include "etcd/rpc/locks/lock_call.hpp"
+#include "etcd/rpc/locks/lock_rpc.hpp"
 #include "etcd/rpc/state.hpp"
 
 namespace quorate::etcd {

@@ -2,8 +2,8 @@
 // so both kinds of clients exclude each other.
 #pragma once
 
-#include "etcd/rpc/call_context.hpp"
 #include "etcd/rpc/outcome.hpp"
+#include "etcd/rpc/rpc_context.hpp"
 
 #include <quorate/lock.hpp>
 #include <quorate/range.hpp>

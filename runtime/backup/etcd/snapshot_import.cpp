@@ -1,7 +1,7 @@
 #include "runtime/backup/etcd/snapshot_import.hpp"
 
+#include "runtime/backup/etcd/auth_import.hpp"
 #include "runtime/backup/etcd/records.hpp"
-#include "runtime/backup/etcd/rights_import.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/validation.hpp"
 #include "runtime/machine/memory.hpp"

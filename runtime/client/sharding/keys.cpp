@@ -1,8 +1,8 @@
 #include "runtime/client/sharding/keys.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_ranges.hpp"
-#include "runtime/kv/own_keys.hpp"
 
 #include <algorithm>
 #include <array>

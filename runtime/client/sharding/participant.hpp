@@ -10,13 +10,13 @@
 
 #include "messages/watch.hpp"
 #include "runtime/base/random.hpp"
-#include "runtime/client/range_copy.hpp"
-#include "runtime/client/sharding/known_holders.hpp"
+#include "runtime/client/range_cache.hpp"
+#include "runtime/client/sharding/coordinator_election.hpp"
+#include "runtime/client/sharding/known_owners.hpp"
 #include "runtime/client/sharding/process_entry.hpp"
 #include "runtime/client/sharding/request.hpp"
-#include "runtime/client/sharding/seniority.hpp"
-#include "runtime/client/sharding/shard_holder.hpp"
-#include "runtime/client/sharding/shard_planner.hpp"
+#include "runtime/client/sharding/shard_coordinator.hpp"
+#include "runtime/client/sharding/shard_owner.hpp"
 #include "runtime/client/watch_client.hpp"
 
 #include <array>

@@ -1,7 +1,7 @@
 #include "runtime/membership/answers/refusal_gate.hpp"
 
 #include "runtime/base/limits.hpp"
-#include "runtime/membership/answers/answers.hpp"
+#include "runtime/membership/answers/replies.hpp"
 
 namespace quorate::membership {
 

@@ -1,6 +1,6 @@
 #include "tests/history/replay/replay.hpp"
 
-#include "tests/history/replay/table.hpp"
+#include "tests/history/replay/store_model.hpp"
 #include "tests/history/replay/timeline.hpp"
 #include "tests/history/replay/writers.hpp"
 

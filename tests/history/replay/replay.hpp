@@ -15,7 +15,7 @@
 // unobserved revision. A watch on all keys rules that out.
 #pragma once
 
-#include "tests/history/replay/account.hpp"
+#include "tests/history/replay/txn_history.hpp"
 #include "tests/history/verdict.hpp"
 
 namespace quorate::history {

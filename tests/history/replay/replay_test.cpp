@@ -1,7 +1,7 @@
 // Tests the replay checker by corrupting single replies of a valid history.
 #include "tests/history/replay/replay.hpp"
 
-#include "tests/history/replay/account_reader.hpp"
+#include "tests/history/replay/txn_history_reader.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -2,7 +2,7 @@
 // before it.
 #pragma once
 
-#include "tests/history/replay/account.hpp"
+#include "tests/history/replay/txn_history.hpp"
 
 #include <cstdint>
 #include <map>

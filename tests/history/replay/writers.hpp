@@ -1,7 +1,7 @@
 // Determines which request produced each revision, from replies and observed values.
 #pragma once
 
-#include "tests/history/replay/account.hpp"
+#include "tests/history/replay/txn_history.hpp"
 
 #include <cstdint>
 #include <string>

@@ -4,7 +4,7 @@
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/raft/configurations.hpp"
 #include "tests/sim/checks/violation.hpp"
-#include "tests/sim/clients/changer.hpp"
+#include "tests/sim/clients/change_client.hpp"
 #include "tests/sim/models/auth_model.hpp"
 
 #include <algorithm>

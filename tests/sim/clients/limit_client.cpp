@@ -5,7 +5,7 @@
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "tests/sim/checks/violation.hpp"
-#include "tests/sim/clients/changer.hpp"
+#include "tests/sim/clients/change_client.hpp"
 
 #include <algorithm>
 #include <string>

@@ -4,9 +4,9 @@
 #include "runtime/base/hash.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/key_ranges.hpp"
-#include "runtime/procedures/turn.hpp"
+#include "runtime/procedures/execution_context.hpp"
 #include "tests/sim/clients/clients.hpp"
-#include "tests/sim/clients/store_draws.hpp"
+#include "tests/sim/clients/random_requests.hpp"
 
 #include <algorithm>
 #include <map>

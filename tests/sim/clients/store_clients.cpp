@@ -2,7 +2,7 @@
 
 #include "runtime/kv/txn_rules.hpp"
 #include "tests/sim/checks/violation.hpp"
-#include "tests/sim/clients/store_draws.hpp"
+#include "tests/sim/clients/random_requests.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -3,7 +3,7 @@
 // Thread safety: not thread-safe.
 #pragma once
 
-#include "tests/sim/clients/changer.hpp"
+#include "tests/sim/clients/change_client.hpp"
 
 namespace quorate::sim {
 

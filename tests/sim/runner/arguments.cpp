@@ -1,6 +1,6 @@
 #include "tests/sim/runner/arguments.hpp"
 
-#include "tests/sim/runner/planted_bugs.hpp"
+#include "tests/sim/runner/mutant_table.hpp"
 
 #include <algorithm>
 #include <functional>

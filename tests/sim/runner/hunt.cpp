@@ -2,7 +2,7 @@
 
 #include "runtime/base/check.hpp"
 #include "tests/sim/runner/farm.hpp"
-#include "tests/sim/runner/planted_bugs.hpp"
+#include "tests/sim/runner/mutant_table.hpp"
 
 #include <sys/mman.h>
 #include <sys/wait.h>

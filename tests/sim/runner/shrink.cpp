@@ -1,7 +1,7 @@
 #include "tests/sim/runner/shrink.hpp"
 
 #include "tests/sim/runner/child.hpp"
-#include "tests/sim/runner/planted_bugs.hpp"
+#include "tests/sim/runner/mutant_table.hpp"
 
 #include <algorithm>
 #include <numeric>

@@ -1,6 +1,6 @@
 #include "tests/sim/watches/stream_users.hpp"
 
-#include "tests/sim/clients/store_draws.hpp"
+#include "tests/sim/clients/random_requests.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -9,7 +9,7 @@
 #include "tests/sim/clients/clients.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/watches/stream_checks.hpp"
-#include "tests/sim/watches/stream_shell.hpp"
+#include "tests/sim/watches/stream_host.hpp"
 
 #include <cstdint>
 

@@ -1,7 +1,7 @@
 #include "tests/sim/watches/watchers.hpp"
 
 #include "tests/sim/checks/violation.hpp"
-#include "tests/sim/clients/store_draws.hpp"
+#include "tests/sim/clients/random_requests.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -7,7 +7,7 @@
 #include "runtime/client/queues/queue_worker.hpp"
 #include "tests/sim/models/ledger.hpp"
 #include "tests/sim/runner/coverage.hpp"
-#include "tests/sim/workers/queue_judge.hpp"
+#include "tests/sim/workers/queue_checker.hpp"
 
 #include <cstddef>
 #include <map>

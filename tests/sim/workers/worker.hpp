@@ -11,7 +11,7 @@
 #include "runtime/client/watch_client.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/workers/call_checks.hpp"
-#include "tests/sim/workers/call_lines.hpp"
+#include "tests/sim/workers/call_connections.hpp"
 #include "tests/sim/workers/shard_checks.hpp"
 #include "tests/sim/workers/worker_calls.hpp"
 #include "tests/sim/workers/worker_jobs.hpp"

@@ -8,7 +8,7 @@
 #include "runtime/client/sharding/calls/shard_calls.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/workers/call_checks.hpp"
-#include "tests/sim/workers/call_lines.hpp"
+#include "tests/sim/workers/call_connections.hpp"
 #include "tests/sim/workers/worker_entities.hpp"
 
 #include <cstdint>

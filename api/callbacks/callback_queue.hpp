@@ -1,0 +1,66 @@
+// Serializes the callbacks of one public object, such as a watch or a lease.
+#pragma once
+
+#include "api/callbacks/user_threads.hpp"
+#include "api/user_callbacks.hpp"
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+namespace quorate::api {
+
+/// Runs user callbacks in order. The owning object's destructor calls `close`, which waits for
+/// running callbacks.
+///
+/// Thread safety: all methods may be called from any thread.
+class callback_queue : public std::enable_shared_from_this<callback_queue> {
+public:
+  explicit callback_queue(std::shared_ptr<user_threads> on) : threads_(std::move(on)) {
+    // nop
+  }
+
+  /// Queues a job, which runs in order on a thread that may block, even after `close`.
+  void add(std::function<void()> job);
+
+  /// Runs a job concurrently with the queue, on a thread that may block.
+  void run(std::function<void()> job) {
+    threads_->run(std::move(job));
+  }
+
+  /// Runs a callback on this thread in a `callback_scope` of `kind`, unless the queue is closed.
+  template <class F>
+  void call(callback_kind kind, F&& f) {
+    if (!enter())
+      return;
+    call_user(kind, std::forward<F>(f));
+    leave();
+  }
+
+  /// Queues a callback, which is skipped if the queue is closed by then.
+  void add_callback(std::function<void()> user);
+
+  /// Prevents further callbacks except `last`, and waits for running callbacks and `last`. Doesn't
+  /// wait if that would deadlock: inside one of this queue's callbacks, or if such a callback is
+  /// itself waiting in a `close` for this thread. Idempotent.
+  void close(std::function<void()> last = {});
+
+private:
+  bool enter();
+  void leave() noexcept;
+  void run_queued_jobs();
+  void run_final_callback(const std::function<void()>& last);
+
+  const std::shared_ptr<user_threads> threads_;
+  std::mutex mutex_; ///< Guards what follows.
+  std::vector<std::function<void()>> waiting_;
+  bool is_running_ = false;
+
+  // The next two members are guarded by the process-wide `callback_registry` mutex.
+  bool closed_ = false;
+  bool final_callback_pending_ = false; ///< The final callback is queued or running.
+};
+
+} // namespace quorate::api

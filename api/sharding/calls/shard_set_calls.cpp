@@ -1,0 +1,340 @@
+#include "api/sharding/calls/shard_set_calls.hpp"
+
+#include "api/sharding/calls/call_host.hpp"
+#include "api/sharding/calls/incoming_call.hpp"
+#include "api/user_callbacks.hpp"
+#include "runtime/base/limits.hpp"
+#include "runtime/base/tables/metrics.hpp"
+#include "runtime/client/sharding/keys.hpp"
+
+#include <algorithm>
+
+namespace quorate::api {
+
+namespace {
+
+/// With this many calls in flight, flushes are deferred so that messages are sent in batches.
+constexpr std::size_t batching_threshold = 4;
+
+/// The shard whose call this thread is handling, or null.
+thread_local const calls::origin* current_origin = nullptr;
+
+/// Passes the reply to the caller's callback, which must not block this shared thread.
+void deliver_reply(shard_set_calls::reply_callback& done, result<shared_bytes> answer) {
+  if (!done)
+    return;
+  call_user(callback_kind::must_not_block, [&] {
+    const auto once = std::exchange(done, nullptr); // Its captures are destroyed in this scope.
+    once(answer ? result<std::string>{std::string{answer->view()}} : answer.error());
+  });
+}
+
+} // namespace
+
+origin_scope::origin_scope(const calls::origin& now) noexcept
+  : previous_(std::exchange(current_origin, &now)) {
+  // nop
+}
+
+origin_scope::~origin_scope() {
+  current_origin = previous_;
+}
+
+shard make_shard(const std::string& set_name, std::uint32_t number, revision token) {
+  const auto key = sharding::shard_keys{set_name}.held(number);
+  return {number,
+          fencing_token{token.value},
+          {only(key), compared_field::created, relation::equal, token.value, {}}};
+}
+
+shard_set_calls::shard_set_calls(settings options, std::shared_ptr<call_host> host,
+                                 std::uint64_t first_id, std::shared_ptr<callback_queue> callbacks)
+  : settings_(std::move(options)),
+    host_(std::move(host)),
+    callbacks_(std::move(callbacks)),
+    calls_({settings_.inbound.shards, first_id, settings_.inbound.layout.count, settings_.lease_ms},
+           settings_.inbound, host_->process()) {
+  // nop
+}
+
+// -- effects --------------------------------------------------------------------------------------
+
+void shard_set_calls::perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms) {
+  deferred_effects deferred;
+  while (apply_effects(calls_.take_effects(now_ms), deferred, now_ms)) {
+    // nop
+  }
+  set_timer(now_ms);
+  const auto& inbound = calls_.inbound();
+  const bool needs_handler = options().has_entities
+                               ? inbound.has_entity_input(entities_await_replies_)
+                               : inbound.has_ready_calls()
+                                   && handler_threads_ < settings_.handler_threads_max;
+  deferred.wakes_handler = needs_handler && !std::exchange(is_handler_waking_, true);
+  deferred.more_follows = std::max(pending_calls_.size(), inbound.in_flight())
+                          >= batching_threshold;
+  lock.unlock();
+  run_deferred(std::move(deferred));
+}
+
+/// Sends messages under the lock, to preserve their order. Returns whether sending may have
+/// produced more effects.
+bool shard_set_calls::apply_effects(calls::shard_calls::effects todo, deferred_effects& deferred,
+                                    std::uint64_t now_ms) {
+  for (const auto& each : todo.connect)
+    host_->transport().connect(each.address, each.process);
+  for (auto& each : todo.sent)
+    send(each, deferred, now_ms);
+  for (const auto& each : todo.replies)
+    send_reply(each.caller, each.message, deferred);
+  for (const auto& each : todo.refusals)
+    send_reply(each.caller, each.message, deferred);
+  for (auto& each : todo.completed)
+    if (const auto found = pending_calls_.find(each.id.value); found != pending_calls_.end()) {
+      deferred.completed.emplace_back(std::move(found->second), std::move(each.outcome));
+      pending_calls_.erase(found);
+    }
+  for (const auto& each : todo.drained)
+    deferred.notifications.emplace_back(
+      [then = std::move(on_drained_.extract(each.number).mapped()), each] {
+        then(each.is_graceful);
+      });
+  for (const auto& each : todo.reachable)
+    deferred.notifications.emplace_back([this, each] { settings_.on_reachability(each); });
+  return !todo.sent.empty();
+}
+
+void shard_set_calls::send(calls::outbound_calls::outgoing& x, deferred_effects& deferred,
+                           std::uint64_t now_ms) {
+  auto to = host_->transport().find(x.address);
+  if (to == nullptr || !to->send(x.message))
+    return calls_.outbound().on_refused(
+      x.message.id, make_error(errc::unreachable, "The connection was closed."), now_ms);
+  deferred.to_flush.push_back(std::move(to));
+}
+
+template <class Answer>
+void shard_set_calls::send_reply(calls::caller_id to, const Answer& x, deferred_effects& deferred) {
+  auto back = host_->find(to).connection;
+  if (back != nullptr && back->send(x))
+    deferred.to_flush.push_back(std::move(back));
+}
+
+void shard_set_calls::run_deferred(deferred_effects deferred) {
+  std::sort(deferred.to_flush.begin(), deferred.to_flush.end());
+  deferred.to_flush.erase(std::unique(deferred.to_flush.begin(), deferred.to_flush.end()),
+                          deferred.to_flush.end());
+  for (const auto& each : deferred.to_flush)
+    if (deferred.more_follows)
+      each->flush_soon();
+    else
+      each->flush();
+  for (auto& [call, answer] : deferred.completed) {
+    const auto took = std::chrono::steady_clock::now() - call.started_at;
+    host_->counts().add(answer ? errc::none : answer.error().code,
+                        std::chrono::duration_cast<std::chrono::microseconds>(took));
+    deliver_reply(call.done, std::move(answer));
+  }
+  if (deferred.wakes_handler && options().has_entities)
+    callbacks_->call(callback_kind::must_not_block, wake_entities_);
+  else if (deferred.wakes_handler)
+    callbacks_->run([self = shared_from_this()] { self->run_handlers(); });
+  for (const auto& each : deferred.notifications)
+    each();
+}
+
+void shard_set_calls::set_timer(std::uint64_t now_ms) {
+  const auto due_ms = calls_.due_ms();
+  if (due_ms >= timer_due_ms_)
+    return;
+  timer_due_ms_ = due_ms;
+  host_->run_after(std::chrono::milliseconds{due_ms - std::min(due_ms, now_ms)},
+                   [weak = weak_from_this(), due_ms] {
+                     if (const auto self = weak.lock())
+                       self->update([&](auto& state, std::uint64_t now) {
+                         if (self->timer_due_ms_ == due_ms)
+                           self->timer_due_ms_ = calls::never;
+                         state.tick(now);
+                       });
+                   });
+}
+
+// -- outbound calls -------------------------------------------------------------------------------
+
+void shard_set_calls::start(std::string key, std::string input, std::chrono::milliseconds timeout,
+                            reply_callback done) {
+  const auto since = std::chrono::steady_clock::now();
+  const bool is_too_long = key.size() > limits::key_bytes_max
+                           || input.size() + key.size() > limits::call_bytes_max;
+  if (is_too_long)
+    return deliver_reply(
+      done, make_error(errc::value_too_large,
+                       "The call's key and input have " + std::to_string(key.size()) + " and "
+                         + std::to_string(input.size()) + " bytes; the limit is 4 MiB together."));
+  std::optional<error> refused;
+  const auto number = options().layout.shard_of(key);
+  update([&](auto& state, std::uint64_t now) {
+    if (is_closed_ || host_->is_closed()) {
+      refused = make_error(errc::shutting_down);
+      return;
+    }
+    calls::call_to_shard request;
+    request.number = number;
+    request.key = std::move(key);
+    request.input = std::move(input);
+    request.deadline_ms = now
+                          + static_cast<std::uint64_t>(std::max<std::int64_t>(timeout.count(), 0));
+    if (current_origin != nullptr)
+      request.from = *current_origin;
+    const auto id = state.outbound().start(std::move(request), now);
+    if (id)
+      pending_calls_.emplace(id->value, pending_call{std::exchange(done, nullptr), since});
+    else
+      refused = id.error();
+  });
+  if (!refused)
+    return;
+  host_->counts().add(refused->code, {});
+  deliver_reply(done, *refused);
+}
+
+// -- inbound calls --------------------------------------------------------------------------------
+
+void shard_set_calls::activate_shard(shard owned) {
+  if (!settings_.on_call && !options().has_entities)
+    return;
+  update([&](auto& state, std::uint64_t) {
+    const auto number = owned.number;
+    state.inbound().begin(number, revision{owned.token.value});
+    shards_.insert_or_assign(number, std::move(owned));
+  });
+}
+
+/// The shard's handlers may wait for calls to any set of the process.
+void shard_set_calls::drain(std::uint32_t number, stop_reason reason,
+                            std::function<void(bool)> then) {
+  const calls::origin from{options().shards, number};
+  host_->update_all(
+    [&](auto& state, std::uint64_t now) { state.outbound().shorten_deadlines_from(from, now); });
+  update([&](auto& state, std::uint64_t now) {
+    on_drained_[number] = [this, from, then = std::move(then)](bool is_graceful) {
+      host_->update_all([&](auto& each, std::uint64_t) { each.outbound().remove_origin(from); });
+      then(is_graceful);
+    };
+    state.inbound().drain(number, reason, now);
+  });
+}
+
+/// A thread that takes a call while more calls are ready requests one more thread. So short calls
+/// share a thread, and a long call delays no other key.
+void shard_set_calls::run_handlers() {
+  for (calls::run_id previous{};;) {
+    std::optional<calls::started_call> next;
+    shard owned;
+    update([&](auto& state, std::uint64_t now) {
+      if (previous) {
+        state.inbound().handler_returned(previous);
+      } else {
+        is_handler_waking_ = false;
+        ++handler_threads_;
+      }
+      next = state.inbound().next_call(now);
+      if (next)
+        owned = shards_.at(next->content.number);
+      else
+        --handler_threads_;
+    });
+    if (!next)
+      return;
+    previous = next->id;
+    const calls::origin from{options().shards, owned.number};
+    incoming_call call{
+      std::make_shared<incoming_call::state>(shared_from_this(), next->id, std::move(next->content),
+                                             host_->find(next->caller).name, std::move(owned))};
+    callbacks_->call(callback_kind::may_block, [&] {
+      const origin_scope scope{from};
+      settings_.on_call(std::move(call));
+    });
+  }
+}
+
+void shard_set_calls::complete_call(calls::run_id id, result<std::string> reply) {
+  if (reply && reply->size() > limits::call_bytes_max)
+    reply = make_error(errc::answer_too_long, "The call was handled, but its reply has "
+                                                + std::to_string(reply->size())
+                                                + " bytes; the limit is 4 MiB.");
+  auto content = reply ? calls::reply{shared_bytes{std::move(*reply)}}
+                       : calls::reply{reply.error()};
+  update(
+    [&](auto& state, std::uint64_t now) { state.inbound().handled(id, std::move(content), now); });
+}
+
+void shard_set_calls::unblock_key(calls::run_id id) {
+  update([id](auto& state, std::uint64_t) { state.inbound().unblock_key(id); });
+}
+
+// -- entities -------------------------------------------------------------------------------------
+
+calls::entity_input shard_set_calls::take_entity_input() {
+  calls::entity_input out;
+  update([&](auto& state, std::uint64_t now) {
+    is_handler_waking_ = true; // Until `apply`.
+    out = state.inbound().take_entity_input(now);
+  });
+  return out;
+}
+
+void shard_set_calls::apply(calls::entity_output output, const sharding::entity_table& table) {
+  update([&](auto& state, std::uint64_t now) {
+    is_handler_waking_ = false;
+    entities_await_replies_ = table.awaits_replies();
+    entity_counts_ = table.counts();
+    state.inbound().apply(std::move(output), now);
+  });
+}
+
+void shard_set_calls::await_one_way_messages() {
+  // A hand-off takes milliseconds. The timeout matters only if no next owner exists.
+  constexpr std::chrono::seconds timeout{2};
+  if (!is_shared_thread())
+    one_way_messages_.wait_for(timeout);
+}
+
+// -- the whole set --------------------------------------------------------------------------------
+
+void shard_set_calls::add_counters(std::vector<counter>& counters) {
+  using base::metric;
+  const auto add = [&](metric name, std::uint64_t value) {
+    base::add(counters, name, value, options().shards);
+  };
+  update([&](auto& state, std::uint64_t) {
+    const auto inbound = state.inbound().counts();
+    add(metric::calls_queued, inbound.queued);
+    add(metric::calls_expired_total, inbound.expired_total);
+    add(metric::calls_rejected_total, inbound.rejected_total);
+    if (options().has_entities || lost_messages_ > 0)
+      add(metric::entity_messages_lost_total, lost_messages_);
+    if (!options().has_entities)
+      return;
+    add(metric::entities_active, entity_counts_.active);
+    add(metric::entities_activated_total, entity_counts_.activated_total);
+    add(metric::entities_passivated_total, entity_counts_.passivated_total);
+    add(metric::entities_killed_total, entity_counts_.killed_total);
+  });
+}
+
+void shard_set_calls::close_outbound() {
+  update([this](auto& state, std::uint64_t) {
+    is_closed_ = true;
+    state.outbound().close(make_error(errc::shutting_down));
+  });
+}
+
+void shard_set_calls::close() {
+  update([](auto& state, std::uint64_t) { state.inbound().close(); });
+  close_outbound();
+  host_->leave(*this);
+  callbacks_->close();
+}
+
+} // namespace quorate::api

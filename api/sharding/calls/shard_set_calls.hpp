@@ -1,0 +1,162 @@
+// A process's outgoing and incoming calls for one shard set. Connects `calls::shard_calls` to a
+// clock, the network, and threads for user handlers.
+#pragma once
+
+#include "quorate/shard.hpp"
+#include "quorate/status.hpp"
+#include "actors/lease_signals.hpp"
+#include "api/callbacks/callback_queue.hpp"
+#include "api/callbacks/wait_group.hpp"
+#include "network/calls/call_connection.hpp"
+#include "runtime/client/sharding/calls/shard_calls.hpp"
+#include "runtime/client/sharding/entities/entity_table.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+namespace quorate::api {
+
+class call_host;
+
+/// Attributes the calls that this thread starts to the shard whose call it is handling, so that
+/// their deadlines can be shortened when that shard moves.
+class origin_scope {
+public:
+  explicit origin_scope(const calls::origin& now) noexcept;
+  origin_scope(const origin_scope&) = delete;
+  origin_scope& operator=(const origin_scope&) = delete;
+  ~origin_scope();
+
+private:
+  const calls::origin* const previous_;
+};
+
+/// Returns a shard as the public API shows it.
+shard make_shard(const std::string& set_name, std::uint32_t number, revision token);
+
+/// Thread safety: all methods may be called from any thread.
+class shard_set_calls : public std::enable_shared_from_this<shard_set_calls> {
+public:
+  using reply_callback = std::function<void(result<std::string>)>;
+
+  struct settings {
+    calls::inbound_options inbound;
+    std::uint64_t lease_ms = 0;
+    std::size_t handler_threads_max = 1;
+    std::function<void(incoming_call)> on_call; ///< Null: the set has entities, or handles no
+                                                ///< calls.
+    std::function<void(calls::reachability)> on_reachability;
+  };
+
+  /// Call ids start at `first_id`. `callbacks` provides the threads for `on_call`.
+  shard_set_calls(settings options, std::shared_ptr<call_host> host, std::uint64_t first_id,
+                  std::shared_ptr<callback_queue> callbacks);
+
+  /// Calls `event(state_machine, now_ms)` under the lock, and performs the effects.
+  template <class Event>
+  void update(Event event) {
+    std::unique_lock lock{mutex_};
+    const auto now_ms = actors::boottime_ms();
+    event(calls_, now_ms);
+    perform_effects(lock, now_ms);
+  }
+
+  void start(std::string key, std::string input, std::chrono::milliseconds timeout,
+             reply_callback done);
+  void complete_call(calls::run_id id, result<std::string> reply);
+  void unblock_key(calls::run_id id);
+
+  /// Starts accepting calls for a shard, after its `on_begin` has returned.
+  void activate_shard(shard owned);
+  /// Calls `then` once the shard has no running calls or entities. Its argument is true if all
+  /// stopped gracefully.
+  void drain(std::uint32_t number, stop_reason reason, std::function<void(bool)> then);
+
+  // -- entities -------------------------------------------------------------------------------------
+
+  /// Sets the function that signals new entity input, at most once per `apply`. Must be called
+  /// before the set is joined.
+  void set_entity_wakeup(std::function<void()> wake) {
+    wake_entities_ = std::move(wake);
+  }
+  calls::entity_input take_entity_input();
+  void apply(calls::entity_output output, const sharding::entity_table& table);
+
+  /// One-way messages that are neither handled nor reported yet.
+  wait_group& one_way_messages() noexcept {
+    return one_way_messages_;
+  }
+  /// Gives the last one-way messages, such as those of exit handlers, time to reach the next
+  /// owners.
+  void await_one_way_messages();
+  /// Counts a lost one-way message, and returns the new total.
+  std::uint64_t count_lost_message() noexcept {
+    return ++lost_messages_;
+  }
+
+  // -- the whole set --------------------------------------------------------------------------------
+
+  const calls::inbound_options& options() const noexcept {
+    return settings_.inbound;
+  }
+  void add_counters(std::vector<counter>& counters);
+  /// Fails the outbound calls, also future calls, with `shutting_down`.
+  void close_outbound();
+  /// Fails the outbound calls, redirects the queued inbound calls, and waits for running handlers.
+  void close();
+
+private:
+  struct pending_call {
+    reply_callback done;
+    std::chrono::steady_clock::time_point started_at;
+  };
+  /// The effects that are performed without the lock.
+  struct deferred_effects {
+    std::vector<std::shared_ptr<network::call_connection>> to_flush;
+    std::vector<std::pair<pending_call, result<shared_bytes>>> completed;
+    std::vector<std::function<void()>> notifications;
+    bool wakes_handler = false;
+    bool more_follows = false; ///< More messages are about to be written.
+  };
+
+  void perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms);
+  bool apply_effects(calls::shard_calls::effects todo, deferred_effects& deferred,
+                     std::uint64_t now_ms);
+  void send(calls::outbound_calls::outgoing& x, deferred_effects& deferred, std::uint64_t now_ms);
+  template <class Answer>
+  void send_reply(calls::caller_id to, const Answer& x, deferred_effects& deferred);
+  void run_deferred(deferred_effects deferred);
+  void run_handlers();
+  void set_timer(std::uint64_t now_ms);
+
+  const settings settings_;
+  const std::shared_ptr<call_host> host_;
+  const std::shared_ptr<callback_queue> callbacks_;
+  std::function<void()> wake_entities_;
+  wait_group one_way_messages_;
+  std::atomic<std::uint64_t> lost_messages_{0};
+
+  std::mutex mutex_; ///< Guards what follows.
+  calls::shard_calls calls_;
+  std::unordered_map<std::uint64_t, pending_call> pending_calls_; ///< By call id.
+  std::map<std::uint32_t, shard> shards_;
+  std::map<std::uint32_t, std::function<void(bool)>> on_drained_;
+  std::size_t handler_threads_ = 0;
+  bool is_handler_waking_ = false; ///< A thread, or the entities' host, is about to take calls.
+  bool entities_await_replies_ = false;
+  sharding::entity_counts entity_counts_;
+  bool is_closed_ = false;
+  std::uint64_t timer_due_ms_ = calls::never;
+};
+
+} // namespace quorate::api

@@ -1,0 +1,48 @@
+#include "api/sharding/sharding_host.hpp"
+
+#include "api/facade.hpp"
+#include "api/sharding/calls/call_host.hpp"
+#include "api/sharding/participant_actor.hpp"
+
+#include <algorithm>
+
+namespace quorate::api {
+
+result<void> sharding_host::shut_down() {
+  reply_promise<void> on_handed_off;
+  reply_promise<void> on_left;
+  auto handed_off = on_handed_off.future();
+  const auto left = on_left.future();
+  if (!send_if_started(
+        shut_down_participant{std::exchange(on_handed_off, {}), std::exchange(on_left, {})}))
+    return {};
+  const auto sets = calls_->joined_sets();
+  result<void> outcome;
+  if (!within_callback()) { // The hand-off may be waiting for that very callback.
+    std::uint64_t callback_timeout_ms = 0;
+    for (const auto& each : sets)
+      callback_timeout_ms = std::max(callback_timeout_ms, each->options().callback_timeout_ms);
+    // A shard may still need its `on_begin` and its `on_end`.
+    const auto timeout = clamp_timeout(std::chrono::milliseconds{2 * callback_timeout_ms})
+                         + options_.deadline;
+    outcome = handed_off.wait_for(timeout) == std::future_status::ready
+                ? handed_off.get()
+                : make_error(errc::deadline_exceeded, "The hand-off of the shards timed out.");
+  }
+  // A stuck callback keeps the lease, so then only the release of its shard is awaited.
+  left.wait_for(outcome ? options_.deadline : std::chrono::seconds{1});
+  for (const auto& each : sets)
+    each->await_one_way_messages();
+  return outcome;
+}
+
+void sharding_host::close() {
+  {
+    const std::lock_guard guard{mutex_};
+    start_ = nullptr;
+    actor_ = nullptr;
+  }
+  calls_->close();
+}
+
+} // namespace quorate::api

@@ -1,0 +1,131 @@
+#include "bench/etcd_load/request_builder.hpp"
+
+#include "etcd/proto/rpc.pb.h"
+#include "bench/etcd_load/restate.hpp"
+
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/wire_format_lite.h>
+
+#include <cstdio>
+#include <cstdlib>
+
+namespace quorate::bench {
+
+namespace {
+
+namespace pb = ::etcdserverpb;
+
+constexpr std::size_t timestamp_size = 16;
+
+std::string method_of(etcd_operation x, bool use_restate) {
+  if (use_restate)
+    return std::string{x == etcd_operation::get ? restate::get_method : restate::put_method};
+  switch (x) {
+  case etcd_operation::get:
+    return "/etcdserverpb.KV/Range";
+  case etcd_operation::txn:
+    return "/etcdserverpb.KV/Txn";
+  default:
+    return "/etcdserverpb.KV/Put";
+  }
+}
+
+std::string hexadecimal(std::uint64_t x) {
+  char text[timestamp_size + 1];
+  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(x));
+  return text;
+}
+
+std::string name_of(std::uint64_t key) {
+  char text[16];
+  std::snprintf(text, sizeof text, "k%08llu", static_cast<unsigned long long>(key));
+  return text;
+}
+
+::grpc::ByteBuffer buffer_of(const std::string& bytes) {
+  const ::grpc::Slice all{bytes};
+  return {&all, 1};
+}
+
+template <class Message>
+::grpc::ByteBuffer bytes_of(const Message& x) {
+  return buffer_of(x.SerializeAsString());
+}
+
+pb::PutRequest put_of(std::string key, std::string value) {
+  pb::PutRequest x;
+  x.set_key(std::move(key));
+  x.set_value(std::move(value));
+  return x;
+}
+
+/// Builds a transaction that updates the key if it exists, and creates it otherwise.
+pb::TxnRequest txn_of(const std::string& key, const std::string& value) {
+  pb::TxnRequest request;
+  auto& there = *request.add_compare();
+  there.set_key(key);
+  there.set_target(pb::Compare::CREATE);
+  there.set_result(pb::Compare::GREATER);
+  there.set_create_revision(0);
+  *request.add_success()->mutable_request_put() = put_of(key, value);
+  *request.add_failure()->mutable_request_put() = put_of(key, value);
+  return request;
+}
+
+} // namespace
+
+request_builder::request_builder(const etcd_load_options& options)
+  : operation_(options.operation),
+    use_restate_(options.use_restate),
+    method_(method_of(options.operation, options.use_restate)),
+    padding_(std::size_t(options.value_bytes) - timestamp_size, 'v') {
+  // nop
+}
+
+::grpc::ByteBuffer request_builder::build(std::uint64_t key, std::uint64_t sent_at_ns) const {
+  if (use_restate_ && operation_ == etcd_operation::get)
+    return buffer_of(restate::encode_get(name_of(key)));
+  if (use_restate_)
+    return buffer_of(restate::encode_put(name_of(key), hexadecimal(sent_at_ns) + padding_));
+  if (operation_ == etcd_operation::get) {
+    pb::RangeRequest x;
+    x.set_key(name_of(key));
+    return bytes_of(x);
+  }
+  auto value = hexadecimal(sent_at_ns) + padding_;
+  if (operation_ == etcd_operation::txn)
+    return bytes_of(txn_of(name_of(key), value));
+  return bytes_of(put_of(name_of(key), std::move(value)));
+}
+
+::grpc::ByteBuffer request_builder::watch() {
+  pb::WatchRequest x;
+  const std::string everything(1, '\0');
+  x.mutable_create_request()->set_key(everything);
+  x.mutable_create_request()->set_range_end(everything);
+  return bytes_of(x);
+}
+
+event_summary events_in(const ::grpc::ByteBuffer& answer, bool with_timestamp) {
+  using google::protobuf::internal::WireFormatLite;
+  ::grpc::Slice slice;
+  if (!answer.TrySingleSlice(&slice).ok() && !answer.DumpToSingleSlice(&slice).ok())
+    return {};
+  event_summary found;
+  google::protobuf::io::CodedInputStream in{slice.begin(), int(slice.size())};
+  constexpr int events = pb::WatchResponse::kEventsFieldNumber;
+  while (const auto tag = in.ReadTag()) {
+    found.count += WireFormatLite::GetTagFieldNumber(tag) == events ? 1 : 0;
+    if (!WireFormatLite::SkipField(&in, tag))
+      return found;
+  }
+  if (!with_timestamp || found.count == 0)
+    return found;
+  pb::WatchResponse whole;
+  if (whole.ParseFromArray(slice.begin(), int(slice.size())))
+    found.sent_at_ns = std::strtoull(whole.events(0).kv().value().substr(0, timestamp_size).c_str(),
+                                     nullptr, 16);
+  return found;
+}
+
+} // namespace quorate::bench

@@ -1,0 +1,103 @@
+#include "etcd/rpc/rpc_context.hpp"
+
+#include "etcd/rpc/member_status.hpp"
+#include "etcd/rpc/texts.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::etcd {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+/// The faster poll interval used until the node knows its id, term and leader.
+constexpr milliseconds first_refresh_interval{50};
+/// A node without a term is assumed to be joining for this long. After that it counts as a spare,
+/// which may stay idle for months.
+constexpr milliseconds join_time_max{10'000};
+/// Time without a leader before streams that require one are closed; matches etcd.
+constexpr milliseconds leaderless_timeout{3'000};
+
+} // namespace
+
+rpc_context::rpc_context(cluster source)
+  : headers(source.current_term),
+    backend_(std::move(source)),
+    started_(std::chrono::steady_clock::now()),
+    leader_seen_at_(started_) {
+  refresh_status();
+}
+
+void rpc_context::refresh_status() {
+  const auto now = std::chrono::steady_clock::now();
+  const auto status = backend_.status();
+  if (status) {
+    headers.update(*status);
+    is_full = etcd::is_full(*status);
+  }
+  has_leader = status && knows_of_leader(*status);
+  if (status)
+    alarms->refresh(backend_.clients.front(), *status, has_leader);
+  bool leaderless = false;
+  {
+    const std::lock_guard guard{mutex_};
+    if (has_leader || (status && !status->has_log))
+      leader_seen_at_ = now;
+    if (status && status->leader && status->current_term != last_leader_term_) {
+      last_leader_term_ = status->current_term;
+      ++leader_changes;
+    }
+    leaderless = now - leader_seen_at_ > leaderless_timeout;
+  }
+  if (leaderless)
+    close_streams(refusal(status_code::unavailable, texts::no_leader), false);
+  const bool is_spare = headers.member() != 0 && now - started_ > join_time_max;
+  const bool is_settled = has_leader && (headers.is_complete() || is_spare);
+  timers.run_after(is_settled ? refresh_interval : first_refresh_interval,
+                   [this] { refresh_status(); });
+}
+
+void rpc_context::add_stream(const std::shared_ptr<closable>& stream, bool needs_leader) {
+  {
+    const std::lock_guard guard{mutex_};
+    if (!stopped_) {
+      if (streams_.size() >= cleanup_size_) {
+        streams_.erase(std::remove_if(streams_.begin(), streams_.end(),
+                                      [](const auto& each) { return each.stream.expired(); }),
+                       streams_.end());
+        cleanup_size_ = 2 * streams_.size() + 64; // Keeps cleanup amortized O(1).
+      }
+      streams_.push_back({stream, needs_leader});
+      return;
+    }
+  }
+  stream->close(refusal(status_code::unavailable, texts::stopped));
+}
+
+void rpc_context::close_streams(const outcome& reason, bool close_all) {
+  std::vector<std::shared_ptr<closable>> closed; // Closed without the lock: streams may call back.
+  {
+    const std::lock_guard guard{mutex_};
+    for (const auto& each : streams_)
+      if (auto stream = each.stream.lock(); stream != nullptr && (close_all || each.needs_leader))
+        closed.push_back(std::move(stream));
+  }
+  for (const auto& stream : closed)
+    stream->close(reason);
+}
+
+void rpc_context::stop() {
+  {
+    const std::lock_guard guard{mutex_};
+    stopped_ = true;
+  }
+  close_streams(refusal(status_code::unavailable, texts::stopped), true);
+  timers.stop();
+  blocking_tasks.stop();
+  logins.stop();
+  snapshots.stop();
+}
+
+} // namespace quorate::etcd

@@ -1,0 +1,46 @@
+#include "runtime/client/sharding/known_owners.hpp"
+
+#include <set>
+#include <utility>
+
+namespace quorate::sharding {
+
+std::vector<std::uint32_t> known_owners::on_change(
+  const std::vector<client_side::range_cache::change>& updates) {
+  std::set<std::uint32_t> changed;
+  std::set<std::string> members;
+  for (const auto& [text, current] : updates) {
+    const auto key = keys_.parse(text);
+    if (!key || key->number >= count_)
+      continue;
+    if (key->kind == shard_key_kind::held) {
+      changed.insert(key->number);
+      if (current)
+        owners_[key->number] = {std::string{current->value.view()}, current->created};
+      else
+        owners_.erase(key->number);
+    } else if (key->kind == shard_key_kind::member) {
+      members.insert(key->process);
+      auto value = current ? read_member_value(current->value.view()) : std::nullopt;
+      members_.erase(key->process);
+      if (value)
+        members_.emplace(key->process, std::move(*value));
+    }
+  }
+  if (!members.empty())
+    for (const auto& [number, x] : owners_)
+      if (members.count(x.process) != 0)
+        changed.insert(number);
+  return {changed.begin(), changed.end()};
+}
+
+std::optional<known_owner> known_owners::find(std::uint32_t number) const {
+  const auto held = owners_.find(number);
+  if (held == owners_.end())
+    return std::nullopt;
+  const auto member = members_.find(held->second.process);
+  const auto said = member != members_.end() ? member->second : member_value{};
+  return known_owner{held->second.process, said.address, said.value, held->second.token};
+}
+
+} // namespace quorate::sharding

@@ -1,0 +1,56 @@
+// Tracks the owner of each shard of a set, from the set's keys.
+//
+// Thread safety: not thread-safe. Complexity: O(log shards) per ownership change, O(shards) per
+// member change.
+#pragma once
+
+#include "quorate/types.hpp"
+#include "runtime/client/range_cache.hpp"
+#include "runtime/client/sharding/keys.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::sharding {
+
+struct known_owner {
+  std::string process;
+  std::string address; ///< Empty if the owner accepts no calls.
+  std::string value;
+  revision token{};
+};
+
+class known_owners {
+public:
+  known_owners(std::string_view shards, std::uint32_t count) : keys_(shards), count_(count) {
+    // nop
+  }
+
+  /// Applies changes in `shard_keys::held_and_members`. Returns the shards whose owner, or whose
+  /// owner's member value, has changed.
+  std::vector<std::uint32_t> on_change(
+    const std::vector<client_side::range_cache::change>& updates);
+
+  std::optional<known_owner> find(std::uint32_t number) const;
+  bool has_member(const std::string& process, const std::string& address) const {
+    const auto found = members_.find(process);
+    return found != members_.end() && found->second.address == address;
+  }
+
+private:
+  struct ownership {
+    std::string process;
+    revision token{};
+  };
+
+  shard_keys keys_;
+  std::uint32_t count_;
+  std::map<std::uint32_t, ownership> owners_;
+  std::map<std::string, member_value> members_;
+};
+
+} // namespace quorate::sharding

@@ -1,0 +1,129 @@
+// Assigns the shards of one set to its members. The oldest member is the coordinator. A standby
+// assigns only shards without an owner, and only if the coordinator doesn't, so that a dead
+// coordinator blocks no hand-off until its lease expires. Each change compares and increments a
+// step number, so two planners can't mix their plans.
+//
+// Some state exists only in memory, such as when a member joined and which member failed to claim a
+// shard. A new coordinator lacks it, and merely waits longer or retries an assignment.
+//
+// Thread safety: not thread-safe. Complexity: O(shards + members) per plan, and O(log shards) per
+// changed key.
+#pragma once
+
+#include "runtime/client/range_cache.hpp"
+#include "runtime/client/sharding/keys.hpp"
+#include "runtime/client/sharding/plan.hpp"
+#include "runtime/client/sharding/reachability.hpp"
+#include "runtime/client/sharding/request.hpp"
+#include "runtime/kv/txn_builder.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace quorate::sharding {
+
+class shard_coordinator {
+public:
+  /// `self` is this process's name, and `joined` the revision at which it joined the set.
+  shard_coordinator(const std::string& name, std::uint32_t count, std::string self, revision joined,
+                    bool is_standby = false);
+
+  bool is_standby() const noexcept {
+    return is_standby_;
+  }
+
+  /// Returns the key range whose changes must be passed to `on_change`.
+  kv::key_range keys() const;
+  void on_change(const std::vector<client_side::range_cache::change>& updates, revision as_of,
+                 std::uint64_t now_ms);
+
+  std::optional<request> next_request(std::uint64_t now_ms);
+  void on_reply(store_response reply, std::uint64_t now_ms);
+  /// Returns whether all shards that were free at revision `since` are assigned, or can't be
+  /// assigned now.
+  bool has_planned(revision since, std::uint64_t now_ms) const noexcept {
+    const bool is_current = revision_ >= std::max(since, last_write_revision_) && now_ms < due_ms_;
+    return !request_in_flight_ && (is_current || backoff_.has_failed());
+  }
+  std::uint64_t due_ms() const noexcept {
+    return request_in_flight_ || revision_ < last_write_revision_
+             ? never
+             : std::max(due_ms_, backoff_.not_before_ms());
+  }
+
+private:
+  struct process {
+    revision joined{}; ///< Zero if not a member.
+    std::uint64_t weight = 0;
+    std::uint64_t changed_ms = 0; ///< When the process joined, left, or was first seen.
+    std::uint64_t deaths = 0;     ///< The count recorded in the store.
+    bool has_died = false;        ///< A death that isn't recorded in the store yet.
+    bool has_successor = false;   ///< A restarted process waits for this name.
+    std::size_t shards = 0;       ///< The number of assigned shards.
+    std::uint64_t quota = no_quota;
+    bool is_evicted = false;
+  };
+
+  struct shard {
+    std::string owner;              ///< The assigned process, or empty.
+    std::string duplicate_assignee; ///< A duplicate assignment that must be deleted.
+    bool held = false;
+    bool moved_by_plan = false;    ///< The coordinator moved the shard; its owner didn't fail.
+    revision assigned_at{};        ///< The revision of the last assignment.
+    std::uint64_t assigned_ms = 0; ///< When that assignment was seen.
+    std::string avoided_process;   ///< A process that gave up the shard or failed to claim it.
+    std::uint64_t avoids_until_ms = 0;
+  };
+
+  process& find_or_add_process(const std::string& name, std::uint64_t now_ms);
+  void apply(const shard_key& key, const std::optional<kv::record>& current, std::uint64_t now_ms);
+  static bool is_expected_change(const shard_key& key, const std::optional<kv::record>& current);
+  void on_member(process& member, const std::optional<kv::record>& current, std::uint64_t now_ms);
+  void on_assigned(const shard_key& key, const std::optional<kv::record>& current,
+                   std::uint64_t now_ms);
+
+  bool may_rebalance(std::uint64_t now_ms);
+  bool is_in_crash_backoff(const process& x, std::uint64_t now_ms);
+  bool is_reserved_for_successor(const process& x, std::uint64_t now_ms);
+  std::map<std::string, member_index> add_members(plan_input& input, std::uint64_t now_ms);
+  shard_in_plan to_plan_entry(shard& entry, const std::map<std::string, member_index>& members,
+                              std::uint64_t now_ms);
+  std::set<std::string> unreachable_members() const;
+  std::vector<shard_change> coordinator_changes(const plan_input& input, std::uint64_t now_ms);
+  std::vector<shard_change> standby_changes(plan_input input, std::uint64_t now_ms);
+  void remove_departed();
+  void record_deaths(txns::txn_builder& write, std::uint64_t now_ms);
+  void add_move(txns::txn_builder& write, const shard_change& move);
+
+  /// Returns whether `at_ms` has passed. Otherwise schedules a wakeup for that time.
+  bool is_due(std::uint64_t at_ms, std::uint64_t now_ms) noexcept {
+    if (now_ms < at_ms)
+      due_ms_ = std::min(due_ms_, at_ms);
+    return now_ms >= at_ms;
+  }
+
+  shard_keys keys_;
+  std::string self_;
+  revision joined_;
+  bool is_standby_;
+  std::uint64_t takeover_ms_ = never; ///< When a standby stops waiting for the coordinator.
+  std::uint64_t own_step_ = 0;        ///< The step number of this planner's last request.
+  unreachable_reports unreachable_;
+  std::map<std::string, process> processes_;
+  std::vector<shard> shards_;
+  std::vector<std::string> names_; ///< The members' names, by `member_index`.
+  std::uint64_t step_ = 0;
+  revision revision_{};             ///< The store revision that this state reflects.
+  revision last_write_revision_{};  ///< Planning waits until this write has been observed.
+  std::uint64_t first_join_ms_ = 0; ///< The first join that awaits rebalancing, or 0.
+  std::uint64_t last_join_ms_ = 0;
+  std::uint64_t due_ms_ = never; ///< When to plan again.
+  retry_backoff backoff_;
+  bool request_in_flight_ = false;
+};
+
+} // namespace quorate::sharding

@@ -1,0 +1,361 @@
+#include "runtime/membership/answers/replies.hpp"
+
+#include "runtime/base/limits.hpp"
+#include "runtime/membership/feature_levels.hpp"
+#include "runtime/membership/guards.hpp"
+#include "runtime/membership/labels.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <iterator>
+#include <set>
+#include <utility>
+#include <variant>
+
+namespace quorate {
+
+std::string_view to_string(op_state x) noexcept {
+  switch (x) {
+  case op_state::unknown:
+    return "unknown";
+  case op_state::pending:
+    return "pending";
+  case op_state::done:
+    return "done";
+  case op_state::refused:
+    return "refused";
+  }
+  return "?";
+}
+
+namespace membership {
+
+namespace {
+
+/// Returns whether the filter selects an outsider's row by its state.
+bool matches_state(const node_record& row, const nodes_filter& filter) {
+  return row.state == node_state::standby ? filter.parked : filter.waiting;
+}
+
+/// Returns the members, learners and outgoing voters.
+std::set<node_id> replica_ids(const nodes_config& config) {
+  auto found = config.members();
+  found.insert(config.learners().begin(), config.learners().end());
+  for (const auto& voter : config.outgoing())
+    found.insert(voter.id);
+  return found;
+}
+
+/// Returns the replicas and the nodes that the filter names, without scanning all rows.
+std::set<node_id> replicas_and_named(const nodes_config& config, const nodes_filter& filter) {
+  auto found = replica_ids(config);
+  found.insert(filter.ids.begin(), filter.ids.end());
+  for (const auto& name : filter.names)
+    if (const auto* row = config.find_name(name))
+      found.insert(row->id);
+  return found;
+}
+
+/// Counts the outsiders that could fill a vacancy. O(rows).
+std::uint64_t count_waiting(const nodes_config& config, const observations& seen) {
+  const auto& rows = config.rows();
+  return static_cast<std::uint64_t>(std::count_if(rows.begin(), rows.end(), [&](const auto& x) {
+    return position_of(x.second) == position::auto_join_outsider && !seen.is_presumed_dead(x.first);
+  }));
+}
+
+/// Adds the row if the page has room for it; else the row begins the next page.
+bool add_row(nodes_page& to, node_row row) {
+  auto& rows = to.nodes.rows;
+  if (rows.size() == limits::rows_per_page_max) {
+    to.next = rows.back().record.id;
+    return false;
+  }
+  rows.push_back(std::move(row));
+  return true;
+}
+
+void add_replicas_and_named(nodes_page& to, const nodes_config& config,
+                            const nodes_filter& filter) {
+  const auto selected = replicas_and_named(config, filter);
+  for (auto at = selected.upper_bound(filter.after); at != selected.end(); ++at)
+    if (const auto* row = config.find(*at);
+        row != nullptr && !add_row(to, {*row, config.role_of(*at)}))
+      return;
+}
+
+void add_matching_rows(nodes_page& page, const nodes_config& config, const nodes_filter& filter) {
+  const auto selected = replicas_and_named(config, filter);
+  const auto& rows = config.rows();
+  for (auto at = rows.upper_bound(filter.after); at != rows.end(); ++at) {
+    const auto& row = at->second;
+    if ((matches_state(row, filter) || selected.count(row.id) != 0)
+        && !add_row(page, {row, config.role_of(row.id)}))
+      return;
+  }
+}
+
+bool matches_filter(const node_row& row, const nodes_filter& filter) {
+  const auto& names = filter.names;
+  return row.role != node_role::outsider || matches_state(row.record, filter)
+         || contains(filter.ids, row.record.id)
+         || std::find(names.begin(), names.end(), row.record.name) != names.end();
+}
+
+bool repeats(const refusal_record& a, const refusal_record& b) {
+  return a.event == b.event && a.by == b.by && a.op == b.op && a.node == b.node && a.who == b.who
+         && a.code == b.code;
+}
+
+bool matches_history_filter(const history_filter& filter, const transition& x) {
+  const bool names = !filter.node || std::count(x.nodes.begin(), x.nodes.end(), filter.node) != 0;
+  return names && (!filter.event || x.event == *filter.event) && (!filter.by || x.by == *filter.by)
+         && (!filter.op || x.op == filter.op) && x.version > filter.after;
+}
+
+struct refusal_visitor {
+  error reason;
+
+  ops::question_reply operator()(const ops::explain_request&) {
+    return ops::explain_reply{std::move(reason), {}};
+  }
+  ops::question_reply operator()(const ops::plan_request&) {
+    return ops::plan_reply{std::move(reason), {}};
+  }
+  ops::question_reply operator()(const ops::dry_run_request&) {
+    return ops::dry_run_reply{std::move(reason), {}};
+  }
+  ops::question_reply operator()(const ops::op_request&) {
+    return ops::op_reply{std::move(reason), {}};
+  }
+  ops::question_reply operator()(const ops::history_request&) {
+    return ops::history_reply{std::move(reason), {}};
+  }
+  ops::question_reply operator()(const ops::refusals_request&) {
+    return ops::refusals_reply{std::move(reason), {}};
+  }
+  ops::question_reply operator()(const ops::health_request&) {
+    return ops::health_reply{std::move(reason), {}};
+  }
+  ops::question_reply operator()(const ops::page_request&) {
+    return ops::page_reply{std::move(reason), {}};
+  }
+};
+
+/// Returns the refusal for a node that has an id but no row.
+error missing_row_error(const nodes_config& config, const join_request& request) {
+  const auto id = request.from.id;
+  if (!id || id >= config.next_id())
+    return make_error(errc::unknown_node, to_string(id) + " was never registered here.");
+  if (config.find_removed(id) == nullptr
+      && supported_level(request.versions) >= outsider_expiry_level)
+    return make_error(
+      errc::node_forgotten,
+      to_string(id)
+        + " was unresponsive for so long that it was removed; it rejoins under a new id.");
+  return make_error(
+    errc::node_removed,
+    to_string(id)
+      + " was removed from the cluster; its id is never used again. Start it on empty "
+        "storage to rejoin.");
+}
+
+} // namespace
+
+// -- heartbeats -----------------------------------------------------------------------------------
+
+view make_view(const nodes_config& config, node_id for_node, node_id leader) {
+  view out;
+  out.version = config.version();
+  out.leader = leader;
+  for (auto id : config.members())
+    out.members.push_back(*config.find(id));
+  if (const auto* row = config.find(for_node))
+    out.own = *row;
+  return out;
+}
+
+join_reply make_join_reply(const nodes_config& config, const join_request& request,
+                           node_id leader) {
+  join_reply reply;
+  reply.to = request.from.id;
+  reply.boot = request.boot;
+  if (request.cluster != config.identity().cluster) {
+    reply.refusal = make_error(errc::foreign_cluster,
+                               "this is cluster " + config.identity().name + " ("
+                                 + to_string(config.identity().cluster)
+                                 + "); the node belongs to another cluster.");
+    return reply;
+  }
+  const auto* row = config.find(request.from.id);
+  // Omit a view that the node already has, unless the node needs a confirmed reply.
+  const bool same = row != nullptr && !request.has_log && request.known <= config.version()
+                    && request.known >= std::max(row->since, config.members_since());
+  if (same) {
+    reply.current.version = config.version();
+    reply.current.leader = leader;
+  } else {
+    reply.current = make_view(config, request.from.id, leader);
+  }
+  reply.role = config.role_of(request.from.id);
+  if (row == nullptr) {
+    reply.refusal = missing_row_error(config, request);
+    return reply;
+  }
+  if (row->storage != request.from.storage) {
+    reply.current.own.reset();
+    reply.refusal = make_error(errc::storage_id_differs,
+                               to_string(row->id) + " registered with another storage.");
+    return reply;
+  }
+  if (row->lost) {
+    reply.refusal = make_error(
+      errc::storage_lost,
+      "a node with an empty disk has taken over the name of " + to_string(row->id) + " ("
+        + row->name
+        + "), so this storage can never vote again. Start it on empty storage to rejoin.");
+    return reply;
+  }
+  if (row->state == node_state::standby && request.wants_join)
+    reply.refusal = make_error(errc::parked, to_string(row->id) + " was parked at version "
+                                               + std::to_string(row->since.value)
+                                               + "; only an operator's activate makes it join.");
+  else if (request.known < row->since)
+    reply.refusal = make_error(errc::stale_record,
+                               "the node's view is of version "
+                                 + std::to_string(request.known.value) + ", its record of "
+                                 + std::to_string(row->since.value) + "; here is the current one.");
+  return reply;
+}
+
+// -- node queries ---------------------------------------------------------------------------------
+
+result<nodes_page> page_of(const nodes_config& config, const observations& seen,
+                           const nodes_filter& filter) {
+  if (filter.names.size() + filter.ids.size() > limits::nodes_per_query_max)
+    return make_error(errc::invalid_argument, "a query is limited to 64 nodes.");
+  nodes_page out;
+  auto& nodes = out.nodes;
+  nodes.version = config.version();
+  nodes.leader = seen.leader();
+  nodes.cluster_name = config.identity().name;
+  nodes.cluster = config.identity().cluster;
+  nodes.policy = config.policy();
+  nodes.pause = config.pause();
+  nodes.log_time_ms = log_time_ms(config, seen);
+  nodes.joint = config.joint();
+  out.parked = config.parked();
+  out.waiting = count_waiting(config, seen);
+  if (filter.parked || filter.waiting)
+    add_matching_rows(out, config, filter);
+  else
+    add_replicas_and_named(out, config, filter);
+  add_labels(nodes, config);
+  return out;
+}
+
+nodes_page page_of(nodes_view whole, const nodes_filter& filter) {
+  nodes_page out;
+  const auto rows = std::exchange(whole.rows, {});
+  whole.history.clear();
+  out.nodes = std::move(whole);
+  for (const auto& row : rows) {
+    if (row.role == node_role::outsider)
+      ++(row.record.state == node_state::standby ? out.parked : out.waiting);
+    if (row.record.id > filter.after && !out.next && matches_filter(row, filter))
+      add_row(out, row);
+  }
+  return out;
+}
+
+health_report health_of(const nodes_config& config, node_id leader, const log_seen& log) {
+  health_report out;
+  out.leader = leader;
+  out.leader_term = log.leader_term;
+  out.entry = log.entry;
+  out.version = config.version();
+  for (const auto id : replica_ids(config)) {
+    const auto* row = config.find(id);
+    if (row == nullptr)
+      continue; // A removed node that still votes until the joint change completes.
+    member_health health;
+    health.node = id;
+    health.voter = row->state == node_state::member;
+    const auto seen = std::find_if(log.replicas.begin(), log.replicas.end(),
+                                   [id](const replica_seen& x) { return x.id == id; });
+    auto stored = id == leader ? log.durable : log_index{};
+    if (seen != log.replicas.end()) {
+      stored = seen->match;
+      health.silent_ms = seen->silent_ms;
+    }
+    health.written = stored >= log.entry && !row->lost;
+    health.lacks = log.entry > stored ? log.entry.value - stored.value : 0;
+    out.nodes.push_back(health);
+  }
+  return out;
+}
+
+// -- history --------------------------------------------------------------------------------------
+
+void refusal_ring::add(refusal_record record) {
+  ++log_.total;
+  auto& kept = log_.records;
+  if (!kept.empty() && repeats(kept.back(), record)) {
+    record.times = kept.back().times + 1;
+    kept.back() = std::move(record);
+    return;
+  }
+  if (kept.size() == limits::refusals_retained_max)
+    kept.erase(kept.begin());
+  kept.push_back(std::move(record));
+}
+
+const refusal_record* refusal_ring::find(const op_id& op) const {
+  if (!op)
+    return nullptr;
+  const auto& kept = log_.records;
+  const auto found = std::find_if(kept.rbegin(), kept.rend(),
+                                  [&op](const refusal_record& x) { return x.op == op; });
+  return found != kept.rend() ? &*found : nullptr;
+}
+
+refusal_record record_of(const refused& refusal) {
+  refusal_record out;
+  out.log_time_ms = refusal.log_time_ms;
+  out.event = refusal.event;
+  out.by = refusal.by;
+  out.op = refusal.op;
+  out.node = refusal.node;
+  out.who = refusal.who;
+  out.code = refusal.why.code;
+  out.sentence = refusal.why.message.empty() ? std::string{sentence(refusal.why.code)}
+                                             : refusal.why.message;
+  return out;
+}
+
+std::vector<transition> select_history(const nodes_config& config, const history_filter& filter) {
+  std::vector<transition> out;
+  const auto add = [&](const auto& ring) {
+    std::copy_if(ring.begin(), ring.end(), std::back_inserter(out),
+                 [&filter](const transition& x) { return matches_history_filter(filter, x); });
+  };
+  add(config.history());
+  if (filter.registrations || filter.event == lifecycle_event::register_node) {
+    add(config.registrations());
+    std::sort(out.begin(), out.end(),
+              [](const transition& a, const transition& b) { return a.version < b.version; });
+  }
+  if (out.size() > filter.count_max)
+    out.erase(out.begin(), out.end() - static_cast<std::ptrdiff_t>(filter.count_max));
+  return out;
+}
+
+// -- query refusals -------------------------------------------------------------------------------
+
+ops::question_reply reject_query(const ops::question& query, error reason) {
+  return std::visit(refusal_visitor{std::move(reason)}, query);
+}
+
+} // namespace membership
+
+} // namespace quorate

@@ -1,0 +1,159 @@
+// One node's side of the bootstrap protocol, which turns the initial nodes into one cluster despite
+// any start order, crashes and partitions (docs/founding.md).
+//
+// - The first node of the list proposes the first log entry once all nodes have responded. Each
+//   node stores the entry durably before it acknowledges. The entry is not yet in effect, because
+//   the node has no id.
+// - When all have accepted the entry, the proposer decides it by storing its node id, and notifies
+//   the other nodes, which do the same. The log is then an ordinary Raft log, and serves clients
+//   once a majority has elected a leader.
+// - An accepted entry is replaced only if it can no longer be decided (`may_supersede`). A forced
+//   entry has fewer members than the list, so a majority of the list may not know about it; its
+//   members keep it as long as its proposer could decide it.
+//
+// Thread safety: not thread-safe. Complexity: O(initial nodes) for each event.
+#pragma once
+
+#include "quorate/result.hpp"
+#include "quorate/storage.hpp"
+#include "messages/bootstrap.hpp"
+#include "messages/membership.hpp"
+#include "messages/node.hpp"
+#include "runtime/base/random.hpp"
+#include "runtime/membership/bootstrap_entry.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorate::membership {
+
+/// State that the node must persist before it sends any message that depends on the state.
+struct bootstrap_write {
+  enum class kind : std::uint8_t {
+    accept,  ///< Accept the entry, replacing any earlier entry.
+    abandon, ///< Discard the accepted entry.
+    decide,  ///< The entry is decided: the node takes `id`, and the entry starts its log.
+  };
+
+  kind action = kind::accept;
+  bootstrap_entry entry;
+  node_id id{}; ///< This node's id in the new cluster.
+};
+
+class bootstrapper {
+public:
+  struct outgoing_message {
+    std::string address;
+    node_message message;
+  };
+
+  /// Starts from the configured node list, which may be empty, and the state recovered from disk.
+  bootstrapper(bootstrap_config config, initial_member self, const storage::recovered& disk,
+               base::random rng, std::uint64_t now_ms);
+
+  // -- events -------------------------------------------------------------------------------------
+
+  void tick(std::uint64_t now_ms);
+  void on(const std::string& from, const founder_word& m);
+  void on(const std::string& from, first_entry& m);
+  /// Reports that the write returned by `take_write` is durable.
+  void written();
+  /// The node has got an id from an existing cluster.
+  void joined(const fingerprint& cluster);
+  /// Bootstraps without the unresponsive nodes, which an operator has declared to hold no data.
+  /// Errors: `initial_nodes_missing` if no majority responds, `initial_nodes_differ`,
+  /// `peer_has_cluster`.
+  result<void> force();
+
+  /// Returns whether this node proposed the cluster and a majority of the members has started its
+  /// log, so that an election can succeed.
+  bool may_lead() const;
+
+  // -- outputs ------------------------------------------------------------------------------------
+
+  std::vector<outgoing_message> take_messages();
+  /// Returns the next write, or null. Returns no further write until `written` is called.
+  const bootstrap_write* take_write();
+
+  // -- observers ----------------------------------------------------------------------------------
+
+  bool has_list() const noexcept {
+    return !config_.nodes.empty();
+  }
+  /// Returns whether the node has accepted, or is writing, an undecided entry. Such a node must not
+  /// register with a cluster.
+  bool has_undecided_entry() const noexcept {
+    return !cluster_ && (accepted_ || write_);
+  }
+  /// The entry that the node has accepted, or has begun its log with.
+  const std::optional<bootstrap_entry>& accepted() const noexcept {
+    return accepted_;
+  }
+  /// Returns when `tick` is next needed; the maximum value means never.
+  std::uint64_t due_ms() const noexcept;
+  /// Returns why the cluster doesn't exist yet; `errc::none` if it exists or the node has no list.
+  error wait_reason() const;
+  /// Returns the other initial nodes that don't respond.
+  std::vector<initial_node> missing() const;
+
+private:
+  struct contact {
+    founder_word status;
+    std::string address; ///< The source address of the node's last message.
+    std::uint64_t last_contact_ms = 0;
+  };
+
+  // -- messages
+  bool record_status(const std::string& from, const founder_word& m);
+  bool is_responsive(const contact& peer) const noexcept;
+  founder_word local_status(bool wants_reply) const;
+  std::string address_of(const node_record& member) const;
+  void send_reply(const std::string& from, const founder_word& m);
+  void send(std::string to, node_message message);
+  void send_first_entry(std::string to, bool decided);
+  void query_all();
+
+  // -- decisions
+  void proceed();
+  bool adopt_peer_outcome();
+  bool decide();
+  bool is_proposer() const noexcept;
+  bool has_accepted(const std::string& name) const;
+  bool should_abandon() const;
+  void propose();
+  std::vector<initial_member> participants() const;
+  bool matches_config(const bootstrap_config& peer_config) const noexcept;
+  bool is_listed(const std::string& name) const noexcept;
+  bool entry_matches_config(const bootstrap_entry& next) const;
+  bool is_valid_proposal(const bootstrap_entry& next, const founder_word& sender) const;
+  bool proposer_has_abandoned() const;
+  bool may_supersede(const bootstrap_entry& next) const;
+  void write(bootstrap_write::kind action, bootstrap_entry entry);
+
+  // -- diagnostics
+  error config_mismatch(const contact& other) const;
+  std::string describe_missing() const;
+
+  bootstrap_config config_;
+  initial_member self_;
+  base::random rng_;
+  fingerprint cluster_; ///< The cluster that this node belongs to; none: there is none yet.
+  std::optional<bootstrap_entry> accepted_; ///< The entry that is on this node's disk.
+  quorate::term attempt_{}; ///< The number of the latest entry that was ever accepted on this disk.
+  quorate::term highest_attempt_{}; ///< The highest attempt number that any node has reported.
+  std::optional<bootstrap_write> write_;
+  bool write_in_flight_ = false; ///< `write_` is being written to disk.
+  bool forced_ = false;          ///< An operator has forced the bootstrap since this node started.
+  std::map<std::string, contact> contacts_; ///< The other nodes, by name.
+  std::vector<outgoing_message> outgoing_;
+  std::uint64_t now_ms_;
+  /// When the entry was accepted or this node started, whichever is later.
+  std::uint64_t accepted_ms_;
+  std::uint64_t next_query_ms_ = 0;
+  std::uint64_t backoff_ms_ = 0;
+};
+
+} // namespace quorate::membership

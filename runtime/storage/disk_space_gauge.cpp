@@ -1,0 +1,20 @@
+#include "runtime/storage/disk_space_gauge.hpp"
+
+namespace quorate::storage {
+
+disk_room disk_space_gauge::update(std::uint64_t free_bytes, std::uint64_t wanted_bytes) {
+  // Returning to a better level takes an extra quarter of the reserve.
+  const auto hysteresis = [this](disk_room below) {
+    return level_ >= below && reserve_bytes_ != 0 ? reserve_bytes_ / 4 : 0;
+  };
+  if (free_bytes < reserve_bytes_ / 2 + hysteresis(disk_room::none))
+    level_ = disk_room::none;
+  else if (reserve_bytes_ != 0
+           && free_bytes < reserve_bytes_ + wanted_bytes + hysteresis(disk_room::low))
+    level_ = disk_room::low;
+  else
+    level_ = disk_room::enough;
+  return level_;
+}
+
+} // namespace quorate::storage

@@ -1,0 +1,162 @@
+#include "service/diagnostics_log.hpp"
+
+#include "service/log_fields.hpp"
+
+#include <quorate/errc.hpp>
+
+#include <chrono>
+#include <utility>
+
+namespace quorate::service {
+
+namespace {
+
+json fields_of(const slow_request_log_filter::line& line) {
+  json out{{"event", "slow"}};
+  if (const auto& request = line.slowest; request.number != 0) {
+    out["what"] = request.what;
+    if (!request.key.empty())
+      out["key"] = request.key;
+    out[request.answered ? "took_ms" : "waits_ms"] = request.took_ms;
+    out["where"] = slowest_part_of(request);
+    out["queue_ms"] = request.queue_ms;
+    out["disk_ms"] = request.disk_ms;
+    out["quorum_ms"] = request.quorum_ms;
+    if (request.outcome != errc::none)
+      out["code"] = text_of(to_string(request.outcome));
+  }
+  out["others"] = line.other_count;
+  return out;
+}
+
+json fields_of(const audit_record& record) {
+  json fields{{"event", record.kind == audit_kind::auth_change ? "auth_change"
+                        : record.kind == audit_kind::denied    ? "denied"
+                                                               : "backup"}};
+  const auto add_unless_empty = [&fields](const char* key, const std::string& value) {
+    if (!value.empty())
+      fields[key] = value;
+  };
+  add_unless_empty("operation", record.operation);
+  add_unless_empty("user", record.user);
+  add_unless_empty("role", record.role);
+  add_unless_empty("access", record.access);
+  add_unless_empty("key", record.key);
+  add_unless_empty("range_end", record.range_end);
+  add_unless_empty("by", record.requester);
+  if (record.revision != 0)
+    fields[record.kind == audit_kind::backup ? "revision" : "auth_revision"] = record.revision;
+  if (record.replayed)
+    fields["replayed"] = true;
+  if (record.reason.code != errc::none) {
+    fields["code"] = text_of(to_string(record.reason.code));
+    fields["why"] = record.reason.message;
+  }
+  if (record.suppressed != 0)
+    fields["left_out"] = record.suppressed;
+  return fields;
+}
+
+} // namespace
+
+std::vector<diagnostics_log::line> diagnostics_log::update(const node_troubles& diagnostics,
+                                                           clock::time_point now) {
+  if (diagnostics.founders != std::exchange(bootstrap_node_count_, diagnostics.founders)
+      && diagnostics.founders > 1)
+    write(
+      log_level::warn,
+      {{"event", "table"},
+       {"version", 1},
+       {"nodes", diagnostics.founders},
+       {"why", "These nodes have just bootstrapped a new cluster, because their disks were empty. "
+               "If a cluster existed before, stop them and check their volumes."}});
+  update_members(diagnostics, now);
+  update_delays(diagnostics, now);
+  update_conditions(diagnostics);
+  update_audit(diagnostics.audit);
+  return std::exchange(pending_, {});
+}
+
+void diagnostics_log::write(log_level level, json fields) {
+  pending_.push_back({level, std::move(fields)});
+}
+
+void diagnostics_log::update_members(const node_troubles& diagnostics, clock::time_point now) {
+  const auto before = std::exchange(unreachable_since_, {});
+  for (const auto& member : diagnostics.members) {
+    const auto write_member = [&](log_level level, const char* event, clock::time_point since) {
+      write(level,
+            {{"event", event},
+             {"name", member.name},
+             {"node", to_string(member.id)},
+             {"address", member.address},
+             {"role", member.voter ? "voter" : "learner"},
+             {"silent_s", std::chrono::duration_cast<std::chrono::seconds>(now - since).count()}});
+    };
+    const auto logged = before.find(member.id);
+    if (logged == before.end()) {
+      if (member.reachable == false) {
+        const auto since = now - std::chrono::milliseconds{member.silent_ms};
+        write_member(log_level::warn, "member_unreachable", since);
+        unreachable_since_.emplace(member.id, since);
+      }
+    } else if (member.reachable == true) {
+      write_member(log_level::info, "member_reachable", logged->second);
+    } else if (member.reachable == false || diagnostics.waits_for.code != errc::none) {
+      unreachable_since_.insert(*logged); // Otherwise a new leader reports this member from now on.
+    }
+  }
+}
+
+void diagnostics_log::update_delays(const node_troubles& diagnostics, clock::time_point now) {
+  const auto wait = waits_.update(diagnostics.waits_for, now);
+  if (wait && wait->reason.code == errc::none)
+    write(log_level::info, {{"event", "goes_on"}, {"waited_s", wait->waited.count()}});
+  else if (wait)
+    write(log_level::warn, {{"event", "waiting"},
+                            {"code", text_of(to_string(wait->reason.code))},
+                            {"why", wait->reason.message}});
+  if (const auto slow = slow_.update(diagnostics, now))
+    write(log_level::warn, fields_of(*slow));
+  for (const auto& procedure : procedures_.update(diagnostics, now))
+    write(log_level::warn, {{"event", "slow_procedure"},
+                            {"procedure", procedure.name},
+                            {"slow_runs", procedure.slow_runs},
+                            {"longest_ms", procedure.longest_ms}});
+  for (const auto& procedure : procedures_.new_faults(diagnostics))
+    write(log_level::err, {{"event", "faulty_procedure"},
+                           {"procedure", procedure.name},
+                           {"node", procedure.node},
+                           {"fault", procedure.crashed ? "crashed" : "stuck"},
+                           {"calls", procedure.calls}});
+}
+
+void diagnostics_log::update_conditions(const node_troubles& diagnostics) {
+  if (diagnostics.other_cluster.message
+        != std::exchange(other_cluster_, diagnostics.other_cluster.message)
+      && diagnostics.other_cluster.code != errc::none)
+    write(log_level::err, {{"event", "other_cluster"},
+                           {"code", text_of(to_string(diagnostics.other_cluster.code))},
+                           {"why", diagnostics.other_cluster.message}});
+  if (diagnostics.hanging_shards != std::exchange(stuck_shards_, diagnostics.hanging_shards))
+    write(diagnostics.hanging_shards.empty() ? log_level::info : log_level::warn,
+          {{"event", "shards"}, {"hanging", log_list(diagnostics.hanging_shards)}});
+  if (diagnostics.hanging_calls != std::exchange(stuck_calls_, diagnostics.hanging_calls))
+    write(diagnostics.hanging_calls.empty() ? log_level::info : log_level::warn,
+          {{"event", "calls"}, {"hanging", log_list(diagnostics.hanging_calls)}});
+  if (diagnostics.few_files.code != errc::none && !std::exchange(low_file_limit_logged_, true))
+    write(log_level::warn, {{"event", "few_files"}, {"why", diagnostics.few_files.message}});
+}
+
+void diagnostics_log::update_audit(const std::vector<audit_record>& records) {
+  for (const auto& record : records) {
+    if (record.number <= audit_number_)
+      continue;
+    if (const auto missed = record.number - audit_number_ - 1; missed != 0)
+      write(log_level::warn, {{"event", "audit_gap"}, {"left_out", missed}});
+    audit_number_ = record.number;
+    write(record.kind == audit_kind::denied ? log_level::warn : log_level::info, fields_of(record));
+  }
+}
+
+} // namespace quorate::service

@@ -1,0 +1,56 @@
+// Turns successive samples of `node::troubles` into log lines.
+#pragma once
+
+#include "service/json.hpp"
+#include "service/log.hpp"
+#include "service/log_filters.hpp"
+
+#include <quorate/node_troubles.hpp>
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace quorate::service {
+
+/// Thread safety: not thread-safe. The caller passes the time, which must not decrease.
+class diagnostics_log {
+public:
+  using clock = log_backoff::clock;
+
+  struct line {
+    log_level level = log_level::info;
+    json fields;
+  };
+
+  /// A wait gets a line once it has lasted for `wait_threshold`.
+  explicit diagnostics_log(clock::duration wait_threshold) : waits_(wait_threshold) {
+    // nop
+  }
+
+  /// Returns the lines for the changes since the previous sample.
+  std::vector<line> update(const node_troubles& diagnostics, clock::time_point now);
+
+private:
+  void write(log_level level, json fields);
+  void update_members(const node_troubles& diagnostics, clock::time_point now);
+  void update_delays(const node_troubles& diagnostics, clock::time_point now);
+  void update_conditions(const node_troubles& diagnostics);
+  void update_audit(const std::vector<audit_record>& records);
+
+  std::vector<line> pending_;
+  wait_log_filter waits_;
+  slow_request_log_filter slow_;
+  procedure_log_filter procedures_;
+  // The state that was logged last.
+  std::map<node_id, clock::time_point> unreachable_since_;
+  std::uint64_t audit_number_ = 0;
+  std::string other_cluster_;
+  std::uint64_t bootstrap_node_count_ = 0;
+  bool low_file_limit_logged_ = false;
+  std::vector<std::string> stuck_shards_;
+  std::vector<std::string> stuck_calls_;
+};
+
+} // namespace quorate::service

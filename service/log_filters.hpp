@@ -1,0 +1,104 @@
+// Decides which of a node's diagnostics to log, and when. The node is sampled once per second, and
+// most waits are shorter than that.
+#pragma once
+
+#include "service/log_backoff.hpp"
+
+#include <quorate/node_troubles.hpp>
+#include <quorate/status.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorate::service {
+
+/// Decides when to log that the node is blocked, and why.
+///
+/// Thread safety: not thread-safe. The caller passes the time, which mustn't go back.
+class wait_log_filter {
+public:
+  using clock = log_backoff::clock;
+
+  /// Waits shorter than `threshold` aren't logged.
+  explicit wait_log_filter(clock::duration threshold) : threshold_(threshold) {
+    // nop
+  }
+
+  struct line {
+    error reason;                ///< `none` when the wait is over.
+    std::chrono::seconds waited; ///< The duration of the wait so far.
+  };
+
+  /// Takes the node's current wait reason (`none` if it isn't waiting), and returns a line if one
+  /// is due.
+  std::optional<line> update(const error& reason, clock::time_point now);
+
+private:
+  const clock::duration threshold_;
+  log_backoff backoff_{std::chrono::seconds{5}, std::chrono::minutes{10}};
+  std::optional<clock::time_point> since_;
+  error logged_;
+};
+
+/// Decides when to log slow requests.
+///
+/// Thread safety: not thread-safe.
+class slow_request_log_filter {
+public:
+  using clock = log_backoff::clock;
+
+  struct line {
+    slow_request slowest;          ///< The slowest of the recent requests since the previous line.
+    std::uint64_t other_count = 0; ///< The number of other slow requests.
+  };
+
+  /// Returns the line to write, if there is one.
+  std::optional<line> update(const node_troubles& diagnostics, clock::time_point now);
+
+private:
+  log_backoff backoff_{std::chrono::seconds{10}, std::chrono::minutes{10}};
+  std::uint64_t logged_total_ = 0; ///< `node_troubles::slow_total` at the last line.
+};
+
+/// Decides when to log slow or faulty procedures.
+///
+/// Thread safety: not thread-safe.
+class procedure_log_filter {
+public:
+  using clock = log_backoff::clock;
+
+  std::vector<slow_procedure> update(const node_troubles& diagnostics, clock::time_point now);
+  /// The procedures with faulty calls that haven't been logged yet.
+  std::vector<faulty_procedure> new_faults(const node_troubles& diagnostics);
+
+private:
+  log_backoff backoff_{std::chrono::seconds{10}, std::chrono::minutes{10}};
+  std::map<std::string, std::uint64_t> logged_runs_;
+  std::map<std::string, std::uint64_t> logged_faults_;
+};
+
+/// Decides when to log the number of shards that the process owns.
+///
+/// Thread safety: not thread-safe.
+class shard_log_filter {
+public:
+  struct line {
+    std::string shards; ///< The name of the shard set.
+    std::uint64_t owned = 0;
+  };
+
+  /// Returns a line for each set whose number of owned shards has changed.
+  std::vector<line> update(const node_status& status);
+
+private:
+  std::map<std::string, std::uint64_t> owned_counts_;
+};
+
+/// Where a request spent most of its time: `queue`, `disk` or `quorum`.
+const char* slowest_part_of(const slow_request& request);
+
+} // namespace quorate::service

@@ -1,0 +1,128 @@
+#include "service/shutdown_request.hpp"
+
+#include <condition_variable>
+#include <csignal>
+#include <cstdlib>
+#include <mutex>
+#include <thread>
+#include <utility>
+
+namespace quorate::service {
+
+struct shutdown_request::state {
+  std::mutex mutex;
+  std::condition_variable changed;
+  std::optional<reason> cause;
+  bool is_acknowledged = false; ///< A waiting thread has picked up the request.
+  std::function<void(const char*)> reload_handler;
+
+  /// Guards the next member. Never released once the fallback has started.
+  std::mutex fallback_mutex;
+  std::function<int(const reason&)> fallback_handler;
+
+  std::optional<reason> acknowledge() {
+    is_acknowledged = cause.has_value();
+    changed.notify_all();
+    return cause;
+  }
+
+  bool is_acknowledged_within(std::chrono::milliseconds timeout) {
+    std::unique_lock guard{mutex};
+    return changed.wait_for(guard, timeout, [this] { return is_acknowledged; });
+  }
+
+  void request(reason x) {
+    const std::lock_guard guard{mutex};
+    if (!cause)
+      cause = std::move(x);
+    changed.notify_all();
+  }
+
+  void run_fallback_and_exit() {
+    const std::lock_guard taken{fallback_mutex};
+    std::_Exit(fallback_handler ? fallback_handler(*cause) : EXIT_SUCCESS);
+  }
+
+  void notify_reload(const char* signal_name) {
+    const std::lock_guard guard{mutex};
+    if (reload_handler)
+      reload_handler(signal_name);
+  }
+};
+
+namespace {
+
+/// If no thread picks up a signal within this time, the main thread is presumed blocked on DNS.
+constexpr std::chrono::seconds acknowledge_timeout{2};
+
+const char* name_of(int number) {
+  switch (number) {
+  case SIGINT:
+    return "SIGINT";
+  case SIGHUP:
+    return "SIGHUP";
+  case SIGUSR1:
+    return "SIGUSR1";
+  case SIGUSR2:
+    return "SIGUSR2";
+  default:
+    return "SIGTERM";
+  }
+}
+
+} // namespace
+
+shutdown_request::shutdown_request() : state_(std::make_shared<state>()) {
+  sigset_t taken;
+  sigemptyset(&taken);
+  for (const auto each : {SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2})
+    sigaddset(&taken, each);
+  pthread_sigmask(SIG_BLOCK, &taken, nullptr);
+  std::signal(SIGPIPE, SIG_IGN);
+  std::thread{[taken, shared = state_] {
+    for (bool is_stopping = false;;) {
+      int signal = 0;
+      if (sigwait(&taken, &signal) != 0)
+        continue;
+      if (signal != SIGTERM && signal != SIGINT) {
+        shared->notify_reload(name_of(signal));
+        continue;
+      }
+      if (std::exchange(is_stopping, true))
+        std::_Exit(128 + signal);
+      shared->request({name_of(signal), errc::none});
+      if (!shared->is_acknowledged_within(acknowledge_timeout))
+        // This thread must stay free for a second signal.
+        std::thread{[shared] { shared->run_fallback_and_exit(); }}.detach();
+    }
+  }}.detach();
+}
+
+shutdown_request::reason shutdown_request::wait() {
+  std::unique_lock guard{state_->mutex};
+  state_->changed.wait(guard, [this] { return state_->cause.has_value(); });
+  return *state_->acknowledge();
+}
+
+std::optional<shutdown_request::reason> shutdown_request::wait_for(
+  std::chrono::milliseconds timeout) {
+  std::unique_lock guard{state_->mutex};
+  state_->changed.wait_for(guard, timeout, [this] { return state_->cause.has_value(); });
+  return state_->acknowledge();
+}
+
+void shutdown_request::notify_halted(const error& trigger) {
+  state_->request({"halted", trigger.code});
+}
+
+void shutdown_request::set_fallback_handler(std::function<int(const reason& trigger)> f) {
+  const std::lock_guard guard{state_->fallback_mutex};
+  state_->fallback_handler = std::move(f);
+}
+
+void shutdown_request::on_reload_signal(std::function<void(const char* signal_name)> f) {
+  const std::lock_guard guard{state_->mutex};
+  state_->reload_handler = std::move(f);
+}
+
+} // namespace quorate::service

@@ -1,0 +1,41 @@
+// A simple, unoptimized reference model of the store.
+#pragma once
+
+#include "tests/history/replay/txn_history.hpp"
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace quorate::history {
+
+class store_model {
+public:
+  struct execution {
+    bool succeeded = false;
+    std::vector<step_result> answers;
+    std::vector<observed_event> changes; ///< Sorted by key.
+  };
+
+  /// Executes a request at revision `rev`. All comparisons are evaluated first; each step sees the
+  /// effects of earlier steps.
+  execution run(const request& req, std::uint64_t rev);
+
+  bool has(const std::string& key) const {
+    return entries_.count(key) != 0;
+  }
+
+private:
+  using map = std::map<std::string, entry>;
+
+  bool holds(const comparison& test) const;
+  step_result put(const step& op, std::uint64_t rev);
+  step_result erase(const step& op, std::vector<observed_event>& changes);
+  step_result range(const step& op) const;
+  map::const_iterator end_of(const interval& keys) const;
+
+  map entries_;
+};
+
+} // namespace quorate::history

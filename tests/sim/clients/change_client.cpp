@@ -1,0 +1,124 @@
+#include "tests/sim/clients/change_client.hpp"
+
+#include "runtime/base/codec.hpp"
+#include "runtime/kv/commands.hpp"
+#include "tests/sim/checks/violation.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace quorate::sim {
+
+namespace {
+
+constexpr std::uint64_t change_attempts_max = 12;
+
+} // namespace
+
+const error* refusal_in(const driver::reply_body& reply) {
+  if (const auto* plain = std::get_if<kv::reply>(&reply))
+    return std::get_if<error>(plain);
+  const auto* refusal = std::get_if<kv::refusal>(&std::get<kv::store_reply>(reply));
+  return refusal != nullptr ? &refusal->reason : nullptr;
+}
+
+void change_client::change(kv::change content, result_handler then) {
+  content_ = std::move(content);
+  on_result_ = std::move(then);
+  if (session_)
+    begin_change();
+  else
+    open_session();
+}
+
+void change_client::open_session() {
+  attempt(
+    kv::request{kv::open_session_request{}}, shared_.patience,
+    [this](const driver::reply_body& reply) {
+      if (const auto* refusal = refusal_in(reply)) {
+        follow(*refusal);
+        return finish(nullptr);
+      }
+      session_ = std::get<kv::session_opened>(std::get<kv::reply>(reply)).session;
+      sequence_ = 0;
+      begin_change();
+    },
+    [this] {
+      ask_another();
+      finish(nullptr);
+    });
+}
+
+void change_client::begin_change() {
+  ++sequence_;
+  attempts_ = 0;
+  maybe_applied_ = false;
+  revision_min_ = shared_.newest_acknowledged;
+  attempt_change();
+}
+
+void change_client::attempt_change() {
+  ++attempts_;
+  attempt(
+    kv::store_request{kv::make_change_request({session_, sequence_, sequence_, content_})},
+    shared_.patience, [this](const driver::reply_body& reply) { on_reply(reply); },
+    [this] {
+      maybe_applied_ = true;
+      ask_another();
+      if (attempts_ >= change_attempts_max || draw_.chance(10))
+        return give_up();
+      attempt_change();
+    });
+}
+
+void change_client::on_reply(const driver::reply_body& reply) {
+  const auto* refusal = refusal_in(reply);
+  if (refusal == nullptr)
+    return check_result(std::get<kv::change_result>(std::get<kv::store_reply>(reply)));
+  maybe_applied_ |= !is_definite(refusal->code);
+  if (refusal->code == errc::feature_level_too_low) {
+    world_.situations().hit(situation::change_below_its_level);
+    return give_up();
+  }
+  follow(*refusal);
+  if (attempts_ >= change_attempts_max || draw_.chance(5))
+    return give_up();
+  after(ms(60), [this] { attempt_change(); });
+}
+
+void change_client::check_result(const kv::change_result& result) {
+  if (result.outcome == errc::session_expired && world_.log().expired() != 0) {
+    session_ = {};
+    return finish(nullptr);
+  }
+  const auto* committed = world_.log().find_change(session_, sequence_);
+  require(committed != nullptr, "an acknowledged change is committed", "session", session_.value,
+          "sequence", sequence_, "outcome", to_string(result.outcome));
+  require(base::encode(committed->result) == base::encode(result), "an answer is what the log says",
+          "session", session_.value, "sequence", sequence_);
+  ++shared_.acknowledged;
+  if (result.outcome == errc::none) {
+    require(result.at_revision > revision_min_
+              || (!committed->wrote && result.at_revision >= revision_min_),
+            "a change comes after all that was acknowledged before it began", "at",
+            result.at_revision.value, "acknowledged", revision_min_.value);
+    shared_.newest_acknowledged = std::max(shared_.newest_acknowledged, result.at_revision);
+  }
+  finish(&result);
+}
+
+void change_client::give_up() {
+  if (!maybe_applied_)
+    world_.log().forbid(session_, sequence_); // Every attempt failed for certain.
+  if (draw_.chance(50))
+    session_ = {};
+  finish(nullptr);
+}
+
+void change_client::finish(const kv::change_result* result) {
+  const auto then = std::exchange(on_result_, nullptr);
+  then(result);
+}
+
+} // namespace quorate::sim
