@@ -1,5 +1,5 @@
-// A bank of equal processes, whose transfers are procedures: however many come at once for one
-// account, none has to try again, and no money is made or lost.
+// A bank of identical processes, whose transfers are stored procedures. Concurrent transfers on one
+// account are atomic, and need no retries.
 //
 //   bank --name n1 --initial-nodes n1=127.0.0.1:7411,n2=127.0.0.1:7412,n3=127.0.0.1:7413
 //

@@ -1,5 +1,4 @@
-// What a client of the store does, in the lines that docs/client.md shows. It ends with 0 if each
-// of them did what it says.
+// The code samples of docs/client.md. Exits with 0 if all samples behave as documented.
 #include <quorate/quorate.hpp>
 
 #include <atomic>
@@ -19,7 +18,7 @@ namespace {
 using namespace std::chrono_literals;
 using quorate::errc;
 
-/// Adds to a number in the store, also while others do.
+/// Atomically adds to a number in the store.
 quorate::result<quorate::revision> add(quorate::client& store, const std::string& key, int amount) {
   for (;;) {
     const auto now = store.get(key);
@@ -33,8 +32,8 @@ quorate::result<quorate::revision> add(quorate::client& store, const std::string
   }
 }
 
-/// Takes the key over for a leadership. From then on, no write of an earlier leader succeeds. The
-/// value is the token, and behind it what the leader has to say.
+/// Claims the key for a leader, which fences off the writes of earlier leaders. The value is the
+/// fencing token, followed by the leader's data.
 quorate::result<quorate::revision> claim(quorate::client& store, const std::string& key,
                                          quorate::fencing_token token) {
   for (;;) {
@@ -51,8 +50,8 @@ quorate::result<quorate::revision> claim(quorate::client& store, const std::stri
   }
 }
 
-int failed(const char* what, const quorate::error& why) {
-  std::cerr << what << ": " << to_string(why) << '\n';
+int failed(const char* step, const quorate::error& error) {
+  std::cerr << step << ": " << to_string(error) << '\n';
   return 1;
 }
 
@@ -182,7 +181,7 @@ int count_routes(quorate::client& client) {
   return put ? 0 : 1;
 }
 
-/// What the leader is there for. False: there is another one by now, or it has to be tried again.
+/// The leader's task. Returns false if another leader has taken over, or the task needs a retry.
 bool plan(quorate::client& store, quorate::fencing_token token) {
   const auto mine = claim(store, "plan", token);
   if (!mine)
@@ -199,7 +198,7 @@ int work_as_leader(quorate::node& node) {
   for (bool planned = false; !planned; std::this_thread::sleep_for(10ms))
     if (const auto token = task->token())
       planned = plan(store, *token);
-  return plan(store, quorate::fencing_token{0}) ? 1 : 0; // An earlier leader is late.
+  return plan(store, quorate::fencing_token{0}) ? 1 : 0; // A stale token is rejected.
 }
 
 int follow(quorate::node& node) {

@@ -1,5 +1,5 @@
-// One of several processes of a service. Each finds the others, and one of them does the job that
-// only one may do: coordination ADDRESS NAME
+// One process of a service. The processes discover each other, and the holder of a lock runs a
+// singleton job: coordination ADDRESS NAME
 #include <quorate/quorate.hpp>
 
 #include <chrono>
@@ -11,12 +11,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-int failed(const char* what, const quorate::error& why) {
-  std::cerr << what << ": " << to_string(why) << '\n';
+int failed(const char* step, const quorate::error& error) {
+  std::cerr << step << ": " << to_string(error) << '\n';
   return 1;
 }
 
-/// False: somebody else has the job by now, and nothing was written.
+/// Returns false, and writes nothing, if another process has acquired the lock.
 bool write_report(quorate::client& store, const quorate::lock& job, const std::string& text) {
   quorate::txn write;
   write.when = {job.still_held()};

@@ -1,4 +1,4 @@
-// A node of its own cluster that clients of etcd can use, until it is told to end:
+// A single-node cluster that serves etcd clients until it receives a stop signal:
 //
 //   etcd_endpoint DATA_DIR [ADDRESS]
 //
@@ -12,8 +12,8 @@
 
 namespace {
 
-int fail(const quorate::error& why) {
-  std::cerr << to_string(why) << '\n';
+int fail(const quorate::error& error) {
+  std::cerr << to_string(error) << '\n';
   return 1;
 }
 
@@ -22,7 +22,7 @@ int fail(const quorate::error& why) {
 int main(int argc, char** argv) {
   if (argc < 2)
     return std::cerr << "usage: etcd_endpoint DATA_DIR [ADDRESS]\n", 2;
-  // Before any thread is started: each takes over which signals are held back.
+  // Block the signals before starting threads, which inherit the signal mask.
   sigset_t ending;
   sigemptyset(&ending);
   sigaddset(&ending, SIGTERM);
@@ -36,7 +36,7 @@ int main(int argc, char** argv) {
   auto node = quorate::node::start(options);
   if (!node)
     return fail(node.error());
-  if (auto founded = node->provision(); !founded) // Again at the next start: so already.
+  if (auto founded = node->provision(); !founded) // Idempotent across restarts.
     return fail(founded.error());
 
   quorate::etcd::front_options at;

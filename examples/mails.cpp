@@ -1,4 +1,4 @@
-// Mails that are sent by whichever process has time: here, by one on a cluster of its own.
+// Sends emails from a job queue. This example runs one worker on an in-process cluster.
 #include <quorate/quorate.hpp>
 
 #include <chrono>

@@ -11,7 +11,7 @@
 
 namespace {
 
-/// The same on every machine and in every build (FNV-1a, and a finish that mixes all bits).
+/// FNV-1a with a finalizer. Unlike `std::hash`, the result is the same in every build.
 std::uint64_t hash_of(std::string_view a, std::string_view b) {
   std::uint64_t sum = 0xcbf29ce484222325;
   for (const auto text : {a, std::string_view{"/"}, b})
@@ -26,8 +26,8 @@ struct home {
   quorate::client client;
 };
 
-/// Where a tenant lives. A further cluster takes its share from all others, and no tenant moves
-/// between those.
+/// Returns the tenant's cluster, by rendezvous hashing: adding a cluster moves tenants only to the
+/// new cluster.
 home& home_of(std::vector<home>& all, std::string_view tenant) {
   return *std::max_element(all.begin(), all.end(), [&](const home& a, const home& b) {
     return hash_of(tenant, a.name) < hash_of(tenant, b.name);
@@ -51,7 +51,7 @@ int main() {
   }
   for (const std::string tenant : {"acme", "globex", "initech", "umbrella"}) {
     auto& home = home_of(homes, tenant);
-    // All that changes together is in one cluster, so transactions go on to work.
+    // All keys of a tenant are in one cluster, so a transaction can span them.
     if (auto put = home.client.put(tenant + "/plan", "large"); !put)
       return std::cerr << to_string(put.error()) << '\n', 1;
     const auto plan = home.client.get(tenant + "/plan");

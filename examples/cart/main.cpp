@@ -1,14 +1,14 @@
-// A shop of equal processes. Each customer has a cart, which is an actor: it lives in the process
-// that has its shard, and every process can ask it.
+// A shop of identical processes. Each customer's cart is an entity: an actor that runs in the
+// process that owns its shard, and receives requests from every process.
 //
 //   cart --name n1 --initial-nodes n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403
 //
-// and every option of a node (docs/options.md); `--api HOST:PORT` is its own.
+// Takes all node options (docs/options.md), and `--api HOST:PORT` for these routes:
 //
-//   PUT /carts/CUSTOMER/ITEM   the body is how many
+//   PUT /carts/CUSTOMER/ITEM   the body is the quantity
 //   GET /carts/CUSTOMER        all items, as JSON
 //
-// run.sh starts three of them, restarts each while customers shop, and looks into the carts.
+// run.sh starts three processes, restarts each while customers shop, and verifies the carts.
 #include "service/application.hpp"
 
 #include <caf/all.hpp>
@@ -25,7 +25,7 @@
 #include <string>
 #include <thread>
 
-// -- what carts are told --------------------------------------------------------------------------
+// -- messages -------------------------------------------------------------------------------------
 
 struct put_item {
   std::string name;
@@ -125,25 +125,26 @@ private:
 
 // -- HTTP -----------------------------------------------------------------------------------------
 
-/// Asks a cart, wherever it lives, and answers what it says.
+/// Sends a request to a cart, and turns the reply into an HTTP response.
 template <class Message>
-void ask(caf::actor_system& host, const caf::actor& whom, Message what, httplib::Response& out) {
+void ask(caf::actor_system& host, const caf::actor& receiver, Message message,
+         httplib::Response& out) {
   caf::scoped_actor self{host};
-  self->request(whom, 5s, std::move(what))
+  self->request(receiver, 5s, std::move(message))
     .receive(
       [&](const items& x) {
         out.set_content(nlohmann::json(x.count).dump() + '\n', "application/json");
       },
-      [&](const caf::error& why) {
+      [&](const caf::error& error) {
         out.status = 503;
-        out.set_content(host.render(why) + '\n', "text/plain");
+        out.set_content(host.render(error) + '\n', "text/plain");
       });
 }
 
 void add_routes(httplib::Server& to, caf::actor_system& host, const quorate::entities& carts) {
   to.Put("/carts/([^/]+)/([^/]+)", [&](const httplib::Request& from, httplib::Response& out) {
-    const put_item what{from.matches[2], std::atoi(from.body.c_str())};
-    ask(host, carts.at(from.matches[1]), what, out);
+    const put_item message{from.matches[2], std::atoi(from.body.c_str())};
+    ask(host, carts.at(from.matches[1]), message, out);
   });
   to.Get("/carts/([^/]+)", [&](const httplib::Request& from, httplib::Response& out) {
     ask(host, carts.at(from.matches[1]), list_items{}, out);

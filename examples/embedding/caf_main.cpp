@@ -1,5 +1,5 @@
-// As own_actor_system.cpp, for CAF 1.x: its CAF_MAIN makes the actor system, in which the service
-// has an actor with messages of its own, and quorate a node.
+// The CAF 1.x version of own_actor_system.cpp. CAF_MAIN creates one actor system, which runs both
+// the service's actor, with custom message types, and a quorate node.
 #include <caf/actor_from_state.hpp>
 #include <caf/all.hpp>
 #include <caf/caf_main.hpp>
@@ -42,12 +42,12 @@ int sum_after(caf::actor_system& host, const caf::actor& to, int value) {
   return sum;
 }
 
-bool failed(const char* step, const quorate::error& why) {
-  std::cerr << step << ": " << to_string(why) << '\n';
+bool failed(const char* step, const quorate::error& error) {
+  std::cerr << step << ": " << to_string(error) << '\n';
   return false;
 }
 
-/// The node begins and ends in here, while the host lives on.
+/// Starts and stops a node. The host actor system outlives the node.
 bool run_node(caf::actor_system& host) {
   quorate::node_options options;
   options.name = "n1";

@@ -1,4 +1,4 @@
-// Options by their names, as C++20 has them, in a service that takes no warning.
+// Sets options with C++20 designated initializers, in a service that treats warnings as errors.
 #include <quorate/quorate.hpp>
 
 #include <chrono>

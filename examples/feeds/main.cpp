@@ -1,15 +1,15 @@
-// A service of equal processes that reads feeds. Each embeds a node of quorate, fetches the feeds
-// of the shards that it holds, and answers HTTP for all feeds: it asks whoever has them.
+// A feed reader of identical processes. Each process embeds a node, polls the feeds of the shards
+// that it owns, and serves every feed over HTTP by calling the feed's owner.
 //
 //   feeds --name n1 --initial-nodes n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403
 //
-// and every option of a node (docs/options.md); `--http HOST:PORT` is its own.
+// Takes all node options (docs/options.md), and `--http HOST:PORT` for these routes:
 //
 //   PUT /feeds/NAME   the body is an address, http://HOST:PORT/PATH, which is fetched from now on
-//   GET /feeds/NAME   what was fetched last, by whichever process
-//   GET /state        who fetches which shard
+//   GET /feeds/NAME   the feed's latest content
+//   GET /state        the owner of each shard
 //
-// run.sh starts three of them, kills one, and shows that its feeds go on.
+// run.sh starts three processes, kills one, and shows that its feeds fail over.
 #include <httplib.h>
 #include <nlohmann/json.hpp>
 #include <quorate/node_options_description.hpp>
@@ -32,7 +32,7 @@ using namespace std::chrono_literals;
 
 constexpr std::uint32_t shard_count = 16;
 
-// -- the work -------------------------------------------------------------------------------------
+// -- polling --------------------------------------------------------------------------------------
 
 /// An address is `http://HOST:PORT/PATH`.
 std::string fetch(const std::string& address) {
@@ -44,100 +44,104 @@ std::string fetch(const std::string& address) {
   return answer ? answer->body : "can't be reached";
 }
 
-/// What the feeds of this process have said last. That is in its memory; the store gets what is
-/// new, for whoever has the feed next.
-class newsroom {
+/// Caches the latest content of this process's feeds, and writes changes to the store for the next
+/// owner.
+class feed_cache {
 public:
-  explicit newsroom(quorate::client store) : store_(std::move(store)) {
+  explicit feed_cache(quorate::client store) : store_(std::move(store)) {
     // nop
   }
 
-  quorate::result<std::string> latest(const quorate::shard& of, const std::string& name) {
+  quorate::result<std::string> latest(const quorate::shard& shard, const std::string& name) {
     {
       const std::lock_guard guard{mutex_};
-      if (const auto found = all_.find(name); found != all_.end() && found->second.of == of.token)
+      if (const auto found = entries_.find(name);
+          found != entries_.end() && found->second.token == shard.token)
         return found->second.text;
     }
-    const auto kept = store_.get("news/" + name);
-    if (!kept)
-      return kept.error();
-    return *kept ? (*kept)->value : "";
+    const auto stored = store_.get("news/" + name);
+    if (!stored)
+      return stored.error();
+    return *stored ? (*stored)->value : "";
   }
 
-  /// Another process may have the shard by now, if this one stood still: then nothing is written.
-  void publish(const quorate::shard& of, const std::string& name, const std::string& text) {
-    const auto before = latest(of, name);
+  /// The write is fenced: it has no effect if the shard has moved while this process was paused.
+  void publish(const quorate::shard& shard, const std::string& name, const std::string& text) {
+    const auto before = latest(shard, name);
     if (!before)
       return;
     if (*before != text) {
       quorate::txn write;
-      write.when = {of.still_held};
+      write.when = {shard.still_held};
       write.then = {quorate::put_request{"news/" + name, text}};
       if (const auto done = store_.run(write); !done || !done->succeeded)
         return;
     }
     const std::lock_guard guard{mutex_};
-    all_[name] = {of.token, text};
+    entries_[name] = {shard.token, text};
   }
 
 private:
-  struct news {
-    quorate::fencing_token of; ///< Those of an earlier time with the shard are old.
+  struct entry {
+    quorate::fencing_token token; ///< The entry is stale once the shard has another token.
     std::string text;
   };
 
   quorate::client store_;
   std::mutex mutex_;
-  std::map<std::string, news> all_;
+  std::map<std::string, entry> entries_;
 };
 
-void fetch_again_and_again(newsroom& to, const quorate::shards& all,
-                           const quorate::watched_map& feeds, const std::atomic<bool>& ends) {
-  for (; !ends; std::this_thread::sleep_for(1s))
-    for (const auto& one : all.mine())
+void poll_feeds(feed_cache& cache, const quorate::shards& all, const quorate::watched_map& feeds,
+                const std::atomic<bool>& is_stopping) {
+  for (; !is_stopping; std::this_thread::sleep_for(1s))
+    for (const auto& shard : all.mine())
       for (const auto& [key, feed] : feeds.all())
-        if (const auto name = key.substr(std::string{"feed/"}.size()); all.of(name) == one.number)
-          to.publish(one, name, fetch(feed.value));
+        if (const auto name = key.substr(std::string{"feed/"}.size()); all.of(name) == shard.number)
+          cache.publish(shard, name, fetch(feed.value));
 }
 
 // -- HTTP -----------------------------------------------------------------------------------------
 
-void answer(httplib::Response& to, const quorate::error& why) {
-  to.status = why.code == quorate::errc::invalid_argument ? 400 : 503;
-  to.set_content(to_string(why) + '\n', "text/plain");
+void send_error(httplib::Response& response, const quorate::error& error) {
+  response.status = error.code == quorate::errc::invalid_argument ? 400 : 503;
+  response.set_content(to_string(error) + '\n', "text/plain");
 }
 
-void add_routes(httplib::Server& to, quorate::client store, const quorate::shards& all) {
-  to.Put("/feeds/([^/]+)", [store](const httplib::Request& from, httplib::Response& out) mutable {
-    const auto put = store.put("feed/" + from.matches[1].str(), from.body);
-    if (!put)
-      answer(out, put.error());
-  });
-  to.Get("/feeds/([^/]+)", [&all](const httplib::Request& from, httplib::Response& out) {
-    const auto news = all.call(from.matches[1].str(), "latest");
-    if (!news)
-      return answer(out, news.error());
-    out.status = news->empty() ? 404 : 200;
-    out.set_content(*news, "text/plain");
-  });
-  to.Get("/state", [&all](const httplib::Request&, httplib::Response& out) {
+void add_routes(httplib::Server& server, quorate::client store, const quorate::shards& all) {
+  server.Put("/feeds/([^/]+)",
+             [store](const httplib::Request& request, httplib::Response& response) mutable {
+               const auto put = store.put("feed/" + request.matches[1].str(), request.body);
+               if (!put)
+                 send_error(response, put.error());
+             });
+  server.Get("/feeds/([^/]+)",
+             [&all](const httplib::Request& request, httplib::Response& response) {
+               const auto news = all.call(request.matches[1].str(), "latest");
+               if (!news)
+                 return send_error(response, news.error());
+               response.status = news->empty() ? 404 : 200;
+               response.set_content(*news, "text/plain");
+             });
+  server.Get("/state", [&all](const httplib::Request&, httplib::Response& response) {
     nlohmann::ordered_json state;
     for (std::uint32_t number = 0; number < shard_count; ++number) {
       const auto holder = all.holder(number);
       state[std::to_string(number)] = holder ? holder->process : "";
     }
-    out.set_content(state.dump() + '\n', "application/json");
+    response.set_content(state.dump() + '\n', "application/json");
   });
 }
 
 // -- the process ----------------------------------------------------------------------------------
 
-int fail(const quorate::error& why) {
-  std::cerr << "feeds: " << to_string(why) << '\n';
+int fail(const quorate::error& error) {
+  std::cerr << "feeds: " << to_string(error) << '\n';
   return 1;
 }
 
-int run(const quorate::node_options& options, const quorate::endpoint& http, const sigset_t& ends) {
+int run(const quorate::node_options& options, const quorate::endpoint& http,
+        const sigset_t& stop_signals) {
   auto node = quorate::node::start(options);
   if (!node)
     return fail(node.error());
@@ -145,15 +149,15 @@ int run(const quorate::node_options& options, const quorate::endpoint& http, con
     return fail(joined.error());
   const auto store = node->client();
   const auto feeds = quorate::watched_map::start(store, quorate::prefix("feed/"));
-  newsroom news{store};
-  quorate::shard_callbacks work;
-  work.on_call = [&news](quorate::incoming_call x) {
+  feed_cache news{store};
+  quorate::shard_callbacks callbacks;
+  callbacks.on_call = [&news](quorate::incoming_call x) {
     x.answer(news.latest(x.held(), std::string{x.key()}));
   };
   quorate::shards_options layout;
   layout.count = shard_count;
   layout.hash = quorate::shard_hash::mixed;
-  const auto all = quorate::shards::join(store, "feeds", work, layout);
+  const auto all = quorate::shards::join(store, "feeds", callbacks, layout);
   if (!feeds || !all)
     return fail(feeds ? all.error() : feeds.error());
 
@@ -161,41 +165,41 @@ int run(const quorate::node_options& options, const quorate::endpoint& http, con
   add_routes(server, store, *all);
   if (!server.bind_to_port(http.host.c_str(), http.port))
     return fail(make_error(quorate::errc::address_unusable, to_string(http) + " is in use."));
-  std::atomic<bool> has_to_end{false};
-  std::thread fetches{[&] { fetch_again_and_again(news, *all, *feeds, has_to_end); }};
-  std::thread answers{[&server] { server.listen_after_bind(); }};
+  std::atomic<bool> is_stopping{false};
+  std::thread poller{[&] { poll_feeds(news, *all, *feeds, is_stopping); }};
+  std::thread listener{[&server] { server.listen_after_bind(); }};
 
   int signal = 0;
-  sigwait(&ends, &signal);
-  has_to_end = true;
-  fetches.join();
+  sigwait(&stop_signals, &signal);
+  is_stopping = true;
+  poller.join();
   server.stop();
-  answers.join();
-  const auto stopped = node->stop(); // Gives the shards back first.
+  listener.join();
+  const auto stopped = node->stop(); // Hands off the shards first.
   return stopped ? 0 : fail(stopped.error());
 }
 
 } // namespace
 
 int main(int argc, char** argv) {
-  // Before there are threads, which inherit it.
-  sigset_t ends;
-  sigemptyset(&ends);
-  sigaddset(&ends, SIGTERM);
-  sigaddset(&ends, SIGINT);
-  pthread_sigmask(SIG_BLOCK, &ends, nullptr);
+  // Block the signals before starting threads, which inherit the signal mask.
+  sigset_t stop_signals;
+  sigemptyset(&stop_signals);
+  sigaddset(&stop_signals, SIGTERM);
+  sigaddset(&stop_signals, SIGINT);
+  pthread_sigmask(SIG_BLOCK, &stop_signals, nullptr);
 
-  auto known = quorate::node_options_description();
-  known.add_options()("http", po::value<std::string>()->default_value("127.0.0.1:8080"),
-                      "Where the service answers.")("help", "Show this.");
-  const auto line = quorate::parse_command_line({argv + 1, argv + argc}, known);
+  auto description = quorate::node_options_description();
+  description.add_options()("http", po::value<std::string>()->default_value("127.0.0.1:8080"),
+                            "Where the service answers.")("help", "Show this.");
+  const auto line = quorate::parse_command_line({argv + 1, argv + argc}, description);
   if (!line)
     return fail(line.error());
   if (line->count("help") > 0)
-    return std::cout << known, 0;
+    return std::cout << description, 0;
   const auto options = quorate::read_options<quorate::node_options>(*line);
   const auto http = quorate::parse_endpoint((*line)["http"].as<std::string>());
   if (!options || !http)
     return fail(options ? http.error() : options.error());
-  return run(*options, *http, ends);
+  return run(*options, *http, stop_signals);
 }

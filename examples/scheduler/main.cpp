@@ -1,14 +1,14 @@
-// A job scheduler of equal processes: each takes jobs by HTTP, and whichever has a free hand does
-// them. A job is a shell command; what it prints is kept for ten minutes.
+// A job scheduler of identical processes. Each process accepts jobs over HTTP, and any free worker
+// runs them. A job is a shell command, whose output is retained for ten minutes.
 //
 //   scheduler --name n1 --initial-nodes n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403
 //
 //   PUT /jobs/NAME            the body is the command
 //   PUT /schedules/NAME       the same, with ?rule=every 15m or ?rule=cron 30 2 * * * Europe/Berlin
-//   GET /jobs                 which wait, run, are done and have failed
+//   GET /jobs                 lists the waiting, running, completed and failed jobs
 //   DELETE /jobs/NAME
 //
-// run.sh starts three of them, kills one that is at work, and shows that its job is done.
+// run.sh starts three processes, kills a busy one, and shows that its job still completes.
 #include "service/application.hpp"
 
 #include <httplib.h>
@@ -23,15 +23,15 @@ namespace {
 
 void add_routes(httplib::Server& to, quorate::queue& jobs);
 
-/// What the command prints; or that it has failed, and the job waits for its next attempt.
+/// Returns the command's output, or an error, after which the job is retried.
 quorate::result<std::string> run_command(const quorate::job& x) {
   auto* command = ::popen(x.value.c_str(), "r");
   if (command == nullptr)
     return make_error(quorate::errc::overloaded, "The system starts no command.");
   std::string output;
-  std::array<char, 4'096> some{};
-  while (const auto size = std::fread(some.data(), 1, some.size(), command))
-    output.append(some.data(), size);
+  std::array<char, 4'096> buffer{};
+  while (const auto size = std::fread(buffer.data(), 1, buffer.size(), command))
+    output.append(buffer.data(), size);
   if (::pclose(command) != 0)
     return make_error(quorate::errc::invalid_argument, "The command has failed: " + output);
   return output;
@@ -63,24 +63,24 @@ void answer(httplib::Response& to, const quorate::result<T>& x) {
 void list(httplib::Response& to, quorate::queue& jobs) {
   using state = quorate::job_state;
   std::string out;
-  for (const auto& [which, word] : {std::pair{state::waiting, "waits"},
-                                    {state::running, "runs"},
-                                    {state::done, "done"},
-                                    {state::failed, "failed"}})
-    for (const auto& each : jobs.list(which).value_or(quorate::job_page{}).jobs)
-      out += each.name + ' ' + word + ' ' + each.process + '\n';
+  for (const auto& [listed, label] : {std::pair{state::waiting, "waits"},
+                                      {state::running, "runs"},
+                                      {state::done, "done"},
+                                      {state::failed, "failed"}})
+    for (const auto& each : jobs.list(listed).value_or(quorate::job_page{}).jobs)
+      out += each.name + ' ' + label + ' ' + each.process + '\n';
   to.set_content(out, "text/plain");
 }
 
 void add_routes(httplib::Server& to, quorate::queue& jobs) {
-  to.Put("/jobs/(.+)", [&](const httplib::Request& from, httplib::Response& out) {
-    answer(out, jobs.add(from.matches[1], from.body));
+  to.Put("/jobs/(.+)", [&](const httplib::Request& request, httplib::Response& out) {
+    answer(out, jobs.add(request.matches[1], request.body));
   });
-  to.Put("/schedules/(.+)", [&](const httplib::Request& from, httplib::Response& out) {
-    answer(out, jobs.schedule(from.matches[1], from.get_param_value("rule"), from.body));
+  to.Put("/schedules/(.+)", [&](const httplib::Request& request, httplib::Response& out) {
+    answer(out, jobs.schedule(request.matches[1], request.get_param_value("rule"), request.body));
   });
-  to.Delete("/jobs/(.+)", [&](const httplib::Request& from, httplib::Response& out) {
-    answer(out, jobs.cancel(from.matches[1]));
+  to.Delete("/jobs/(.+)", [&](const httplib::Request& request, httplib::Response& out) {
+    answer(out, jobs.cancel(request.matches[1]));
   });
   to.Get("/jobs", [&](const httplib::Request&, httplib::Response& out) { list(out, jobs); });
 }
