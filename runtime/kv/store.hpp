@@ -321,7 +321,12 @@ private:
   result<void> check_revision(revision rev) const;
   template <class Visit>
   void visit_range(const key_range& keys, revision at, bool descending, Visit visit) const;
-  result<range_result> sorted_range(const range_query& query, std::size_t bytes_max) const;
+  /// Reads a range step whose limits were checked before the transaction's writes. Those writes
+  /// can't be undone, so a result that they have enlarged is truncated instead of refused.
+  result<range_result> range_after_writes(const range_query& query) const;
+  enum class over_limit { refuse, truncate };
+  result<range_result> sorted_range(const range_query& query, std::size_t bytes_max,
+                                    over_limit policy) const;
 
   // -- snapshots (store_image.cpp)
   snapshot_cursor make_snapshot_cursor() const;

@@ -190,7 +190,7 @@ result<range_result> store::range(const range_query& query, std::size_t bytes_ma
   if (auto readable = check_revision(query.at_revision); !readable)
     return readable.error();
   if (query.sort_by != ordering::key && !query.count_only)
-    return sorted_range(query, bytes_max);
+    return sorted_range(query, bytes_max, over_limit::refuse);
   range_result out;
   record_list found{!query.keys_only};
   visit_range(query.keys, query.at_revision, query.descending,
@@ -211,8 +211,16 @@ result<range_result> store::range(const range_query& query, std::size_t bytes_ma
   return out;
 }
 
+result<range_result> store::range_after_writes(const range_query& query) const {
+  if (query.sort_by != ordering::key && !query.count_only)
+    return sorted_range(query, limits::txn_reply_bytes_max, over_limit::truncate);
+  return range(query, limits::txn_reply_bytes_max);
+}
+
 /// Collects all matching keys, then sorts them. Ties stay in key order.
-result<range_result> store::sorted_range(const range_query& query, std::size_t bytes_max) const {
+result<range_result> store::sorted_range(const range_query& query, std::size_t bytes_max,
+                                         over_limit policy) const {
+  const bool may_refuse = policy == over_limit::refuse;
   range_result out;
   std::vector<found_key> matches;
   visit_range(query.keys, query.at_revision, false,
@@ -220,9 +228,9 @@ result<range_result> store::sorted_range(const range_query& query, std::size_t b
                 ++out.count;
                 if (passes_filters(query, item))
                   matches.push_back({&key, &item});
-                return out.count <= limits::keys_per_change_max;
+                return !may_refuse || out.count <= limits::keys_per_change_max;
               });
-  if (out.count > limits::keys_per_change_max)
+  if (may_refuse && out.count > limits::keys_per_change_max)
     return make_error(errc::too_many_keys,
                       "at most " + std::to_string(limits::keys_per_change_max)
                         + " keys can be sorted by something other than the key.");
@@ -237,8 +245,13 @@ result<range_result> store::sorted_range(const range_query& query, std::size_t b
   for (const auto& each : matches) {
     out.records.push_back(record_of(*each.key, *each.item, !query.keys_only));
     bytes += size_of(out.records.back());
-    if (bytes > std::max(bytes_max, limits::txn_reply_bytes_max))
+    if (bytes <= std::max(bytes_max, limits::txn_reply_bytes_max))
+      continue;
+    if (may_refuse)
       return sorted_range_too_large_error();
+    out.records.pop_back();
+    out.more = true;
+    break;
   }
   return out;
 }

@@ -293,7 +293,7 @@ txn_step_result txn_executor::execute_step(const erase_step& step, store* target
 }
 
 txn_step_result txn_executor::execute_step(const range_query& x, store*) const {
-  auto found = store_.range(x, limits::txn_reply_bytes_max);
+  auto found = store_.range_after_writes(x);
   QUORATE_CHECK(found, "why", to_string(found.error()));
   return std::move(found).value();
 }

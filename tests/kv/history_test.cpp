@@ -336,5 +336,36 @@ TEST(a_large_range_deletion, runs_incrementally_if_it_is_the_only_step) {
   EXPECT_EQ(s.size(), 0U);
 }
 
+TEST(a_sorted_range_in_a_transaction, includes_puts_that_exceed_the_key_limit) {
+  auto s = store_with_history();
+  for (std::size_t i = 0; i < limits::keys_per_change_max; ++i)
+    s.apply(put{std::to_string(i), {}, {}});
+  auto query = query_of(all_keys);
+  query.sort_by = ordering::version;
+  query.limit = 1;
+  const auto done = s.execute(txn_of({step_of("one more", "v"), query}));
+  ASSERT_EQ(done.outcome, errc::none);
+  EXPECT_EQ(std::get<range_result>(done.results.blocks[0].steps[1]).count,
+            limits::keys_per_change_max + 1);
+  EXPECT_EQ(s.execute(txn_of({query})).outcome, errc::too_many_keys);
+}
+
+TEST(a_sorted_range_in_a_transaction, is_truncated_if_a_deletion_uncovers_large_values) {
+  auto s = store_with_history();
+  const std::string large(limits::txn_reply_bytes_max / 16, 'v');
+  for (int i = 0; i < 20; ++i) {
+    s.apply(put{"a/" + std::to_string(i), "small", {}});
+    s.apply(put{"b/" + std::to_string(i), std::string{large}, {}});
+  }
+  auto query = query_of(all_keys);
+  query.sort_by = ordering::version;
+  query.limit = 20;
+  const auto done = s.execute(txn_of({erase_step{{"a", "b"}, false}, query}));
+  ASSERT_EQ(done.outcome, errc::none);
+  const auto& range = std::get<range_result>(done.results.blocks[0].steps[1]);
+  EXPECT_EQ(range.records.size(), 15U);
+  EXPECT_TRUE(range.more);
+}
+
 } // namespace
 } // namespace quorate::kv
