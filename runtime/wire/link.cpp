@@ -21,8 +21,11 @@ constexpr auto never = std::numeric_limits<std::uint64_t>::max();
 /// The maximum number of bytes decrypted per step.
 constexpr std::size_t plain_bytes = std::size_t{64} << 10;
 
-/// The first byte of a TLS handshake; used to detect a TLS peer on a plaintext link.
-constexpr char tls_handshake_record = 0x16;
+/// Detects a TLS peer on a plaintext link. A frame's length can start with the same two bytes as a
+/// TLS handshake record, but the third byte of a hello's length is zero.
+bool starts_tls_handshake(std::string_view bytes) {
+  return bytes.size() >= 3 && bytes[0] == 0x16 && bytes[1] == 0x03 && bytes[2] != 0;
+}
 
 template <class T>
 struct id_of {
@@ -71,7 +74,7 @@ void link::received(std::string_view bytes, std::uint64_t now_ms) {
   if (tls_)
     return receive_ciphertext(bytes);
   if (phase_ == link_phase::handshake && !options_.dialed && !reader_.within_frame()
-      && bytes.front() == tls_handshake_record)
+      && starts_tls_handshake(bytes))
     return refuse(make_error(errc::malformed, "The peer uses TLS, but this process doesn't."));
   receive_plaintext(bytes);
 }

@@ -34,6 +34,16 @@ TEST(a_link, is_open_when_the_greetings_come_byte_by_byte) {
   EXPECT_EQ(x.answerer.phase(), link_phase::open);
 }
 
+TEST(a_link, takes_no_length_of_hello_for_a_tls_record) {
+  for (std::size_t length = 1; length <= limits::name_bytes_max; ++length) {
+    auto dialer = node_named("a");
+    dialer.name.assign(length, 'a');
+    connection ends{dialer, node_named("b")};
+    ends.settle();
+    EXPECT_EQ(ends.answerer.phase(), link_phase::open) << length;
+  }
+}
+
 TEST(a_link, says_nothing_before_it_was_greeted) {
   link x{options_of(node_named("b"), false), 0};
   EXPECT_FALSE(x.has_output());
