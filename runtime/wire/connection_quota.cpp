@@ -26,10 +26,11 @@ error connection_quota::admit(connection_id id, peer_role role) {
   auto into = pool::shared;
   if (role == peer_role::node && has_free_slot(pool::nodes))
     into = pool::nodes; // Use the nodes' pool first, to leave the client slots free.
-  else if (role == peer_role::operator_ && !has_free_slot(pool::shared))
+  if (!take_from(into)) {
     into = pool::operators;
-  if (!take_from(into))
-    return quota_error(role);
+    if (role != peer_role::operator_ || !take_from(into))
+      return quota_error(role);
+  }
   pools_.emplace(id, into);
   return {};
 }

@@ -89,5 +89,13 @@ TEST(connection_quota, uses_shared_slots_for_additional_clients) {
   EXPECT_EQ(quota.admit(connection_id{8}, peer_role::client).code, errc::none);
 }
 
+TEST(connection_quota, admits_an_operator_when_clients_have_all_file_descriptors) {
+  connection_quota quota{{16, 4, 1, 8, 1}, [](std::size_t count) { return count == 0; }};
+  ASSERT_EQ(quota.admit(connection_id{1}, peer_role::client).code, errc::none);
+  ASSERT_EQ(quota.admit(connection_id{2}, peer_role::client).code, errc::overloaded);
+  EXPECT_EQ(quota.admit(connection_id{3}, peer_role::operator_).code, errc::none);
+  EXPECT_EQ(quota.admit(connection_id{4}, peer_role::operator_).code, errc::overloaded);
+}
+
 } // namespace
 } // namespace quorate::wire
