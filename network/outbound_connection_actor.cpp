@@ -161,6 +161,11 @@ caf::response_promise outbound_connection_actor::handle(actors::node_call& reque
 
 void outbound_connection_actor::send_call(const caf::response_promise& promise,
                                           const actors::node_call& request) {
+  pending_request call{nullptr, {}, 0, promise, false};
+  if (pending_requests_.size() >= requests_max) {
+    call.promise.deliver(actors::node_call_reply{make_error(errc::overloaded)});
+    return;
+  }
   last_used_ms_ = now_ms();
   const wire::call_id id{next_request_id_++};
   const auto sent = std::visit(
@@ -168,12 +173,10 @@ void outbound_connection_actor::send_call(const caf::response_promise& promise,
       return link()->send(wire::call<std::decay_t<decltype(content)>>{id, content});
     },
     request.request);
-  pending_request call{nullptr, {}, 0, promise, false};
-  if (sent && pending_requests_.size() < requests_max)
+  if (sent)
     pending_requests_.emplace(id, std::move(call));
   else
-    call.promise.deliver(
-      actors::node_call_reply{sent ? make_error(errc::overloaded) : sent.error()});
+    call.promise.deliver(actors::node_call_reply{sent.error()});
 }
 
 /// Starts connecting if necessary. Returns whether an attempt is in progress and another message
