@@ -6,11 +6,14 @@
 
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <cstdint>
 #include <limits>
 #include <map>
 #include <set>
 #include <string>
+#include <tuple>
+#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -37,6 +40,15 @@ TEST(entity_fields, arrive_as_they_were_sent) {
   EXPECT_EQ(decoded.parts.at(1).large, std::numeric_limits<std::uint64_t>::max());
   EXPECT_EQ(std::get<std::string>(decoded.one_of), "text");
   EXPECT_EQ(bytes_of(decoded), bytes);
+}
+
+TEST(entity_fields, are_not_modified_by_serialization) {
+  // The constant is in read-only memory, so any write to it crashes.
+  static constexpr std::tuple constant{
+    'c', -1, 1U, 1.5, color::red, std::chrono::seconds{1}, std::chrono::system_clock::time_point{}};
+  std::remove_const_t<decltype(constant)> decoded;
+  ASSERT_TRUE(fields::read(bytes_of(constant), decoded));
+  EXPECT_TRUE(decoded == constant);
 }
 
 TEST(entity_fields, reject_duplicate_keys_in_containers) {

@@ -47,7 +47,8 @@ bool visit_integer(Inspector& f, T& integer) {
   if constexpr (sizeof(T) == 1) {
     char byte = static_cast<char>(integer);
     const bool done = f.raw(&byte, 1);
-    integer = static_cast<T>(byte);
+    if constexpr (Inspector::is_loading)
+      integer = static_cast<T>(byte);
     return done && (!std::is_same_v<T, bool> || byte == 0 || byte == 1);
   } else if constexpr (std::is_signed_v<T>) {
     const std::int64_t value = integer;
@@ -55,13 +56,15 @@ bool visit_integer(Inspector& f, T& integer) {
     if (!f.number(bits))
       return false;
     const auto read = static_cast<std::int64_t>((bits >> 1) ^ (~(bits & 1) + 1));
-    integer = static_cast<T>(read);
+    if constexpr (Inspector::is_loading)
+      integer = static_cast<T>(read);
     return integer == read;
   } else {
     std::uint64_t value = integer;
     if (!f.number(value))
       return false;
-    integer = static_cast<T>(value);
+    if constexpr (Inspector::is_loading)
+      integer = static_cast<T>(value);
     return integer == value;
   }
 }
@@ -73,7 +76,8 @@ bool visit_floating(Inspector& f, T& value) {
   char bytes[sizeof(T)];
   std::memcpy(bytes, &value, sizeof(T));
   const bool done = f.raw(bytes, sizeof(T));
-  std::memcpy(&value, bytes, sizeof(T));
+  if constexpr (Inspector::is_loading)
+    std::memcpy(&value, bytes, sizeof(T));
   return done;
 }
 
@@ -176,7 +180,8 @@ bool visit(Inspector& f, T& object) {
   } else if constexpr (std::is_enum_v<type>) {
     auto number = static_cast<std::underlying_type_t<type>>(value);
     const bool done = visit_integer(f, number);
-    value = static_cast<type>(number);
+    if constexpr (Inspector::is_loading)
+      value = static_cast<type>(number);
     return done;
   } else if constexpr (std::is_integral_v<type>) {
     return visit_integer(f, value);
@@ -187,12 +192,14 @@ bool visit(Inspector& f, T& object) {
   } else if constexpr (is_duration<type>::value) {
     auto count = value.count();
     const bool done = visit(f, count);
-    value = type{count};
+    if constexpr (Inspector::is_loading)
+      value = type{count};
     return done;
   } else if constexpr (is_system_time<type>::value) {
     auto since = value.time_since_epoch();
     const bool done = visit(f, since);
-    value = type{since};
+    if constexpr (Inspector::is_loading)
+      value = type{since};
     return done;
   } else if constexpr (is_optional<type>::value) {
     return visit_optional(f, value);
