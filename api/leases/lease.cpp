@@ -80,7 +80,8 @@ void lease::state::handle(const actors::lease_update& update) {
 void lease::state::mark_lost(const error& reason) {
   {
     const std::lock_guard guard{mutex_};
-    is_revoked_ |= reason.code == errc::lease_unknown;
+    if (reason.code == errc::lease_unknown)
+      *is_revoked_ = true;
     if (std::exchange(is_invalid_, true))
       return;
     client_->handle().stop_keep_alive(id_);
@@ -96,7 +97,7 @@ void lease::state::revoke(client::callback<void> done) {
   {
     const std::lock_guard guard{mutex_};
     is_invalid_ = true;
-    if (!std::exchange(is_revoked_, true))
+    if (!is_revoked_->exchange(true))
       id = id_;
   }
   if (!id) {
@@ -106,12 +107,13 @@ void lease::state::revoke(client::callback<void> done) {
   }
   client_->handle().stop_keep_alive(id);
   // The capture keeps the session open until the reply arrives.
-  client{client_}.revoke(
-    id, [owner = client_, done = std::move(done)](const result<revision>& revoked) {
-      const bool ended = revoked || revoked.error().code == errc::lease_unknown;
-      if (done)
-        done(ended ? result<void>{} : revoked.error());
-    });
+  client{client_}.revoke(id, [owner = client_, is_revoked = is_revoked_,
+                              done = std::move(done)](const result<revision>& revoked) {
+    const bool ended = revoked || revoked.error().code == errc::lease_unknown;
+    *is_revoked = ended;
+    if (done)
+      done(ended ? result<void>{} : revoked.error());
+  });
 }
 
 void lease::state::close() {

@@ -6,6 +6,7 @@
 #include "api/callbacks/callback_queue.hpp"
 #include "api/facade.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <future>
@@ -48,7 +49,9 @@ private:
   lease_id id_{};
   actors::lease_validity validity_;
   bool is_invalid_ = false; ///< The lease was lost, or revoked by its user.
-  bool is_revoked_ = false; ///< The cluster no longer has the lease, or a revocation was sent.
+  /// The cluster no longer has the lease, or a revocation is in flight. Shared with the
+  /// revocation's callback, which may outlive this object.
+  const std::shared_ptr<std::atomic<bool>> is_revoked_ = std::make_shared<std::atomic<bool>>(false);
 };
 
 } // namespace quorate

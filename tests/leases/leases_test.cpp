@@ -89,6 +89,24 @@ TEST_F(a_store, keeps_attached_keys_while_the_lease_object_lives) {
   EXPECT_FALSE(has("here")) << "it ends with the object";
 }
 
+TEST(a_lease, can_be_revoked_again_after_a_failed_revocation) {
+  local_cluster_options options;
+  options.nodes = 1;
+  options.deadline = 5s;
+  auto cluster = local_cluster::start(options);
+  ASSERT_TRUE(cluster);
+  auto store = cluster->client();
+  auto held = store.lease(1h);
+  ASSERT_TRUE(held);
+  const auto node = cluster->running().at(0);
+  ASSERT_TRUE(cluster->kill(node));
+  ASSERT_FALSE(held->revoke());
+  ASSERT_TRUE(cluster->restart(node));
+  ASSERT_TRUE(cluster->wait_for_members(1, wait_timeout));
+  ASSERT_TRUE(held->revoke());
+  EXPECT_EQ(store.time_to_live(held->id())->ttl, 0ms);
+}
+
 TEST_F(a_store, expires_a_lease_without_keep_alives) {
   const auto granted = store->grant(1s, lease_id{77});
   ASSERT_TRUE(granted) << to_string(granted.error());
