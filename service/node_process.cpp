@@ -156,13 +156,15 @@ result<std::shared_ptr<void>> start_queue_server(const node_process& config, nod
   const auto& address = config.process.queue_http;
   if (address == "off")
     return std::shared_ptr<void>{};
-  if (const auto listen = parse_endpoint(address); listen && !is_loopback(*listen)
-                                                   && !config.node.tls_secret_file.empty()
-                                                   && !config.node.insecure)
+  const auto listen = parse_endpoint(address);
+  if (listen && !is_loopback(*listen) && !config.node.tls.wanted() && !config.node.insecure) {
+    const auto* cause = config.node.tls_secret_file.empty()
+                          ? "that port has no TLS"
+                          : "--tls-secret doesn't secure that port";
     return make_error(errc::invalid_argument,
-                      "--queue-http is '" + address
-                        + "', and --tls-secret doesn't secure that port; use certificates, "
-                          "or listen on 127.0.0.1, or add --insecure.");
+                      "--queue-http is '" + address + "', and " + cause
+                        + "; use certificates, or listen on 127.0.0.1, or add --insecure.");
+  }
   return start_server("queue_http", address, log, shutdown, [&]() -> result<std::shared_ptr<void>> {
     auto started = queue_server::start(address, config.node.tls, self.client());
     if (!started)
