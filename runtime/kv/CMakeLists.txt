@@ -1,4 +1,4 @@
-# The key-value state machine's parts: the store, and the sessions that make a retry harmless.
+# The key-value state machine: the store, and the sessions that deduplicate retries.
 quorate_runtime_sources(
   pending_watches.cpp
   commands.cpp key_names.cpp
@@ -18,6 +18,6 @@ quorate_runtime_sources(
   txn_rules.cpp
   validation.cpp
   watches.cpp)
-# The history that has left the memory.
+# The archive of history that was evicted from memory.
 quorate_runtime_sources(archive/archive.cpp archive/chunk.cpp archive/chunk_search.cpp
                         archive/past_range.cpp)

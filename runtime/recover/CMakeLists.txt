@@ -1,2 +1,2 @@
-# From what is left of a cluster on one disk to a cluster of one: offline, pure.
+# Recovers a single-node cluster from one surviving disk. Offline and free of I/O.
 quorate_runtime_sources(comparison.cpp forced.cpp survivor.cpp)

@@ -1,3 +1,3 @@
-# Connections that are private and know who is at their other end; and the certificates for it.
+# Encrypted, authenticated connections, and their certificates.
 quorate_runtime_sources(authority.cpp bytes_bio.cpp certificate.cpp certificates.cpp credentials.cpp
                         failures.cpp identity.cpp openssl.cpp session.cpp shared_secret.cpp verification.cpp)

@@ -1,4 +1,4 @@
-# The judge by itself, and rights as users meet them. Clients of etcd are in tests/etcd/clients.
+# Unit tests of the authorizer, and end-to-end tests of auth. Tests with etcd clients are in tests/etcd/clients.
 quorate_test(NAME authorizer_tests SOURCES authorizer_test.cpp authorizer_model_test.cpp process_owners_test.cpp)
 target_compile_definitions(authorizer_tests PRIVATE QUORATE_AUTH_TESTS="${CMAKE_CURRENT_SOURCE_DIR}")
 

@@ -11,7 +11,7 @@ quorate_test(
           "${PROJECT_SOURCE_DIR}/tests/membership/situations.cpp" ${disk_sources}
   LIBRARIES quorate_platform)
 
-# By the public interface, of a cluster in this process, and onto real files.
+# These tests back up an in-process cluster to real files through the public API.
 if(QUORATE_BUILD_ROCKSDB)
   quorate_test(
     NAME backup_file_tests

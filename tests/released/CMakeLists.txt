@@ -1,4 +1,4 @@
-# The released build and this one in one cluster, each case a script beside this file: see README.md.
+# Clusters that mix a released build with this one, one script per case: see README.md.
 if(NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB OR NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   return()
 endif()
@@ -13,7 +13,7 @@ foreach(case IN LISTS cases)
   endforeach()
 endforeach()
 
-# Only 0.3.0 could leave these behind, or lead such a cluster.
+# These cases need data or a leader of 0.3.0 specifically.
 foreach(name IN ITEMS oversized_entry_is_replicated old_leader_admits_no_worker workers_of_both_builds_share_a_queue)
   add_test(NAME released.${name} COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test" $<TARGET_FILE:quorate_app> 0.3.0)
   set_tests_properties(released.${name} PROPERTIES TIMEOUT 180)
