@@ -1,10 +1,10 @@
-# Shared by the scripts beside it, each of which is a situation on real machines, played with real
-# processes of `quorate serve`: CASE QUORATE. It works in a directory of its own, and ends with 0
-# if the product behaves right, else with 1 and a sentence on what it did.
+# Helpers for the scripts in this directory, each of which runs a scenario with real `quorate serve` processes. Usage:
+# CASE QUORATE. A case runs in a temporary directory. It exits with 0 on success, and otherwise with 1 and a description
+# of the failure.
 set -uo pipefail
 quorate=$(realpath "$1")
 where=$(mktemp -d)
-# Below those that the kernel gives to clients, and apart from those of a case that runs beside it.
+# Choose a block of ports below the ephemeral range that no concurrent case uses.
 for ((block = $$; block < $$ + 100; ++block)); do
   port=$((10000 + block % 1100 * 20))
   [[ -n $(ss -Htan "sport >= :$port and sport < :$((port + 20))") ]] || break
@@ -31,7 +31,7 @@ end_all() {
   wait 2>/dev/null
 }
 
-# within SECONDS command...: tries it until it succeeds.
+# within SECONDS command...: retries the command until it succeeds or the time is up.
 within() {
   local end=$((SECONDS + $1))
   shift
@@ -41,18 +41,18 @@ within() {
   done
 }
 
-# address I, http I: where node n<I> listens.
+# address I, http I: print the listen addresses of node n<I>.
 address() { echo "127.0.0.1:$((port + $1))"; }
 http() { echo "127.0.0.1:$((port + 10 + $1))"; }
 
-# shown I PATH: what n<I> answers there by HTTP, with its status.
+# shown I PATH: prints the HTTP response of n<I> for PATH, including the status.
 shown() {
   local at
   at=$(http "$1")
   (exec 3<>"/dev/tcp/${at/://}" && printf 'GET %s HTTP/1.0\r\n\r\n' "$2" >&3 && timeout 3 cat <&3) 2>/dev/null
 }
 
-# start I option...: node n<I> with its data in d<I> and its log in n<I>.log, unless an option says otherwise.
+# start I option...: starts node n<I>, by default with its data in d<I> and its log in n<I>.log.
 start() {
   local i=$1 all=() name value
   shift
@@ -69,7 +69,7 @@ END
   process[$i]=$!
 }
 
-# stop I: in order. crash I: as a power cut does it.
+# stop I: shuts n<I> down gracefully. crash I: kills it.
 stop() { end_with TERM "$1"; }
 crash() { end_with KILL "$1"; }
 end_with() {
@@ -78,14 +78,14 @@ end_with() {
   unset "process[$2]"
 }
 
-# cluster option...: three members, n1 to n3, that the command finds by itself.
+# cluster option...: starts three members, n1 to n3, and makes them the default of `quorate` commands.
 cluster() {
   local i
   for i in 1 2 3; do start "$i" "$@"; done
   found --set warm_spares=0
 }
 
-# found option...: founds a cluster at n1 that takes in whoever asks at once.
+# found option...: bootstraps a cluster on n1 that admits joining nodes immediately.
 found() {
   QUORATE_ADDRESS=$(address 1),$(address 2),$(address 3)
   export QUORATE_ADDRESS
@@ -94,11 +94,11 @@ found() {
   within 20 "$quorate" status --check --timeout 2s || wrong "the cluster doesn't become healthy"
 }
 
-# The number of the node that leads.
+# Prints the number of the leader.
 leader() { "$quorate" status | awk '/^LEADER/ { print substr($3, 2) }'; }
 
-# slow_disk: makes slow.so. A process with it in LD_PRELOAD and a file's name in SLOW_DISK waits in
-# each sync while that file is there: for so many milliseconds as it says, or for as long as it is empty.
+# slow_disk: builds slow.so for LD_PRELOAD, which delays each sync while the file $SLOW_DISK exists. The file contains
+# the delay in milliseconds; an empty file blocks the sync for as long as it stays empty.
 slow_disk() {
   cat >slow.c <<'C'
 #define _GNU_SOURCE

@@ -1,4 +1,5 @@
-// Which of two processes of one storage is heard, and who has said goodbye.
+// Tests which of two processes with the same storage is accepted as the sender, and the tracking of
+// shutdown notices.
 #include "runtime/driver/senders.hpp"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
-// A process that holds leases or a lock, for the scripts beside this file:
+// A process that holds leases or a lock, for the scripts in this directory:
 //
-//   lease_holder ADDRESSES leases COUNT SECONDS   holds so many leases, a key on each
+//   lease_holder ADDRESSES leases COUNT SECONDS   holds COUNT leases with one key each
 //   lease_holder ADDRESSES lock NAME SECONDS      takes the lock, and writes under it
 //
 // Prints a line for each event, and performs its next check or write for each line of input.

@@ -1,10 +1,10 @@
-# Processes of `lease_holder`, which say lines and are told to go on. To be sourced behind
+# Helpers that control `lease_holder` processes through their stdin and stdout. Source this file after
 # tests/cases/lib.sh.
 holder=$(realpath "$2")
 declare -A holders=() ears=() mouths=()
 heard=
 
-# begin NAME words...: a process that connects to the cluster.
+# begin NAME argument...: starts a process that connects to the cluster.
 begin() {
   local name=$1 from to
   shift
@@ -17,15 +17,15 @@ begin() {
   ears[$name]=$from
 }
 
-# tell NAME: it does the next thing.
+# tell NAME: makes the process take its next step.
 tell() { echo >&"${mouths[$1]}"; }
 
-# hears NAME PATTERN SECONDS: the next line that is like that, in $heard; others are passed over.
+# hears NAME PATTERN SECONDS: skips to the next output line that matches, and stores it in $heard.
 hears() {
   local end=$((SECONDS + $3 + 1))
   while ((SECONDS < end)); do
     IFS= read -r -t 0.5 -u "${ears[$1]}" heard || continue
-    # shellcheck disable=SC2053 # It is a pattern.
+    # shellcheck disable=SC2053 # Pattern matching is intended.
     [[ $heard == $2 ]] && return 0
   done
   return 1

@@ -23,7 +23,7 @@ TEST(policy, replaces_a_member_that_was_silent_for_long_enough) {
   EXPECT_FALSE(leader.next());
   const auto want = leader.advance(1 * seconds, with_dead({3})).next();
   expect_proposal(want, e::replace, {3}, {4});
-  EXPECT_EQ(want->fate, replaced_fate::auto_join); // It may come back as a spare.
+  EXPECT_EQ(want->fate, replaced_fate::auto_join); // The node may return as a spare.
 }
 
 TEST(policy, replaces_nobody_without_a_learner_that_is_caught_up) {

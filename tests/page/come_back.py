@@ -1,6 +1,6 @@
-"""Looks at the live page through a proxy that isn't always in the mood: come_back.py URL MOOD OTHERS.
+"""Tests the live page through an unreliable proxy: come_back.py URL MOOD OTHERS.
 
-MOOD is the file of moody_proxy.py, and OTHERS how many other nodes show the page, too.
+MOOD is the control file of moody_proxy.py. OTHERS is the number of other nodes that serve the page.
 """
 
 import pathlib
@@ -31,7 +31,7 @@ def main(url: str, mood: pathlib.Path, others: int) -> None:
             mood.write_text("pass")
             within(20, f"the page goes on after {each}", is_good)
         mood.write_text("hold-back")
-        # What was heard before doesn't count: another node's death would be seen.
+        # Overwrite the displayed status, so that only a fresh update passes the check.
         page.execute_script("document.querySelector('#verdict').textContent = 'old'")
         within(20, "the page goes on without a stream", is_good)
     finally:

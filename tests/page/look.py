@@ -1,6 +1,6 @@
-"""Looks at the live page in Chromium: look.py URL [NODE PROCESS [FOLDER]].
+"""Tests the live page in Chromium: look.py URL [NODE PROCESS [FOLDER]].
 
-With a node, that one is killed meanwhile. With a folder, pictures of the page are left there: light, dark and narrow.
+NODE, if given, is killed during the test. FOLDER receives screenshots: light, dark and narrow.
 """
 
 import os
@@ -69,7 +69,7 @@ def main(url: str, node: str, process: int, folder: str) -> None:
         assert "3 of 3" in text("#facts"), text("#facts")
         assert "founded" in text("#history") or "provision" in text("#history"), text("#history")
 
-        # By keyboard alone: the first node is a few steps away, and says why it is where it is.
+        # Keyboard navigation reaches the first node in a few steps, and shows the reason for its position.
         body = page.switch_to.active_element
         body.send_keys(Keys.TAB)
         chosen = page.switch_to.active_element

@@ -1,7 +1,7 @@
-"""A proxy before a node's page: moody_proxy.py PORT TARGET MOOD.
+"""A fault-injecting proxy for a node's page: moody_proxy.py PORT TARGET MOOD.
 
-The file MOOD says what it does with each request: pass it on, hold back what isn't complete, answer by itself with a
-status, or hang up. It cuts what it passes on when that changes.
+The file MOOD selects how requests are handled: forward, buffer incomplete responses, respond with a fixed status, or
+disconnect. Forwarded connections are closed when the file changes.
 """
 
 import http.client

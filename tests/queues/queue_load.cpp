@@ -1,7 +1,7 @@
 // A process that adds and runs jobs of the queue `chaos`, for the scripts in this directory:
 //
-//   queue_load --cluster ADDRESSES --name NAME    as a client of nodes elsewhere
-//   queue_load --name NAME --initial-nodes ...    with a node of its own
+//   queue_load --cluster ADDRESSES --name NAME    as a client of remote nodes
+//   queue_load --name NAME --initial-nodes ...    with an embedded node
 //
 // Prints `added NAME` for each acknowledged job. With `--witness`, it checks the queue's history
 // instead (queue_witness.hpp).

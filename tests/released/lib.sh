@@ -1,6 +1,6 @@
-# Shared by the scripts beside it, each of which is an upgrade or a way back with real processes of
-# two builds: CASE QUORATE RELEASE, where QUORATE is the new one, and RELEASE the old one's version.
-# See tests/cases/lib.sh for the rest.
+# Helpers for the scripts in this directory, each of which tests an upgrade or a downgrade with real processes.
+# Usage: CASE QUORATE RELEASE, where QUORATE is the new build and RELEASE is the version of the old one.
+# See tests/cases/lib.sh for more helpers.
 released=$(realpath "${0%/*}/../released")/quorate-$2.xz
 . "${0%/*}/../cases/lib.sh"
 new=$quorate
@@ -11,7 +11,7 @@ new_level=5
 xz -dc "$released" >"$old" && chmod +x "$old" || wrong "the released build can't be unpacked"
 writers=()
 
-# of old|new command...: with that build.
+# of old|new command...: runs the command with that build.
 of() {
   local -n build=$1
   shift
@@ -21,7 +21,7 @@ of() {
 # Snapshots are taken often, so that each build reads those of the other.
 often=(--snapshot-entries 60 --snapshot-log-ratio 0)
 
-# begin_load: clients write one key after the other, and note what was acknowledged.
+# begin_load: starts clients that write keys sequentially and record the acknowledged writes.
 begin_load() {
   local writer
   for writer in a b c; do
@@ -36,7 +36,7 @@ begin_load() {
 
 has_load() { (($(cat known-* | wc -l) >= $1)); }
 
-# stored: what the cluster has of that, a key and its value on each line.
+# stored: prints the load's keys that the cluster holds, one key and value per line.
 stored() {
   if (($(level) >= 3)); then
     "$new" kv get '' --prefix
@@ -45,7 +45,7 @@ stored() {
   fi
 }
 
-# end_load: all that was acknowledged has to be there.
+# end_load: stops the clients, and checks that every acknowledged write is stored.
 end_load() {
   local all lost
   within 30 has_load 100 || wrong "hardly any write is acknowledged"
@@ -56,14 +56,14 @@ end_load() {
   [[ -z $lost ]] || wrong "of $all acknowledged writes are lost or wrong: ${lost//$'\n'/, }"
 }
 
-# level: the cluster's.
+# level: prints the cluster's feature level.
 level() { "$new" status | sed -n 's/^VERSION.*feature level //p'; }
 has_level() { [[ $(level) == "$1" ]]; }
 
 healthy() { within 20 "$new" status --check --timeout 2s || wrong "the cluster isn't healthy 20 s after $*"; }
 
-# lacks_ranges WORDS: what 0.1.0 doesn't have is refused, and soon with a sentence that has these words. A node
-# that has started is healthy a moment before the table has its new build.
+# lacks_ranges TEXT: checks that a feature missing from 0.1.0 is refused, eventually with a message containing TEXT. A
+# restarted node is healthy shortly before the node table records its new build.
 lacks_ranges() {
   local end=$((SECONDS + 10))
   ((old_level < 3)) || return 0

@@ -1,6 +1,6 @@
 // Runs scenario files: compares their outcomes, or writes them anew.
 //
-// Thread safety: none; `run_file` moves one world. Complexity: linear in the commands.
+// Thread safety: none; `run_all` moves one world. Complexity: linear in the commands.
 #pragma once
 
 #include "tests/scenarios/script.hpp"

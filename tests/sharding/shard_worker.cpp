@@ -1,7 +1,7 @@
 // A process that joins a shard set, for the test scripts in this directory:
 //
-//   shard_worker --cluster ADDRESSES --name NAME    as a client of nodes elsewhere
-//   shard_worker --name NAME --initial-nodes ...    with a node of its own
+//   shard_worker --cluster ADDRESSES --name NAME    as a client of remote nodes
+//   shard_worker --name NAME --initial-nodes ...    with an embedded node
 //
 // Prints a line, with the time in milliseconds, when a shard starts or stops, and when the store
 // refuses a fenced write:

@@ -1,12 +1,11 @@
-# Processes of `shard_worker`, which share 12 shards. To be sourced behind tests/cases/lib.sh.
+# Helpers for `shard_worker` processes, which share 12 shards. Source this file after tests/cases/lib.sh.
 worker=$(realpath "$2")
 declare -A workers=() former_lines=()
 
-# work NAME option...: a process that shares the work of the cluster at $QUORATE_ADDRESS. What it says is in NAME.said,
-# behind what a former one of that name has said.
+# work NAME option...: starts a worker for the cluster at $QUORATE_ADDRESS. Its output is appended to NAME.said.
 work() { work_within "$1" --cluster "$QUORATE_ADDRESS" --work-lease 2s "${@:2}"; }
 
-# work_within NAME option...: likewise, with a node of its own.
+# work_within NAME option...: like `work`, with an embedded node.
 work_within() {
   local name=$1
   shift
@@ -16,13 +15,14 @@ work_within() {
   others+=($!)
 }
 
-# end SIGNAL NAME: it is gone when this returns.
+# end SIGNAL NAME: signals the process and waits until it has exited.
 end() {
   kill "-$1" "${workers[$2]}"
   wait "${workers[$2]}" 2>/dev/null
 }
 
-# has NAME: how many shards its user works on. A former one that was killed has never said that its own ended.
+# has NAME: prints the number of shards that the worker owns. Skips the output of earlier processes of that name,
+# because a killed process never logs the release of its shards.
 has() {
   awk -v former="${former_lines[$1]:-0}" '
     NR <= former { next }
@@ -31,7 +31,7 @@ has() {
     END { print length(has) }' "$1.said"
 }
 
-# share NAME=COUNT...: whether each has as many.
+# share NAME=COUNT...: whether each worker owns COUNT shards.
 share() {
   local each
   for each in "$@"; do [[ $(has "${each%=*}") == "${each#*=}" ]] || return 1; done
@@ -45,10 +45,10 @@ await_share() {
   wrong "after $1 s the shards are at$now, and not at ${*:2}"
 }
 
-# moved: how often a shard has begun or ended.
+# moved: prints the total number of shard acquisitions and releases.
 moved() { cat ./*.said | grep -vc refused; }
 
-# await_answers SECONDS NAME...: each of them gets answers for all keys, from now on.
+# await_answers SECONDS NAME...: waits until each worker has received a new reply for every key.
 await_answers() {
   local name key
   for name in "${@:2}"; do
@@ -60,9 +60,9 @@ await_answers() {
 }
 answered_since() { (($(grep -c "^answered $3" "$2.said") > $1)); }
 
-# check_calls answered [ERROR...]: each call is handled once at most, in the order of its caller, and ends with one of
-# these. Only `outcome_unknown` says nothing of whether it was handled. Tokens tell the holders apart. There may be more
-# calls meanwhile.
+# check_calls answered [ERROR...]: checks that each call is handled at most once, in its caller's order, and has one of
+# the listed outcomes. Only `outcome_unknown` leaves open whether the call was handled. Fencing tokens identify the
+# owners. Calls may continue during the check.
 check_calls() {
   local faults
   grep -hE '^[a-z_]+ key' ./*.said | grep -v '^handled' >ends

@@ -72,7 +72,7 @@ public:
   const participant& state() const noexcept {
     return participant_;
   }
-  /// The shards that its user works on.
+  /// Returns the shards that the application is running.
   const std::map<std::uint32_t, running_shard>& running_shards() const noexcept {
     return running_;
   }

@@ -1,8 +1,8 @@
-"""Clients that count up, each with a key of its own: every write has to be answered, and done once.
+"""Clients that each increment a separate key. Every write must be acknowledged and applied exactly once.
 
     count.py HOST:PORT SECONDS
 
-Says `counting` when all of them are at it, and at last how many writes there were.
+Prints `counting` when all clients are running, and the number of writes at the end.
 """
 import os
 import sys
@@ -16,7 +16,7 @@ CLIENTS = 16
 
 
 class Client(threading.Thread):
-    """Half of them just write, the others only if what is there is what they wrote last."""
+    """Half of the clients write unconditionally; the others compare with their previous write first."""
 
     def __init__(self, endpoint, number):
         super().__init__(daemon=True)

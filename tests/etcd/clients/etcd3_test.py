@@ -17,7 +17,7 @@ def connected():
 
 
 class Client(unittest.TestCase):
-    """Each test has keys of its own."""
+    """Each test uses separate keys."""
 
     def setUp(self):
         self.etcd = connected()
@@ -143,7 +143,7 @@ class Watches(Client):
 
 class Locks(Client):
     def test_are_held_by_one(self):
-        # This package can't wait for a lock that another one has, so nobody waits here.
+        # python3-etcd3 can't wait for a contended lock, so this test never waits for one.
         one, other = (self.etcd.lock(self.key("lock"), ttl=10) for _ in range(2))
         self.assertTrue(one.acquire(timeout=8))
         self.assertTrue(one.is_acquired())

@@ -8,14 +8,14 @@ from etcd3gw.exceptions import Etcd3Exception
 
 
 class Client(unittest.TestCase):
-    """Each test has keys of its own."""
+    """Each test uses separate keys."""
 
     def setUp(self):
         host, port = os.environ["ENDPOINT"].rsplit(":", 1)
         authority = os.environ.get("ETCDCTL_CACERT")
         self.etcd = etcd3gw.Etcd3Client(host=host, port=int(port), api_path="/v3/", timeout=10,
                                         protocol="https" if authority else "http", ca_cert=authority)
-        self.etcd.session.trust_env = False  # Else a bundle that the environment names goes first.
+        self.etcd.session.trust_env = False  # Otherwise a CA bundle from the environment takes precedence.
         if "LOGIN" in os.environ:
             name, password = os.environ["LOGIN"].split(":")
             said = self.etcd.post(self.etcd.get_url("/auth/authenticate"), json={"name": name, "password": password})

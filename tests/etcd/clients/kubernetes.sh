@@ -1,5 +1,5 @@
-# A control plane of Kubernetes by the section of docs/etcd.md, for the case that sources it. It has a network and an
-# /etc of its own, so hosts, ports and paths are the page's, and nothing outside is reached.
+# Helpers that set up a Kubernetes control plane as docs/etcd.md describes. A private network and /etc let the test use
+# the documented hosts, ports and paths, and isolate it from the outside.
 skipped() {
   echo "skipped: $*"
   exit 77
@@ -13,7 +13,7 @@ if [[ -z ${IS_APART:-} ]]; then
 fi
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
-# machines: db1 to db3, and one for the control plane.
+# machines: sets up the hosts db1 to db3 and a host for the control plane.
 machines() {
   local i
   cp -r /etc etc 2>/dev/null
@@ -29,13 +29,14 @@ machines() {
   export PATH=${quorate%/*}:$PATH KUBECONFIG=/etc/kubernetes/super-admin.conf HOME=$PWD
 }
 
-# block LANGUAGE: those lines of the section.
+# block LANGUAGE: prints the section's code in that language.
 block() {
   awk -v begin="   \`\`\`$1" '/^## /{ here = $0 == "## Kubernetes" } shown && /^ *```$/ { exit }
     shown { print substr($0, 4) } here && $0 == begin { shown = 1 }' "$project/docs/etcd.md"
 }
 
-# files_of_the_page: what its first three steps make and hand out. kubeadm is told of no runtime that there is.
+# files_of_the_page: creates and distributes the files of the first three documented steps. kubeadm is given a container
+# runtime that doesn't exist.
 files_of_the_page() {
   local i
   block sh | bash -e >said 2>&1 || wrong "no certificates are made: $(<said)"
@@ -53,7 +54,7 @@ kubernetesVersion: $(kubeadm version -o short | grep -o '^v[0-9.]*')
 END
 }
 
-# node I: as its service would start it.
+# node I: starts n<I> as its systemd unit would.
 node() {
   "$quorate" serve --config "node$1.conf" --name "n$1" --data-dir "d$1" --http "$(http "$1")" 2>>"n$1.log" &
   process[$1]=$!
@@ -61,7 +62,7 @@ node() {
 
 phase() { kubeadm init phase "$@" --config kubeadm.yaml >said 2>&1 || wrong "kubeadm's phase '$*' fails: $(<said)"; }
 
-# pod NAME option...: the command of that manifest, as a kubelet would run it.
+# pod NAME option...: runs the command of that manifest, as a kubelet would.
 pod() {
   local words
   mapfile -t words < <(awk '/^  - command:/ { shown = 1; next } shown && !/^    - / { exit } shown { print $2 }' \

@@ -1,13 +1,13 @@
-# Shared by the scripts beside it, in each of which a real client of etcd uses a cluster: CASE PROGRAM.
-# PROGRAM is `quorate`. With `etcd` it is three of its servers, which shows that the case is right.
-# See tests/cases/lib.sh for the rest.
+# Helpers for the scripts in this directory, each of which runs a real etcd client against a cluster.
+# Usage: CASE PROGRAM. PROGRAM is `quorate`, or `etcd` to validate the case itself against three etcd servers.
+# See tests/cases/lib.sh for more helpers.
 beside=$(realpath "${BASH_SOURCE[0]%/*}")
 . "$beside/../../cases/lib.sh"
-python=/usr/bin/python3 # Debian's, which has the packages.
+python=/usr/bin/python3 # Debian's interpreter, which finds the client packages.
 
 endpoint() { echo "127.0.0.1:$((port + 5 + $1))"; }
 
-# certificates: for three nodes, the operator `jo`, as whom `quorate` asks, and the client `web`.
+# certificates: issues certificates for three nodes, the operator `jo` (used by `quorate`) and the client `web`.
 certificates() {
   local i
   "$quorate" cert ca --cluster quorate --out ca >/dev/null || wrong "no authority can be made"
@@ -17,7 +17,7 @@ certificates() {
   export QUORATE_TLS_CA=ca/ca.pem QUORATE_TLS_CERT=jo.pem QUORATE_TLS_KEY=jo.key
 }
 
-# rights_for PREFIX: switches rights on. The user `app`, with the password `open-sesame`, has the keys that begin so.
+# rights_for PREFIX: enables auth, and grants PREFIX to the user `app` with the password `open-sesame`.
 rights_for() {
   {
     "$quorate" user add root --password-stdin <<<root-secret && "$quorate" user grant root root &&
@@ -26,7 +26,7 @@ rights_for() {
   } >said 2>&1 || wrong "rights aren't switched on: $(<said)"
 }
 
-# serve I option...: node n<I>, which clients of etcd find at its endpoint.
+# serve I option...: starts node n<I> with an etcd endpoint.
 serve() {
   if [[ ${quorate##*/} != etcd ]]; then
     local own=()
@@ -43,8 +43,8 @@ serve() {
   process[$1]=$!
 }
 
-# three_nodes: `etcdctl` uses all of them unless it is told otherwise. With RIGHTS=PREFIX or `all` in the
-# environment, rights are on, and $LOGIN has the name and the password of a user who has these keys.
+# three_nodes: starts a cluster, and makes its endpoints the default of `etcdctl`. With RIGHTS=PREFIX or RIGHTS=all in
+# the environment, enables auth and sets $LOGIN to the name and password of a user with access to those keys.
 three_nodes() {
   local i
   [[ -z ${RIGHTS:-} ]] || certificates
@@ -60,7 +60,7 @@ three_nodes() {
   within 20 etcdctl endpoint health || wrong "not every endpoint is healthy"
 }
 
-# real_etcd DIRECTORY option...: one member at the fourth endpoint, which `of_etcd` asks.
+# real_etcd DIRECTORY option...: starts a single etcd member on the fourth endpoint, which `of_etcd` uses.
 real_etcd() {
   local client peer
   client=http://$(endpoint 4) peer=http://$(address 4)
@@ -72,7 +72,7 @@ real_etcd() {
 }
 of_etcd() { ETCDCTL_ENDPOINTS=$(endpoint 4) "$(type -P etcdctl)" "$@"; }
 
-# all_of command: the revision, keys and leases that `etcdctl` or `of_etcd` finds, in a form that can be compared.
+# all_of command: prints the revision, keys and leases, read with `etcdctl` or `of_etcd`, in a comparable form.
 all_of() {
   local lease
   "$@" get '' --prefix -w json | jq -cS '.header.revision, .kvs[]?'
@@ -81,7 +81,7 @@ all_of() {
   done
 }
 
-# The number of the node that leads, as etcd's clients see it.
+# Prints the number of the leader, as reported to etcd clients.
 leads() {
   local at
   at=$(etcdctl endpoint status -w json 2>/dev/null |
@@ -89,14 +89,14 @@ leads() {
   echo $((${at##*:} - port - 5))
 }
 
-# in_a_line command...: what it says, errors included, with single spaces.
+# in_a_line command...: prints the command's stdout and stderr with whitespace collapsed.
 in_a_line() {
   local said
   said=$("$@" 2>&1 </dev/null | tr '\n' ' ' | tr -s ' ')
   echo "${said% }"
 }
 
-# is "WORDS" command...: the command says these words and no others.
+# is "TEXT" command...: checks that the command prints exactly TEXT.
 is() {
   local expected=$1 said
   shift
@@ -104,7 +104,7 @@ is() {
   [[ $said == "$expected" ]] || wrong "'$*' says '$said', not '$expected'"
 }
 
-# says "REGEX" command...: it says what matches.
+# says "REGEX" command...: checks that the command's output matches.
 says() {
   local expected=$1 said
   shift
@@ -112,17 +112,17 @@ says() {
   [[ $said =~ $expected ]] || wrong "'$*' says '$said', which doesn't match '$expected'"
 }
 
-# part "FILTER" command...: of what the command says in JSON.
+# part "FILTER" command...: applies a jq filter to the command's JSON output.
 part() {
   local filter=$1
   shift
   "$@" -w json | jq -r "$filter"
 }
 
-# txn LINE...: comparisons, an empty line, what is done if they hold, an empty line, and what otherwise.
+# txn LINE...: runs a transaction. Empty lines separate the comparisons, success operations and failure operations.
 txn() { printf '%s\n' "$@" '' '' | etcdctl txn; }
 
-# meanwhile NAME command...: it goes on, and says what it says in the file NAME.
+# meanwhile NAME command...: runs the command in the background, with its output in the file NAME.
 meanwhile() {
   local name=$1
   shift
@@ -130,16 +130,16 @@ meanwhile() {
   process[$name]=$!
 }
 
-# heard NAME LINES: waits until the file has so many.
+# heard NAME LINES: waits until the file NAME has at least LINES lines.
 heard() { within 10 has_lines "$@" || wrong "'$1' has only: $(<"$1")"; }
 has_lines() { (($(wc -l <"$1") >= $2)); }
 
-# stubs: the protocol's messages for Python, from the project's own definitions.
+# stubs: generates Python modules from the project's .proto files.
 project=$(realpath "$beside/../../..")
 stubs() {
   mkdir -p stubs
   protoc --proto_path="$project" --python_out=stubs "$project"/etcd/proto/{kv,auth,rpc}.proto \
     || wrong "protoc can't read the protocol"
-  touch stubs/etcd/__init__.py # Else Debian's package of the same name, which Patroni brings, goes first.
+  touch stubs/etcd/__init__.py # Otherwise Debian's `etcd` package, a dependency of Patroni, takes precedence.
   export PYTHONPATH=$PWD/stubs:$beside/probe
 }

@@ -1,12 +1,12 @@
-# Two PostgreSQL servers that Patroni keeps by way of $ETCDCTL_ENDPOINTS.
+# Two PostgreSQL servers that Patroni manages through $ETCDCTL_ENDPOINTS.
 . "${0%/*}/lib.sh"
 chmod 755 "$where" # PostgreSQL doesn't run as root.
 binaries=/usr/lib/postgresql/15/bin
 
-# Where server I answers Patroni's questions, and SQL.
+# The address of Patroni's REST API and the SQL port of server I.
 rest() { echo "127.0.0.1:$((port + 15 + $1))"; }
 sql_port() { echo $((port + 17 + $1)); }
-# It would ask for the members before it logs in, unless it takes the endpoints for proxies.
+# Patroni lists the members before it logs in, unless it treats the endpoints as proxies.
 settings() {
   cat <<END
 scope: pair
@@ -46,7 +46,7 @@ trap finish EXIT
 has() { curl -sf -m 2 "http://$(rest "$1")/$2"; }
 sql() { "$binaries/psql" -h 127.0.0.1 -p "$(sql_port "$1")" -U postgres -Atc "$2"; }
 
-# two_servers: the first one leads, and has a table.
+# two_servers: starts both servers. The first is the primary and has a table.
 two_servers() {
   server 1
   within 60 has 1 leader || wrong "the first server doesn't lead"

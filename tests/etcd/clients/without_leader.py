@@ -1,4 +1,4 @@
-"""What a member says by gRPC that has lost all others.
+"""Checks the gRPC responses of a member that has lost all its peers.
 
     without_leader.py HOST:PORT
 """
@@ -38,5 +38,5 @@ assert refusal(lambda: kv("Range")(rpc.RangeRequest(key=b"kept"), timeout=9)) ==
 cancelled = kv("Put").future(rpc.PutRequest(key=b"late/cancelled"))
 refusal(lambda: kv("Put")(rpc.PutRequest(key=b"late/timed-out"), timeout=0.5))
 cancelled.cancel()
-# Its answer comes behind the cancellation, so the member has that before the connection ends.
+# This round trip ensures that the member has received the cancellation before the connection closes.
 assert b"words" in kv("Txn")(rpc.TxnRequest(success=[local]), timeout=5)

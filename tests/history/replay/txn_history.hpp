@@ -71,7 +71,7 @@ enum class request_kind : std::uint8_t { get, put, erase, txn };
 struct request {
   std::int64_t call = 0;
   std::int64_t ret = never;
-  /// As in `operation`; for a transaction, the store revision after it.
+  /// See `operation::revision`. For a transaction, the store revision after it.
   std::uint64_t revision = 0;
   std::uint32_t client = 0;
   std::uint32_t line = 0;

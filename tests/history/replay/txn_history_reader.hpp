@@ -4,13 +4,13 @@
 //   txn, range  client, call, return, outcome, revision (of the store after it), succeeded,
 //               when     [{"keys":K,"field":F,"how":H,"number":N or "value":V}]
 //               then, otherwise
-//                        [{"put":key,"value":V}, {"erase":K}, {"range":K}], each with what it asks
-//                        for: "previous", "limit", "descending", "keys_only"
+//                        [{"put":key,"value":V}, {"erase":K}, {"range":K}], each with its
+//                        options: "previous", "limit", "descending", "keys_only"
 //               answers  [{"entries":[E],"count":N,"more":bool}], one for each step taken
-//   watch       watch (a number), keys, call, return, revision (the first that it looks at)
-//   told        watch, at (when), revision, events: [E], or [key] of an erasure
-//   compacted   watch, at, revision: nothing up to this one can be told any more
-//   end         watch, revision: it should have heard everything up to this one
+//   watch       watch (a number), keys, call, return, revision (the start revision)
+//   told        watch, at (when), revision, events: [E], or [key] for a deletion
+//   compacted   watch, at, revision: events up to this revision are no longer available
+//   end         watch, revision: the watch must have received all events up to this revision
 //
 // K: [key], or [from, to], where an empty `to` means unbounded. E: [key, value, created, modified,
 // version]. F: value, version, created, modified or lease. H: equal, unequal, less or greater.

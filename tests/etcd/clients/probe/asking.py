@@ -1,4 +1,4 @@
-"""Asks questions in cases, each of which begins with no keys, and prints the answers."""
+"""Sends requests and prints the responses. Each case starts without keys."""
 import time
 
 from etcd.proto import rpc_pb2 as rpc
@@ -35,7 +35,7 @@ EQUAL, GREATER, LESS, NOT_EQUAL = range(4)
 
 
 def compare(name, result=EQUAL, range_end=b"", **operand):
-    """As in `compare("a", LESS, version=2)`."""
+    """Builds a comparison, for example `compare("a", LESS, version=2)`."""
     (target,) = operand
     return rpc.Compare(
         key=named(name), result=result, target=_TARGETS[target], range_end=range_end, **operand
@@ -57,7 +57,7 @@ class Asker:
         print(title, flush=True)
 
     def at(self, steps):
-        """The revision so many writes after the case's begin."""
+        """Returns the revision `steps` writes after the start of the case."""
         return self._words.base + steps
 
     def say(self, label, answer):
@@ -68,7 +68,7 @@ class Asker:
         return self.say(label, self.call(method, **fields))
 
     def ask_any_member(self, label, **fields):
-        """A serializable range, which may miss the last writes: asked again until it has seen them."""
+        """Retries a serializable range, which may be stale, until it reflects the latest writes."""
         written = self.call("Range", key=PREFIX).header.revision
         for _ in range(100):
             answer = self.call("Range", serializable=True, **fields)
@@ -77,7 +77,7 @@ class Asker:
             time.sleep(0.05)
         return self.say(label, answer)
 
-    # -- what is asked most
+    # -- common requests
 
     def put(self, name, value="", **more):
         return self.call("Put", key=named(name), value=value.encode(), **more)
@@ -95,7 +95,7 @@ class Asker:
         self.say(label, stream.next())
 
     def hear(self, stream, *labels):
-        """An answer for each."""
+        """Receives one response for each label."""
         for label in labels:
             self.say(label, stream.next())
 

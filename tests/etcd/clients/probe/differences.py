@@ -1,9 +1,9 @@
-"""Compares two outputs of `probe`, except for what a page says is meant to differ.
+"""Compares two outputs of `probe`, except for the documented differences.
 
     differences.py ETCD QUORATE PAGE
 
 The page has a table whose first column is headed `question` and has entries like `leases: grant 1`.
-What is listed there and doesn't differ is wrong, too.
+A listed entry that doesn't differ is an error, too.
 """
 import pathlib
 import re
@@ -11,7 +11,7 @@ import sys
 
 
 def answers(text):
-    """By `case: question`; those to one question asked again are told apart by a number."""
+    """Returns the responses, keyed by `case: question`. Repeated requests are numbered."""
     found, case = {}, None
     for line in text.splitlines():
         if not line.startswith("  "):
@@ -26,7 +26,7 @@ def answers(text):
 
 
 def meant(page):
-    """What the table's first column names."""
+    """Returns the entries of the table's first column."""
     table = re.search(r"^\| question .*\n\|-.*\n((?:\|.*\n)*)", page, re.MULTILINE)
     return set(re.findall(r"^\| `([^`]*)`", table[1], re.MULTILINE)) if table else set()
 

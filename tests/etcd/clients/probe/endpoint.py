@@ -1,4 +1,4 @@
-"""Calls to an endpoint of etcd's protocol, by the names and numbers of etcd/proto."""
+"""RPCs to an etcd endpoint, based on the definitions in etcd/proto."""
 import queue
 import threading
 
@@ -8,7 +8,7 @@ from google.protobuf import descriptor_pb2
 
 
 class Method:
-    """One of a service, with the words that gRPC wants."""
+    """A method of a service, with the arguments that gRPC needs to call it."""
 
     def __init__(self, service, described):
         self.path = f"/{service.full_name}/{described.name}"
@@ -42,7 +42,7 @@ def status_text(error):
 
 
 class Stream:
-    """A call with many requests and answers."""
+    """A bidirectional streaming RPC."""
 
     def __init__(self, method, channel, metadata=None):
         self._method = method
@@ -68,14 +68,14 @@ class Stream:
             return "(nothing)"
 
     def rest(self, seconds=0.5):
-        """All that still comes, by watch, because their order among each other is free."""
+        """Returns the remaining responses, ordered by watch because the order between watches is unspecified."""
         found = []
         while (answer := self.next(seconds)) != "(nothing)":
             found.append(answer)
         return sorted(found, key=lambda answer: answer.watch_id) or ["(nothing)"]
 
     def finish(self):
-        """The client says nothing more, and still listens."""
+        """Half-closes the stream: the client stops sending but still receives."""
         self._asked.put(None)
 
     def close(self):
@@ -93,7 +93,7 @@ class Endpoint:
         self._calls = {name: method.on(self._channel) for name, method in METHODS.items()}
 
     def call(self, name, /, **fields):
-        """The answer, or why there is none as text."""
+        """Returns the response, or the error as text."""
         try:
             return self._calls[name](METHODS[name].request(**fields), timeout=15)
         except grpc.RpcError as error:

@@ -1,11 +1,11 @@
-"""Answers as lines of text that are the same for every cluster and at any time.
+"""Formats responses as text that doesn't depend on the cluster or the time.
 
-Revisions are relative to the one with which a case begins, R. Leases are L1, L2 and so on. What
-only has to be there, as ids, isn't shown unless it is missing.
+Revisions are relative to R, the revision at the start of the case. Leases are L1, L2 and so on.
+Fields that only need to be present, such as IDs, are shown only if they are missing.
 """
 
 PREFIX = b"probe/"
-# Within a transaction these have no header of their own.
+# These responses have no separate header inside a transaction.
 _PARTS = ("RangeResponse", "PutResponse", "DeleteRangeResponse", "TxnResponse")
 
 
@@ -64,7 +64,7 @@ class Words:
         return f"{name}={value}"
 
     def text(self, answer):
-        """Only what is set, as on the wire; an error is text already."""
+        """Formats only the fields that are set, as on the wire. An error is already text."""
         if isinstance(answer, str):
             return answer
         kind = answer.DESCRIPTOR.name

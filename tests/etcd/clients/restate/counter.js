@@ -1,7 +1,7 @@
-// A service that counts, each key by itself. Restate keeps the numbers.
+// A service with one counter per key. Restate stores the values.
 import * as restate from "@restatedev/restate-sdk";
 
-// The package wants it, and Node.js has it from version 22 on.
+// The SDK needs this function, which Node.js provides only since version 22.
 Promise.withResolvers ??= () => {
   const made = {};
   made.promise = new Promise((resolve, reject) => Object.assign(made, { resolve, reject }));

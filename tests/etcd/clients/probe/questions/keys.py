@@ -1,4 +1,4 @@
-"""One key: revisions, versions, looking back, and what is refused."""
+"""Single keys: revisions, versions, historical reads, and invalid requests."""
 from asking import named
 
 

@@ -1,4 +1,4 @@
-"""What the storage layer of a Kubernetes API server does."""
+"""The requests that the storage layer of a Kubernetes API server sends."""
 from asking import compare, delete, get, named, put
 from etcd.proto import rpc_pb2 as rpc
 

@@ -1,4 +1,4 @@
-"""Leases: what is granted, which keys they have, and how they end."""
+"""Leases: grants, attached keys, revocation and expiry."""
 import time
 
 from asking import EVERY_KEY

@@ -1,4 +1,4 @@
-"""Sizes, and the services beside keys, watches and leases."""
+"""Size limits, and the services other than KV, Watch and Lease."""
 
 _REQUEST_MAX = 1_572_864
 

@@ -3,7 +3,7 @@ from asking import EVERY_KEY, named
 
 
 def _sorted(on):
-    """A range of two keys, by each part of a pair; without an order etcd sorts what it has found first."""
+    """Sorts a range limited to two keys by each field. Without a sort order, etcd limits before it sorts."""
     for target, what in enumerate(("KEY", "VERSION", "CREATE", "MOD", "VALUE")):
         for order, how in ((0, "NONE"), (2, "DESCEND")):
             found = on.call("Range", sort_target=target, sort_order=order, limit=2, **EVERY_KEY)

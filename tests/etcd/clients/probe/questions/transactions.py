@@ -1,4 +1,4 @@
-"""Transactions: what their parts see, what they may hold, and what compares say."""
+"""Transactions: visibility between operations, allowed operations, and comparison results."""
 from asking import EVERY_KEY, GREATER, LESS, NOT_EQUAL, compare, delete, get, named, nested, put
 from etcd.proto import rpc_pb2 as rpc
 
