@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# run.sh [CART]: starts three processes of the shop in a directory of their own, and restarts one after the
-# other, the last one by SIGKILL, while customers put items into their carts. Each item that a cart has
-# confirmed has to be in it.
+# run.sh [CART]: starts three shop processes in a temporary directory and restarts them in turn, the last with SIGKILL,
+# while customers add items to their carts. Every confirmed item must be in its cart afterwards.
 set -euo pipefail
 program=$(realpath "${1:-build/release/examples/cart}")
 base=${QUORATE_CART_PORT:-7470}
@@ -20,7 +19,7 @@ start() { # NUMBER
   process[$n]=$!
 }
 
-# Asks one process after the other until one answers.
+# Sends the request to each process in turn until one responds.
 ask() { # PATH [CURL OPTION...]
   local path=$1 n
   shift
@@ -34,7 +33,7 @@ ask() { # PATH [CURL OPTION...]
   return 1
 }
 
-shop() { # CUSTOMER: one item after the other
+shop() { # CUSTOMER: adds items one at a time
   local item=0
   while [[ ! -e closed ]]; do
     item=$((item + 1))

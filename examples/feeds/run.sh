@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# run.sh [FEEDS]: starts three processes of the service in a directory of their own, gives them feeds,
-# kills one of them, changes what the feeds say, and waits until each of the others answers all of that.
+# run.sh [FEEDS]: starts three service processes in a temporary directory, adds feeds, kills one process, updates the
+# feeds, and waits until both survivors serve all updates.
 set -euo pipefail
 program=$(realpath "${1:-build/release/examples/feeds}")
 base=${QUORATE_FEEDS_PORT:-7440}
@@ -23,12 +23,12 @@ say() {
   printf '%s\n' "$*"
 }
 
-# Asks one process.
+# Sends a request to one process.
 ask_at() { # NUMBER PATH [CURL OPTION...]
   curl --silent --fail --max-time 15 "${@:3}" "http://127.0.0.1:$((base + 10 + $1))$2"
 }
 
-# Asks one process after the other until one answers.
+# Sends the request to each process in turn until one responds.
 ask() { # PATH [CURL OPTION...]
   local path=$1 n
   shift
@@ -42,7 +42,7 @@ ask() { # PATH [CURL OPTION...]
   return 1
 }
 
-# Waits until so many processes have shards, and each shard has a process.
+# Waits until COUNT processes own shards and every shard has an owner.
 await_holders() { # COUNT
   local state
   for _ in $(seq 600); do
@@ -54,13 +54,13 @@ await_holders() { # COUNT
   return 1
 }
 
-publish() { # TEXT: what all feeds say
+publish() { # TEXT: the new content of all feeds
   local name
   mkdir -p site
   for name in "${names[@]}"; do echo "$name: $1" >"site/$name"; done
 }
 
-# Waits until each of these processes answers that for all feeds, whoever has them.
+# Waits until each listed process returns TEXT for every feed, whichever process owns the feed.
 await_news() { # TEXT NUMBER...
   local name n
   for n in "${@:2}"; do

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# run.sh [SCHEDULER]: starts three processes of the scheduler in a directory of their own, gives them jobs,
-# kills the one that does a long one, and waits until that job is done by another.
+# run.sh [SCHEDULER]: starts three scheduler processes in a temporary directory, submits jobs, kills the process that
+# runs a long job, and waits until another process has completed that job.
 set -euo pipefail
 program=$(realpath "${1:-build/release/examples/scheduler}")
 base=${QUORATE_SCHEDULER_PORT:-7540}
@@ -17,7 +17,7 @@ for n in 1 2 3; do
   process[$n]=$!
 done
 
-# Asks one process after the other until one answers.
+# Sends the request to each process in turn until one responds.
 ask() { # PATH [CURL OPTION...]
   local path=$1 n
   shift
@@ -32,7 +32,7 @@ ask() { # PATH [CURL OPTION...]
   return 1
 }
 
-# Waits until the list of jobs has such a line.
+# Waits until a line of the job list matches PATTERN.
 await_line() { # PATTERN
   for _ in $(seq 600); do
     ask /jobs | grep "$1" && return

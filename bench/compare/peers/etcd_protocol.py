@@ -1,4 +1,4 @@
-"""What speaks etcd's protocol, loaded by one program: etcd itself, quorate, and gRPC alone."""
+"""Servers of etcd's protocol that share one load generator: etcd, quorate, and a bare gRPC server."""
 import pathlib
 import subprocess
 from typing import Union
@@ -8,13 +8,13 @@ from peers.quorate import Quorate
 from peers.system import KEYS, VALUE_BYTES, System
 from stage import Failure, Stage, wait_for
 
-Word = Union[str, float, pathlib.Path]  # Of a command.
+Word = Union[str, float, pathlib.Path]  # A command-line argument.
 
 _WRITERS = 64
 
 
 class LoadedLikeEtcd(System):
-    """Whoever starts the servers says as self.endpoints where clients find them."""
+    """Subclasses start the servers and store the client addresses in self.endpoints."""
 
     groups = System.groups | {"protocol"}
 
@@ -50,7 +50,7 @@ class LoadedLikeEtcd(System):
         return self._load(operation, clients, seconds, warmup, ["--rate", rate], LOAD_NAMES)
 
     def watch(self, watchers: int, seconds: float, warmup: float) -> dict[str, float]:
-        """Events that so many watchers of all keys hear while others write."""
+        """Measures event delivery to `watchers` watchers of all keys while other clients write."""
         names = ("events_per_second", "event_p50_us", "ops_per_second", "errors")
         return self._load("watch", _WRITERS, seconds, warmup, ["--watchers", watchers], names)
 
@@ -67,7 +67,7 @@ class LoadedLikeEtcd(System):
 
 
 class QuorateLikeEtcd(LoadedLikeEtcd, Quorate):
-    """The servers of `Quorate`, at the ports where etcd's clients find them."""
+    """The servers of `Quorate`, accessed through their etcd ports."""
 
     name = "quorate-etcd"
 
@@ -81,7 +81,7 @@ class QuorateLikeEtcd(LoadedLikeEtcd, Quorate):
 
 
 class Ceiling(LoadedLikeEtcd):
-    """One server that answers at once and stores nothing: what gRPC costs by itself."""
+    """A server that responds immediately and stores nothing, to measure the cost of gRPC alone."""
 
     name = "grpc-alone"
     groups = frozenset({"load", "protocol"})

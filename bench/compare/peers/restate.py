@@ -1,4 +1,4 @@
-"""Restate's own metadata server, as npm has it: three nodes that do little else."""
+"""Restate's built-in metadata server, from npm, on three otherwise mostly idle nodes."""
 import os
 import pathlib
 import socket
@@ -19,7 +19,7 @@ _HOW = (
 
 
 def _installed() -> pathlib.Path:
-    """Where the clients' tests keep it, or QUORATE_RESTATE says."""
+    """Locates Restate through QUORATE_RESTATE, or where the etcd client tests install it."""
     told = os.environ.get("QUORATE_RESTATE")
     places = [pathlib.Path(told)] if told else sorted(PROJECT.glob("build/*/npm/restate"))
     for place in places:
@@ -33,7 +33,7 @@ def _installed() -> pathlib.Path:
 
 class Restate(LoadedLikeEtcd):
     name = "restate"
-    # Its processes have other work, too, so their memory and their start are no figures of it.
+    # Restate's processes do more than serve metadata, so their memory use and startup time aren't comparable.
     groups = frozenset({"load"})
 
     def __init__(self, stage: Stage, binaries: pathlib.Path | None = None) -> None:
@@ -86,7 +86,7 @@ bind-address = "127.0.0.1:{admin_port}"
 """
 
     def _find_leader(self) -> bool:
-        """Only the leader answers, so it is the one that is asked."""
+        """Finds the leader, the only node that serves requests."""
         self.check_alive()
         words = [str(self._programs / _CONTROL), "--address", f"http://{self._nodes[0]}"]
         words += ["metadata-server", "list-servers"]
