@@ -8,7 +8,7 @@
 // - optional and shared pointer: one byte, 0 or 1, then the content if 1.
 // - variant: the index of the alternative as one byte, then the alternative.
 // - structs: their fields in the order of `inspect`, without names, lengths or padding. So
-//   fields are added behind a new format number only.
+//   adding a field requires a new format number.
 //
 // One value has one encoding, so equal encodings and equal hashes mean equal values.
 #pragma once

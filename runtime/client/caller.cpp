@@ -169,7 +169,7 @@ void caller::received(std::uint64_t attempt, reply_content reply, std::uint64_t 
       pending.backoff_ms = std::max({pending.backoff_ms, options_.backoff_ms_max,
                                      (now_ms - pending.started_ms) / overload_age_divisor});
     pending.last_error = to_string(*err);
-    // A node that refused at once has proposed nothing; earlier attempts may have.
+    // A node that refused immediately has proposed nothing; earlier attempts may have.
     return retry(id, pending, now_ms);
   }
   if (id == session_call)

@@ -301,7 +301,7 @@ void watch_client::on(const std::string& from, kv::watch_batch batch) {
   report_progress(*watched);
 }
 
-/// An empty batch is acknowledged at once.
+/// An empty batch is acknowledged immediately.
 void watch_client::deliver(watch& watched, kv::watch_batch batch) {
   if (batch.events.empty())
     return acknowledge_to_node(watched);

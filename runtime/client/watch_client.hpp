@@ -100,7 +100,7 @@ private:
     bool is_confirmed = false;   ///< The node has confirmed the attempt.
     bool ack_pending = false;    ///< The node awaits the acknowledgement of a batch.
     bool start_reported = false; ///< The user has got `watch_started`.
-    bool interrupted = false;    ///< The user has got `watch_service{false}`.
+    bool interrupted = false;    ///< The user has received `watch_availability{false}`.
     bool wants_progress = false;
     revision progress_target{}; ///< Report progress once this revision is reached.
     bool user_is_busy = false;  ///< The user hasn't acknowledged its last batch.

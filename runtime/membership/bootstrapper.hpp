@@ -140,7 +140,7 @@ private:
   bootstrap_config config_;
   initial_member self_;
   base::random rng_;
-  fingerprint cluster_; ///< The cluster that this node belongs to; none: there is none yet.
+  fingerprint cluster_;                     ///< This node's cluster; unset until a cluster exists.
   std::optional<bootstrap_entry> accepted_; ///< The entry that is on this node's disk.
   quorate::term attempt_{}; ///< The number of the latest entry that was ever accepted on this disk.
   quorate::term highest_attempt_{}; ///< The highest attempt number that any node has reported.

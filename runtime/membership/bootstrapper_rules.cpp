@@ -14,7 +14,7 @@ std::vector<initial_member> bootstrapper::participants() const {
     if (known == contacts_.end() || (forced_ && !is_responsive(known->second)))
       continue;
     if (known->second.status.cluster)
-      return {}; // There is a cluster already, and this node registers there.
+      return {}; // A cluster already exists, so this node registers with it.
     if (config_mismatch(known->second).code == errc::none)
       out.push_back(known->second.status.self);
   }
@@ -159,7 +159,7 @@ error bootstrapper::wait_reason() const {
       "that list, or in an empty directory.");
   for (const auto& [name, other] : contacts_)
     if (is_listed(name) && other.status.cluster)
-      return {}; // This node registers there.
+      return {}; // This node registers with the existing cluster.
   for (const auto& [name, other] : contacts_)
     if (!other.status.cluster)
       if (auto reason = config_mismatch(other); reason.code != errc::none)

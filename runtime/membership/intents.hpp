@@ -15,7 +15,8 @@ proposal to_proposal(const reconfigure_request& request, const nodes_config& con
 
 /// The controller's decision on an intent.
 struct intent_decision {
-  bool deferred = false; ///< A new leader can't evaluate the intent yet; see `unheard`.
+  bool deferred = false;                  ///< A new leader can't evaluate the intent yet; see
+                                          ///< `uncontacted_replicas`.
   std::optional<reconfigure_reply> reply; ///< If set, the reply to send; nothing is proposed.
   delta change; ///< The change to propose, unless `deferred` or `reply` is set.
 };

@@ -1,8 +1,8 @@
 // Rules for when automation may promote an in-memory node to voter.
 //
 // An in-memory voter loses its log and its identity with each restart. If such nodes collect the
-// votes of durable ones, a routine deployment loses the quorum for good. An operator may still name
-// an in-memory node explicitly.
+// votes of durable ones, a routine deployment loses the quorum permanently. An operator may still
+// name an in-memory node explicitly.
 //
 // Thread safety: pure functions.
 #pragma once

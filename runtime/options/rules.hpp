@@ -22,7 +22,7 @@ enum class text_form : std::uint8_t {
   listen,         ///< A listen address; may use a wildcard host or port.
   reachable,      ///< An address with a specific host, or empty.
   seed,           ///< An address with a specific host and port.
-  listen_or_off,  ///< As `listen`, or `off`.
+  listen_or_off,  ///< Like `listen`, but also accepts `off`.
   log_format,     ///< `text` or `json`.
   initial_node,   ///< `name=host:port`.
   policy_setting, ///< A policy setting, such as `target_members=5`.

@@ -1,7 +1,7 @@
 // The leader's view of one peer's log, and flow control for that peer (thesis, 10.2.1; `Progress`
 // in etcd).
 //
-//             accepted                     window full: waits for answers
+//             accepted                     window full: waits for replies
 //   probe ───────────────► replicate ◄──┐
 //     ▲ ▲                     │  │      │ accepted, from where the log is still kept
 //     │ └── rejected, ────────┘  │      │

@@ -22,7 +22,7 @@ struct peer_check {
 /// The OpenSSL callback that verifies a peer's chain. `local` points to the local `identity`.
 int verify_peer(X509_STORE_CTX* chain, void* local);
 
-/// As `verify_peer`, for `protocols::external_ca`.
+/// Like `verify_peer`, for `protocols::external_ca`.
 int verify_external_client(X509_STORE_CTX* chain, void*);
 
 /// Verifies the local certificate for both client and server use at `now_s`. Returns the earliest

@@ -46,7 +46,7 @@ public:
   void close(port_id port);
 
   std::size_t reserved(port_id port) const;
-  /// As `port_places::take_shared`.
+  /// See `port_places::take_shared`.
   bool take_shared(port_id port, std::size_t count);
   surplus_connections surplus(port_id port) const;
 

@@ -1,6 +1,6 @@
 // Forwards requests for callers that can't reach the serving node directly:
 //
-//   caller == forward_request ==> node == forwarded_request ==> the node that answers
+//   caller == forward_request ==> node == forwarded_request ==> target node
 //
 // The forwarding node attaches the caller's identity from its connection. The serving node
 // authorizes the request by that role, and never forwards it again.

@@ -1,12 +1,12 @@
 // The state machine of one connection, without I/O. Converts between bytes and messages, and
 // handles the handshake, heartbeats and closing.
 //
-//   link one{options, now_ms};
-//   one.received(bytes, now_ms);        // what the socket has read
-//   for (auto& x : one.take_messages())
-//     …                                 // only what that peer may say
-//   auto refusal = one.send(node_mail{…});
-//   socket.write(one.take_output());    // and, once that is on its way, one.written(size)
+//   link peer{options, now_ms};
+//   peer.received(bytes, now_ms);       // input from the socket
+//   for (auto& message : peer.take_messages())
+//     ...                               // only messages that the peer is allowed to send
+//   auto refusal = peer.send(node_mail{...});
+//   socket.write(peer.take_output());   // call peer.written(size) once the bytes are sent
 //
 // The owner supplies bytes and time; the link uses no sockets, threads or clocks.
 //

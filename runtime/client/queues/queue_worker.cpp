@@ -245,7 +245,7 @@ void queue_worker::on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t
   if (reply.lists_claims)
     compare_claims(poll, reply.claims);
   for (auto& job : reply.jobs)
-    if (job.claim.token > received_) // Else another reply has delivered the job.
+    if (job.claim.token > received_) // Otherwise another reply has delivered the job.
       start(std::move(job), now_ms);
   received_ = std::max(received_, reply.received);
   if (reply.jobs.size() > 1 && reply.jobs.size() >= poll.free_slots) // The queue has a backlog.

@@ -213,8 +213,8 @@ std::optional<request> shard_coordinator::next_request(std::uint64_t now_ms) {
   return request{kv::change{std::move(write).take()}, never};
 }
 
-/// A draining process releases its shards by itself. An evicted or unreachable process has to be
-/// told.
+/// A draining process releases its shards by itself. An evicted or unreachable process must be
+/// instructed to release them.
 std::vector<shard_change> shard_coordinator::coordinator_changes(const plan_input& input,
                                                                  std::uint64_t now_ms) {
   auto out = plan_shards(input, may_rebalance(now_ms));

@@ -71,7 +71,7 @@ struct origin {
   }
 };
 
-/// A call as its user makes it.
+/// A shard call as submitted by the user.
 struct call_to_shard {
   std::uint32_t number = 0;
   std::string key;

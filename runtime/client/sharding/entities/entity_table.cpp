@@ -15,7 +15,8 @@ constexpr std::uint32_t failed_activations_max = 3;
 constexpr std::uint64_t reservation_ms = 1'000;
 /// Finished calls don't wake the table, so their memory is collected at this interval.
 constexpr std::uint64_t collect_interval_ms = 1'000;
-/// Bounds the work of one step when most entities are busy, and says when the search continues.
+/// Bounds the work of one eviction step when most entities are busy, and sets when the search
+/// continues.
 constexpr std::size_t eviction_skips_max = 256;
 constexpr std::uint64_t eviction_retry_ms = 20;
 
