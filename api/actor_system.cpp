@@ -32,7 +32,7 @@ std::shared_ptr<caf::actor_system> make_actor_system() {
     caf::actor_system_config config;
     std::optional<caf::actor_system> system;
   };
-  constexpr unsigned workers_min = 4; // As CAF's own default.
+  constexpr unsigned workers_min = 4; // The same as CAF's default.
   const auto made = std::make_shared<configured_system>();
   actors::set_scheduler(made->config, actors::scheduling::threads,
                         std::max(workers_min, std::thread::hardware_concurrency()),

@@ -29,7 +29,7 @@ std::function<void(notice)> notice_reporter_for(const node_options& options,
 
 namespace {
 
-/// If a failing disk delays the exit for longer, callers aren't told the cause.
+/// If a failing disk delays the exit for longer, callers don't learn the cause.
 constexpr std::chrono::seconds exit_wait_max{5};
 
 } // namespace

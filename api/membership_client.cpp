@@ -1,4 +1,4 @@
-// The public membership client: intents in, the controller's answers out.
+// The public membership client: sends intents to the controller and returns its replies.
 #include "quorate/membership_client.hpp"
 
 #include "api/facade.hpp"
@@ -15,7 +15,7 @@ namespace quorate {
 
 namespace {
 
-/// Submits one call; the future gets what `convert` makes of its answer.
+/// Submits one request. The future receives the reply, converted by `convert`.
 template <class T, class Convert>
 std::future<result<T>> call_async(api::client_handle& to, client_side::client_request what,
                                   Convert convert) {
@@ -34,7 +34,7 @@ std::future<result<T>> call_async(api::client_handle& to, client_side::client_re
   return future;
 }
 
-/// The same, and waits for it.
+/// Submits one request and waits for the converted reply.
 template <class T, class Convert>
 result<T> call_and_wait(api::client_handle& to, client_side::client_request what, Convert convert) {
   if (auto may = api::check_may_block(); !may)
@@ -61,7 +61,7 @@ result<nodes_view> to_view(client_side::client_reply from) {
   return std::move(reply->nodes);
 }
 
-/// The part of a reply of this kind that a user wants.
+/// Extracts the part of a reply that is returned to the user.
 template <class Reply, class T>
 result<T> to_answer(client_side::client_reply from, T Reply::*part) {
   auto* boxed = std::get_if<base::boxed<ops::question_reply>>(&from);
@@ -93,8 +93,8 @@ result<nodes_view> nodes_of(api::client_handle& to) {
   return query_nodes(to).get();
 }
 
-/// Queries that only builds from feature level 3 on know. The node that was asked may be older than
-/// its leader, so the leader is found by a query that all know.
+/// Sends a query that needs feature level 3. The contacted node may be older than its leader, so
+/// the leader is first located with a query that every build supports.
 template <class Reply, class T>
 result<T> query_new(api::client_handle& to, const ops::question& what, T Reply::*part) {
   auto answer = query(to, what, part);
@@ -272,7 +272,7 @@ result<nodes_page> membership_client::find_nodes(const nodes_filter& wanted) {
   return membership::page_of(std::move(*whole), wanted);
 }
 
-/// The leader answers at once, so the members are given their time here.
+/// The leader replies immediately, so the client has to wait for the members itself.
 result<health_report> membership_client::check_health(std::chrono::milliseconds at_most) {
   using std::chrono::steady_clock;
   const auto until = steady_clock::now() + clamp_timeout(at_most);
@@ -287,7 +287,7 @@ result<health_report> membership_client::check_health(std::chrono::milliseconds 
     if (!next && next.error().code != errc::deadline_exceeded)
       return next;
     if (!next)
-      break; // The time of all calls is over: what was heard so far is the answer.
+      break; // The overall deadline has passed: use the replies received so far.
     newest = std::move(next);
   }
   return newest;

@@ -75,7 +75,7 @@ void report_callback_failure(const std::string& description) noexcept {
   try {
     std::cerr << "quorate: a callback has " + single_line(description) + '\n';
   } catch (const std::exception&) {
-    return; // There is nowhere else to report it.
+    return; // The error can't be reported anywhere else.
   }
 }
 

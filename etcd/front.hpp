@@ -1,9 +1,9 @@
 // Serves etcd's v3 API for a quorate node, over gRPC and as JSON over HTTP.
 //
 //   auto node = quorate::node::start(options);
-//   quorate::etcd::front_options at;
-//   at.listen = "127.0.0.1:2379";
-//   auto front = quorate::etcd::front::start(*node, at);
+//   quorate::etcd::front_options etcd_options;
+//   etcd_options.listen = "127.0.0.1:2379";
+//   auto front = quorate::etcd::front::start(*node, etcd_options);
 //
 //   $ etcdctl put greeting hello
 #pragma once
@@ -64,7 +64,7 @@ struct front_options {
   bool metrics_without_auth = false;
   /// Further listen addresses, as `http://host:port` or, with `tls`, `https://host:port`.
   std::vector<std::string> extra_urls{};
-  /// As `extra_urls`, but these serve only the health checks, the version and the metrics.
+  /// Like `extra_urls`, but these serve only the health checks, the version and the metrics.
   std::vector<std::string> metrics_urls{};
   /// The scheme of the advertised URL, `http` or `https`. Empty: that of `listen`.
   std::string advertise_scheme{};

@@ -1,8 +1,8 @@
 // The valid range of each enumeration. Decoders reject other values, so no switch ever sees an
 // unknown enumerator.
 //
-// Every enumeration that is decoded has a specialization beside its definition; those of the public
-// headers have theirs in runtime/base/enums.hpp.
+// Every decoded enumeration has a specialization next to its definition. The specializations for
+// public enumerations are in runtime/base/enums.hpp.
 #pragma once
 
 namespace quorate::base {

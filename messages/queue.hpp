@@ -83,7 +83,7 @@ struct poll_reply {
   /// claims up to the request's `received`.
   bool lists_claims = false;
   std::vector<job_claim> claims;
-  std::string problem; ///< As in `queue_summary`.
+  std::string problem; ///< See `queue_summary::problem`.
 };
 
 /// Asks for one page of the queues that the caller may read, in the order of their names.

@@ -156,7 +156,7 @@ struct txn_read_reply {
 
 struct lease_state {
   lease_id lease{};
-  std::uint64_t ttl_ms = 0;       ///< As granted; zero: there is no such lease.
+  std::uint64_t ttl_ms = 0;       ///< The granted TTL, or zero if the lease doesn't exist.
   std::uint64_t remaining_ms = 0; ///< Time until expiry, by the leader's clock.
   std::vector<std::string> keys;
 };

@@ -60,7 +60,7 @@ protected:
   bool has_socket() const noexcept {
     return socket_ != nullptr;
   }
-  /// Null: there is no connection.
+  /// Returns null if there is no connection.
   wire::link* link() noexcept {
     return link_ ? &*link_ : nullptr;
   }

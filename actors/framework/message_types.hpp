@@ -3,7 +3,7 @@
 //
 // CAF 1.x needs an id for each type, and a block of consecutive ids for each header:
 //
-//   QUORATE_MESSAGES_AFTER(fruits, vegetables) // The numbers begin behind those of `fruits`.
+//   QUORATE_MESSAGES_AFTER(fruits, vegetables) // The type ids follow those of `fruits`.
 //   QUORATE_MESSAGE(vegetables, quorate::carrot)
 //   QUORATE_MESSAGES_END(vegetables)
 //

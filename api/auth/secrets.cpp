@@ -15,7 +15,7 @@ namespace quorate {
 
 namespace {
 
-constexpr std::size_t password_bytes_max = 72; ///< bcrypt ignores what follows.
+constexpr std::size_t password_bytes_max = 72; ///< bcrypt ignores further bytes.
 constexpr std::size_t bcrypt_hash_bytes = 60;
 constexpr unsigned long bcrypt_cost = 10; ///< The same as etcd's.
 

@@ -26,7 +26,7 @@ struct thread_and_queue {
 /// Tracks all running callbacks and waits, to detect the deadlock when two callbacks destroy each
 /// other's objects. Never destroyed, because static objects have callbacks too.
 struct callback_registry {
-  std::mutex mutex; ///< Guards what follows.
+  std::mutex mutex; ///< Guards the members below.
   std::condition_variable returned;
   std::vector<thread_and_queue> running;
   std::vector<thread_and_queue> awaited;

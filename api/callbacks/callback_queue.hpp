@@ -54,7 +54,7 @@ private:
   void run_final_callback(const std::function<void()>& last);
 
   const std::shared_ptr<user_threads> threads_;
-  std::mutex mutex_; ///< Guards what follows.
+  std::mutex mutex_; ///< Guards the members below.
   std::vector<std::function<void()>> waiting_;
   bool is_running_ = false;
 

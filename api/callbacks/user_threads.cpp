@@ -46,7 +46,7 @@ void thread_pool::wake_and_unlock(std::unique_lock<std::mutex>& lock) {
       start_worker(lock);
   }
   const bool wakes = !waiting_.empty() && !std::exchange(is_waking_, true);
-  lock.unlock(); // Else the woken thread would wait for the lock.
+  lock.unlock(); // Otherwise the woken thread would block on the lock.
   if (wakes)
     call_added_.notify_one();
 }
@@ -153,7 +153,7 @@ void thread_pool::worker_loop() {
       waiting_.pop_front();
       wake_and_unlock(lock);
       call();
-    } // Destroys what the call held before the lock is taken again.
+    } // Destroys the callback's captures before the lock is taken again.
     lock.lock();
     ++idle_workers_;
     ++completed_tasks_;

@@ -58,7 +58,7 @@ private:
 
   const bool is_persistent_;
   const std::size_t eager_threads_;
-  std::mutex mutex_; ///< Guards what follows.
+  std::mutex mutex_; ///< Guards the members below.
   std::condition_variable call_added_;
   std::condition_variable idle_;
   std::deque<std::function<void()>> waiting_;

@@ -109,7 +109,7 @@ private:
   const on_leader_change callback_;
   const std::shared_ptr<api::callback_queue> callbacks_;
   std::optional<watched_map> candidates_;
-  std::mutex mutex_; ///< Guards what follows.
+  std::mutex mutex_; ///< Guards the members below.
   bool is_leader_known_ = false;
   std::optional<elected> leader_;
   bool changed_ = false; ///< The user doesn't know the newest leader yet.

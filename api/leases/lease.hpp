@@ -45,7 +45,7 @@ private:
   const on_lease_lost on_lost_;
   const std::shared_ptr<api::callback_queue> callbacks_;
 
-  mutable std::mutex mutex_; ///< Guards what follows.
+  mutable std::mutex mutex_; ///< Guards the members below.
   lease_id id_{};
   actors::lease_validity validity_;
   bool is_invalid_ = false; ///< The lease was lost, or revoked by its user.

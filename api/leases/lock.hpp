@@ -79,7 +79,7 @@ private:
   bool is_try_lock_ = false;
   std::atomic<bool> is_occupied_{false};
 
-  mutable std::mutex mutex_; ///< Guards what follows.
+  mutable std::mutex mutex_; ///< Guards the members below.
   bool is_closed_ = false;
   bool is_detached_ = false;
   resources resources_;

@@ -9,7 +9,7 @@
 
 namespace quorate::api {
 
-/// An error if the process's soft limit is too low for these options; `none`: it is high enough.
+/// Returns an error if the process's soft limit on open files is too low for these options.
 error check_file_limit(const node_options& options);
 
 /// Reports a too low open-file limit, at most once per process.

@@ -113,7 +113,7 @@ public:
 private:
   const settings options_;
   const std::shared_ptr<call_host> calls_;
-  std::mutex mutex_; ///< Guards what follows.
+  std::mutex mutex_; ///< Guards the members below.
   std::function<caf::actor()> start_;
   caf::actor actor_;
   mutable std::mutex counts_mutex_; ///< Guards the counts.

@@ -57,9 +57,9 @@ private:
   const std::shared_ptr<api::callback_queue> callbacks_;
   bool wants_interruptions_ = false; ///< Set before the first event.
 
-  mutable std::mutex mutex_; ///< Guards what follows.
+  mutable std::mutex mutex_; ///< Guards the members below.
   std::condition_variable changed_;
-  std::function<void(result<revision>)> on_started_; ///< Empty once it was called.
+  std::function<void(result<revision>)> on_started_; ///< Reset after the call.
   revision start_revision_{};
   bool is_cancelled_ = false;
   error failure_;

@@ -196,7 +196,7 @@ outcome roster::promote(std::uint64_t member) {
                    + row->record.name + '`');
   bool raises_target = false;
   if (row->role == node_role::voter) {
-    if (!as_learner) // Else an older leader or `quorate node replace` has promoted it.
+    if (!as_learner) // Otherwise an older leader or `quorate node replace` has promoted it.
       return refused(texts::not_a_learner);
   } else if (row->role != node_role::learner) {
     return refused(

@@ -14,7 +14,7 @@ enum class proof : std::uint8_t {
   certificate = 4, ///< The name in a client certificate that a node has verified.
   password = 5,    ///< A password or a simple token; valid until the password changes.
   jwt = 6,         ///< A JWT; valid until any user or role changes.
-  connection = 7,  ///< As `certificate`, on a connection to quorate's own port.
+  connection = 7,  ///< Like `certificate`, on a connection to quorate's own port.
 };
 
 /// The user on whose behalf a request is made.

@@ -138,7 +138,7 @@ struct claim_options {
   std::string worker{};                                     ///< A name for listings.
   std::chrono::milliseconds ttl = std::chrono::seconds{30}; ///< The claim's lease TTL.
   std::chrono::milliseconds wait{};                         ///< How long to wait for a ready job.
-  std::uint32_t crashes_max = 5;                            ///< As in `work_options`.
+  std::uint32_t crashes_max = 5;                            ///< See `work_options::crashes_max`.
   std::function<bool()> keep_waiting{}; ///< Polled about once a second; false stops waiting.
 };
 

@@ -84,11 +84,11 @@ public:
   /// Errors: `invalid_argument` if a name is empty or longer than 255 bytes; `tls_unusable`, with
   /// the file and the cause.
   static result<secure_server> open(const tls_options& files, std::vector<std::string> protocols);
-  /// As `open`, for a server whose users may log in with passwords: a peer without a certificate is
-  /// accepted as an anonymous client.
+  /// Like `open`, for a server whose users may log in with passwords: a peer without a certificate
+  /// is accepted as an anonymous client.
   static result<secure_server> open_to_all(const tls_options& files,
                                            std::vector<std::string> protocols);
-  /// As `open`, for certificates of any CA, which need no quorate identity. TLS 1.2 is accepted,
+  /// Like `open`, for certificates of any CA, which need no quorate identity. TLS 1.2 is accepted,
   /// too. A peer has the role `client`, no cluster name, and its certificate's common name as its
   /// name. With `certificate_optional`, a peer without a certificate has an empty name, and
   /// `files.ca_file` may be empty: then no client is asked for a certificate.

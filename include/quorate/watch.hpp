@@ -71,7 +71,7 @@ public:
   /// Blocks until the next update. Errors: `compacted`, `shutting_down`, and `invalid_argument` if
   /// the watch delivers to a callback.
   result<watch_update> next();
-  /// As `next()`, but returns `nullopt` after `timeout`.
+  /// Like `next()`, but returns `nullopt` after `timeout`.
   result<std::optional<watch_update>> next(std::chrono::milliseconds timeout);
   /// For event loops: calls `on_updates` once with all pending updates, as soon as there is one. It
   /// runs like a client's callback, but not if the watch is destroyed first. Only one such call may

@@ -31,7 +31,7 @@ int exec_child(char* const* args, char* const* environment, const command_stream
       return errno;
   if (streams.new_process_group)
     static_cast<void>(setpgid(0, 0));
-  for (const auto each : {SIGPIPE, SIGTERM}) // SIGTERM is how the command is told to stop.
+  for (const auto each : {SIGPIPE, SIGTERM}) // The command is stopped with SIGTERM.
     static_cast<void>(std::signal(each, SIG_DFL));
   sigset_t none;
   sigemptyset(&none);
