@@ -26,9 +26,9 @@ public:
     return first;
   }
 #else
-  void on_cleanup(const caf::error& why) override {
-    Base::on_cleanup(why); // Calls `on_exit`.
-    notify_exit(why);
+  void on_cleanup(const caf::error& reason) override {
+    Base::on_cleanup(reason); // Calls `on_exit`.
+    notify_exit(reason);
   }
 
   template <class Handle, class Message>
@@ -42,8 +42,8 @@ public:
   }
 
   template <class Handle, class Message>
-  auto request(const Handle& to, caf::timespan at_most, Message&& message) {
-    return this->mail(std::forward<Message>(message)).request(to, at_most);
+  auto request(const Handle& to, caf::timespan timeout, Message&& message) {
+    return this->mail(std::forward<Message>(message)).request(to, timeout);
   }
 
   // A behavior can have a handler for `caf::message` instead, but each behavior would need it.

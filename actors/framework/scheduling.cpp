@@ -70,9 +70,9 @@ bool has_manual_multiplexer(caf::actor_system& system) {
 
 #else
 
-void set_scheduler(caf::actor_system_config& config, scheduling how, std::size_t threads,
+void set_scheduler(caf::actor_system_config& config, scheduling mode, std::size_t threads,
                    void (*started)()) {
-  config.set("caf.scheduler.policy", how == scheduling::manual ? "testing" : "sharing");
+  config.set("caf.scheduler.policy", mode == scheduling::manual ? "testing" : "sharing");
   config.set("caf.scheduler.max-threads", threads);
   if (started != nullptr)
     config.add_thread_hook<thread_listener>(started);
