@@ -1,5 +1,7 @@
 #include "service/application_options.hpp"
 
+#include "service/arguments.hpp"
+
 #include <algorithm>
 #include <cctype>
 #include <cstddef>
@@ -14,11 +16,6 @@ namespace quorate::service {
 namespace {
 
 constexpr std::size_t help_column = 30;
-
-struct given_value {
-  std::string name; ///< Without dashes.
-  std::optional<std::string> value;
-};
 
 std::string variable_of(const std::string& option) {
   std::string out = "QUORATE_";
@@ -49,34 +46,13 @@ error unknown_option(const std::string& name,
                       + (nearest.empty() ? "." : "; did you mean '--" + nearest + "'?"));
 }
 
-/// Parses the forms `--name value`, `--name=value` and `--flag`.
-result<std::vector<given_value>> parse_args(const std::vector<std::string>& args) {
-  std::vector<given_value> out;
-  for (std::size_t i = 0; i < args.size(); ++i) {
-    const auto& arg = args[i];
-    const auto dashes = std::min(arg.find_first_not_of('-'), arg.size());
-    if (dashes == 0 || dashes > 2 || dashes == arg.size())
-      return make_error(errc::invalid_argument,
-                        "'" + arg
-                          + "' isn't an option; a value must follow the name of its option.");
-    const auto equals = arg.find('=');
-    given_value next{arg.substr(dashes, equals == std::string::npos ? equals : equals - dashes),
-                     std::nullopt};
-    const auto known = find_option(next.name);
-    const bool is_flag = next.name == "help" || (known && known->kind == option_kind::flag);
-    if (equals != std::string::npos)
-      next.value = arg.substr(equals + 1);
-    else if (!is_flag && i + 1 == args.size())
-      return make_error(errc::invalid_argument, "'" + arg + "' needs a value.");
-    else
-      next.value = is_flag ? "true" : args[++i];
-    out.push_back(std::move(next));
-  }
-  return out;
+bool needs_value(const std::string& name) {
+  const auto known = find_option(name);
+  return name != "help" && !(known && known->kind == option_kind::flag);
 }
 
 template <class Options>
-result<Options> read_list(const std::vector<given_value>& given, const std::string& text,
+result<Options> read_list(const std::vector<parsed_argument>& given, const std::string& text,
                           const std::string& file, Options presets,
                           const environment_lookup& lookup) {
   option_list<Options> list{std::move(presets)};
@@ -84,7 +60,7 @@ result<Options> read_list(const std::vector<given_value>& given, const std::stri
     std::vector<std::string> values;
     for (const auto& each : given)
       if (each.name == known.name || (!known.alias.empty() && each.name == known.alias))
-        values.push_back(*each.value);
+        values.push_back(each.value.value_or("true"));
     if (values.empty())
       continue;
     if (auto set = list.set_from_command_line(known.name, values); !set)
@@ -136,19 +112,23 @@ result<application_settings> read_application_options(
   const std::vector<std::string>& args, const std::vector<application_option>& custom_options,
   const environment_lookup& lookup) {
   application_settings out;
-  const auto given = parse_args(args);
-  if (!given)
-    return given.error();
+  const auto given = split_arguments(args, needs_value);
   std::string file = lookup("QUORATE_CONFIG").value_or("");
   std::map<std::string, std::string> on_line;
-  for (const auto& option : *given) {
+  for (const auto& option : given) {
+    if (option.name.empty())
+      return make_error(errc::invalid_argument,
+                        "'" + option.text
+                          + "' isn't an option; a value must follow the name of its option.");
+    if (option.is_value_missing)
+      return make_error(errc::invalid_argument, "'" + option.text + "' needs a value.");
     if (option.name == "help")
       out.shows_help = true;
     else if (option.name == "config")
       file = *option.value;
     else if (std::any_of(custom_options.begin(), custom_options.end(),
                          [&](const auto& x) { return x.name == option.name; }))
-      on_line[option.name] = *option.value;
+      on_line[option.name] = option.value.value_or("true");
     else if (!find_option(option.name))
       return unknown_option(option.name, custom_options);
   }
@@ -174,10 +154,10 @@ result<application_settings> read_application_options(
       return make_error(errc::invalid_argument,
                         "--" + option.name + " is required: " + option.help);
   }
-  auto node = read_list<node_options>(*given, text, file, {}, lookup);
+  auto node = read_list<node_options>(given, text, file, {}, lookup);
   if (!node)
     return node.error();
-  auto process = read_list<process_options>(*given, text, file, presets_beside(*node), lookup);
+  auto process = read_list<process_options>(given, text, file, presets_beside(*node), lookup);
   if (!process)
     return process.error();
   if (process->etcd != "off")

@@ -1,10 +1,10 @@
 #include "quorate/certificates.hpp"
+#include "quorate/node_options_description.hpp"
 #include "apps/quorate/cert_text.hpp"
 #include "apps/quorate/demo/demo.hpp"
 #include "apps/quorate/local_commands.hpp"
 #include "apps/quorate/private_files.hpp"
 
-#include <boost/program_options.hpp>
 #include <sys/stat.h>
 
 #include <array>
@@ -272,30 +272,22 @@ int run(const cert_settings& settings, const kind& chosen) {
 int cert_command(int argc, const char* const* argv) {
   cert_settings settings;
   const auto shown = options_into(settings);
-  po::variables_map given;
-  try {
-    namespace style = po::command_line_style;
-    po::options_description all;
-    all.add(shown).add(hidden_into(settings));
-    po::positional_options_description words;
-    words.add("what", 1).add("operand", 1);
-    const int strict = style::unix_style & ~style::allow_guessing; // As in `quorate demo`.
-    po::store(
-      po::command_line_parser(argc, argv).options(all).positional(words).style(strict).run(),
-      given);
-    if (given.count("help") != 0) {
-      print_cert_help(shown);
-      return exit_ok;
-    }
-    po::notify(given);
-  } catch (const po::error& wrong) {
-    return report_usage_error("cert", std::string{wrong.what()} + '.');
+  po::options_description all;
+  all.add(shown).add(hidden_into(settings));
+  po::positional_options_description operands;
+  operands.add("what", 1).add("operand", 1);
+  const auto given = parse_command_line({argv + 1, argv + argc}, all, operands);
+  if (!given)
+    return report_usage_error("cert", given.error().message);
+  if (given->count("help") != 0) {
+    print_cert_help(shown);
+    return exit_ok;
   }
   const kind* chosen = nullptr;
   for (const auto& each : kinds())
     if (each.word == settings.what)
       chosen = &each;
-  if (const auto no = objection(settings, given, chosen))
+  if (const auto no = objection(settings, *given, chosen))
     return report_usage_error("cert", *no);
   return run(settings, *chosen);
 }

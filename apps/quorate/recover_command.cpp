@@ -1,9 +1,8 @@
+#include "quorate/node_options_description.hpp"
 #include "quorate/recover.hpp"
 #include "apps/quorate/demo/demo.hpp"
 #include "apps/quorate/local_commands.hpp"
 #include "apps/quorate/recover_text.hpp"
-
-#include <boost/program_options.hpp>
 
 #include <iostream>
 #include <optional>
@@ -135,25 +134,17 @@ int recover_command(int argc, const char* const* argv) {
   hidden.add_options()("word", po::value<std::vector<std::string>>());
   po::options_description all;
   all.add(shown).add(hidden);
-  po::variables_map given;
-  try {
-    namespace style = po::command_line_style;
-    const int strict = style::unix_style & ~style::allow_guessing;
-    po::positional_options_description words;
-    words.add("word", -1);
-    po::store(
-      po::command_line_parser(argc, argv).options(all).positional(words).style(strict).run(),
-      given);
-    if (given.count("help") != 0) {
-      print_recover_help(shown);
-      return exit_ok;
-    }
-    po::notify(given);
-  } catch (const po::error& wrong) {
-    return report_usage_error("recover", std::string{wrong.what()} + '.');
+  po::positional_options_description operands;
+  operands.add("word", -1);
+  const auto given = parse_command_line({argv + 1, argv + argc}, all, operands);
+  if (!given)
+    return report_usage_error("recover", given.error().message);
+  if (given->count("help") != 0) {
+    print_recover_help(shown);
+    return exit_ok;
   }
-  if (given.count("word") != 0) {
-    const auto& words = given["word"].as<std::vector<std::string>>();
+  if (given->count("word") != 0) {
+    const auto& words = given->at("word").as<std::vector<std::string>>();
     settings.act = words.front();
     settings.directories.assign(words.begin() + 1, words.end());
   }

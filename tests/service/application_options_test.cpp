@@ -57,6 +57,17 @@ TEST_F(application_options, prefer_arguments_to_variables_to_files) {
   EXPECT_EQ(read({"--web", "line"})->custom.at("web"), "line");
 }
 
+TEST_F(application_options, accept_single_dashes_and_values_that_look_like_options) {
+  const auto settings = read({"-name", "n1", "--web", "--", "-team-name=a=b", "--insecure=false"});
+  ASSERT_TRUE(settings) << to_string(settings.error());
+  EXPECT_EQ(settings->node.name, "n1");
+  EXPECT_EQ(settings->custom.at("web"), "--");
+  EXPECT_EQ(settings->custom.at("team-name"), "a=b");
+  EXPECT_FALSE(settings->node.insecure);
+  for (const auto* invalid : {"", "-", "--", "--=x", "---insecure"})
+    EXPECT_FALSE(read({"--name", "n1", invalid})) << invalid;
+}
+
 TEST_F(application_options, report_invalid_arguments) {
   EXPECT_EQ(failure({"--nmae", "n1"}), "There is no option '--nmae'; did you mean '--name'?");
   EXPECT_EQ(failure({"--wbe", "x"}), "There is no option '--wbe'; did you mean '--web'?");

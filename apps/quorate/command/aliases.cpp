@@ -56,17 +56,16 @@ std::string path_in_group(const verb_table& table, const std::string& group,
 std::size_t count_leading_options(const verb_table& table, const argument_list& arguments) {
   const auto client = std::find_if(table.begin(), table.end(),
                                    [](const verb& x) { return x.path == "status"; });
+  if (client == table.end())
+    return 0;
   std::size_t count = 0;
-  while (client != table.end() && count < arguments.size()
-         && arguments[count].compare(0, 2, "--") == 0) {
-    const auto& typed = arguments[count];
-    const auto equals = typed.find('=');
-    const auto* found = find_option(*client, typed.substr(0, equals).substr(2));
-    if (found == nullptr || !found->shared)
+  for (const auto& argument : split_arguments_for(*client, arguments)) {
+    const auto* found = find_option(*client, argument.name);
+    if (argument.dashes != 2 || found == nullptr || !found->shared)
       break;
-    count += equals == std::string::npos && !found->value.empty() ? 2 : 1;
+    count += argument.has_separate_value ? 2 : 1;
   }
-  return std::min(count, arguments.size());
+  return count;
 }
 
 argument_list split_path(const std::string& path) {
@@ -94,6 +93,14 @@ const option* find_option(const verb& subcommand, const std::string& name) {
     if (each.alias == name)
       return named(each.canonical);
   return nullptr;
+}
+
+std::vector<service::parsed_argument> split_arguments_for(const verb& subcommand,
+                                                          const argument_list& arguments) {
+  return service::split_arguments(arguments, [&subcommand](const std::string& name) {
+    const auto* found = find_option(subcommand, name);
+    return found != nullptr && !found->value.empty() && !found->value_optional;
+  });
 }
 
 canonical_command resolve_aliases(const verb_table& table, argument_list arguments) {

@@ -1,6 +1,7 @@
 // Accepts the spellings that users of etcdctl and kubectl type by habit. Pure.
 #pragma once
 
+#include "service/arguments.hpp"
 #include "apps/quorate/command/verb.hpp"
 
 #include <string>
@@ -20,5 +21,9 @@ canonical_command resolve_aliases(const verb_table& table, std::vector<std::stri
 
 /// Returns the option of `subcommand` with this name or alias, or null. `name` has no dashes.
 const option* find_option(const verb& subcommand, const std::string& name);
+
+/// Splits `arguments` into operands and options, using the option definitions of `subcommand`.
+std::vector<service::parsed_argument> split_arguments_for(
+  const verb& subcommand, const std::vector<std::string>& arguments);
 
 } // namespace quorate::app

@@ -1,6 +1,7 @@
 #include "apps/quorate/command/parser.hpp"
 
 #include "quorate/option_list.hpp"
+#include "service/arguments.hpp"
 #include "apps/quorate/command/aliases.hpp"
 #include "apps/quorate/command/words.hpp"
 
@@ -84,14 +85,12 @@ result<invocation> find_verb(const verb_table& table, const words_list& words, s
   return find_in_group(table, words, used);
 }
 
-/// Reads one option at `words[at]`; moves `at` to the last word that it took.
-result<void> read_option(invocation& into, const words_list& words, std::size_t& at) {
-  const auto& typed = words[at];
-  if (typed.compare(0, 2, "--") != 0)
-    return misuse("unknown option '" + printable(typed)
+/// Validates one option, and adds it to the invocation.
+result<void> read_option(invocation& into, const service::parsed_argument& argument) {
+  if (argument.dashes != 2)
+    return misuse("unknown option '" + printable(argument.text)
                   + "'. Put '--' before an argument that starts with '-'.");
-  const auto equals = typed.find('=');
-  const auto name = typed.substr(2, equals == std::string::npos ? equals : equals - 2);
+  const auto& name = argument.name;
   const auto& known = into.which->options;
   const auto* found = find_option(*into.which, name);
   if (found == nullptr) {
@@ -102,19 +101,13 @@ result<void> read_option(invocation& into, const words_list& words, std::size_t&
   }
   if (!found->repeatable && into.has(found->name))
     return misuse("--" + name + " is given twice.");
-  std::string given;
-  if (equals != std::string::npos) {
-    if (found->value.empty())
-      return misuse("--" + name + " takes no value.");
-    given = typed.substr(equals + 1);
-    if (given.empty())
-      return misuse("--" + name + " needs " + found->value + " after '='.");
-  } else if (!found->value.empty() && !found->value_optional) {
-    if (at + 1 == words.size())
-      return misuse("--" + name + " needs a value: " + found->value + ".");
-    given = words[++at];
-  }
-  into.options.emplace_back(found->name, std::move(given));
+  if (argument.value && found->value.empty())
+    return misuse("--" + name + " takes no value.");
+  if (argument.value == "" && !argument.has_separate_value)
+    return misuse("--" + name + " needs " + found->value + " after '='.");
+  if (argument.is_value_missing)
+    return misuse("--" + name + " needs a value: " + found->value + ".");
+  into.options.emplace_back(found->name, argument.value.value_or(""));
   return {};
 }
 
@@ -161,18 +154,16 @@ result<invocation> parse(const verb_table& table, const std::vector<std::string>
     found->own_words = used - 1;
     return found;
   }
-  bool operands_only = false;
-  for (auto at = used; at < words.size(); ++at) {
-    const auto& typed = words[at];
-    if (operands_only || typed.size() < 2 || typed[0] != '-') {
-      found->operands.push_back(typed);
-    } else if (typed == "--") {
-      operands_only = true;
-    } else if (asks_for_help(typed)) {
+  const words_list args(words.begin() + static_cast<std::ptrdiff_t>(used), words.end());
+  for (const auto& argument : split_arguments_for(*found->which, args)) {
+    if (argument.dashes == 0) {
+      found->operands.push_back(argument.text);
+    } else if (asks_for_help(argument.text)) {
       found->help = true;
       return found;
-    } else if (auto read = read_option(*found, words, at); !read) {
-      return read.error();
+    } else if (argument.text != "--") {
+      if (auto read = read_option(*found, argument); !read)
+        return read.error();
     }
   }
   if (auto right = count_operands(*found); !right)

@@ -1,8 +1,7 @@
+#include "quorate/node_options_description.hpp"
 #include "apps/quorate/demo/demo.hpp"
 #include "apps/quorate/demo/settings.hpp"
 #include "apps/quorate/local_commands.hpp"
-
-#include <boost/program_options.hpp>
 
 #include <iostream>
 #include <string>
@@ -53,24 +52,12 @@ void print_demo_help(const po::options_description& options) {
 int demo_command(int argc, const char* const* argv) {
   demo_settings settings;
   const auto options = options_into(settings);
-  try {
-    namespace style = po::command_line_style;
-    po::variables_map given;
-    // No guessing: an abbreviation that works today would be ambiguous with tomorrow's option.
-    const int strict = style::unix_style & ~style::allow_guessing;
-    po::store(po::command_line_parser(argc, argv)
-                .options(options)
-                .positional(po::positional_options_description{})
-                .style(strict)
-                .run(),
-              given);
-    if (given.count("help") != 0) {
-      print_demo_help(options);
-      return exit_ok;
-    }
-    po::notify(given);
-  } catch (const po::error& wrong) {
-    return report_usage_error("demo", std::string{wrong.what()} + '.');
+  const auto given = parse_command_line({argv + 1, argv + argc}, options);
+  if (!given)
+    return report_usage_error("demo", given.error().message);
+  if (given->count("help") != 0) {
+    print_demo_help(options);
+    return exit_ok;
   }
   if (const auto no = objection(settings))
     return report_usage_error("demo", *no);

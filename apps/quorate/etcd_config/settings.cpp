@@ -1,5 +1,6 @@
 #include "apps/quorate/etcd_config/settings.hpp"
 
+#include "service/arguments.hpp"
 #include "apps/quorate/etcd_config/flags.hpp"
 #include "apps/quorate/etcd_variables.hpp"
 
@@ -46,24 +47,20 @@ error unknown_flag(const std::string& name) {
 
 /// Parses flags in Go's syntax: one or two dashes, and a boolean takes its value only after `=`.
 result<void> read_arguments(const std::vector<std::string>& arguments, settings& target) {
-  for (auto next = arguments.begin(); next != arguments.end(); ++next) {
-    const auto dashes = next->find_first_not_of('-');
-    if (dashes != 1 && dashes != 2)
-      return make_error(errc::invalid_argument,
-                        "Unexpected argument '" + *next + "'; write --flag=value.");
-    const auto sign = next->find('=');
-    const auto typed = next->substr(0, sign).substr(dashes);
+  const auto needs_value = [](const std::string& typed) {
     const auto name = known_flag(typed);
+    return !name.empty() && !all_flags().at(name).is_boolean;
+  };
+  for (const auto& argument : service::split_arguments(arguments, needs_value)) {
+    if (argument.name.empty())
+      return make_error(errc::invalid_argument,
+                        "Unexpected argument '" + argument.text + "'; write --flag=value.");
+    const auto name = known_flag(argument.name);
     if (name.empty())
-      return unknown_flag(typed);
-    setting given{"true", "--" + typed};
-    if (sign != std::string::npos) {
-      given.value = next->substr(sign + 1);
-    } else if (!all_flags().at(name).is_boolean) {
-      if (++next == arguments.end())
-        return make_error(errc::invalid_argument, given.origin + " needs a value.");
-      given.value = *next;
-    }
+      return unknown_flag(argument.name);
+    setting given{argument.value.value_or("true"), "--" + argument.name};
+    if (argument.is_value_missing)
+      return make_error(errc::invalid_argument, given.origin + " needs a value.");
     if (auto set = target.set(name, std::move(given)); !set)
       return set;
   }
