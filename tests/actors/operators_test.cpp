@@ -2,6 +2,7 @@
 // refusals. Real threads and real time, so these tests wait for conditions only.
 #include "quorate/quorate.hpp"
 #include "tests/actors/real_time.hpp"
+#include "tests/base/wait_until.hpp"
 
 #include <gtest/gtest.h>
 
@@ -116,9 +117,7 @@ TEST(membership_client, shows_what_was_refused) {
   ASSERT_NE(found, log->records.end());
   EXPECT_EQ(found->node, node_id{77});
   EXPECT_FALSE(found->sentence.empty());
-  const auto until = std::chrono::steady_clock::now() + patience;
-  while (told == 0 && std::chrono::steady_clock::now() < until)
-    std::this_thread::yield();
+  EXPECT_TRUE(wait_until([&] { return told != 0; }));
   EXPECT_EQ(told, 1);
   EXPECT_EQ(watched, 0) << "a subscription can be ended";
 }

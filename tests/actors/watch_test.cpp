@@ -1,6 +1,7 @@
 // The callback API of watches, for callers that can't block a thread.
 #include "quorate/local_cluster.hpp"
 #include "quorate/watched_map.hpp"
+#include "tests/base/wait_until.hpp"
 
 #include <gtest/gtest.h>
 
@@ -81,9 +82,7 @@ TEST_F(event_loop_watch, watched_map_reports_staleness_and_resumes_after_an_outa
   auto copy = watched_map::start(*client, prefix("flag/"));
   ASSERT_TRUE(copy);
   ASSERT_TRUE(cluster->kill("n1"));
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{30};
-  while (copy->is_current() && std::chrono::steady_clock::now() < until)
-    std::this_thread::sleep_for(std::chrono::milliseconds{1});
+  EXPECT_TRUE(wait_until([&] { return !copy->is_current(); }));
   EXPECT_EQ(copy->is_current().error().code, errc::unreachable);
   ASSERT_TRUE(cluster->restart("n1"));
   const auto written = client->put("flag/dark", "on");

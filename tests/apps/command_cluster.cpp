@@ -2,6 +2,7 @@
 
 #include "apps/quorate/command/command.hpp"
 #include "tests/apps/json_schema.hpp"
+#include "tests/base/wait_until.hpp"
 
 #include <gtest/gtest.h>
 
@@ -150,14 +151,10 @@ node_row command_cluster::row(const std::string& name) {
 }
 
 bool command_cluster::wait_for(const std::string& name, node_state state, node_role role) {
-  const auto until = std::chrono::steady_clock::now() + patience;
-  while (std::chrono::steady_clock::now() < until) {
+  return wait_until([&] {
     const auto found = row(name);
-    if (found.record.id && found.record.state == state && found.role == role)
-      return true;
-    std::this_thread::sleep_for(std::chrono::milliseconds{20});
-  }
-  return false;
+    return found.record.id && found.record.state == state && found.role == role;
+  });
 }
 
 std::string command_cluster::leader() {

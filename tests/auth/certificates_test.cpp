@@ -73,12 +73,12 @@ TEST_F(a_client_with_a_certificate, can_call_shards_only_with_read_permission) {
   EXPECT_EQ(carts.call("k", "").value(), "for billing");
   EXPECT_EQ(shards::join(outside.client(), "others", {}).error().code, errc::not_authorised);
   ASSERT_TRUE(access.revoke_role("billing", "billing"));
-  EXPECT_TRUE(eventually([&] {
+  EXPECT_TRUE(wait_until([&] {
     const auto answer = carts.call("k", ""); // The shard's owner may not know of the change yet.
     return !answer && answer.error().code == errc::not_authorised;
   }));
   ASSERT_TRUE(access.grant_role("billing", "billing"));
-  EXPECT_TRUE(eventually([&] { return static_cast<bool>(carts.call("k", "")); }));
+  EXPECT_TRUE(wait_until([&] { return static_cast<bool>(carts.call("k", "")); }));
 }
 
 TEST_F(a_client_with_a_certificate, uses_the_queue_that_it_was_granted) {
@@ -91,7 +91,7 @@ TEST_F(a_client_with_a_certificate, uses_the_queue_that_it_was_granted) {
                          .work(
                            1, [](const job&) -> result<std::string> { return std::string{"sent"}; })
                          .value();
-  EXPECT_TRUE(eventually([&] { return mails.list(job_state::done).value().jobs.size() == 1; }));
+  EXPECT_TRUE(wait_until([&] { return mails.list(job_state::done).value().jobs.size() == 1; }));
   EXPECT_EQ((queue{outside.client(), "mails2"}.add("first", "x").error().code),
             errc::not_authorised);
 }
@@ -168,11 +168,11 @@ TEST_F(two_confined_users, repair_entries_that_a_wider_role_has_damaged) {
     return !found.empty() && found[0].value == "10.0.0.1:80" && found[0].lease;
   };
   ASSERT_TRUE(shop.put(entries + "b1", "without a lease"));
-  EXPECT_TRUE(eventually(is_repaired));
+  EXPECT_TRUE(wait_until(is_repaired));
   ASSERT_TRUE(shop.erase(entries + "b1"));
-  EXPECT_TRUE(eventually(is_repaired));
+  EXPECT_TRUE(wait_until(is_repaired));
   ASSERT_TRUE(shop.run(put_entry("b1", shop.grant(std::chrono::minutes{1}).value().id)));
-  EXPECT_TRUE(eventually(is_repaired));
+  EXPECT_TRUE(wait_until(is_repaired));
 }
 
 TEST(auth_without_tls, leaves_remote_clients_without_a_user) {
@@ -191,7 +191,7 @@ TEST(auth_without_tls, leaves_remote_clients_without_a_user) {
   EXPECT_EQ(outside.client().get("k").error().code, errc::no_user);
   EXPECT_EQ(outside.client().on_behalf_of({proof::certificate, "root"}).get("k").error().code,
             errc::no_user);
-  EXPECT_TRUE(eventually([&] { return !carts.call("k", ""); }));
+  EXPECT_TRUE(wait_until([&] { return !carts.call("k", ""); }));
   EXPECT_TRUE(nodes[0].client().get("k"));
 }
 

@@ -45,7 +45,7 @@ public:
     return reply_count_ == request_count_;
   }
   void expect_one_reply_each() {
-    EXPECT(soon([this] { return has_all_replies(); }));
+    EXPECT(wait_until([this] { return has_all_replies(); }));
     std::this_thread::sleep_for(20ms); // Gives a duplicate callback time to arrive.
     EXPECT(has_all_replies());
   }
@@ -146,7 +146,7 @@ void buffered_updates_are_not_delivered_inline() {
   for (int i = 0; i < 100; ++i) {
     unwrap(c.put("a", "b"));
     s.send_request([&] { w.next(s.callback()); });
-    EXPECT(soon([&] { return s.has_all_replies(); }));
+    EXPECT(wait_until([&] { return s.has_all_replies(); }));
   }
   auto races = election{c, "race"};
   std::optional<election_watch> observed;
@@ -184,7 +184,7 @@ void callbacks_retry_during_shutdown() {
   };
   c.put("a", "b", any, again);
   n.reset();
-  EXPECT(soon([&] { return failures > 20; }));
+  EXPECT(wait_until([&] { return failures > 20; }));
   enough = true;
   last.get_future().wait();
 }
@@ -195,7 +195,7 @@ void hold_the_last_reference() {
     auto n = std::make_shared<node>(start_single_node());
     const std::weak_ptr<node> seen = n;
     n->client().put("a", "b", any, [held = std::move(n)](const auto&) {});
-    EXPECT(soon([&] { return seen.expired(); }));
+    EXPECT(wait_until([&] { return seen.expired(); }));
   }
   auto n = std::make_unique<node>(start_single_node());
   auto c = std::make_shared<client>(n->client());

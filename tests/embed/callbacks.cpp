@@ -105,10 +105,10 @@ void throw_from_all_callbacks() {
   c.erase("z", any, nullptr);
   const auto events = n.subscribe([&](const membership_event&) { throws(); }, {true});
   auto task = unwrap(n.run_on_leader({[&](fencing_token) { throws(); }, throws}));
-  EXPECT(soon([&] { return thrown >= 4; }));
+  EXPECT(wait_until([&] { return thrown >= 4; }));
   task.stop();
   unwrap(n.membership().pause(1min));
-  EXPECT(soon([&] { return thrown >= 6; }));
+  EXPECT(wait_until([&] { return thrown >= 6; }));
   EXPECT(unwrap(c.get("a"))->value == "b");
 }
 
@@ -126,7 +126,7 @@ void destroy_the_node() {
     },
     {true});
   EXPECT(gone.get_future().wait_for(20s) == std::future_status::ready);
-  EXPECT(soon([&] { return !c.get("a"); }));
+  EXPECT(wait_until([&] { return !c.get("a"); }));
 }
 
 void use_cluster_in_storage_factory() {

@@ -41,7 +41,7 @@ void expect_no_leak(const char* label, std::size_t count, const Use& use,
     before = bytes_in_use();
     use_all();
     const auto most = before + count * bytes_max;
-    if (soon([&] { return bytes_in_use() <= most; }))
+    if (wait_until([&] { return bytes_in_use() <= most; }, 30s))
       return;
   }
   std::fprintf(stderr, "%s: each leaves %zu bytes\n", label, (bytes_in_use() - before) / count);

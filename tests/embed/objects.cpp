@@ -113,7 +113,7 @@ void destructor_waits_for_callback() {
       if (is_destroyed)
         not_so(kind.name, 0, "its destructor waits for the callback");
     });
-    EXPECT(soon([&] { return running > 0; }));
+    EXPECT(wait_until([&] { return running > 0; }));
     is_destroying = true;
     subject.reset();
     is_destroyed = true;
@@ -165,7 +165,7 @@ void destroy_each_others_objects() {
         if (once->exchange(true))
           return;
         ++running;
-        EXPECT(soon([&] { return running == 2 && made; }));
+        EXPECT(wait_until([&] { return running == 2 && made; }));
         object last;
         {
           const std::lock_guard guard{mutex};
@@ -178,7 +178,7 @@ void destroy_each_others_objects() {
     objects[0] = kinds[i].make(n, destroys(1));
     objects[1] = other.make(n, destroys(0));
     made = true;
-    if (!soon([&] { return returned == 2; }))
+    if (!wait_until([&] { return returned == 2; }))
       not_so(kinds[i].name, 0, "it and the next one may destroy each other");
   }
   EXPECT(n.stop());
@@ -193,7 +193,7 @@ void callbacks_exit_their_threads() {
       ++calls;
       ::pthread_exit(nullptr);
     });
-    if (!soon([&] { return calls > 0; }))
+    if (!wait_until([&] { return calls > 0; }))
       not_so(kind.name, 0, "it is called");
   }
   auto c = n.client();
@@ -203,7 +203,7 @@ void callbacks_exit_their_threads() {
       ++calls;
       ::pthread_exit(nullptr);
     });
-  EXPECT(soon([&] { return calls == 10; }));
+  EXPECT(wait_until([&] { return calls == 10; }));
   EXPECT(unwrap(c.get("a"))->value == "b");
   EXPECT(n.stop());
 }

@@ -30,7 +30,7 @@ void service_receives_signals() {
     return to;
   }()));
   unwrap(outside.client().put("a", "b"));
-  EXPECT(soon([&] { return task.token().has_value(); }));
+  EXPECT(wait_until([&] { return task.token().has_value(); }));
 
   sigset_t ends;
   sigemptyset(&ends);

@@ -1,6 +1,8 @@
 // Support for test programs that use only the public headers, each in a separate process.
 #pragma once
 
+#include "tests/base/wait_until.hpp"
+
 #include <quorate/quorate.hpp>
 
 #include <chrono>
@@ -9,7 +11,6 @@
 #include <functional>
 #include <map>
 #include <string>
-#include <thread>
 
 namespace quorate::embed {
 
@@ -54,13 +55,6 @@ std::chrono::milliseconds time_of(const F& f) {
   f();
   return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now()
                                                                - began);
-}
-
-template <class Condition>
-bool soon(const Condition& holds) {
-  for (int i = 0; i < 6'000 && !holds(); ++i)
-    std::this_thread::sleep_for(std::chrono::milliseconds{5});
-  return holds();
 }
 
 /// Returns options with a fast tick, and a deadline that these programs never reach.

@@ -118,7 +118,7 @@ void child_runs_node_after_parent_stopped() {
   const directory dir;
   const auto before = thread_count();
   write_large_values(dir.path() + "/parent", 1);
-  EXPECT(soon([&] { return thread_count() == before; }));
+  EXPECT(wait_until([&] { return thread_count() == before; }));
   EXPECT(run_in_child([&] { write_large_values(dir.path() + "/child", 1'000); }) == 0);
 }
 
@@ -190,7 +190,7 @@ void exit_with_static_objects() {
                                               std::_Exit(1);
                                           }});
       unwrap(static_client->put("a", "b"));
-      EXPECT(soon([] { return called.load(); }));
+      EXPECT(wait_until([] { return called.load(); }));
       if (run >= 4)
         n.reset();
       std::exit(3);

@@ -49,7 +49,7 @@ void expect_halted(const node_options& options, errc reason) {
            EXPECT(unwrap(n.status()).halted.code == reason);
          })
          < 5s);
-  EXPECT(soon([&] { return notices.first(notice_kind::halted).has_value(); }));
+  EXPECT(wait_until([&] { return notices.first(notice_kind::halted).has_value(); }));
   EXPECT(notices.first(notice_kind::halted)->why.code == reason);
 }
 
@@ -142,7 +142,7 @@ void nodes_report_foreign_cluster() {
   options.on_notice = second.callback();
   auto other = unwrap(node::start(options));
   for (auto* notices : {&first, &second}) {
-    EXPECT(soon([&] { return notices->first(notice_kind::other_cluster).has_value(); }));
+    EXPECT(wait_until([&] { return notices->first(notice_kind::other_cluster).has_value(); }));
     const auto reason = notices->first(notice_kind::other_cluster)->why;
     EXPECT(reason.code == errc::foreign_cluster);
     EXPECT(reason.message.find("empty storage") != std::string::npos);
@@ -165,7 +165,7 @@ void transitions_list_moved_nodes() {
   options.heartbeat = 100ms;
   auto other = unwrap(node::start(options));
   EXPECT(other.wait_until_joined(20s));
-  EXPECT(soon([&] {
+  EXPECT(wait_until([&] {
     const std::lock_guard guard{mutex};
     return !seen.empty();
   }));
@@ -179,7 +179,7 @@ void nodes_report_leader_notice() {
   auto options = quick_options();
   options.on_notice = notices.callback();
   auto n = start_single_node(options);
-  EXPECT(soon([&] { return notices.first(notice_kind::leader).has_value(); }));
+  EXPECT(wait_until([&] { return notices.first(notice_kind::leader).has_value(); }));
   const auto led = *notices.first(notice_kind::leader);
   EXPECT(led.node == "n1" && led.leader == node_id{1} && led.leader_name == "n1");
   EXPECT(!is_trouble(led) && to_string(led).find("n1") != std::string::npos);

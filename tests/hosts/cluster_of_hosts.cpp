@@ -1,6 +1,7 @@
 #include "tests/hosts/cluster_of_hosts.hpp"
 
 #include "tests/base/seeds.hpp"
+#include "tests/base/wait_until.hpp"
 #include "tests/history/checker.hpp"
 #include "tests/history/reader.hpp"
 
@@ -193,16 +194,14 @@ bool cluster_of_hosts::is_gone(node_id id) {
 }
 
 bool cluster_of_hosts::eventually(const std::function<bool()>& holds) {
-  const auto until = clock::now() + patience;
-  while (!holds()) {
-    if (clock::now() > until)
-      return false;
-    if (load_ != nullptr)
+  const auto check = [&] {
+    if (holds())
+      return true;
+    if (load_ != nullptr) // The load blocks unless its output is read.
       hear_for(20ms);
-    else
-      std::this_thread::sleep_for(20ms);
-  }
-  return true;
+    return false;
+  };
+  return wait_until(check, patience);
 }
 
 // -- load -----------------------------------------------------------------------------------------

@@ -1,6 +1,7 @@
 // Tests the public API of leases, locks and elections on an in-process cluster.
 #include "quorate/election.hpp"
 #include "quorate/local_cluster.hpp"
+#include "tests/base/wait_until.hpp"
 
 #include <gtest/gtest.h>
 
@@ -117,10 +118,7 @@ TEST_F(a_store, expires_a_lease_without_keep_alives) {
   ASSERT_TRUE(shown);
   EXPECT_EQ(shown->keys, std::vector<std::string>{"here"});
   EXPECT_GT(shown->left, 0ms);
-  const auto until = std::chrono::steady_clock::now() + wait_timeout;
-  while (has("here") && std::chrono::steady_clock::now() < until)
-    std::this_thread::sleep_for(50ms);
-  EXPECT_FALSE(has("here"));
+  EXPECT_TRUE(wait_until([&] { return !has("here"); }));
   EXPECT_EQ(store->time_to_live(lease_id{77})->ttl, 0ms);
 }
 

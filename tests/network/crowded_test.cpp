@@ -42,7 +42,7 @@ protected:
     peer.say(framed(greeting(role, "g" + std::to_string(peers_.size()))));
     wire::frame_reader reader;
     std::optional<wire::frame> frame;
-    EXPECT_TRUE(eventually([&] {
+    EXPECT_TRUE(wait_until([&] {
       const auto bytes = peer.hear(milliseconds{10});
       std::string_view left{bytes};
       auto read = reader.feed(left);

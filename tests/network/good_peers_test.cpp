@@ -126,7 +126,7 @@ TEST_P(good_peers, are_served_within_twice_their_usual_latency) {
     std::atomic<bool> ends{false};
     std::atomic<int> bad_peers{0};
     std::thread bad{[&] { annoy(ends, bad_peers); }};
-    EXPECT_TRUE(eventually([&] { return bad_peers > 100; }));
+    EXPECT_TRUE(wait_until([&] { return bad_peers > 100; }));
     const auto meanwhile = usual_latency();
     ends = true;
     bad.join();

@@ -180,7 +180,7 @@ TEST_F(a_plain_node, closes_a_peer_that_speaks_for_another) {
   auto x = greeted(wire::peer_role::node);
   x.say(frame_with(node_mail{"127.0.0.1:10", node_.address(), discover_request{}}));
   EXPECT_TRUE(x.is_closed());
-  EXPECT_TRUE(eventually([&] {
+  EXPECT_TRUE(wait_until([&] {
     const auto status = node_.status();
     return status
            && std::any_of(status->counters.begin(), status->counters.end(),
@@ -288,7 +288,7 @@ TEST(a_stolen_certificate, votes_in_nobody_elses_name) {
   }
   ASSERT_TRUE(all.front().provision(quick_policy()));
   nodes_view table;
-  ASSERT_TRUE(eventually([&] {
+  ASSERT_TRUE(wait_until([&] {
     const auto now = all.front().membership().nodes();
     if (now)
       table = *now;
@@ -314,7 +314,7 @@ TEST(a_stolen_certificate, votes_in_nobody_elses_name) {
   stolen_name thief{files, row_of("n2"), all.front().address()};
   thief.say({row_of("n2").record.address, all.front().address(), vote});
   node_status after;
-  EXPECT_TRUE(eventually([&] {
+  EXPECT_TRUE(wait_until([&] {
     after = all.front().status().value();
     return std::any_of(after.counters.begin(), after.counters.end(),
                        [](const counter& each) {

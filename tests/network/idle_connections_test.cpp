@@ -88,7 +88,7 @@ TEST(a_connection, dialed_by_a_node_sends_heartbeats_while_idle) {
     heartbeats += heartbeats_in(other_end.hear(milliseconds{50}), reader);
     return heartbeats >= 10;
   };
-  EXPECT_TRUE(eventually(enough, std::chrono::seconds{20}))
+  EXPECT_TRUE(wait_until(enough, std::chrono::seconds{20}))
     << heartbeats << " in 20 s: after 3 s of silence, the other end gives the connection up";
 }
 

@@ -3,10 +3,9 @@
 
 #include "quorate/node.hpp"
 #include "quorate/remote_cluster.hpp"
+#include "tests/base/wait_until.hpp"
 
-#include <chrono>
 #include <string>
-#include <thread>
 #include <vector>
 
 namespace quorate::network {
@@ -22,17 +21,5 @@ membership_policy quick_policy();
 
 /// That many nodes, the first of them founded, all joined; aborts the test if that doesn't happen.
 std::vector<node> joined_nodes(std::size_t count);
-
-/// Calls `holds` until it is true; false if it isn't in time.
-template <class Condition>
-bool eventually(Condition holds, std::chrono::seconds at_most = std::chrono::minutes{1}) {
-  const auto until = std::chrono::steady_clock::now() + at_most;
-  while (!holds()) {
-    if (std::chrono::steady_clock::now() > until)
-      return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds{5});
-  }
-  return true;
-}
 
 } // namespace quorate::network

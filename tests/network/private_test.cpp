@@ -69,7 +69,7 @@ TEST(private_nodes, join_and_serve_a_client) {
   }
   for (auto& x : all)
     ASSERT_TRUE(x.wait_until_joined(std::chrono::seconds{30}));
-  ASSERT_TRUE(eventually([&] {
+  ASSERT_TRUE(wait_until([&] {
     auto table = first.membership().nodes();
     return table && !table->joint && table->rows.size() == 3
            && table->rows[2].role == node_role::voter;

@@ -68,7 +68,7 @@ TEST_F(a_slow_network, does_not_transmit_expired_requests) {
     all.push_back(client.async_put("k" + std::to_string(i), std::string(mib - 100, 'v')));
   for (auto& x : all)
     static_cast<void>(x.get());
-  ASSERT_TRUE(eventually([&] {
+  ASSERT_TRUE(wait_until([&] {
     const auto before = relay_->bytes_to_target();
     // Check whether the traffic has stopped.
     std::this_thread::sleep_for(std::chrono::milliseconds{200});

@@ -23,7 +23,7 @@ std::size_t voters_of(node& x) {
 }
 
 bool grows_to(node& x, std::size_t voters) {
-  return eventually([&] { return voters_of(x) == voters; });
+  return wait_until([&] { return voters_of(x) == voters; });
 }
 
 /// Which of them leads; the end: none.

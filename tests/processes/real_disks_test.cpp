@@ -1,5 +1,6 @@
 // Clusters on real file systems that fill up, and that turn read-only.
 #include "quorate/quorate.hpp"
+#include "tests/base/wait_until.hpp"
 #include "tests/processes/small_file_system.hpp"
 
 #include <gmock/gmock.h>
@@ -67,13 +68,7 @@ public:
   /// Whether a put succeeds before long.
   bool takes_puts_again() {
     auto client = cluster->client();
-    const auto until = std::chrono::steady_clock::now() + patience;
-    while (std::chrono::steady_clock::now() < until) {
-      if (client.put("again", "1"))
-        return true;
-      std::this_thread::sleep_for(20ms); // Between two questions, not instead of one.
-    }
-    return false;
+    return wait_until([&] { return static_cast<bool>(client.put("again", "1")); });
   }
   void expect_all_acknowledged() {
     auto client = cluster->client();
@@ -89,14 +84,8 @@ public:
     const auto has_room = [this](const auto& name) {
       return status(name).room == disk_room::enough;
     };
-    const auto until = std::chrono::steady_clock::now() + patience;
     const auto all = names();
-    while (!std::all_of(all.begin(), all.end(), has_room)) {
-      if (std::chrono::steady_clock::now() >= until)
-        return false;
-      std::this_thread::sleep_for(20ms);
-    }
-    return true;
+    return wait_until([&] { return std::all_of(all.begin(), all.end(), has_room); });
   }
   std::vector<std::string> names() const {
     return {"n1", "n2", "n3"};

@@ -2,6 +2,7 @@
 // separate process.
 #include "quorate/local_cluster.hpp"
 #include "quorate/queue.hpp"
+#include "tests/base/wait_until.hpp"
 
 #include <gtest/gtest.h>
 
@@ -46,11 +47,6 @@ protected:
     return queue{cluster_->client(), "mails"};
   }
 
-  bool wait_until(const std::function<bool()>& condition) {
-    for (int i = 0; i < 2'000 && !condition(); ++i)
-      std::this_thread::sleep_for(10ms);
-    return condition();
-  }
   std::size_t count(job_state which) {
     const auto found = jobs().list(which);
     return found ? found->jobs.size() : SIZE_MAX;

@@ -73,7 +73,7 @@ TEST_F(a_lost_majority, fences_an_old_voter_that_comes_back) {
   ASSERT_TRUE(alone) << to_string(alone.error());
   EXPECT_EQ(alone->cluster, done->cluster);
   const auto term_before = cluster.status("n3")->current_term;
-  network::eventually([&] { return cluster.status("n1")->halted.code != errc::none; }, patience);
+  wait_until([&] { return cluster.status("n1")->halted.code != errc::none; }, patience);
   const auto old = cluster.status("n1");
   ASSERT_TRUE(old);
   EXPECT_EQ(old->cluster, plan.from.cluster);
@@ -117,7 +117,7 @@ TEST_F(a_lost_majority, tells_an_old_voter_of_another_process_that_it_is_over) {
     const auto status = old->status();
     return status ? status->halted : status.error();
   };
-  network::eventually([&] { return why().code != errc::none; }, patience);
+  wait_until([&] { return why().code != errc::none; }, patience);
   EXPECT_EQ(why().code, errc::foreign_cluster) << to_string(why());
   const auto status = survivor->status();
   ASSERT_TRUE(status);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "quorate/quorate.hpp"
+#include "tests/base/wait_until.hpp"
 #include "tests/storage/temporary_directory.hpp"
 
 #include <gtest/gtest.h>
@@ -69,17 +70,13 @@ public:
   }
 
   static bool have_applied_the_same(local_cluster& in, const std::vector<std::string>& nodes) {
-    const auto deadline = std::chrono::steady_clock::now() + patience;
-    while (std::chrono::steady_clock::now() < deadline) {
+    return wait_until([&] {
       std::set<log_index> applied;
       for (const auto& each : nodes)
         if (const auto status = in.status(each))
           applied.insert(status->applied);
-      if (applied.size() == 1)
-        return true;
-      std::this_thread::sleep_for(std::chrono::milliseconds{10});
-    }
-    return false;
+      return applied.size() == 1;
+    });
   }
 
   /// The disks of n1 and n2 are gone; that of n1 lies elsewhere.

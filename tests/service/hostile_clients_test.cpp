@@ -121,7 +121,7 @@ TEST(clients_that_take_no_answer, are_closed_in_time) {
   const auto server = exposed_server(limits);
   raw_peer deaf{server.address()};
   deaf.say("GET /large HTTP/1.1\r\n\r\n");
-  EXPECT_TRUE(soon([&] { return server.counts().timed_out == 1; }));
+  EXPECT_TRUE(wait_until([&] { return server.counts().timed_out == 1; }));
   expect_good(server);
 }
 
@@ -234,7 +234,7 @@ TEST(an_answer_that_takes_long, holds_up_the_silent_and_the_stopping_only) {
   }
   // All connections wait for an answer: there is no place for a fifth, and none of them is lost.
   raw_peer fifth{server->address()};
-  EXPECT_TRUE(soon([&] { return server->counts().accepted == 5; }));
+  EXPECT_TRUE(wait_until([&] { return server->counts().accepted == 5; }));
   EXPECT_TRUE(fifth.is_closed());
   go_on.set_value();
   for (auto& one : clients)

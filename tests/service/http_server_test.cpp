@@ -202,7 +202,7 @@ TEST(http_server, answers_many_clients_at_once) {
     }));
   for (auto& one : answers)
     EXPECT_EQ(one.get(), 50);
-  EXPECT_TRUE(soon([&] { return server.counts().answered >= 400; }));
+  EXPECT_TRUE(wait_until([&] { return server.counts().answered >= 400; }));
 }
 
 } // namespace

@@ -263,7 +263,7 @@ TEST(a_monitor, tells_the_log_what_it_sees_without_http_too) {
     ASSERT_TRUE(watch);
     EXPECT_EQ(watch->address(), "");
     EXPECT_EQ(watch->port(), 0);
-    EXPECT_TRUE(soon([&] { return node.status_asked > 1; }));
+    EXPECT_TRUE(wait_until([&] { return node.status_asked > 1; }));
   }
   EXPECT_THAT(lines, ElementsAre(HasSubstr("level=error event=halted code=storage_unreadable")));
 }
@@ -281,13 +281,13 @@ TEST(a_monitor, says_once_that_the_node_has_halted) {
   const auto look = [&] {
     const auto before = node.status_asked.load();
     web::get(watch->address(), "/status");
-    EXPECT_TRUE(soon([&] { return node.status_asked > before; }));
+    EXPECT_TRUE(wait_until([&] { return node.status_asked > before; }));
   };
   look();
   look();
   EXPECT_EQ(said, 0);
   node.say(halted_status());
-  EXPECT_TRUE(soon([&] { return said == 1; }));
+  EXPECT_TRUE(wait_until([&] { return said == 1; }));
   look();
   look();
   EXPECT_EQ(said, 1);

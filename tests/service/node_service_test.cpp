@@ -73,7 +73,7 @@ struct a_node_with_a_service : testing::Test {
   void found() {
     const auto founded = of->provision(network::quick_policy());
     ASSERT_TRUE(founded) << to_string(founded.error());
-    ASSERT_TRUE(soon([&] { return is_ready(); })) << get("/readyz")->body;
+    ASSERT_TRUE(wait_until([&] { return is_ready(); })) << get("/readyz")->body;
   }
 };
 
@@ -102,8 +102,8 @@ TEST_F(a_node_with_a_service, has_no_metric_that_is_not_documented) {
   found();
   std::ifstream in{"docs/metrics.md"};
   const std::string documented{std::istreambuf_iterator<char>{in}, {}};
-  ASSERT_TRUE(
-    soon([&] { return get("/metrics")->body.find("quorate_voters 1\n") != std::string::npos; }));
+  ASSERT_TRUE(wait_until(
+    [&] { return get("/metrics")->body.find("quorate_voters 1\n") != std::string::npos; }));
   std::istringstream page{get("/metrics")->body};
   int count = 0;
   for (std::string line; std::getline(page, line);)
@@ -116,24 +116,25 @@ TEST_F(a_node_with_a_service, has_no_metric_that_is_not_documented) {
 }
 
 TEST_F(a_node_with_a_service, writes_its_life_down) {
-  EXPECT_TRUE(soon([&] { return lines.has("event=start version=0.1.0 name=n1 "); }));
-  EXPECT_TRUE(soon([&] { return lines.has("event=http address=" + beside->http_address()); }));
+  EXPECT_TRUE(wait_until([&] { return lines.has("event=start version=0.1.0 name=n1 "); }));
+  EXPECT_TRUE(
+    wait_until([&] { return lines.has("event=http address=" + beside->http_address()); }));
   found();
-  EXPECT_TRUE(soon([&] { return lines.has("event=table version=1 nodes=1"); }));
-  EXPECT_TRUE(soon([&] { return lines.has("event=leader leader=n1 "); }));
+  EXPECT_TRUE(wait_until([&] { return lines.has("event=table version=1 nodes=1"); }));
+  EXPECT_TRUE(wait_until([&] { return lines.has("event=leader leader=n1 "); }));
   EXPECT_FALSE(of->membership().park({node_id{1}}));
-  EXPECT_TRUE(soon([&] { return lines.has("event=refusal what=park node=n1 "); }));
+  EXPECT_TRUE(wait_until([&] { return lines.has("event=refusal what=park node=n1 "); }));
   beside->log().stopping("SIGTERM");
   beside->log().stopped(of->stop());
-  EXPECT_TRUE(soon([&] { return lines.has("event=stop"); }));
-  EXPECT_TRUE(soon([&] { return !is_ready(); }));
+  EXPECT_TRUE(wait_until([&] { return lines.has("event=stop"); }));
+  EXPECT_TRUE(wait_until([&] { return !is_ready(); }));
   EXPECT_EQ(get("/livez")->status, 200);
 }
 
 TEST_F(a_node_with_a_service, writes_each_transition_down) {
   found();
   ASSERT_TRUE(of->membership().set_target(1));
-  EXPECT_TRUE(soon([&] { return lines.has("event=transition version=2 what=set_target"); }));
+  EXPECT_TRUE(wait_until([&] { return lines.has("event=transition version=2 what=set_target"); }));
 }
 
 TEST_F(a_node_with_a_service, can_end_its_service_and_go_on) {
@@ -157,7 +158,7 @@ std::vector<std::string> lines_on(std::shared_ptr<storage::store> disk, const st
   beside.log.to = [&](std::string_view line) { lines.add(line); };
   const auto watched = node_service::start(*of, std::move(beside));
   EXPECT_TRUE(watched);
-  EXPECT_TRUE(soon([&] { return lines.has(until); }));
+  EXPECT_TRUE(wait_until([&] { return lines.has(until); }));
   return lines.all();
 }
 
@@ -208,7 +209,7 @@ TEST(a_monitor_of_a_local_cluster, shows_nodes_that_only_wait_as_ready) {
     of.http = "127.0.0.1:0";
     const auto watch = monitor::start(of, std::move(sources));
     ASSERT_TRUE(watch);
-    EXPECT_TRUE(soon([&] { return web::get(watch->address(), "/readyz")->status == 200; }))
+    EXPECT_TRUE(wait_until([&] { return web::get(watch->address(), "/readyz")->status == 200; }))
       << name << web::get(watch->address(), "/readyz")->body;
     EXPECT_EQ(nlohmann::json::parse(web::get(watch->address(), "/nodes")->body)["nodes"].size(),
               5u);

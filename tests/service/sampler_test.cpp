@@ -29,7 +29,7 @@ TEST(sampler, asks_nobody_while_nobody_looks) {
 TEST(sampler, asks_by_itself_if_told_to) {
   std::atomic<int> asked{0};
   sampler<int> x{[&] { return result<int>{++asked}; }, {milliseconds{5}, soon_enough}};
-  EXPECT_TRUE(soon([&] { return asked >= 3; }));
+  EXPECT_TRUE(wait_until([&] { return asked >= 3; }));
   EXPECT_NE(x.newest(), nullptr);
 }
 
@@ -79,7 +79,7 @@ TEST(sampler, waits_for_a_slow_node_once_and_not_for_each_who_looks) {
   }
   EXPECT_LT(clock::now() - begin, std::chrono::seconds{5});
   go_on.set_value();
-  EXPECT_TRUE(soon([&] { return *x.get(milliseconds{50}); }));
+  EXPECT_TRUE(wait_until([&] { return *x.get(milliseconds{50}); }));
 }
 
 TEST(sampler, passes_on_errors) {

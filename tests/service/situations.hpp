@@ -4,10 +4,9 @@
 #include "quorate/events.hpp"
 #include "quorate/history.hpp"
 #include "quorate/status.hpp"
+#include "tests/base/wait_until.hpp"
 
-#include <chrono>
 #include <string>
-#include <thread>
 
 namespace quorate::service {
 
@@ -24,17 +23,5 @@ refusal_record refusal();
 
 /// What nobody should be able to do by a name: another line, another key, a moved cursor.
 std::string hostile_name();
-
-/// Calls `holds` until it is true; false after ten seconds.
-template <class Condition>
-bool soon(Condition holds) {
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{10};
-  while (!holds()) {
-    if (std::chrono::steady_clock::now() > until)
-      return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds{2});
-  }
-  return true;
-}
 
 } // namespace quorate::service

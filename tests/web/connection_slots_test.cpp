@@ -67,14 +67,15 @@ TEST_F(port_with_sixteen_slots, reserves_slots_for_short_requests_despite_stream
     ASSERT_TRUE(reply);
     EXPECT_EQ(reply->status, 200);
   }
-  EXPECT_TRUE(soon([&] { return disconnects_ == 5; })) << "whoever is at work for them hears of it";
+  EXPECT_TRUE(wait_until([&] { return disconnects_ == 5; }))
+    << "whoever is at work for them hears of it";
   clients_.pop_front();
-  EXPECT_TRUE(soon([&] { return disconnects_ == 6; }));
+  EXPECT_TRUE(wait_until([&] { return disconnects_ == 6; }));
   {
     const std::lock_guard guard{mutex_};
     open_exchanges_.erase(open_exchanges_.begin()); // As a handler does after a disconnect.
   }
-  EXPECT_TRUE(soon([&] { return start_long_request("/stream") == "HTTP/1.1 200"; }));
+  EXPECT_TRUE(wait_until([&] { return start_long_request("/stream") == "HTTP/1.1 200"; }));
 }
 
 TEST_F(port_with_sixteen_slots, reserves_slots_for_short_requests_despite_lock_waits) {

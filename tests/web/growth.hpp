@@ -25,7 +25,7 @@ testing::AssertionResult does_not_leak(std::size_t count, std::size_t bytes_each
   const auto before = bytes_in_use();
   use_all();
   const auto most = before + count * bytes_each_max;
-  if (soon([&] { return bytes_in_use() <= most; }))
+  if (wait_until([&] { return bytes_in_use() <= most; }))
     return testing::AssertionSuccess();
   return testing::AssertionFailure()
          << "each leaves " << (bytes_in_use() - before) / count << " bytes";

@@ -91,7 +91,7 @@ TEST(slow_web_readers, hit_the_write_timeout) {
   const auto server = start_test_server(std::move(options));
   http_client non_reader{server.address()};
   non_reader.send("GET /large HTTP/1.1\r\n\r\n");
-  EXPECT_TRUE(soon([&] { return server.counts().timed_out == 1; }));
+  EXPECT_TRUE(wait_until([&] { return server.counts().timed_out == 1; }));
   expect_served(server);
 }
 
@@ -158,7 +158,7 @@ TEST(slow_web_readers, apply_backpressure_to_streams) {
   auto server = start_test_server(std::move(options));
   http_client non_reader{server.address()};
   non_reader.send("GET / HTTP/1.1\r\n\r\n");
-  EXPECT_TRUE(soon([&] { return gone.load(); }));
+  EXPECT_TRUE(wait_until([&] { return gone.load(); }));
   EXPECT_LT(taken, 16);
   EXPECT_EQ(server.counts().timed_out, 1u);
   server.stop();
@@ -175,7 +175,7 @@ TEST(flooding_web_clients, are_not_read_while_a_request_is_pending) {
   auto server = start_test_server(std::move(options));
   http_client greedy{server.address()};
   greedy.send("GET / HTTP/1.1\r\n\r\n");
-  EXPECT_TRUE(soon([&] { return is_requested.load(); }));
+  EXPECT_TRUE(wait_until([&] { return is_requested.load(); }));
   // The server reads little of this flood, regardless of how much the kernel buffers.
   for (int i = 0; i < 1'000; ++i)
     greedy.send_nonblocking(std::string(65'536, 'x'));

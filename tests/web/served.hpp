@@ -2,11 +2,10 @@
 #pragma once
 
 #include "web/server.hpp"
+#include "tests/base/wait_until.hpp"
 #include "tests/web/http_client.hpp"
 
-#include <chrono>
 #include <string>
-#include <thread>
 
 namespace quorate::web {
 
@@ -19,17 +18,5 @@ server start_with_limits(const server_limits& limits);
 
 /// Returns options that allow request bodies of up to 1 MB.
 server_options with_bodies();
-
-/// Calls `holds` until it is true; false after ten seconds.
-template <class Condition>
-bool soon(Condition holds) {
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{10};
-  while (!holds()) {
-    if (std::chrono::steady_clock::now() > until)
-      return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds{2});
-  }
-  return true;
-}
 
 } // namespace quorate::web

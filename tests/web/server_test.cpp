@@ -42,7 +42,7 @@ TEST(web_server, answers_many_requests_of_one_connection) {
     EXPECT_EQ(body_of(client.get(path)), "GET " + path + " ");
   }
   EXPECT_EQ(server.counts().accepted, 1u);
-  EXPECT_TRUE(soon([&] { return server.counts().answered == 100; }));
+  EXPECT_TRUE(wait_until([&] { return server.counts().answered == 100; }));
 }
 
 TEST(web_server, takes_a_body_with_any_method) {
@@ -170,7 +170,7 @@ TEST(web_server, reports_client_disconnects) {
   pending->on_disconnect([&] { again.set_value(); });
   again.get_future().get();
   // Writes to the closed connection eventually fail.
-  EXPECT_TRUE(soon([&] {
+  EXPECT_TRUE(wait_until([&] {
     std::promise<bool> taken;
     pending->send_chunk("more", [&](bool there) { taken.set_value(there); });
     return !taken.get_future().get();

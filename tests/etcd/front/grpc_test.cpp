@@ -280,7 +280,7 @@ TEST(a_grpc_connection, is_evicted_for_a_new_connection_once_idle) {
   web::http_client first{server.address()};
   first.send(encode_single_rpc());
   EXPECT_FALSE(first.read_some().empty());
-  EXPECT_TRUE(web::soon([&] { return web::get(server.address(), "/").has_value(); }));
+  EXPECT_TRUE(wait_until([&] { return web::get(server.address(), "/").has_value(); }));
 }
 
 std::shared_ptr<incomplete_messages> make_message_budget() {

@@ -1,6 +1,8 @@
 // Tests that `stream_sender` delivers responses one at a time.
 #include "etcd/stream_sender.hpp"
 
+#include "tests/base/wait_until.hpp"
+
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -190,9 +192,7 @@ TEST(stream_sender, neither_loses_nor_duplicates_responses_under_concurrency) {
   for (int i = 0; i < count; ++i)
     client.stream->respond(i);
   client.stream->finish({});
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{20};
-  while (!client.finished && std::chrono::steady_clock::now() < until)
-    std::this_thread::yield();
+  EXPECT_TRUE(wait_until([&] { return bool{client.finished}; }));
   client.cancel({});
   ASSERT_EQ(client.written.size(), static_cast<std::size_t>(count));
   for (int i = 0; i < count; ++i)

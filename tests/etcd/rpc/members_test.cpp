@@ -197,8 +197,7 @@ TEST_F(etcd_cluster, promotes_a_warm_spare_but_no_member) {
   const auto name = nodes.start_node();
   ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{10}));
   request.set_id(id_of(*name));
-  ASSERT_TRUE(
-    network::eventually([&] { return bool{call<pb::MemberPromoteResponse>(request).status}; }));
+  ASSERT_TRUE(wait_until([&] { return bool{call<pb::MemberPromoteResponse>(request).status}; }));
   const auto after = nodes.membership().nodes();
   EXPECT_EQ(after->rows.back().role, node_role::voter);
   EXPECT_EQ(after->policy.target_members, 4U);

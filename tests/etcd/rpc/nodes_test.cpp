@@ -36,7 +36,7 @@ TEST(etcd_endpoints, learn_of_each_other_from_the_nodes) {
   auto all = network::joined_nodes(3);
   rpc_service first{cluster_of(all[0], "http://one:2379")};
   rpc_service second{cluster_of(all[1], "http://two:2379")};
-  EXPECT_TRUE(network::eventually([&] { return list_members(first).size() == 3; }));
+  EXPECT_TRUE(wait_until([&] { return list_members(first).size() == 3; }));
   EXPECT_THAT(list_members(first),
               UnorderedElementsAre("n1 http://one:2379", "n2 http://two:2379", "n3 -"))
     << "the third has no endpoint";
