@@ -3,11 +3,11 @@
 //
 //   int main(int argc, char** argv) {
 //     return quorate::service::run_application(
-//       argc, argv, {{"listen", "127.0.0.1:8080", "Where it answers."}},
+//       argc, argv, {{"web", "127.0.0.1:8080", "The web server's address."}},
 //       [](quorate::service::application& self) -> quorate::result<void> {
-//         server answers{self.option("listen"), self.client()};
-//         self.on_end([&] { answers.stop(); });
-//         return answers.run();
+//         server web{self.option("web"), self.client()};
+//         self.on_end([&] { web.stop(); });
+//         return web.run();
 //       });
 //   }
 //
@@ -34,7 +34,7 @@ namespace quorate::service {
 
 /// A service-specific option. Its environment variable is `QUORATE_` plus the upper-case name.
 struct application_option {
-  std::string name;   ///< Without the leading `--`, such as `listen`.
+  std::string name;   ///< Without the leading `--`, such as `web`.
   std::string preset; ///< The default value; empty makes the option required.
   std::string help;   ///< A one-sentence description for `--help`.
 };

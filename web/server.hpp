@@ -3,7 +3,7 @@
 //   web::server_options options;
 //   options.listen = "127.0.0.1:8080";
 //   options.on_request = [](const web::exchange_ptr& exchange) {
-//     exchange->answer({200, "text/plain", "hello\n"});
+//     exchange->respond({200, "text/plain", "hello\n"});
 //   };
 //   auto server = web::server::start(std::move(options));
 //

@@ -8,48 +8,48 @@ quorate_compile_settings(embedder)
 target_link_libraries(embedder PRIVATE quorate_checked)
 
 set(programs
-    callbacks_make_clients_at_once
-    callbacks_wait_on_election
-    callbacks_wait_in_a_subscription
-    callbacks_are_refused_to_wait_in_an_answer
-    callbacks_throw_everywhere
-    callbacks_destroy_the_node
-    callbacks_make_storage_with_the_cluster
-    callbacks_come_once_and_never_within_the_call
-    callbacks_come_behind_the_call_with_what_is_there
-    callbacks_come_once_when_all_ends
-    callbacks_come_while_the_node_ends
-    callbacks_end_with_their_object
-    callbacks_destroy_their_own_object
-    callbacks_destroy_each_others_objects
-    callbacks_end_their_threads
-    callbacks_hold_the_last_reference
-    clients_are_refused_behind_stop
-    services_take_their_signals
-    services_go_elsewhere
-    nodes_say_why_they_are_halted
-    nodes_are_named_to_be_provisioned
-    nodes_found_one_cluster_together
-    nodes_say_that_there_is_another_cluster
-    nodes_tell_whom_a_transition_moves
-    nodes_tell_what_happens_to_them)
+    create_clients_in_callbacks
+    block_in_leader_task
+    block_in_subscription
+    blocking_in_reply_callback_fails
+    throw_from_all_callbacks
+    destroy_the_node
+    use_cluster_in_storage_factory
+    callbacks_run_once_and_never_inline
+    buffered_updates_are_not_delivered_inline
+    callbacks_run_once_on_shutdown
+    callbacks_retry_during_shutdown
+    destructor_waits_for_callback
+    callback_destroys_own_object
+    destroy_each_others_objects
+    callbacks_exit_their_threads
+    hold_the_last_reference
+    requests_fail_after_stop
+    service_receives_signals
+    change_working_directory
+    nodes_report_halt_reason
+    provision_requires_a_node
+    concurrent_bootstrap_forms_one_cluster
+    nodes_report_foreign_cluster
+    transitions_list_moved_nodes
+    nodes_report_leader_notice)
 if(NOT QUORATE_SANITIZE) # Which have ends of their own for a process, and take its memory.
   list(
     APPEND
     programs
-    nodes_keep_nothing_of_connections
-    nodes_keep_nothing_of_leases
-    nodes_keep_nothing_of_users
-    processes_exit_with_their_own_code
-    processes_exit_from_a_callback
-    nodes_leave_nothing_to_a_child
-    nodes_let_a_child_exit
-    processes_exit_with_static_objects
-    services_hear_that_there_are_no_files
-    services_hear_that_there_are_no_threads)
+    connections_do_not_leak
+    leases_do_not_leak
+    client_objects_do_not_leak
+    exit_code_survives_pending_writes
+    exit_from_a_callback
+    child_runs_node_after_parent_stopped
+    forked_child_can_exit
+    exit_with_static_objects
+    report_descriptor_exhaustion
+    report_thread_exhaustion)
 endif()
 foreach(program IN LISTS programs)
   add_test(NAME embed.${program} COMMAND embedder ${program})
   set_tests_properties(embed.${program} PROPERTIES TIMEOUT 120)
 endforeach()
-quorate_quick_tests(embed.nodes_found_one_cluster_together NEEDS embedder)
+quorate_quick_tests(embed.concurrent_bootstrap_forms_one_cluster NEEDS embedder)

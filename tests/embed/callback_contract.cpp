@@ -214,12 +214,11 @@ void hold_the_last_reference() {
 } // namespace
 
 programs callback_contract_programs() {
-  return {{"callbacks_come_once_and_never_within_the_call", callbacks_run_once_and_never_inline},
-          {"callbacks_come_behind_the_call_with_what_is_there",
-           buffered_updates_are_not_delivered_inline},
-          {"callbacks_come_once_when_all_ends", callbacks_run_once_on_shutdown},
-          {"callbacks_come_while_the_node_ends", callbacks_retry_during_shutdown},
-          {"callbacks_hold_the_last_reference", hold_the_last_reference}};
+  return {{"callbacks_run_once_and_never_inline", callbacks_run_once_and_never_inline},
+          {"buffered_updates_are_not_delivered_inline", buffered_updates_are_not_delivered_inline},
+          {"callbacks_run_once_on_shutdown", callbacks_run_once_on_shutdown},
+          {"callbacks_retry_during_shutdown", callbacks_retry_during_shutdown},
+          {"hold_the_last_reference", hold_the_last_reference}};
 }
 
 } // namespace quorate::embed

@@ -151,13 +151,13 @@ void use_cluster_in_storage_factory() {
 } // namespace
 
 programs callback_programs() {
-  return {{"callbacks_make_clients_at_once", create_clients_in_callbacks},
-          {"callbacks_wait_on_election", block_in_leader_task},
-          {"callbacks_wait_in_a_subscription", block_in_subscription},
-          {"callbacks_are_refused_to_wait_in_an_answer", blocking_in_reply_callback_fails},
-          {"callbacks_throw_everywhere", throw_from_all_callbacks},
-          {"callbacks_destroy_the_node", destroy_the_node},
-          {"callbacks_make_storage_with_the_cluster", use_cluster_in_storage_factory}};
+  return {{"create_clients_in_callbacks", create_clients_in_callbacks},
+          {"block_in_leader_task", block_in_leader_task},
+          {"block_in_subscription", block_in_subscription},
+          {"blocking_in_reply_callback_fails", blocking_in_reply_callback_fails},
+          {"throw_from_all_callbacks", throw_from_all_callbacks},
+          {"destroy_the_node", destroy_the_node},
+          {"use_cluster_in_storage_factory", use_cluster_in_storage_factory}};
 }
 
 } // namespace quorate::embed

@@ -94,9 +94,9 @@ void leases_do_not_leak() {
 
 programs memory_programs() {
   return {
-    {"nodes_keep_nothing_of_connections", connections_do_not_leak},
-    {"nodes_keep_nothing_of_users", client_objects_do_not_leak},
-    {"nodes_keep_nothing_of_leases", leases_do_not_leak},
+    {"connections_do_not_leak", connections_do_not_leak},
+    {"client_objects_do_not_leak", client_objects_do_not_leak},
+    {"leases_do_not_leak", leases_do_not_leak},
   };
 }
 

@@ -111,7 +111,7 @@ void destructor_waits_for_callback() {
         std::this_thread::sleep_for(1ms);
       std::this_thread::sleep_for(30ms);
       if (is_destroyed)
-        not_so(kind.name, 0, "its destructor waits for the callback");
+        fail_check(kind.name, 0, "its destructor waits for the callback");
     });
     EXPECT(wait_until([&] { return running > 0; }));
     is_destroying = true;
@@ -142,7 +142,7 @@ void callback_destroys_own_object() {
       });
     }
     if (destroyed.get_future().wait_for(20s) != std::future_status::ready)
-      not_so(kind.name, 0, "its callback may destroy it");
+      fail_check(kind.name, 0, "its callback may destroy it");
   }
   EXPECT(n.stop());
 }
@@ -179,7 +179,7 @@ void destroy_each_others_objects() {
     objects[1] = other.make(n, destroys(0));
     made = true;
     if (!wait_until([&] { return returned == 2; }))
-      not_so(kinds[i].name, 0, "it and the next one may destroy each other");
+      fail_check(kinds[i].name, 0, "it and the next one may destroy each other");
   }
   EXPECT(n.stop());
 }
@@ -194,7 +194,7 @@ void callbacks_exit_their_threads() {
       ::pthread_exit(nullptr);
     });
     if (!wait_until([&] { return calls > 0; }))
-      not_so(kind.name, 0, "it is called");
+      fail_check(kind.name, 0, "it is called");
   }
   auto c = n.client();
   std::atomic<int> calls{0};
@@ -211,10 +211,10 @@ void callbacks_exit_their_threads() {
 } // namespace
 
 programs object_programs() {
-  return {{"callbacks_end_with_their_object", destructor_waits_for_callback},
-          {"callbacks_destroy_their_own_object", callback_destroys_own_object},
-          {"callbacks_destroy_each_others_objects", destroy_each_others_objects},
-          {"callbacks_end_their_threads", callbacks_exit_their_threads}};
+  return {{"destructor_waits_for_callback", destructor_waits_for_callback},
+          {"callback_destroys_own_object", callback_destroys_own_object},
+          {"destroy_each_others_objects", destroy_each_others_objects},
+          {"callbacks_exit_their_threads", callbacks_exit_their_threads}};
 }
 
 } // namespace quorate::embed

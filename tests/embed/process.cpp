@@ -111,10 +111,10 @@ void report_thread_exhaustion() {
 } // namespace
 
 programs process_programs() {
-  return {{"services_take_their_signals", service_receives_signals},
-          {"services_go_elsewhere", change_working_directory},
-          {"services_hear_that_there_are_no_files", report_descriptor_exhaustion},
-          {"services_hear_that_there_are_no_threads", report_thread_exhaustion}};
+  return {{"service_receives_signals", service_receives_signals},
+          {"change_working_directory", change_working_directory},
+          {"report_descriptor_exhaustion", report_descriptor_exhaustion},
+          {"report_thread_exhaustion", report_thread_exhaustion}};
 }
 
 } // namespace quorate::embed

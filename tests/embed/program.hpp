@@ -26,10 +26,10 @@ programs callback_contract_programs();
 programs start_programs();
 
 #define EXPECT(...)                                                                                \
-  ((__VA_ARGS__) ? void() : ::quorate::embed::not_so(__FILE__, __LINE__, #__VA_ARGS__))
+  ((__VA_ARGS__) ? void() : ::quorate::embed::fail_check(__FILE__, __LINE__, #__VA_ARGS__))
 
-[[noreturn]] inline void not_so(const char* file, int line, const char* expression) {
-  std::fprintf(stderr, "%s:%d: not so: %s\n", file, line, expression);
+[[noreturn]] inline void fail_check(const char* file, int line, const char* expression) {
+  std::fprintf(stderr, "%s:%d: check failed: %s\n", file, line, expression);
   std::_Exit(1);
 }
 
@@ -37,7 +37,7 @@ programs start_programs();
 template <class T>
 T unwrap(result<T> x) {
   if (!x)
-    not_so("", 0, to_string(x.error()).c_str());
+    fail_check("", 0, to_string(x.error()).c_str());
   return std::move(x).value();
 }
 

@@ -202,12 +202,12 @@ void exit_with_static_objects() {
 } // namespace
 
 programs shutdown_programs() {
-  return {{"clients_are_refused_behind_stop", requests_fail_after_stop},
-          {"processes_exit_with_their_own_code", exit_code_survives_pending_writes},
-          {"processes_exit_from_a_callback", exit_from_a_callback},
-          {"nodes_leave_nothing_to_a_child", child_runs_node_after_parent_stopped},
-          {"nodes_let_a_child_exit", forked_child_can_exit},
-          {"processes_exit_with_static_objects", exit_with_static_objects}};
+  return {{"requests_fail_after_stop", requests_fail_after_stop},
+          {"exit_code_survives_pending_writes", exit_code_survives_pending_writes},
+          {"exit_from_a_callback", exit_from_a_callback},
+          {"child_runs_node_after_parent_stopped", child_runs_node_after_parent_stopped},
+          {"forked_child_can_exit", forked_child_can_exit},
+          {"exit_with_static_objects", exit_with_static_objects}};
 }
 
 } // namespace quorate::embed

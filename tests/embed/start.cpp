@@ -190,12 +190,12 @@ void nodes_report_leader_notice() {
 } // namespace
 
 programs start_programs() {
-  return {{"nodes_say_why_they_are_halted", nodes_report_halt_reason},
-          {"nodes_are_named_to_be_provisioned", provision_requires_a_node},
-          {"nodes_found_one_cluster_together", concurrent_bootstrap_forms_one_cluster},
-          {"nodes_say_that_there_is_another_cluster", nodes_report_foreign_cluster},
-          {"nodes_tell_whom_a_transition_moves", transitions_list_moved_nodes},
-          {"nodes_tell_what_happens_to_them", nodes_report_leader_notice}};
+  return {{"nodes_report_halt_reason", nodes_report_halt_reason},
+          {"provision_requires_a_node", provision_requires_a_node},
+          {"concurrent_bootstrap_forms_one_cluster", concurrent_bootstrap_forms_one_cluster},
+          {"nodes_report_foreign_cluster", nodes_report_foreign_cluster},
+          {"transitions_list_moved_nodes", transitions_list_moved_nodes},
+          {"nodes_report_leader_notice", nodes_report_leader_notice}};
 }
 
 } // namespace quorate::embed
