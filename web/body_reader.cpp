@@ -47,7 +47,7 @@ std::size_t body_reader::read_line(std::string_view bytes, std::size_t body_size
   if (end == std::string_view::npos)
     return 0;
   const auto text = bytes.substr(0, end);
-  if (text.find('\r') != text.size() - 1) { // The only CR must be at the end of the line.
+  if (text.empty() || text.find('\r') != text.size() - 1) { // A line must end with its only CR.
     error_status_ = 400;
     return 0;
   }

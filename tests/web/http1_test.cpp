@@ -118,6 +118,12 @@ TEST(request_reader, rejects_ambiguous_framing) {
   EXPECT_EQ(error_status_of("POST / HTTP/1.1\r\nExpect: a miracle\r\n\r\n"), 417);
 }
 
+TEST(request_reader, rejects_a_bare_line_feed_in_the_trailer) {
+  EXPECT_EQ(error_status_of("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\n"
+                            "GET / HTTP/1.1\r\n\r\n"),
+            400);
+}
+
 TEST(response_headers, prevent_header_injection) {
   const auto head = format_response_head(
     {200, "text/plain\r\nX: 1", {}, {{"A", "1\r\n\r\nHTTP/1.1 200"}}}, body_framing::by_length, 0,
