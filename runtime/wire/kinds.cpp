@@ -29,16 +29,16 @@ std::string_view to_string(kind x) noexcept {
 
 bool is_request(kind x) noexcept {
   const auto purpose = info_of(x).purpose;
-  return purpose == frame_purpose::own_request || purpose == frame_purpose::shared_request;
+  return purpose == frame_purpose::direct_request || purpose == frame_purpose::routed_request;
 }
 
 bool is_forwardable(kind x) noexcept {
-  return info_of(x).purpose == frame_purpose::shared_request;
+  return info_of(x).purpose == frame_purpose::routed_request;
 }
 
 bool may_send(peer_role role, kind x) noexcept {
   const auto& info = info_of(x);
-  if (info.purpose == frame_purpose::upkeep)
+  if (info.purpose == frame_purpose::control)
     return true;
   if (info.purpose != frame_purpose::message && !is_request(x))
     return false;
@@ -55,7 +55,7 @@ bool may_send(peer_role role, kind x) noexcept {
 
 bool acceptor_may_send(kind x) noexcept {
   const auto purpose = info_of(x).purpose;
-  return purpose == frame_purpose::upkeep || purpose == frame_purpose::answer;
+  return purpose == frame_purpose::control || purpose == frame_purpose::reply;
 }
 
 } // namespace quorate::wire

@@ -17,12 +17,12 @@ namespace quorate::wire {
 
 /// A frame's purpose, which determines which side may send it.
 enum class frame_purpose : std::uint8_t {
-  greeting,       ///< Each side's first frame.
-  upkeep,         ///< Connection management, from either side.
+  handshake,      ///< Each side's first frame.
+  control,        ///< Connection management, from either side.
   message,        ///< From the dialing side; has no reply.
-  own_request,    ///< From the dialing side; can't be forwarded.
-  shared_request, ///< From the dialing side; may be forwarded to another node.
-  answer,         ///< From the accepting side.
+  direct_request, ///< From the dialing side; can't be forwarded.
+  routed_request, ///< From the dialing side; may be forwarded to another node.
+  reply,          ///< From the accepting side.
 };
 
 /// The version that introduced a frame kind.
@@ -39,40 +39,41 @@ inline constexpr introduction in_1_2{2, 4};
 /// row(number, name, message, purpose, minimum sender role, introduction)
 // clang-format off
 #define QUORATE_WIRE_KINDS(row)                                                                    \
-  row(1, hello, hello, greeting, client, in_1_0)                                                   \
-  row(2, hello_ack, hello_ack, greeting, client, in_1_0)                                           \
-  row(3, heartbeat, heartbeat, upkeep, client, in_1_0)                                             \
-  row(4, closing, closing, upkeep, client, in_1_0)                                                 \
+  row(1, hello, hello, handshake, client, in_1_0)                                                  \
+  row(2, hello_ack, hello_ack, handshake, client, in_1_0)                                          \
+  row(3, heartbeat, heartbeat, control, client, in_1_0)                                            \
+  row(4, closing, closing, control, client, in_1_0)                                                \
   row(16, node_mail, node_mail, message, node, in_1_0)                                             \
-  row(32, call_refused, call_refused, answer, node, in_1_0)                                        \
-  row(33, kv_request, call<kv::request>, shared_request, client, in_1_0)                           \
-  row(34, kv_reply, call<kv::reply>, answer, node, in_1_0)                                         \
-  row(35, reconfigure_request, call<membership::reconfigure_request>, shared_request,              \
+  row(32, call_refused, call_refused, reply, node, in_1_0)                                         \
+  row(33, kv_request, call<kv::request>, routed_request, client, in_1_0)                           \
+  row(34, kv_reply, call<kv::reply>, reply, node, in_1_0)                                          \
+  row(35, reconfigure_request, call<membership::reconfigure_request>, routed_request,              \
       operator_, in_1_0)                                                                           \
-  row(36, reconfigure_reply, call<membership::reconfigure_reply>, answer, node, in_1_0)            \
-  row(37, provision_request, call<membership::provision_request>, own_request, operator_, in_1_0)  \
-  row(38, provision_reply, call<ops::provision_reply>, answer, node, in_1_0)                       \
-  row(39, status_request, call<ops::status_request>, shared_request, client, in_1_0)               \
-  row(40, status_reply, call<node_status>, answer, node, in_1_0)                                   \
-  row(41, joined_request, call<ops::joined_request>, own_request, operator_, in_1_0)               \
-  row(42, joined_reply, call<ops::joined_reply>, answer, node, in_1_0)                             \
-  row(43, question, call<ops::question>, shared_request, client, in_1_0)                           \
-  row(44, question_reply, call<ops::question_reply>, answer, node, in_1_0)                         \
-  row(45, nodes_request, call<ops::nodes_request>, shared_request, client, in_1_0)                 \
-  row(46, nodes_reply, call<ops::nodes_reply>, answer, node, in_1_0)                               \
-  row(47, transfer_request, call<ops::transfer_request>, shared_request, operator_, in_1_0)        \
-  row(48, transfer_reply, call<ops::transfer_reply>, answer, node, in_1_0)                         \
-  row(49, store_request, call<kv::store_request>, shared_request, client, in_1_1)                  \
-  row(50, store_reply, call<kv::store_reply>, answer, node, in_1_1)                                \
+  row(36, reconfigure_reply, call<membership::reconfigure_reply>, reply, node, in_1_0)             \
+  row(37, provision_request, call<membership::provision_request>, direct_request, operator_,       \
+      in_1_0)                                                                                      \
+  row(38, provision_reply, call<ops::provision_reply>, reply, node, in_1_0)                        \
+  row(39, status_request, call<ops::status_request>, routed_request, client, in_1_0)               \
+  row(40, status_reply, call<node_status>, reply, node, in_1_0)                                    \
+  row(41, joined_request, call<ops::joined_request>, direct_request, operator_, in_1_0)            \
+  row(42, joined_reply, call<ops::joined_reply>, reply, node, in_1_0)                              \
+  row(43, question, call<ops::question>, routed_request, client, in_1_0)                           \
+  row(44, question_reply, call<ops::question_reply>, reply, node, in_1_0)                          \
+  row(45, nodes_request, call<ops::nodes_request>, routed_request, client, in_1_0)                 \
+  row(46, nodes_reply, call<ops::nodes_reply>, reply, node, in_1_0)                                \
+  row(47, transfer_request, call<ops::transfer_request>, routed_request, operator_, in_1_0)        \
+  row(48, transfer_reply, call<ops::transfer_reply>, reply, node, in_1_0)                          \
+  row(49, store_request, call<kv::store_request>, routed_request, client, in_1_1)                  \
+  row(50, store_reply, call<kv::store_reply>, reply, node, in_1_1)                                 \
   row(51, watch_calls, kv::watch_calls, message, client, in_1_1)                                   \
-  row(52, watch_report, kv::watch_report, answer, node, in_1_1)                                    \
-  row(53, forced_provision_request, call<membership::forced_provision_request>, own_request,       \
+  row(52, watch_report, kv::watch_report, reply, node, in_1_1)                                     \
+  row(53, forced_provision_request, call<membership::forced_provision_request>, direct_request,    \
       operator_, in_1_1)                                                                           \
-  row(54, forward_request, call<forward_request>, own_request, client, in_1_2)                     \
-  row(55, forwarded_request, call<forwarded_request>, own_request, node, in_1_2)                   \
-  row(56, calls_opening, calls::open_channel, message, client, in_1_2)                                  \
-  row(57, shard_request, call<calls::request>, own_request, client, in_1_2)                        \
-  row(58, shard_reply, call<calls::reply>, answer, node, in_1_2)
+  row(54, forward_request, call<forward_request>, direct_request, client, in_1_2)                  \
+  row(55, forwarded_request, call<forwarded_request>, direct_request, node, in_1_2)                \
+  row(56, calls_opening, calls::open_channel, message, client, in_1_2)                             \
+  row(57, shard_request, call<calls::request>, direct_request, client, in_1_2)                     \
+  row(58, shard_reply, call<calls::reply>, reply, node, in_1_2)
 // clang-format on
 
 enum class kind : std::uint8_t {
@@ -83,7 +84,7 @@ enum class kind : std::uint8_t {
 
 struct kind_info {
   std::string_view name{}; ///< The enumerator's name; empty for an unknown number.
-  frame_purpose purpose = frame_purpose::greeting;
+  frame_purpose purpose = frame_purpose::handshake;
   peer_role least_role = peer_role::node;
   introduction since = in_1_0;
 };

@@ -51,7 +51,7 @@ inline std::uint16_t level_of_content(const node_mail& x) noexcept {
 template <class T>
 std::uint16_t required_level(const T& x) noexcept {
   const auto& kind = info_of(kind_for<T>);
-  if (kind.purpose == frame_purpose::answer)
+  if (kind.purpose == frame_purpose::reply)
     return 1; // A peer that sent a request understands its reply.
   return std::max(kind.since.feature_level, level_of_content(x));
 }
