@@ -37,7 +37,7 @@ result<void> validate(const options& settings) {
   if (settings.snapshot_entries == 0 || settings.snapshot_step_bytes == 0)
     return bad("snapshot_entries and snapshot_step_bytes are at least 1.");
   if (settings.keys_per_iteration == 0 || settings.archive.chunk_bytes == 0)
-    return bad("keys_per_turn and the bytes of a chunk are at least 1.");
+    return bad("keys_per_iteration and the bytes of a chunk are at least 1.");
   return {};
 }
 
@@ -81,49 +81,39 @@ result<std::unique_ptr<driver>> driver::start(options settings, storage::recover
 
 driver::driver(options settings, const storage::recovered& disk, base::random rng,
                std::uint64_t now_ms)
-  : options_(std::move(settings)),
+  : node_(std::move(settings), rng, now_ms),
     rng_(rng),
-    now_ms_(now_ms),
-    floor_(disk.lowest),
     saved_hard_state_(disk.state),
-    outsider_(options_, rng.fork(2)),
-    last_leader_contact_{{}, {}, now_ms},
-    seeds_probed_ms_(now_ms),
-    group_bootstrap_(membership::bootstrap_config{}, membership::initial_member{},
-                     storage::recovered{}, rng, now_ms),
-    procedures_(options_.procedures, election_timeout_ms() * 1'000),
-    watches_(options_.keys_per_iteration),
-    archive_(options_.archive) {
+    seeds_probed_ms_(now_ms) {
+  node_.floor = disk.lowest;
   if (disk.identity) {
-    marker_ = *disk.identity;
+    node_.marker = *disk.identity;
   } else {
-    marker_.name = options_.name;
-    marker_.storage = {rng_.next(), rng_.next() | 1};
+    node_.marker.name = node_.settings.name;
+    node_.marker.storage = {rng_.next(), rng_.next() | 1};
   }
-  if (marker_.boots == 0 || !mutated(mutant::boot_number_reused))
-    ++marker_.boots;
-  boot_.counter = marker_.boots;
+  if (node_.marker.boots == 0 || !mutated(mutant::boot_number_reused))
+    ++node_.marker.boots;
+  boot_.counter = node_.marker.boots;
   boot_.nonce = rng_.next() | 1;
-  group_bootstrap_ = make_group_bootstrap(disk);
+  node_.bootstrapper = make_group_bootstrap(disk);
   write_identity();
 }
 
 void driver::restore(storage::recovered disk) {
   if (disk.damage.code != errc::none) {
-    effects_.writes.clear(); // Leave damaged storage untouched for repair.
+    outbox_.pending().writes.clear(); // Leave damaged storage untouched for repair.
     return halt(disk.damage);
   }
-  if (marker_.name != options_.name) {
-    effects_.writes.clear();
-    const auto retirement_reason = base::read_marker_name(
-                                     std::exchange(marker_.name, options_.name))
-                                     .retirement_reason;
+  if (node_.marker.name != node_.settings.name) {
+    outbox_.pending().writes.clear();
+    const auto stored_name = std::exchange(node_.marker.name, node_.settings.name);
+    const auto reason = base::read_marker_name(stored_name).retirement_reason;
     return halt(make_error(
-      retirement_reason,
-      "before its last restart this node was told: " + std::string{sentence(retirement_reason)}
-        + " This storage can never vote again: start the node on empty storage."));
+      reason, "before its last restart this node was told: " + std::string{sentence(reason)}
+                + " This storage can never vote again: start the node on empty storage."));
   }
-  if (!marker_.id || (disk.image == nullptr && disk.entries.empty()))
+  if (!node_.marker.id || (disk.image == nullptr && disk.entries.empty()))
     return;
   machine::machine state;
   if (disk.image != nullptr) {
@@ -133,11 +123,11 @@ void driver::restore(storage::recovered disk) {
     state = std::move(loaded).value();
   }
   if (const auto name = cluster_name_in(state, disk.entries);
-      !name.empty() && name != options_.cluster_name) {
-    effects_.writes.clear();
+      !name.empty() && name != node_.settings.cluster_name) {
+    outbox_.pending().writes.clear();
     return halt(make_error(errc::cluster_name_differs,
                            "this storage belongs to cluster " + name + ", not to "
-                             + options_.cluster_name
+                             + node_.settings.cluster_name
                              + ". Start the node with that name, or on empty storage."));
   }
   raft::boot_state from;
@@ -151,8 +141,8 @@ void driver::restore(storage::recovered disk) {
 
 /// Halts the node if the applied nodes config marks its storage as lost, or requires a newer build.
 void driver::halt_if_excluded() {
-  const auto& nodes = replica_->state.nodes();
-  const auto* row = nodes.find(marker_.id);
+  const auto& nodes = node_.replica->state.nodes();
+  const auto* row = nodes.find(node_.marker.id);
   if (row == nullptr)
     return;
   if (row->lost && !mutated(mutant::lost_storage_votes))
@@ -161,46 +151,49 @@ void driver::halt_if_excluded() {
                  "another node with an empty disk has taken over the name " + row->name
                    + ", so this storage can never vote again. Start on empty storage to rejoin."));
   const auto level = nodes.feature_level();
-  if (nodes.role_of(marker_.id) != node_role::outsider && level > options_.versions.feature_level)
-    halt(membership::level_too_low_error(level, options_.versions.feature_level));
+  if (nodes.role_of(node_.marker.id) != node_role::outsider
+      && level > node_.settings.versions.feature_level)
+    halt(membership::level_too_low_error(level, node_.settings.versions.feature_level));
 }
 
 // -- events ---------------------------------------------------------------------------------------
 
 void driver::tick(std::uint64_t now_ms) {
-  QUORATE_CHECK(now_ms >= now_ms_, "now", now_ms, "before", now_ms_);
+  QUORATE_CHECK(now_ms >= node_.now_ms, "now", now_ms, "before", node_.now_ms);
   constexpr std::uint64_t late_ticks_max = 2; // A longer gap means that the process was paused.
-  const auto late_ms = late_ticks_max * options_.tick_ms;
-  awake_ms_ += std::min(now_ms - now_ms_,
-                        late_ms + (only_awaits_disk() ? election_timeout_ms() : 0));
-  const bool was_paused = now_ms - now_ms_ > late_ms;
-  now_ms_ = now_ms;
+  const auto late_ms = late_ticks_max * node_.settings.tick_ms;
+  node_.awake_ms += std::min(now_ms - node_.now_ms,
+                             late_ms + (only_awaits_disk() ? node_.election_timeout_ms() : 0));
+  const bool was_paused = now_ms - node_.now_ms > late_ms;
+  node_.now_ms = now_ms;
   check_disk_stall();
   if (!is_online())
     return;
-  if (was_paused && leadership_ && !mutated(mutant::lease_ends_before_waiting_mail))
-    leadership_->leases().pause_until(awake_ms_ + election_timeout_ms());
+  if (was_paused)
+    leases_.on_process_resumed();
   if (solo_bootstrap_ && !solo_bootstrap_->is_writing()) {
-    if (solo_bootstrap_->is_due(now_ms_))
+    if (solo_bootstrap_->is_due(node_.now_ms))
       write_first_entry();
     else
       probe_seeds();
   }
-  if (replica_ != nullptr) {
-    replica_->tick(now_ms_);
-    end_isolated_watches();
-    tell_procedures();
-    tend_archive();
+  if (node_.replica != nullptr) {
+    node_.replica->tick(node_.now_ms);
+    if (node_.replica->core.current().role == raft::role_kind::leader)
+      last_led_ms_ = now_ms;
+    watches_.tick(now_ms - std::max(last_led_ms_, node_.last_leader_contact.received_ms));
+    housekeeper_.tick();
+    procedures_.announce_procedures();
+    archive_.tick();
   }
   advance_restoration();
-  group_bootstrap_.tick(now_ms_);
+  node_.bootstrapper.tick(node_.now_ms);
   advance_group_bootstrap();
   contact_leader();
   if (leads()) {
-    leadership_->tick();
-    leadership_->calls().unapplied.on_applied(replica_->state.applied().index,
-                                              replica_->state.sessions().last_refused_procedure());
-    if (leadership_->is_report_due(now_ms_, options_.report_interval_ms))
+    node_.leadership->tick();
+    procedures_.discard_applied_writes();
+    if (node_.leadership->is_report_due(node_.now_ms, node_.settings.report_interval_ms))
       report_to_controller();
     send_hints_to_silent_outsiders();
     hand_over_if_disk_full();
@@ -210,14 +203,14 @@ void driver::tick(std::uint64_t now_ms) {
 }
 
 void driver::receive(node_mail incoming) {
-  if (!is_online() || rejects_exposed_sender(incoming) || !accept_sender(incoming))
+  if (!is_online() || auth_.reject_if_exposed(incoming) || !accept_sender(incoming))
     return;
   std::visit([&](auto& m) { on(incoming.from, m); }, incoming.message);
   if (!is_active())
     fail_all_after_halt(); // The message may have halted this node.
   // Report to the controller immediately if a node has become ready for its next transition,
   // instead of waiting for the periodic report.
-  if (leads() && leadership_->take_early_report())
+  if (leads() && node_.leadership->take_early_report())
     report_to_controller();
   reply_to_join_waiters();
 }
@@ -229,21 +222,21 @@ void driver::persisted(const storage::persisted& done) {
     halt(done.failure);
     return fail_all_after_halt();
   }
-  counters_.count_sync(done.sync_us);
-  writes_.on_persisted(done);
+  outbox_.stats().count_sync(done.sync_us);
+  disk_.on_persisted(done);
   check_disk_stall();
-  if (bootstrap_sequence_ && writes_.is_durable(bootstrap_sequence_)) {
+  if (bootstrap_sequence_ && disk_.is_durable(bootstrap_sequence_)) {
     if (is_active())
       on_bootstrap_write_durable();
   } else if (solo_bootstrap_ && solo_bootstrap_->is_writing()
-             && writes_.is_durable(solo_bootstrap_->sequence())) {
+             && disk_.is_durable(solo_bootstrap_->sequence())) {
     on_first_entry_durable();
-  } else if (replica_ != nullptr && is_active()) {
-    replica_->core.persisted(done.sequence);
+  } else if (node_.replica != nullptr && is_active()) {
+    node_.replica->core.persisted(done.sequence);
   }
-  if (replica_ == nullptr && is_online()) { // The node may have been waiting for this write.
+  if (node_.replica == nullptr && is_online()) { // The node may have been waiting for this write.
     advance_restoration();
-    group_bootstrap_.tick(now_ms_);
+    node_.bootstrapper.tick(node_.now_ms);
     advance_group_bootstrap();
     contact_leader();
   }
@@ -253,94 +246,79 @@ void driver::persisted(const storage::persisted& done) {
 // -- effects --------------------------------------------------------------------------------------
 
 bool driver::has_effects() const noexcept {
-  return !effects_.empty() || halt_reason_unwritten_ || (stopping_ && !departed())
+  return !outbox_.empty() || halt_reason_unwritten_ || (stopping_ && !departed())
          || has_pending_work() || archive_.has_disk_requests()
-         || (is_online() && replica_ != nullptr
-             && (replica_->core.has_ready() || !archive_work_->search.is_idle()));
+         || (is_online() && node_.replica != nullptr
+             && (node_.replica->core.has_ready() || archive_.is_fetching()));
 }
 
 effects driver::take_effects() {
   if (is_online()) {
-    propose_housekeeping();
+    housekeeper_.propose();
     process_ready();
-    resume_calls();
-    dispatch_jobs();
+    if (procedures_.resume_calls())
+      process_ready();
+    if (queues_.dispatch())
+      process_ready();
   }
   continue_stop();
   finish_transfer();
   write_halt_reason();
   reply_to_join_waiters();
-  notify_watchers();
-  if (is_online() && replica_ != nullptr) {
-    cut_chunks();
-    search_chunks();
-  }
-  effects_.archive = archive_.take_disk_requests();
-  effects out;
-  std::swap(out, effects_);
-  for (const auto& batch : out.writes)
-    counters_.count_stored(batch);
-  return out;
+  watches_.collect_updates(outbox_.pending().watch_updates);
+  if (is_online() && node_.replica != nullptr)
+    archive_.advance();
+  outbox_.pending().archive = archive_.take_disk_requests();
+  return outbox_.take();
 }
 
 std::uint64_t driver::next_due_ms() const noexcept {
   constexpr auto never = std::numeric_limits<std::uint64_t>::max();
   if (stopping_)
     return stopped() ? never : 0;
-  if (is_online() && replica_ != nullptr)
+  if (is_online() && node_.replica != nullptr)
     return 0;
-  const auto disk_ms = only_awaits_disk() ? now_ms_ + election_timeout_ms() : never;
+  const auto disk_ms = only_awaits_disk() ? node_.now_ms + node_.election_timeout_ms() : never;
   if (!is_online())
     return disk_ms;
-  const auto due_ms = solo_bootstrap_ ? now_ms_ + options_.tick_ms
+  const auto due_ms = solo_bootstrap_ ? node_.now_ms + node_.settings.tick_ms
                       : restored_     ? restored_->discovery.due_ms()
-                                      : outsider_.search().due_ms();
-  return std::max<std::uint64_t>(std::min({due_ms, group_bootstrap_.due_ms(), disk_ms}), 1);
+                                      : node_.outsider.search().due_ms();
+  return std::max<std::uint64_t>(std::min({due_ms, node_.bootstrapper.due_ms(), disk_ms}), 1);
 }
 
 /// A node that only waits for its disk needs ticks just to detect a stall, so it requests few. When
 /// ten thousand nodes start together, most wait for their disks, and regular ticks would use all
 /// the CPU.
 bool driver::only_awaits_disk() const noexcept {
-  return is_waiting_for_disk() && !stopping_ && !(is_online() && replica_ != nullptr);
+  return is_waiting_for_disk() && !stopping_ && !(is_online() && node_.replica != nullptr);
 }
 
 // -- the driver's writes and messages -------------------------------------------------------------
 
 storage::write_batch driver::next_write() {
   storage::write_batch batch;
-  batch.sequence = writes_.next();
+  batch.sequence = disk_.next();
   return batch;
 }
 
 void driver::write_identity() {
   auto batch = next_write();
-  batch.identity = marker_;
+  batch.identity = node_.marker;
   identity_sequence_ = batch.sequence;
-  effects_.writes.push_back(std::move(batch));
+  outbox_.pending().writes.push_back(std::move(batch));
 }
 
 /// A node sends nothing before its id and its boot number are durable.
 bool driver::is_online() const noexcept {
-  const bool known = writes_.is_durable(identity_sequence_)
-                     || mutated(mutant::speaks_before_durable);
+  const bool known = disk_.is_durable(identity_sequence_) || mutated(mutant::speaks_before_durable);
   return known && is_active() && !departed();
 }
 
-raft::replica driver::self() const noexcept {
-  return {marker_.id, marker_.storage};
-}
-
-std::uint64_t driver::election_timeout_ms() const noexcept {
-  return options_.consensus.election_ticks * options_.tick_ms;
-}
-
+/// A halted or departed node sends nothing, even for its controller.
 void driver::send(const std::string& to, node_message message) {
-  if (to.empty() || !is_active() || departed())
-    return; // A halted or departed node sends nothing, even for its controller.
-  counters_.count_sent(message);
-  effects_.messages.push_back(
-    {options_.address, to, std::move(message), nullptr, options_.has_exposed_port});
+  if (is_active() && !departed())
+    outbox_.send(to, std::move(message));
 }
 
 // -- sender validation ----------------------------------------------------------------------------
@@ -348,19 +326,19 @@ void driver::send(const std::string& to, node_message message) {
 /// Returns whether to process the message. If another process already uses the sender's storage,
 /// the sender gets `storage_in_use`.
 bool driver::accept_sender(const node_mail& incoming) {
-  const auto* nodes = replica_ != nullptr ? &replica_->state.nodes() : nullptr;
-  if (is_impersonating(incoming, marker_.cluster, nodes, outsider_.view())) {
-    counters_.count(errc::untrusted_peer);
+  const auto* nodes = node_.replica != nullptr ? &node_.replica->state.nodes() : nullptr;
+  if (is_impersonating(incoming, node_.marker.cluster, nodes, node_.outsider.view())) {
+    outbox_.stats().count(errc::untrusted_peer);
     return false;
   }
   constexpr std::uint64_t missed_heartbeats_max = 3;
-  const auto every_ms = leads() ? heartbeat_ms() : options_.heartbeat_ms;
-  const auto silence_ms = std::max(election_timeout_ms(), missed_heartbeats_max * every_ms);
-  const auto other = peer_processes_.check_sender(
-    incoming, {marker_, boot_, options_.address, leads(), now_ms_, silence_ms});
+  const auto every_ms = leads() ? node_.heartbeat_ms() : node_.settings.heartbeat_ms;
+  const auto silence_ms = std::max(node_.election_timeout_ms(), missed_heartbeats_max * every_ms);
+  const auto other = node_.processes.check_sender(
+    incoming, {node_.marker, boot_, node_.settings.address, leads(), node_.now_ms, silence_ms});
   if (!other)
     return true;
-  counters_.count(errc::storage_in_use);
+  outbox_.stats().count(errc::storage_in_use);
   send(incoming.from, *other);
   return false;
 }
@@ -370,10 +348,10 @@ bool driver::accept_sender(const node_mail& incoming) {
 /// of this node's previous process may be late. So a clone that started later is only refused, and
 /// counts the refusals, while the original runs.
 void driver::on(const std::string&, storage_in_use& m) {
-  if (m.storage != marker_.storage || !(m.to == boot_) || m.other == boot_
+  if (m.storage != node_.marker.storage || !(m.to == boot_) || m.other == boot_
       || mutated(mutant::copies_go_on))
     return;
-  counters_.count(errc::storage_in_use);
+  outbox_.stats().count(errc::storage_in_use);
   if (m.other.counter < boot_.counter)
     return;
   halt_permanently(make_error(

@@ -16,10 +16,9 @@
 // demotion is not enough, because a re-admitted node that replays its log would then drop entries
 // that the leader relies on (docs/adr/0003).
 //
-// Each phase keeps its state and decisions in a separate class: `solo_bootstrap`, `founders` and
-// `restoration` while the node is unprovisioned, `outsider` without a log, `replica` with a log,
-// and `leadership` while the node leads. The driver routes events to them and carries out their
-// decisions.
+// The driver implements the node's lifecycle and routes events. Each phase has a class for its
+// state and decisions: `solo_bootstrap`, `bootstrapper`, `restoration`, `outsider`, `replica` and
+// `leadership`. Each feature of the store has a service (store/store_context.hpp).
 //
 // Thread safety: not thread-safe. Complexity: dominated by the Raft core and the state machine.
 #pragma once
@@ -34,26 +33,15 @@
 #include "messages/watch.hpp"
 #include "messages/wire.hpp"
 #include "runtime/base/random.hpp"
-#include "runtime/driver/archive_work.hpp"
-#include "runtime/driver/counters.hpp"
-#include "runtime/driver/disk_space.hpp"
 #include "runtime/driver/disk_writes.hpp"
-#include "runtime/driver/effects.hpp"
-#include "runtime/driver/exposed_peers.hpp"
-#include "runtime/driver/leader_contact.hpp"
-#include "runtime/driver/leader_reminder.hpp"
-#include "runtime/driver/leadership.hpp"
-#include "runtime/driver/options.hpp"
-#include "runtime/driver/outsider.hpp"
-#include "runtime/driver/replica.hpp"
+#include "runtime/driver/local_node.hpp"
+#include "runtime/driver/outbox.hpp"
 #include "runtime/driver/restored/restoration.hpp"
-#include "runtime/driver/senders.hpp"
 #include "runtime/driver/solo_bootstrap.hpp"
 #include "runtime/driver/stopping_node.hpp"
-#include "runtime/kv/watches.hpp"
-#include "runtime/membership/bootstrapper.hpp"
-#include "runtime/procedures/catalog.hpp"
-#include "runtime/queues/dispatcher.hpp"
+#include "runtime/driver/store/queue_service.hpp"
+#include "runtime/driver/store/read_service.hpp"
+#include "runtime/driver/store/write_service.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -79,15 +67,15 @@ public:
   void tick(std::uint64_t now_ms);
   /// Unix time, for the due times of jobs and schedules. Set it before each tick. It may jump.
   void set_wall_clock(std::uint64_t wall_ms) noexcept {
-    wall_ms_ = wall_ms;
+    node_.wall_ms = wall_ms;
   }
   void receive(node_mail incoming);
   void persisted(const storage::persisted& done);
   void on_chunk_read(kv::chunk_read found);
   /// Sets whether this node has clients that expect minutes of history, such as etcd clients. While
   /// any member does, all members keep history on disk after it is evicted from memory.
-  void set_archive_wanted(bool has_such_clients) noexcept {
-    archive_wanted_ = has_such_clients;
+  void set_archive_wanted(bool wanted) noexcept {
+    archive_.set_wanted(wanted);
   }
   /// Sets the URL at which the process serves etcd clients, or empty if it doesn't. Call it before
   /// each tick.
@@ -162,33 +150,33 @@ public:
   /// Returns the locally applied nodes config without its history. The version is 0 without a log.
   nodes_view applied_nodes() const;
   std::vector<slow_procedure> slow_procedures() const {
-    return procedures_.slow();
+    return procedures_.catalog().slow();
   }
   std::vector<faulty_procedure> faulty_procedures() const {
-    return procedures_.faulty();
+    return procedures_.catalog().faulty();
   }
   /// Both return null if the node has no log.
   const raft::core* consensus() const noexcept;
   const machine::machine* state() const noexcept;
   const membership::view& cluster_view() const noexcept {
-    return outsider_.view();
+    return node_.outsider.view();
   }
   /// Returns the current leader, or none if the node knows no leader or has halted.
   node_id leader() const noexcept;
   const storage::marker& identity() const noexcept {
-    return marker_;
+    return node_.marker;
   }
   /// Returns the fingerprint that the node presents to peers. It is empty if the node has no
   /// cluster, or its restored cluster hasn't started.
   fingerprint advertised_cluster() const noexcept {
-    return restored_ ? fingerprint{} : marker_.cluster;
+    return restored_ ? fingerprint{} : node_.marker.cluster;
   }
   /// Returns null unless the node was restored from a backup and its cluster hasn't started.
   const restoration* restoring() const noexcept {
     return restored_ ? &restored_->discovery : nullptr;
   }
   const membership::bootstrapper& group_bootstrap() const noexcept {
-    return group_bootstrap_;
+    return node_.bootstrapper;
   }
   /// Returns how many initial nodes, including this one, bootstrapped the cluster since this node
   /// started; 0 if the cluster already existed.
@@ -196,7 +184,7 @@ public:
     return bootstrap_node_count_;
   }
   const storage::floor& log_floor() const noexcept {
-    return floor_;
+    return node_.floor;
   }
   boot_number boot() const noexcept {
     return boot_;
@@ -216,15 +204,15 @@ public:
     return halted_.code == errc::none;
   }
   disk_room free_space() const noexcept {
-    return space_.local();
+    return node_.space.local();
   }
   /// Returns whether the node is the leader and has applied an entry of its own term.
   bool leads() const noexcept {
-    return leadership_ && leadership_->established();
+    return node_.leads();
   }
   /// Returns the term in which the node leads, or none if it doesn't lead or is stopping.
   quorate::term leading_term() const noexcept {
-    return leads() && !stopping_ ? leadership_->elected_in() : quorate::term{};
+    return leads() && !stopping_ ? node_.leadership->elected_in() : quorate::term{};
   }
   bool stopping() const noexcept {
     return stopping_.has_value();
@@ -246,8 +234,6 @@ private:
   void halt_if_excluded();
   storage::write_batch next_write();
   void write_identity();
-  raft::replica self() const noexcept;
-  std::uint64_t election_timeout_ms() const noexcept;
   bool only_awaits_disk() const noexcept;
   void send(const std::string& to, node_message message);
   bool accept_sender(const node_mail& incoming);
@@ -262,7 +248,6 @@ private:
   void start_replica(raft::boot_state from, machine::machine state);
   void on(const std::string& from, raft::envelope& m);
   void send_raft(raft::envelope m);
-  std::string address_of(node_id id) const;
   bool is_waiting_for_disk() const noexcept;
   void check_disk_stall();
   void process_ready();
@@ -312,7 +297,6 @@ private:
   void update_leadership();
   void establish_leadership();
   void end_leadership(membership::leadership_lost reason);
-  std::uint64_t log_time_ms() const;
   void leave_joint();
   result<raft::log_position> propose_change(membership::delta change);
   void report_to_controller();
@@ -320,120 +304,24 @@ private:
   result<membership::log_seen> probe_replication(const ops::health_request& query);
   void on(const std::string& from, membership::register_request& m);
   void on(const std::string& from, membership::join_request& m);
-  std::uint64_t heartbeat_ms() const;
+  void confirm_join(const join_confirmation& confirmation);
   void send_hints_to_silent_outsiders();
   void remember_unregistered(const std::string& address);
   void send_hints_to_unregistered();
   void propose(const membership::propose_change& proposal);
 
-  // -- clients and operators (driver_requests.cpp) ------------------------------------------------
-  void propose(request_token token, const std::optional<kv::write_id>& name, shared_bytes command,
-               const principal& caller, const kv::command& decoded);
-  result<log_index> append(request_token token, const std::optional<kv::write_id>& name,
-                           shared_bytes command, const principal& caller);
-  error check_disk_space() const;
-  void read(request_token token, kv::read_request content, const principal& caller);
-  kv::reply look_up(const std::string& key, const principal& caller) const;
-  void await_read(request_token token, pending_read content);
-  void serve(const std::vector<pending_read>& reads);
-  void serve(const client_read& content);
-  void serve(const join_confirmation& content);
-  void respond(request_token token, reply_body body);
-  void send_reply(reply response);
-  void fail(const pending_read& content, error reason);
-  void fail_pending_requests(errc writes, errc reads);
+  // -- routing to the store services (driver_store.cpp) -------------------------------------------
+  void serve_reads(const std::vector<pending_read>& reads);
+  void fail_read(const pending_read& read, error reason);
   void fail_confirmed_reads();
-  error not_leader() const;
-  bool knows_address(const std::string& address) const;
-
-  // -- ranges and transactions (driver_store.cpp), images (driver_images.cpp) ---------------------
-  bool has_history() const noexcept;
-  error without_history() const;
-  error below_level(std::uint16_t needed, const char* feature) const;
-  kv::store_reply look_up(const kv::store_request& content, const principal& caller) const;
-  kv::store_reply reply_to(result<kv::range_result> found) const;
-  void read_store(const store_read& read);
-  void serve(const store_read& content);
-  void copy_image(request_token token, const kv::image_request& content);
-  kv::store_reply part_of_image(const kv::image_request& content);
-
-  // -- leases (driver_leases.cpp), their end and compactions (driver_housekeeping.cpp) ------------
-  kv::lease_reply look_up(const kv::lease_request& request) const;
-  void keep_alive(request_token token, std::vector<lease_id> ids, const principal& caller);
-  void serve(const pending_keep_alive& renewal);
-  void serve_late_keep_alives(log_index applied);
-  std::uint64_t lease_now_ms() const noexcept;
-  void propose_housekeeping();
-  bool take_history_needed() noexcept;
-  bool history_waits(bool watched) const;
-  std::uint64_t history_limit_bytes() const noexcept;
-
-  // -- history on disks (driver_archive.cpp) ------------------------------------------------------
-  void begin_archive();
-  void tend_archive();
-  void propose_archiving();
+  void fail_pending_requests(errc writes, errc reads);
+  void enforce_auth_change();
   void on(const std::string& from, kv::archive_message& m);
-  bool has_chunk_to_cut() const noexcept;
-  void cut_chunks();
-  void search_chunks();
-  void read_past(request_token token, kv::range_query content);
-  void follow_past_reads(const kv::chunk_search::results& results);
-
-  // -- procedures (driver_procedures.cpp) ---------------------------------------------------------
-  void call(request_token token, kv::procedure_request content, const principal& caller);
-  void take_turn(procedures::waiting_call call);
-  void record_start(procedures::waiting_call call);
-  void follow_log();
-  void run(procedures::waiting_call call);
-  void propose(procedures::waiting_call call, const kv::txn& writes, kv::procedure_output outcome);
-  void postpone(procedures::waiting_call call, log_index until);
-  bool hold_back(request_token token, const kv::write_id& name, const shared_bytes& command,
-                 const principal& caller);
-  void refuse(request_token token, const kv::write_id& name, error reason);
-  bool has_calls_due() const noexcept;
-  void resume_calls();
-  void finish_call(request_token token, log_index entry, kv::procedure_reply* reply);
-  void refuse_backlog();
-  void tell_procedures();
   void on(const std::string& from, procedure_list& m);
-  std::vector<node_mail> report_fault(const kv::procedure_request& call, bool crashed) const;
   void on(const std::string& from, faulty_call& m);
-  error unknown_procedure(const std::string& name) const;
-
-  // -- job queues (driver_queues.cpp) -------------------------------------------------------------
-  queues::leader_state dispatcher_view() const;
-  void request_of_queues(request_token token, kv::store_request content, const principal& caller);
-  void start_dispatcher();
-  void dispatch_jobs();
-  void update_dispatcher(log_index applied);
-  void answer_polls();
-  void refuse_polls();
-  void count_queues(std::vector<counter>& counters) const;
-
-  // -- auth (driver_auth.cpp) ---------------------------------------------------------------------
-  void change_rights(request_token token, auth::session_change content, const principal& caller);
-  error check_can_enable_auth() const;
-  error check_auth_without_tls() const;
-  bool may_use_session(const principal& caller, kv::session_id session) const;
-  enum class allowance : std::uint8_t { for_now, for_good };
-  result<allowance> judge_write(const std::optional<kv::write_id>& name, const kv::command& content,
-                                const principal& caller);
-  result<void> judge_watch(const kv::watch_begin& content) const;
-  void follow_rights();
-  bool can_authorize_locally(const principal& caller) const;
-  error check_operator(const principal& caller) const;
-  bool rejects_exposed_sender(const node_mail& incoming);
-  void halt_if_exposed();
   void on(const std::string& from, tls_required& m);
 
-  // -- watches (driver_watches.cpp) ---------------------------------------------------------------
-  void serve(const kv::pending_watch& content);
-  bool reports_watches_to(node_id to) noexcept;
-  void notify_watchers();
-  void end_isolated_watches();
-
   // -- leadership transfer and shutdown (driver_stopping.cpp) -------------------------------------
-  std::vector<node_id> successors(bool only_with_space) const;
   bool hand_over_to(const std::vector<node_id>& successors);
   result<node_id> choose_successor(node_id wanted) const;
   void finish_transfer();
@@ -444,73 +332,49 @@ private:
   void announce_shutdown();
   void on(const std::string& from, goodbye& m);
 
-  options options_;
+  local_node node_;
+  outbox outbox_{node_.settings};
   base::random rng_;
-  std::uint64_t now_ms_;
-  /// Elapsed time without process pauses and clock jumps, so that the controller doesn't mistake a
-  /// local pause for unresponsive peers.
-  std::uint64_t awake_ms_ = 0;
 
   // -- storage and persistent state ---------------------------------------------------------------
-  disk_writes writes_;
-  disk_space space_; ///< Free space of the local disk and of the peers' disks.
-  storage::marker marker_;
+  disk_writes disk_;
   boot_number boot_;
   storage::write_sequence identity_sequence_{}; ///< Must be durable before the node sends.
-  storage::floor floor_;
-  storage::hard_state saved_hard_state_;    ///< Term and vote, while there is no log.
-  std::uint64_t saved_read_requests_ = 0;   ///< The core's read counter, while there is no log.
-  storage::write_sequence drop_sequence_{}; ///< The last write that dropped the log.
+  storage::hard_state saved_hard_state_;        ///< Term and vote, while there is no log.
+  std::uint64_t saved_read_requests_ = 0;       ///< The core's read counter, while there is no log.
+  storage::write_sequence drop_sequence_{};     ///< The last write that dropped the log.
   error halted_;
   bool halt_reason_unwritten_ = false;             ///< The halt reason has yet to be written.
   storage::write_sequence halt_reason_sequence_{}; ///< The write that stores the halt reason.
 
-  // -- knowledge of the cluster that needs no log -------------------------------------------------
-  outsider outsider_;
-  leader_contact last_leader_contact_;
-  peer_processes peer_processes_; ///< The current process of each peer.
-  std::string refused_by_;        ///< The last peer that replied `foreign_cluster`.
-  error other_cluster_;           ///< The last cluster with the same name that the node met.
+  // -- other nodes and clusters -------------------------------------------------------------------
+  std::string refused_by_; ///< The last peer that replied `foreign_cluster`.
+  error other_cluster_;    ///< The last cluster with the same name that the node met.
   std::uint64_t seeds_probed_ms_;
-  exposed_peers exposed_peers_;
   std::deque<std::string> unregistered_; ///< Nodes that tried to register without a leader.
 
-  // -- the node's role in the cluster -------------------------------------------------------------
-  membership::bootstrapper group_bootstrap_;
+  // -- lifecycle ----------------------------------------------------------------------------------
   storage::write_sequence bootstrap_sequence_{}; ///< The pending bootstrap write.
   std::size_t bootstrap_node_count_ = 0;
   std::vector<request_token> bootstrap_waiters_; ///< Requests waiting for a forced bootstrap.
   std::vector<request_token> join_waiters_;      ///< Requests waiting for this node to join.
   std::optional<solo_bootstrap> solo_bootstrap_;
   std::optional<restored_cluster> restored_;
-  std::unique_ptr<replica> replica_;     ///< Null while the node has no log.
-  std::optional<leadership> leadership_; ///< Set while the Raft core is the leader.
   std::optional<stopping_node> stopping_;
+  std::uint64_t last_led_ms_ = 0; ///< Time of the last tick as the leader.
 
-  // -- procedures ---------------------------------------------------------------------------------
-  procedures::catalog procedures_;
-  leader_reminder procedures_listed_;
-
-  // -- job queues ---------------------------------------------------------------------------------
-  std::uint64_t wall_ms_ = 0;
-  std::unique_ptr<queues::dispatcher> dispatcher_; ///< While the node leads, from feature level 5
-                                                   ///< on.
-  /// The dispatcher's unapplied grants. A lease's time starts when its grant is applied.
-  std::vector<std::pair<log_index, kv::lease_grant>> granted_done_leases_;
-
-  // -- watches ------------------------------------------------------------------------------------
-  kv::watches watches_;
-  std::uint64_t led_ms_ = 0;    ///< When this node was last the leader.
-  std::uint64_t marked_ms_ = 0; ///< When watchers last got a progress notification.
-  bool history_needed_ = false; ///< A client may watch soon; not yet reported to the leader.
-
-  // -- history on disks ---------------------------------------------------------------------------
-  kv::archive archive_;
-  std::optional<archive_work> archive_work_; ///< Set while the node has a log.
-  bool archive_wanted_ = false;
-
-  effects effects_;
-  counters counters_;
+  // -- the store services; each uses only those above it ------------------------------------------
+  store_context context_{node_, outbox_};
+  auth_service auth_{context_};
+  proposer proposer_{context_, auth_};
+  procedure_service procedures_{context_, auth_, proposer_};
+  write_service writes_{context_, auth_, proposer_, procedures_};
+  lease_service leases_{context_};
+  queue_service queues_{context_, leases_, rng_};
+  watch_service watches_{context_, auth_};
+  archive_service archive_{context_, watches_};
+  housekeeper housekeeper_{context_, leases_, watches_, archive_};
+  read_service reads_{context_, auth_, leases_, watches_, archive_, housekeeper_};
 };
 
 } // namespace quorate::driver

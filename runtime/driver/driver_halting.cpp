@@ -12,7 +12,7 @@ namespace quorate::driver {
 void driver::halt(error reason) {
   if (is_active())
     halted_ = std::move(reason);
-  effects_.messages.clear(); // A halted node sends nothing.
+  outbox_.pending().messages.clear(); // A halted node sends nothing.
   reply_to_join_waiters();
 }
 
@@ -31,15 +31,15 @@ void driver::write_halt_reason() {
   if (!std::exchange(halt_reason_unwritten_, false))
     return;
   auto batch = next_write();
-  batch.identity = marker_;
-  batch.identity->name = base::name_of_retired_storage(marker_.name, halted_.code);
+  batch.identity = node_.marker;
+  batch.identity->name = base::name_of_retired_storage(node_.marker.name, halted_.code);
   halt_reason_sequence_ = batch.sequence;
-  effects_.writes.push_back(std::move(batch));
+  outbox_.pending().writes.push_back(std::move(batch));
 }
 
 /// Also returns true if there is no halt reason to persist.
 bool driver::halt_reason_is_durable() const noexcept {
-  return !halt_reason_unwritten_ && writes_.is_durable(halt_reason_sequence_);
+  return !halt_reason_unwritten_ && disk_.is_durable(halt_reason_sequence_);
 }
 
 const error& driver::halted() const noexcept {

@@ -53,84 +53,72 @@ void mark_added_learners(std::vector<membership::replica_seen>& replicas,
 /// Tracks the Raft core's role. Leadership starts with the election, and is established once the
 /// node has applied an entry of its own term; only then does the controller run.
 void driver::update_leadership() {
-  const auto now = replica_->core.current();
+  const auto now = node_.replica->core.current();
   const bool elected = now.role == raft::role_kind::leader;
-  if (outsider_.view().leader != now.leader && !elected)
+  if (node_.outsider.view().leader != now.leader && !elected)
     fail_confirmed_reads(); // The reads may wait for entries that will never arrive.
-  outsider_.set_leader(now.leader);
-  if (leadership_ && (!elected || leadership_->elected_in() != now.current_term))
-    end_leadership({now.leader, now.leader ? address_of(now.leader) : ""});
+  node_.outsider.set_leader(now.leader);
+  if (node_.leadership && (!elected || node_.leadership->elected_in() != now.current_term))
+    end_leadership({now.leader, now.leader ? node_.address_of(now.leader) : ""});
   if (!elected && !mutated(mutant::callers_forgotten) && !mutated(mutant::answers_by_index_alone))
     fail_pending_requests(mutated(mutant::unknown_called_refused) ? errc::no_leader
                                                                   : errc::outcome_unknown,
                           errc::none);
   if (!elected)
     return;
-  if (!leadership_) {
-    leadership_.emplace(now.current_term, replica_->state.log_time_ms(), now_ms_);
-    if (history_waits(false)) // The previous leader kept history for a watcher.
-      leadership_->record_watch_activity(now_ms_);
+  if (!node_.leadership) {
+    node_.leadership.emplace(now.current_term, node_.replica->state.log_time_ms(), node_.now_ms);
+    leases_.on_elected();
+    procedures_.on_elected();
+    housekeeper_.on_elected();
   }
   if (!leads()
-      && (replica_->state.applied().entry_term == now.current_term
+      && (node_.replica->state.applied().entry_term == now.current_term
           || mutated(mutant::change_before_own_term)))
     establish_leadership();
 }
 
 void driver::establish_leadership() {
   send_hints_to_unregistered();
-  archive_work_->proposed = {};
-  if (replica_->state.store().has_archive()) // A member requested it from the previous leader.
-    archive_work_->wish_heard_ms = now_ms_;
+  archive_.on_leadership_established();
   // The timestamps of all earlier leaders are applied only now.
-  leadership_->establish(log_time_ms(), now_ms_);
-  const auto away_ms = mutated(mutant::lease_end_outlives_leadership)
-                         ? std::min(awake_ms_, now_ms_ - led_ms_)
-                         : 0;
-  leadership_->leases().begin(lease_now_ms() - away_ms);
-  auto table = std::make_shared<const membership::nodes_table>(replica_->state.nodes().table());
-  effects_.controller.push_back(membership::leadership_gained{
-    leadership_->elected_in(), marker_.id, std::move(table), awake_ms_, log_time_ms()});
+  node_.leadership->establish(node_.log_time_ms(), node_.now_ms);
+  leases_.on_leadership_established(last_led_ms_);
+  auto table = std::make_shared<const membership::nodes_table>(
+    node_.replica->state.nodes().table());
+  outbox_.pending().controller.push_back(
+    membership::leadership_gained{node_.leadership->elected_in(), node_.marker.id, std::move(table),
+                                  node_.awake_ms, node_.log_time_ms()});
 }
 
 void driver::end_leadership(membership::leadership_lost reason) {
   if (leads())
-    effects_.controller.push_back(std::move(reason));
-  if (!leadership_)
+    outbox_.pending().controller.push_back(std::move(reason));
+  if (!node_.leadership)
     return;
-  for (const auto& keeping : leadership_->take_deferred_keep_alives())
-    respond(keeping.token, kv::reply{make_error(errc::no_leader)});
-  refuse_backlog();
-  refuse_polls();
-  dispatcher_.reset();
-  granted_done_leases_.clear();
-  leadership_.reset();
-}
-
-std::uint64_t driver::log_time_ms() const {
-  if (mutated(mutant::stamps_own_clock))
-    return now_ms_;
-  const auto applied_ms = replica_->state.log_time_ms();
-  return leadership_ ? leadership_->log_time_ms(applied_ms, now_ms_) : applied_ms;
+  leases_.on_deposed();
+  procedures_.on_deposed();
+  queues_.on_deposed();
+  node_.leadership.reset();
 }
 
 /// Proposes leaving a committed joint configuration, even if an earlier leader entered it.
 void driver::leave_joint() {
-  if (!leads() || !replica_->state.nodes().joint())
+  if (!leads() || !node_.replica->state.nodes().joint())
     return;
-  const auto now = replica_->core.current();
-  const bool settled = now.joint && now.active_config == replica_->state.nodes().version();
+  const auto now = node_.replica->core.current();
+  const bool settled = now.joint && now.active_config == node_.replica->state.nodes().version();
   if ((!settled && !mutated(mutant::second_change_in_flight)) || now.transferring)
     return;
   // The proposal fails only while leadership is lost or transferred. The next report retries it.
-  static_cast<void>(propose_change(membership::make_leave(replica_->state.nodes())));
+  static_cast<void>(propose_change(membership::make_leave(node_.replica->state.nodes())));
 }
 
 result<raft::log_position> driver::propose_change(membership::delta change) {
-  change.log_time_ms = log_time_ms();
+  change.log_time_ms = node_.log_time_ms();
   shared_bytes payload{base::encode(change)};
-  counters_.count_encoded(payload.size());
-  return replica_->core.propose_membership(std::move(change.config), std::move(payload));
+  outbox_.stats().count_encoded(payload.size());
+  return node_.replica->core.propose_membership(std::move(change.config), std::move(payload));
 }
 
 // -- reports to the controller --------------------------------------------------------------------
@@ -138,68 +126,69 @@ result<raft::log_position> driver::propose_change(membership::delta change) {
 /// Sends the controller the replicas' progress and the outsiders' heartbeats.
 void driver::report_to_controller() {
   membership::nodes_seen seen;
-  seen.now_ms = awake_ms_;
-  seen.last = replica_->core.current().last.index;
-  seen.gone = peer_processes_.shut_down_nodes(replica_->state.nodes());
+  seen.now_ms = node_.awake_ms;
+  seen.last = node_.replica->core.current().last.index;
+  seen.gone = node_.processes.shut_down_nodes(node_.replica->state.nodes());
   std::set<node_id> caught_up;
-  for (const auto& peer : replica_->core.peers()) {
+  for (const auto& peer : node_.replica->core.peers()) {
     if (peer.caught_up)
       caught_up.insert(peer.peer.id);
-    if (!peer_processes_.has_shut_down(peer.peer.storage))
-      seen.replicas.push_back(to_replica_report(peer, options_.tick_ms));
+    if (!node_.processes.has_shut_down(peer.peer.storage))
+      seen.replicas.push_back(to_replica_report(peer, node_.settings.tick_ms));
   }
-  mark_added_learners(seen.replicas, replica_->state);
-  leadership_->record_report(std::move(caught_up), now_ms_);
-  seen.outsiders = leadership_->take_contacts();
-  seen.heartbeat_ms = heartbeat_ms();
-  effects_.controller.push_back(std::move(seen));
-  const auto* own = replica_->state.nodes().find(marker_.id);
+  mark_added_learners(seen.replicas, node_.replica->state);
+  node_.leadership->record_report(std::move(caught_up), node_.now_ms);
+  seen.outsiders = node_.leadership->take_contacts();
+  seen.heartbeat_ms = node_.heartbeat_ms();
+  outbox_.pending().controller.push_back(std::move(seen));
+  const auto* own = node_.replica->state.nodes().find(node_.marker.id);
   if (own != nullptr
-      && membership::is_row_outdated(replica_->state.nodes(), *own, local_node_info()))
-    effects_.controller.push_back(local_node_info());
-  effects_.controller.push_back(membership::controller_tick{awake_ms_, log_time_ms()});
+      && membership::is_row_outdated(node_.replica->state.nodes(), *own, local_node_info()))
+    outbox_.pending().controller.push_back(local_node_info());
+  outbox_.pending().controller.push_back(
+    membership::controller_tick{node_.awake_ms, node_.log_time_ms()});
   leave_joint();
 }
 
 /// Requests an early report to the controller if the learner has caught up since the last report.
 void driver::check_learner_caught_up(node_id id) {
-  if (leadership_->was_caught_up(id))
+  if (node_.leadership->was_caught_up(id))
     return;
-  for (const auto& peer : replica_->core.peers())
+  for (const auto& peer : node_.replica->core.peers())
     if (peer.peer.id == id && peer.learner && peer.caught_up)
-      leadership_->request_early_report();
+      node_.leadership->request_early_report();
 }
 
 /// Proposes an empty entry for a health query, because older acknowledgements don't show which
 /// replicas are alive now. If the disks are full, the last log entry is used instead.
 result<membership::log_seen> driver::probe_replication(const ops::health_request& query) {
-  const auto now = replica_->core.current();
+  const auto now = node_.replica->core.current();
   membership::log_seen out;
   out.leader_term = now.current_term;
   out.entry = query.entry;
   if (query.leader_term != now.current_term || !query.entry) {
     out.entry = now.last.index;
-    if (check_disk_space().code == errc::none) {
-      const auto at = replica_->core.propose_noop();
+    if (node_.check_disk_space().code == errc::none) {
+      const auto at = node_.replica->core.propose_noop();
       if (!at)
         return at.error();
       out.entry = at->index;
     }
   }
   out.durable = now.durable;
-  for (const auto& peer : replica_->core.peers())
-    out.replicas.push_back(to_replica_report(peer, options_.tick_ms));
+  for (const auto& peer : node_.replica->core.peers())
+    out.replicas.push_back(to_replica_report(peer, node_.settings.tick_ms));
   return out;
 }
 // -- other nodes ----------------------------------------------------------------------------------
 
 void driver::on(const std::string& from, membership::register_request& m) {
   if (leads()) {
-    effects_.controller.push_back(membership::registration_received{from, std::move(m)});
+    outbox_.pending().controller.push_back(membership::registration_received{from, std::move(m)});
     return;
   }
   membership::register_reply reply;
-  reply.refusal = not_leader();
+  reply.refusal = node_.not_leader();
   if (reply.refusal.leader_address.empty())
     remember_unregistered(from);
   send(from, std::move(reply));
@@ -208,69 +197,77 @@ void driver::on(const std::string& from, membership::register_request& m) {
 void driver::on(const std::string& from, membership::join_request& m) {
   // A voter that has a new address and can't campaign sends no Raft messages, so learn the address
   // from its heartbeat.
-  if (replica_ != nullptr && m.cluster == marker_.cluster
-      && (replica_->addresses.count(m.from.id) != 0
-          || raft::has_replica(replica_->core.active_config(), m.from)))
-    replica_->addresses[m.from.id] = from;
+  if (node_.replica != nullptr && m.cluster == node_.marker.cluster
+      && (node_.replica->addresses.count(m.from.id) != 0
+          || raft::has_replica(node_.replica->core.active_config(), m.from)))
+    node_.replica->addresses[m.from.id] = from;
   if (!leads()) {
     membership::join_reply reply;
-    reply.refusal = not_leader();
+    reply.refusal = node_.not_leader();
     reply.to = m.from.id;
     reply.boot = m.boot;
     return send(from, std::move(reply));
   }
-  const auto& nodes = replica_->state.nodes();
+  const auto& nodes = node_.replica->state.nodes();
   const auto* row = nodes.find(m.from.id);
-  const auto every_ms = m.has_log ? options_.heartbeat_ms : heartbeat_ms();
-  if (m.cluster == marker_.cluster && row != nullptr && row->storage == m.from.storage
-      && !peer_processes_.has_shut_down(m.from.storage, m.boot)) {
+  const auto every_ms = m.has_log ? node_.settings.heartbeat_ms : node_.heartbeat_ms();
+  if (m.cluster == node_.marker.cluster && row != nullptr && row->storage == m.from.storage
+      && !node_.processes.has_shut_down(m.from.storage, m.boot)) {
     const membership::node_news reported{m.from.id,  m.boot, m.address,
                                          m.versions, m.zone, m.client_url};
     if (membership::is_row_outdated(nodes, *row, reported))
-      effects_.controller.push_back(reported);
+      outbox_.pending().controller.push_back(reported);
     // A node that still has a log must not be re-admitted: it would drop the log later, including
     // entries that the leader relies on (docs/adr/0003). So report it as not knowing its row yet.
     const auto known = m.has_log ? config_version{} : m.known;
-    leadership_->add_contact({m.from.id, known, m.wants_join, every_ms}, now_ms_);
-    const bool has_vacancy = replica_->core.active_config().voters.size()
+    node_.leadership->add_contact({m.from.id, known, m.wants_join, every_ms}, node_.now_ms);
+    const bool has_vacancy = node_.replica->core.active_config().voters.size()
                              < nodes.policy().target_members;
     if (!m.has_log && m.wants_join && m.known == nodes.version() && has_vacancy)
-      leadership_->request_early_report();
+      node_.leadership->request_early_report();
   }
   if (m.has_log && mutated(mutant::joins_confirmed_unread))
-    return serve(join_confirmation{from, std::move(m)});
+    return confirm_join({from, std::move(m)});
   if (m.has_log) {
-    const auto token = replica_->reads.next_token();
-    if (replica_->core.read_index(token))
-      replica_->reads.add(token, join_confirmation{from, std::move(m)});
+    // If the read is refused, the node retries with its next heartbeat.
+    static_cast<void>(node_.replica->start_read(join_confirmation{from, std::move(m)}));
     return;
   }
-  auto reply = membership::make_join_reply(nodes, m, marker_.id);
+  auto reply = membership::make_join_reply(nodes, m, node_.marker.id);
   if (reply.refusal.code != errc::none)
-    counters_.count(reply.refusal.code);
+    outbox_.stats().count(reply.refusal.code);
   reply.heartbeat_ms = every_ms;
   send(from, std::move(reply));
 }
 
-/// Returns the heartbeat interval for outsiders. It grows with the cluster, so that the leader
-/// receives at most `heartbeats_per_second_max` in total.
-std::uint64_t driver::heartbeat_ms() const {
-  const auto nodes = replica_->state.nodes().rows().size();
-  return std::max(options_.heartbeat_ms, nodes * 1'000 / options_.heartbeats_per_second_max);
+/// Replies to the heartbeat of a node that has a log, after the read-index round.
+void driver::confirm_join(const join_confirmation& confirmation) {
+  // A pending admission already relies on the node's log: the node may have acknowledged the first
+  // entries and crashed before the rest arrived. Don't reply; the node will retry.
+  if (raft::has_replica(node_.replica->core.active_config(), confirmation.request.from)
+      && node_.replica->state.nodes().role_of(confirmation.request.from.id) == node_role::outsider
+      && !mutated(mutant::confirms_against_admission))
+    return;
+  auto reply = membership::make_join_reply(node_.replica->state.nodes(), confirmation.request,
+                                           node_.marker.id);
+  reply.confirmed = true;
+  reply.leader_term = node_.replica->core.current().current_term;
+  reply.applied = node_.replica->state.applied();
+  send(confirmation.reply_to, std::move(reply));
 }
 
 /// A node without a log contacts only its seeds and the members of its last view, and all of those
 /// may have left the cluster. So the leader sends a hint to the node's recorded address. A hint
 /// needs no reply, and is harmless if it is late or misdelivered.
 void driver::send_hints_to_silent_outsiders() {
-  const auto every_ms = heartbeat_ms();
-  if (!leadership_->take_hints_due(now_ms_, every_ms))
+  const auto every_ms = node_.heartbeat_ms();
+  if (!node_.leadership->take_hints_due(node_.now_ms, every_ms))
     return;
   membership::join_reply hint;
-  hint.refusal = make_leader_hint(marker_.id, options_.address);
-  for (const auto* row :
-       leadership_->next_silent_outsiders(replica_->state.nodes(), replica_->core.active_config(),
-                                          outsider_missed_heartbeats_max * every_ms, now_ms_)) {
+  hint.refusal = make_leader_hint(node_.marker.id, node_.settings.address);
+  for (const auto* row : node_.leadership->next_silent_outsiders(
+         node_.replica->state.nodes(), node_.replica->core.active_config(),
+         outsider_missed_heartbeats_max * every_ms, node_.now_ms)) {
     hint.to = row->id;
     send(row->address, hint);
   }
@@ -289,7 +286,7 @@ void driver::remember_unregistered(const std::string& address) {
 /// Tells the remembered unregistered nodes that this node is now the leader.
 void driver::send_hints_to_unregistered() {
   membership::register_reply hint;
-  hint.refusal = make_leader_hint(marker_.id, options_.address);
+  hint.refusal = make_leader_hint(node_.marker.id, node_.settings.address);
   for (const auto& address : std::exchange(unregistered_, {}))
     send(address, hint);
 }
@@ -300,31 +297,32 @@ void driver::on_controller_output(const membership::controller_output& output) {
   if (const auto* change = std::get_if<membership::propose_change>(&output)) {
     propose(*change);
   } else if (const auto* to = std::get_if<membership::hand_over>(&output)) {
-    if (leads() && to->leader_term == leadership_->elected_in() && !replica_->core.transfer(to->to))
-      counters_.count(errc::no_successor);
+    if (leads() && to->leader_term == node_.leadership->elected_in()
+        && !node_.replica->core.transfer(to->to))
+      outbox_.stats().count(errc::no_successor);
   } else if (const auto* intent = std::get_if<membership::intent_answered>(&output)) {
-    respond(intent->token, intent->reply);
+    outbox_.respond(intent->token, intent->reply);
   } else if (const auto* question = std::get_if<membership::question_answered>(&output)) {
-    respond(question->token, question->reply);
+    outbox_.respond(question->token, question->reply);
   } else if (const auto* node = std::get_if<membership::registration_answered>(&output)) {
     send(node->reply_to, node->reply);
   } else {
     const auto& refusal = std::get<membership::refused>(output);
-    counters_.count(refusal.why.code);
-    effects_.refusals.push_back(refusal);
+    outbox_.stats().count(refusal.why.code);
+    outbox_.pending().refusals.push_back(refusal);
   }
 }
 
 void driver::propose(const membership::propose_change& proposal) {
   QUORATE_CHECK(proposal.change != nullptr);
-  if (!leads() || proposal.leader_term != leadership_->elected_in())
+  if (!leads() || proposal.leader_term != node_.leadership->elected_in())
     return; // The controller is about to be notified of the lost leadership.
   error refusal;
-  if (proposal.change->base != replica_->state.nodes().version())
+  if (proposal.change->base != node_.replica->state.nodes().version())
     refusal = make_error(errc::base_differs);
   else if (auto at = propose_change(*proposal.change); !at)
     refusal = at.error();
-  effects_.controller.push_back(membership::change_proposed{std::move(refusal)});
+  outbox_.pending().controller.push_back(membership::change_proposed{std::move(refusal)});
 }
 
 } // namespace quorate::driver

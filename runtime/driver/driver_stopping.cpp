@@ -4,10 +4,8 @@
 #include "runtime/driver/driver.hpp"
 #include "runtime/raft/configurations.hpp"
 
-#include <algorithm>
 #include <set>
 #include <string>
-#include <tuple>
 #include <utility>
 
 namespace quorate::driver {
@@ -19,30 +17,9 @@ constexpr std::uint64_t flush_timeouts_max = 2;
 
 } // namespace
 
-/// Returns the candidates for a leadership transfer, best first: by a disk that isn't stalled, then
-/// by enough free space, then by the longest log.
-std::vector<node_id> driver::successors(bool only_with_space) const {
-  auto peers = replica_->core.peers();
-  const auto is_ineligible = [&](const raft::peer_status& x) {
-    return x.ticks_since_contact >= options_.consensus.election_ticks
-           || peer_processes_.has_shut_down(x.peer.storage)
-           || (only_with_space && !space_.has_enough(x.peer.id));
-  };
-  peers.erase(std::remove_if(peers.begin(), peers.end(), is_ineligible), peers.end());
-  const auto rank = [this](const raft::peer_status& x) {
-    return std::tuple{!x.is_stalled, space_.has_enough(x.peer.id), x.match};
-  };
-  std::stable_sort(peers.begin(), peers.end(),
-                   [&](const auto& a, const auto& b) { return rank(a) > rank(b); });
-  std::vector<node_id> out(peers.size());
-  std::transform(peers.begin(), peers.end(), out.begin(),
-                 [](const raft::peer_status& x) { return x.peer.id; });
-  return out;
-}
-
 /// Transfers leadership to the first candidate that is a voter. Returns false if there is none.
 bool driver::hand_over_to(const std::vector<node_id>& successors) {
-  auto& core = replica_->core;
+  auto& core = node_.replica->core;
   if (core.current().transferring)
     return true;
   for (auto id : successors)
@@ -56,42 +33,43 @@ bool driver::hand_over_to(const std::vector<node_id>& successors) {
 // -- transfer requested by an operator ------------------------------------------------------------
 
 void driver::request(request_token token, ops::transfer_request wanted, const principal& caller) {
-  if (auto refusal = check_operator(caller); refusal.code != errc::none)
-    return respond(token, ops::transfer_reply{std::move(refusal), {}});
+  if (auto refusal = auth_.check_operator(caller); refusal.code != errc::none)
+    return outbox_.respond(token, ops::transfer_reply{std::move(refusal), {}});
   const auto refuse = [&](error reason) {
-    respond(token, ops::transfer_reply{std::move(reason), {}});
+    outbox_.respond(token, ops::transfer_reply{std::move(reason), {}});
   };
   if (!is_active())
     return refuse(make_error(errc::node_halted));
   if (!leads() || departed())
-    return refuse(not_leader());
-  if (wanted.to ? wanted.to == marker_.id : wanted.from != marker_.id)
-    return respond(token, ops::transfer_reply{{}, marker_.id}); // Leadership has already moved.
+    return refuse(node_.not_leader());
+  if (wanted.to ? wanted.to == node_.marker.id : wanted.from != node_.marker.id)
+    return outbox_.respond(token, ops::transfer_reply{{}, node_.marker.id}); // Leadership has
+                                                                             // already moved.
   const auto target = choose_successor(wanted.to);
   if (!target)
     return refuse(target.error());
   if (wanted.dry_run)
-    return respond(token, ops::transfer_reply{{}, *target});
-  if (replica_->transfer || stopping_)
+    return outbox_.respond(token, ops::transfer_reply{{}, *target});
+  if (node_.replica->transfer || stopping_)
     return refuse(make_error(errc::transfer_in_progress));
-  if (auto begun = replica_->core.transfer(*target); !begun)
+  if (auto begun = node_.replica->core.transfer(*target); !begun)
     return refuse(begun.error().code == errc::unknown_node
                     ? make_error(errc::transition_in_flight) // Not a voter in both joint halves.
                     : begun.error());
-  replica_->transfer = pending_transfer{token, *target};
+  node_.replica->transfer = pending_transfer{token, *target};
 }
 
 /// Returns the transfer target: `wanted` if it is set, otherwise the best candidate. Errors:
 /// `unknown_node`, `no_successor`.
 result<node_id> driver::choose_successor(node_id wanted) const {
-  const auto& nodes = replica_->state.nodes();
+  const auto& nodes = node_.replica->state.nodes();
   const auto votes = [&](node_id id) { return nodes.members().count(id) != 0; };
   const auto* row = nodes.find(wanted);
   if (wanted && row == nullptr)
     return make_error(errc::unknown_node);
   if (wanted && !votes(wanted))
     return make_error(errc::no_successor, row->name + " isn't a member: only a member can lead.");
-  for (auto id : successors(false))
+  for (auto id : node_.successors(false))
     if (votes(id) && (!wanted || id == wanted))
       return id;
   return make_error(errc::no_successor,
@@ -102,15 +80,16 @@ result<node_id> driver::choose_successor(node_id wanted) const {
 /// Fails a transfer that has timed out. A successful transfer gets its reply in
 /// `fail_pending_requests`.
 void driver::finish_transfer() {
-  if (replica_ == nullptr || !replica_->transfer || replica_->core.current().transferring)
+  if (node_.replica == nullptr || !node_.replica->transfer
+      || node_.replica->core.current().transferring)
     return;
-  const auto ended = *std::exchange(replica_->transfer, {});
-  const auto* row = replica_->state.nodes().find(ended.target);
-  respond(ended.token,
-          ops::transfer_reply{
-            make_error(errc::no_successor, (row != nullptr ? row->name : to_string(ended.target))
-                                             + " didn't take over within an election timeout."),
-            {}});
+  const auto ended = *std::exchange(node_.replica->transfer, {});
+  const auto* row = node_.replica->state.nodes().find(ended.target);
+  outbox_.respond(ended.token, ops::transfer_reply{
+                                 make_error(errc::no_successor,
+                                            (row != nullptr ? row->name : to_string(ended.target))
+                                              + " didn't take over within an election timeout."),
+                                 {}});
 }
 
 // -- transfer because the disk is almost full -----------------------------------------------------
@@ -118,20 +97,20 @@ void driver::finish_transfer() {
 void driver::on_disk_space_changed(disk_room space) {
   if (space == disk_room::enough && mutated(mutant::room_never_returns))
     return;
-  space_.set_local(space, awake_ms_);
+  node_.space.set_local(space, node_.awake_ms);
   report_disk_space_to_core();
 }
 
 void driver::report_disk_space_to_core() {
-  if (replica_ != nullptr)
-    replica_->core.set_accepts_entries(space_.local() != disk_room::none
-                                       || mutated(mutant::full_follower_stores));
+  if (node_.replica != nullptr)
+    node_.replica->core.set_accepts_entries(node_.space.local() != disk_room::none
+                                            || mutated(mutant::full_follower_stores));
 }
 
 void driver::hand_over_if_disk_full() {
-  if (!stopping_ && space_.handover_due(awake_ms_))
-    space_.record_handover_attempt(hand_over_to(successors(true)), awake_ms_,
-                                   election_timeout_ms());
+  if (!stopping_ && node_.space.handover_due(node_.awake_ms))
+    node_.space.record_handover_attempt(hand_over_to(node_.successors(true)), node_.awake_ms,
+                                        node_.election_timeout_ms());
 }
 
 // -- stopping -------------------------------------------------------------------------------------
@@ -139,15 +118,16 @@ void driver::hand_over_if_disk_full() {
 void driver::stop() {
   if (stopping_)
     return;
-  const auto timeout_ms = election_timeout_ms();
-  stopping_ = stopping_node{awake_ms_ + timeout_ms, awake_ms_ + flush_timeouts_max * timeout_ms};
+  const auto timeout_ms = node_.election_timeout_ms();
+  stopping_ = stopping_node{node_.awake_ms + timeout_ms,
+                            node_.awake_ms + flush_timeouts_max * timeout_ms};
 }
 
 /// Advances a graceful shutdown. Call it after the Raft core's ready state was processed.
 void driver::continue_stop() {
   if (!stopping_ || departed())
     return;
-  if (is_online() && awake_ms_ < stopping_->handover_deadline_ms && continue_handover())
+  if (is_online() && node_.awake_ms < stopping_->handover_deadline_ms && continue_handover())
     return;
   announce_shutdown();
 }
@@ -155,12 +135,12 @@ void driver::continue_stop() {
 /// Transfers leadership, and returns whether the shutdown must keep waiting. A former leader stays
 /// until the successor's first message, because its vote and acknowledgements may be needed.
 bool driver::continue_handover() {
-  if (replica_ == nullptr || mutated(mutant::leader_stops_at_once))
+  if (node_.replica == nullptr || mutated(mutant::leader_stops_at_once))
     return false;
-  const auto now = replica_->core.current();
+  const auto now = node_.replica->core.current();
   if (now.role == raft::role_kind::leader) {
     stopping_->was_leader = true;
-    return hand_over_to(successors(false));
+    return hand_over_to(node_.successors(false));
   }
   return stopping_->was_leader && !now.leader;
 }
@@ -172,18 +152,18 @@ void driver::announce_shutdown() {
     process_ready();
     fail_pending_requests(errc::outcome_unknown, errc::no_leader);
     std::set<std::string> recipients;
-    if (replica_ != nullptr) {
-      const auto& nodes = replica_->state.nodes();
+    if (node_.replica != nullptr) {
+      const auto& nodes = node_.replica->state.nodes();
       for (const auto* ids : {&nodes.members(), &nodes.learners()})
         for (auto id : *ids)
-          recipients.insert(address_of(id));
+          recipients.insert(node_.address_of(id));
     }
-    for (const auto& row : outsider_.view().members)
+    for (const auto& row : node_.outsider.view().members)
       recipients.insert(row.address);
-    recipients.erase(options_.address);
-    if (marker_.id)
+    recipients.erase(node_.settings.address);
+    if (node_.marker.id)
       for (const auto& address : recipients)
-        send(address, goodbye{marker_.cluster, self(), boot_});
+        send(address, goodbye{node_.marker.cluster, node_.self(), boot_});
   }
   stopping_->departed = true;
   end_leadership({});
@@ -192,7 +172,7 @@ void driver::announce_shutdown() {
 
 bool driver::stopped() const noexcept {
   return departed()
-         && (writes_.all_durable() || awake_ms_ >= stopping_->flush_deadline_ms
+         && (disk_.all_durable() || node_.awake_ms >= stopping_->flush_deadline_ms
              || halted().code != errc::none || mutated(mutant::stops_before_durable));
 }
 
@@ -200,23 +180,23 @@ bool driver::stopped() const noexcept {
 
 /// Treats a shutdown notice like a closed connection.
 void driver::on(const std::string& from, goodbye& m) {
-  if (!marker_.id || m.cluster != marker_.cluster || replica_ == nullptr)
+  if (!node_.marker.id || m.cluster != node_.marker.cluster || node_.replica == nullptr)
     return;
   peer_down(from);
-  const auto* row = replica_->state.nodes().find(m.from.id);
+  const auto* row = node_.replica->state.nodes().find(m.from.id);
   if (row == nullptr || row->storage != m.from.storage)
     return;
-  const bool is_first_notice = !peer_processes_.has_shut_down(m.from.storage, m.boot);
-  peer_processes_.on_shutdown_notice(m.from.storage, m.boot);
+  const bool is_first_notice = !node_.processes.has_shut_down(m.from.storage, m.boot);
+  node_.processes.on_shutdown_notice(m.from.storage, m.boot);
   if (!leads())
     return;
-  leadership_->on_shutdown_notice(m.from.id);
+  node_.leadership->on_shutdown_notice(m.from.id);
   membership::nodes_seen seen;
-  seen.now_ms = awake_ms_;
-  seen.gone = peer_processes_.shut_down_nodes(replica_->state.nodes());
+  seen.now_ms = node_.awake_ms;
+  seen.gone = node_.processes.shut_down_nodes(node_.replica->state.nodes());
   if (is_first_notice)
     seen.parting.push_back(m.from.id);
-  effects_.controller.push_back(std::move(seen));
+  outbox_.pending().controller.push_back(std::move(seen));
 }
 
 } // namespace quorate::driver

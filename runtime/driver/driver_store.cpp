@@ -1,164 +1,168 @@
-// Requests that need a store with history: ranges, transactions, leases and snapshot downloads.
+// Validates clients' requests, and routes them and the related events to the store services.
 #include "runtime/base/mutants.hpp"
 #include "runtime/driver/driver.hpp"
 #include "runtime/kv/commands.hpp"
-#include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/validation.hpp"
-#include "runtime/membership/feature_levels.hpp"
 
-#include <string>
+#include <string_view>
 #include <utility>
-#include <variant>
 
 namespace quorate::driver {
 
-namespace {
+// -- requests -------------------------------------------------------------------------------------
 
-/// A client that lists keys may request the next page at the same revision, or watch from it.
-bool needs_history(const kv::store_request& content) {
-  const auto* range = std::get_if<kv::range_request>(&content);
-  return range != nullptr && (range->query.at_revision || !kv::is_one_key(range->query.keys));
+void driver::request(request_token token, kv::request content, const principal& caller) {
+  if (!is_active())
+    return outbox_.respond(token, kv::reply{make_error(errc::node_halted)});
+  const auto sizes = node_.replica == nullptr || node_.has_history() ? kv::size_limits{}
+                                                                     : kv::legacy_size_limits;
+  kv::command decoded; // Filled in only for a write that needs authorization.
+  if (auto valid = kv::check_request(content, sizes, is_trusted(caller) ? nullptr : &decoded);
+      !valid)
+    return outbox_.respond(token, kv::reply{valid.error()});
+  if (node_.replica == nullptr || departed())
+    return outbox_.respond(token, kv::reply{node_.not_leader()});
+  if (auto* read = std::get_if<kv::read_request>(&content))
+    return reads_.submit(token, std::move(*read), caller);
+  auto* write = std::get_if<kv::write_request>(&content);
+  if (write == nullptr)
+    return writes_.submit(token, std::nullopt, kv::make_open_session(), caller, decoded);
+  const auto id = kv::write_id_of(write->command);
+  writes_.submit(token, id, std::move(write->command), caller, decoded);
 }
-
-kv::store_reply to_store_refusal(const error& reason) {
-  return kv::refusal{reason, reason.at};
-}
-
-bool needs_archive(const kv::store_request& content, const kv::store& store) {
-  const auto* range = std::get_if<kv::range_request>(&content);
-  return range != nullptr && kv::past_range::is_needed(range->query, store);
-}
-
-} // namespace
 
 void driver::request(request_token token, kv::store_request content, const principal& caller) {
   if (!is_active())
-    return respond(token, kv::reply{make_error(errc::node_halted)});
+    return outbox_.respond(token, kv::reply{make_error(errc::node_halted)});
   kv::command decoded;
-  if (auto fits = kv::check_request(content, is_trusted(caller) ? nullptr : &decoded); !fits)
-    return respond(token, to_store_refusal(fits.error()));
-  if (replica_ == nullptr || departed())
-    return respond(token, kv::reply{not_leader()});
-  if (auto* procedure = std::get_if<kv::procedure_request>(&content))
-    return call(token, std::move(*procedure), caller);
+  if (auto valid = kv::check_request(content, is_trusted(caller) ? nullptr : &decoded); !valid)
+    return outbox_.respond(token, to_store_refusal(valid.error()));
+  if (node_.replica == nullptr || departed())
+    return outbox_.respond(token, kv::reply{node_.not_leader()});
+  if (auto* call = std::get_if<kv::procedure_request>(&content))
+    return procedures_.submit(token, std::move(*call), caller);
   if (auto* auth_change = std::get_if<auth::session_change>(&content))
-    return change_rights(token, std::move(*auth_change), caller);
+    return writes_.submit_auth_change(token, std::move(*auth_change), caller);
   if (std::holds_alternative<kv::poll_request>(content)
       || std::holds_alternative<kv::queue_list_request>(content))
-    return request_of_queues(token, std::move(content), caller);
+    return queues_.submit(token, std::move(content), caller);
   auto* change = std::get_if<kv::change_request>(&content);
-  if (!has_history() && (change == nullptr || !mutated(mutant::changes_below_their_level)))
-    return respond(token, kv::reply{without_history()});
+  if (!node_.has_history() && (change == nullptr || !mutated(mutant::changes_below_their_level)))
+    return outbox_.respond(token, kv::reply{context_.no_history_error()});
   if (change != nullptr) {
-    const auto name = kv::write_id_of(change->command);
-    return propose(token, name, std::move(change->command), caller, decoded);
+    const auto id = kv::write_id_of(change->command);
+    return writes_.submit(token, id, std::move(change->command), caller, decoded);
   }
-  const auto* image = std::get_if<kv::image_request>(&content);
-  const bool reads_locally = image != nullptr
-                             || kv::consistency_of(content) == kv::consistency::local;
-  if (reads_locally && !can_authorize_locally(caller))
-    return respond(token, kv::reply{not_leader()});
-  if (image != nullptr) {
-    const auto allowed = replica_->state.authorizer_for(caller).check_request(content);
-    return allowed ? copy_image(token, *image) : respond(token, to_store_refusal(allowed.error()));
-  }
-  history_needed_ = history_needed_ || needs_history(content);
-  const bool is_lease_request = std::holds_alternative<kv::keep_alive_request>(content)
-                                || std::holds_alternative<kv::lease_request>(content);
-  if (is_lease_request && !leads())
-    return respond(token, kv::reply{not_leader()});
   if (auto* renewal = std::get_if<kv::keep_alive_request>(&content))
-    return keep_alive(token, std::move(renewal->leases), caller);
-  if (kv::consistency_of(content) == kv::consistency::local || mutated(mutant::range_without_round))
-    return read_store({token, std::move(content), caller});
-  // The read lease covers only immediate replies, because it is checked again when the reply is
-  // sent.
-  if (const auto until_ms = replica_->read_lease_expiry_ms();
-      now_ms_ < until_ms && !needs_archive(content, replica_->state.store()))
-    return send_reply({token, look_up(content, caller), until_ms});
-  await_read(token, store_read{token, std::move(content), caller});
+    return leases_.keep_alive(token, std::move(renewal->leases), caller);
+  reads_.submit(token, std::move(content), caller);
 }
 
-/// Serves a read for which the replica has applied enough of the log.
-void driver::read_store(const store_read& read) {
-  const auto& state = replica_->state;
-  if (state.is_applying())
-    return replica_->reads.postpone(read);
-  if (needs_archive(read.request, state.store())
-      && (is_trusted(read.caller) || state.authorizer_for(read.caller).check_request(read.request)))
-    return read_past(read.token, std::get<kv::range_request>(read.request).query);
-  send_reply({read.token, look_up(read.request, read.caller)});
+void driver::watch(kv::watcher_id watcher, kv::watch_request call) {
+  // A node that isn't online ignores leaders, so a new watch would silently miss events.
+  const auto* new_watch = std::get_if<kv::watch_begin>(&call);
+  if (new_watch != nullptr && (node_.replica == nullptr || !is_online()))
+    return watches_.refuse(watcher, new_watch->id,
+                           is_active() ? node_.not_leader() : make_error(errc::node_halted));
+  watches_.handle(watcher, std::move(call));
 }
 
-kv::store_reply driver::reply_to(result<kv::range_result> found) const {
-  if (!found)
-    return to_store_refusal(found.error());
-  return kv::range_reply{std::move(found).value(), replica_->state.store().current()};
+void driver::remove_watcher(kv::watcher_id id) {
+  watches_.remove_watcher(id);
 }
 
-bool driver::has_history() const noexcept {
-  return replica_ != nullptr && replica_->state.store().has_history();
-}
+// -- pending requests -----------------------------------------------------------------------------
 
-error driver::without_history() const {
-  return below_level(machine::store_feature_level, "ranges, transactions, watches and leases");
-}
-
-/// Only the leader reports a low feature level; a lagging replica may not know that it has risen.
-error driver::below_level(std::uint16_t needed, const char* feature) const {
-  if (!leads())
-    return not_leader();
-  const auto& nodes = replica_->state.nodes();
-  const auto outdated = membership::names_below_level(nodes, needed);
-  return make_error(
-    errc::feature_level_too_low,
-    std::string{feature} + " need feature level " + std::to_string(needed)
-      + ", and the cluster is at level " + std::to_string(nodes.feature_level()) + ": "
-      + (outdated.empty() ? "the level rises as soon as the current membership change completes."
-                          : "the level rises when these nodes run a newer build, without a lower "
-                            "--feature-level: "
-                              + outdated + '.'));
-}
-
-kv::store_reply driver::look_up(const kv::store_request& content, const principal& caller) const {
-  if (!is_trusted(caller))
-    if (const auto allowed = replica_->state.authorizer_for(caller).check_request(content);
-        !allowed)
-      return to_store_refusal(allowed.error());
-  if (const auto* query = std::get_if<auth::question>(&content)) {
-    auto found = replica_->state.auth_registry().evaluate(*query, log_time_ms());
-    return found ? kv::store_reply{std::move(found).value()} : to_store_refusal(found.error());
+/// Passes reads whose read index is applied back to the services that started them.
+void driver::serve_reads(const std::vector<pending_read>& reads) {
+  std::vector<std::string_view> keys;
+  for (const auto& read : reads)
+    if (const auto* get = std::get_if<client_read>(&read))
+      keys.push_back(get->key);
+  if (keys.size() > 1)
+    node_.replica->state.store().prefetch(keys, true);
+  for (const auto& read : reads) {
+    if (const auto* get = std::get_if<client_read>(&read))
+      reads_.serve(*get);
+    else if (const auto* query = std::get_if<store_read>(&read))
+      reads_.serve(*query);
+    else if (const auto* renewal = std::get_if<pending_keep_alive>(&read))
+      leases_.renew(*renewal);
+    else if (const auto* new_watch = std::get_if<kv::pending_watch>(&read))
+      watches_.start(*new_watch);
+    else
+      confirm_join(std::get<join_confirmation>(read));
   }
-  const auto& store = replica_->state.store();
-  if (const auto* range = std::get_if<kv::range_request>(&content))
-    return reply_to(store.range(range->query));
-  if (const auto* read = std::get_if<kv::txn_read_request>(&content)) {
-    auto found = store.read(read->transaction);
-    if (!found)
-      return to_store_refusal(found.error());
-    return kv::txn_read_reply{std::move(found).value(), store.current()};
-  }
-  if (const auto* leases = std::get_if<kv::lease_request>(&content))
-    return look_up(*leases);
-  kv::store_state out;
-  out.current = store.current();
-  out.first_readable = store.retained_from();
-  out.keys = store.size();
-  out.bytes = store.bytes();
-  out.history_events = store.events().end() - store.events().first();
-  out.history_bytes = store.history_bytes();
-  out.history_bytes_max = history_limit_bytes();
-  out.leases = store.leases().size();
-  out.watches = watches_.size();
-  return out;
 }
 
-void driver::serve(const store_read& content) {
-  const auto* image = std::get_if<kv::image_request>(&content.request);
-  if (image == nullptr)
-    return read_store(content);
-  const auto begun = replica_->download.begin(image->id, now_ms_);
-  respond(content.token, begun ? part_of_image(*image) : to_store_refusal(begun.error()));
+/// A failed join confirmation needs no reply, because its node retries.
+void driver::fail_read(const pending_read& read, error reason) {
+  if (const auto* get = std::get_if<client_read>(&read))
+    context_.refuse(get->token, std::move(reason));
+  else if (const auto* query = std::get_if<store_read>(&read))
+    context_.refuse(query->token, std::move(reason));
+  else if (const auto* renewal = std::get_if<pending_keep_alive>(&read))
+    context_.refuse(renewal->token, std::move(reason));
+  else if (const auto* new_watch = std::get_if<kv::pending_watch>(&read))
+    watches_.refuse(*new_watch, reason);
+}
+
+void driver::fail_confirmed_reads() {
+  for (const auto& read : node_.replica->reads.take_confirmed())
+    fail_read(read, node_.not_leader());
+}
+
+/// Fails pending writes and reads with the given codes. If `reads` is `none`, reads stay pending
+/// until the Raft core fails them.
+void driver::fail_pending_requests(errc writes, errc reads) {
+  if (node_.replica == nullptr)
+    return;
+  proposer_.fail_all(writes);
+  if (const auto transfer = std::exchange(node_.replica->transfer, {}))
+    outbox_.respond(transfer->token, ops::transfer_reply{node_.not_leader(), {}});
+  if (reads == errc::none)
+    return;
+  archive_.fail_reads(reads);
+  for (const auto& read : node_.replica->reads.take_unconfirmed())
+    fail_read(read, make_error(reads));
+  for (const auto& read : node_.replica->reads.take_confirmed())
+    fail_read(read, make_error(reads));
+}
+
+// -- events ---------------------------------------------------------------------------------------
+
+/// Called after each applied entry, so that a watch gets no event after it lost its permission.
+void driver::enforce_auth_change() {
+  if (!auth_.take_applied_change())
+    return;
+  watches_.cancel_unauthorized();
+  queues_.refuse_polls(); // Workers retry their polls, which are then authorized again.
+  // Persist the commit index, so that after a restart without a leader the node enforces the change
+  // instead of refusing all local reads.
+  if (!mutated(mutant::restart_forgets_auth_change))
+    node_.replica->core.persist_commit();
+}
+
+void driver::on_chunk_read(kv::chunk_read found) {
+  archive_.on_chunk_read(std::move(found));
+}
+
+void driver::on(const std::string&, kv::archive_message& m) {
+  archive_.receive(m);
+}
+
+void driver::on(const std::string&, procedure_list& m) {
+  procedures_.receive(m);
+}
+
+void driver::on(const std::string&, faulty_call& m) {
+  procedures_.receive(m);
+}
+
+void driver::on(const std::string&, tls_required& m) {
+  const auto& cluster = node_.marker.cluster;
+  if (node_.settings.has_exposed_port && (!cluster || m.cluster == cluster))
+    halt(exposed_port_error());
 }
 
 } // namespace quorate::driver

@@ -5,15 +5,10 @@
 #pragma once
 
 #include "messages/controller.hpp"
-#include "runtime/driver/lease_clock.hpp"
-#include "runtime/driver/pending_requests.hpp"
-#include "runtime/driver/procedure_calls.hpp"
 #include "runtime/membership/nodes_config.hpp"
 
 #include <cstdint>
 #include <map>
-#include <memory>
-#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -39,47 +34,6 @@ public:
   /// Returns the timestamp for new entries. It continues from the last applied timestamp at the
   /// rate of this node's clock.
   std::uint64_t log_time_ms(std::uint64_t applied_ms, std::uint64_t now_ms) const;
-
-  // -- leases, procedures and store housekeeping --------------------------------------------------
-
-  lease_clock& leases() noexcept {
-    return leases_;
-  }
-  const lease_clock& leases() const noexcept {
-    return leases_;
-  }
-  procedure_calls& calls() noexcept {
-    return *calls_;
-  }
-  const procedure_calls& calls() const noexcept {
-    return *calls_;
-  }
-  /// Returns true at most once per tick.
-  bool housekeeping_due(std::uint64_t now_ms) noexcept {
-    return std::exchange(housekeeping_ms_, now_ms) != now_ms;
-  }
-  bool compaction_due(std::uint64_t now_ms, std::uint64_t every_ms) noexcept {
-    if (now_ms - compacted_ms_ < every_ms)
-      return false;
-    compacted_ms_ = now_ms;
-    return true;
-  }
-  /// Records that a client watches the store on some member, or is likely to soon.
-  void record_watch_activity(std::uint64_t now_ms) noexcept {
-    watched_ms_ = now_ms;
-  }
-  /// Returns true while a client watches, and for a minute afterwards in case it reconnects.
-  bool is_watched(std::uint64_t now_ms) const noexcept {
-    constexpr std::uint64_t reconnect_grace_ms = 60'000;
-    return watched_ms_ && now_ms - *watched_ms_ < reconnect_grace_ms;
-  }
-  /// Defers a keep-alive until the proposed expiry of one of its leases is applied.
-  void defer_keep_alive(pending_keep_alive renewal) {
-    deferred_keep_alives_.push_back(std::move(renewal));
-  }
-  std::vector<pending_keep_alive> take_deferred_keep_alives() {
-    return std::exchange(deferred_keep_alives_, {});
-  }
 
   // -- scheduling of reports to the controller ----------------------------------------------------
 
@@ -130,14 +84,6 @@ private:
   bool established_ = false;
   std::uint64_t since_ms_;    ///< Time of the election, later of `establish`.
   std::uint64_t log_time_ms_; ///< The log time at `since_ms_`.
-
-  lease_clock leases_;
-  std::uint64_t housekeeping_ms_ = 0;
-  std::uint64_t compacted_ms_ = 0;
-  std::optional<std::uint64_t> watched_ms_; ///< When a watcher was last reported.
-  std::vector<pending_keep_alive> deferred_keep_alives_;
-  /// On the heap, because every driver embeds a `leadership` and few nodes lead.
-  std::unique_ptr<procedure_calls> calls_ = std::make_unique<procedure_calls>();
 
   std::uint64_t last_report_ms_ = 0;
   std::uint32_t early_reports_ = 0; ///< Early reports since the last tick.

@@ -59,6 +59,14 @@ std::uint64_t replica::read_lease_expiry_ms() const {
   return began_ms ? *began_ms + core.active_config().lease_ms * 3 / 4 : 0;
 }
 
+result<void> replica::start_read(pending_read&& read) {
+  const auto token = reads.next_token();
+  auto started = core.read_index(token);
+  if (started)
+    reads.add(token, std::move(read));
+  return started;
+}
+
 // -- snapshots ------------------------------------------------------------------------------------
 
 void replica::begin_snapshot_if_due(std::uint64_t now_ms) {

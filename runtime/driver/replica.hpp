@@ -99,6 +99,8 @@ struct replica {
   /// Returns when the leader's read lease expires. Returns zero if there is no lease, or if
   /// committed entries are unapplied.
   std::uint64_t read_lease_expiry_ms() const;
+  /// Starts a read-index round, and adds the read to `reads`. Fails if the core refuses the read.
+  result<void> start_read(pending_read&& read);
 
   // -- snapshots ----------------------------------------------------------------------------------
 
@@ -121,13 +123,9 @@ struct replica {
 
   // -- pending requests ---------------------------------------------------------------------------
 
-  pending_writes writes;
   pending_reads reads;
   std::optional<pending_transfer> transfer;
   snapshot_download download;
-  /// The auth revision at which watches were last authorized.
-  std::uint64_t enforced_auth_revision = 0;
-  log_index last_auth_change{}; ///< The last auth change that this node proposed.
   /// The commit index at startup; cleared once the node has applied it.
   std::optional<log_index> replay_end;
 

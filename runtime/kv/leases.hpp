@@ -19,7 +19,7 @@ struct string_pointer_less {
 };
 
 /// The leases of a store. Only the leader tracks their remaining time
-/// (runtime/driver/lease_clock.hpp).
+/// (runtime/driver/store/lease_clock.hpp).
 ///
 /// Thread safety: not thread-safe. Complexity: O(log leases), and O(log keys) to attach.
 class leases {

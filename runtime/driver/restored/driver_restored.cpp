@@ -44,15 +44,15 @@ std::vector<std::string> other_seeds(const options& settings) {
 /// its seeds first, it takes over `log` and `state`.
 bool driver::defer_restored_start(raft::boot_state& log, machine::machine& state) {
   const auto backup = unstarted_backup_id(log, saved_hard_state_, state);
-  if (backup != 0 && state.auth_registry().enabled() && options_.has_exposed_port) {
+  if (backup != 0 && state.auth_registry().enabled() && node_.settings.has_exposed_port) {
     halt(exposed_port_error());
     return true;
   }
-  const auto seeds = other_seeds(options_);
+  const auto seeds = other_seeds(node_.settings);
   if (backup == 0 || seeds.empty())
     return false;
-  restored_.emplace(
-    restored_cluster{{marker_.cluster, backup, seeds, now_ms_}, std::move(log), std::move(state)});
+  restored_.emplace(restored_cluster{
+    {node_.marker.cluster, backup, seeds, node_.now_ms}, std::move(log), std::move(state)});
   return true;
 }
 
@@ -66,16 +66,16 @@ void driver::peer_refused(const std::string& address, const error& reason) {
 void driver::advance_restoration() {
   if (!restored_)
     return;
-  for (const auto& address : restored_->discovery.tick(now_ms_))
+  for (const auto& address : restored_->discovery.tick(node_.now_ms))
     send(address, discover_request{});
-  auto next = restored_->discovery.decide(now_ms_);
+  auto next = restored_->discovery.decide(node_.now_ms);
   switch (next.action) {
   case restoration::decision::wait:
     return;
   case restoration::decision::start: {
     auto begun = std::move(*restored_);
     restored_.reset();
-    last_leader_contact_.received_ms = now_ms_;
+    node_.last_leader_contact.received_ms = node_.now_ms;
     start_replica(std::move(begun.log), std::move(begun.state));
     return halt_if_excluded();
   }
@@ -92,21 +92,21 @@ void driver::advance_restoration() {
 /// registers like an empty node.
 void driver::discard_restore_and_join(const std::string& address) {
   restored_.reset();
-  marker_.id = {};
-  marker_.cluster = {};
+  node_.marker.id = {};
+  node_.marker.cluster = {};
   saved_hard_state_.commit = {};
-  floor_ = {config_version{1}, {}}; // The only config version of the discarded cluster.
+  node_.floor = {config_version{1}, {}}; // The only config version of the discarded cluster.
   storage::recovered fresh;
-  fresh.identity = marker_;
+  fresh.identity = node_.marker;
   fresh.state = saved_hard_state_;
-  group_bootstrap_ = make_group_bootstrap(fresh);
+  node_.bootstrapper = make_group_bootstrap(fresh);
   auto batch = next_write();
-  batch.identity = marker_;
-  batch.drop_log = floor_;
+  batch.identity = node_.marker;
+  batch.drop_log = node_.floor;
   batch.state = saved_hard_state_;
   identity_sequence_ = drop_sequence_ = batch.sequence; // Send nothing until this is durable.
-  effects_.writes.push_back(std::move(batch));
-  outsider_.search().on_hint(address, now_ms_);
+  outbox_.pending().writes.push_back(std::move(batch));
+  node_.outsider.search().on_hint(address, node_.now_ms);
 }
 
 } // namespace quorate::driver

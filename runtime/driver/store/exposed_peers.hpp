@@ -1,7 +1,7 @@
 // Tracks the nodes that recently reported an exposed port: one without TLS that other machines can
 // reach. Auth can't be enabled while such a node runs.
 //
-// Thread safety: none; owned by the driver.
+// Thread safety: none; owned by `auth_service`.
 #pragma once
 
 #include "quorate/result.hpp"

@@ -1,4 +1,4 @@
-#include "runtime/driver/lease_clock.hpp"
+#include "runtime/driver/store/lease_clock.hpp"
 
 #include "runtime/base/mutants.hpp"
 

@@ -1,0 +1,189 @@
+// Operators' requests, the check for request forwarding, and the node's status.
+#include "runtime/base/tables/metrics.hpp"
+#include "runtime/driver/driver.hpp"
+#include "runtime/machine/memory.hpp"
+#include "runtime/membership/answers/replies.hpp"
+#include "runtime/membership/labels.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::driver {
+
+// -- request forwarding ---------------------------------------------------------------------------
+
+error driver::check_forwarding(const std::string& to, wire::peer_role role) const {
+  if (!node_.marker.id)
+    return make_error(errc::unprovisioned);
+  const bool trusts = node_.replica == nullptr && role != wire::peer_role::client;
+  if (trusts || node_.knows_address(to))
+    return {};
+  return make_error(errc::unreachable,
+                    node_.settings.name + " knows no node of its cluster at " + to + '.');
+}
+
+// -- operators ------------------------------------------------------------------------------------
+
+void driver::request(request_token token, membership::reconfigure_request content,
+                     const principal& caller) {
+  if (!is_active())
+    return outbox_.respond(token,
+                           membership::reconfigure_reply{make_error(errc::node_halted), false, {}});
+  if (!leads())
+    return outbox_.respond(token, membership::reconfigure_reply{node_.not_leader(), false, {}});
+  if (auto refusal = auth_.check_operator(caller); refusal.code != errc::none)
+    return outbox_.respond(token, membership::reconfigure_reply{std::move(refusal), false, {}});
+  outbox_.pending().controller.push_back(membership::intent_received{token, std::move(content)});
+}
+
+void driver::request(request_token token, ops::question question) {
+  if (!is_active())
+    return outbox_.respond(token,
+                           membership::reject_query(question, make_error(errc::node_halted)));
+  if (!leads())
+    return outbox_.respond(token, membership::reject_query(question, node_.not_leader()));
+  membership::question_received received{token, std::move(question), {}};
+  if (const auto* health = std::get_if<ops::health_request>(&received.what)) {
+    auto seen = probe_replication(*health);
+    if (!seen)
+      return outbox_.respond(token, membership::reject_query(received.what, seen.error()));
+    received.log = std::move(seen).value();
+  }
+  outbox_.pending().controller.push_back(std::move(received));
+}
+
+void driver::request(request_token token, membership::provision_request wanted) {
+  if (!is_active())
+    return outbox_.respond(token, ops::provision_reply{halted_, false, {}});
+  if (node_.marker.id && !(solo_bootstrap_ && solo_bootstrap_->is_writing()))
+    return outbox_.respond(token, ops::provision_reply{{}, false, node_.marker.cluster});
+  if (node_.settings.versions.kind == node_kind::worker)
+    return outbox_.respond(token, ops::provision_reply{make_error(errc::is_worker), false, {}});
+  if (!solo_bootstrap_
+      && (node_.bootstrapper.has_list() || node_.bootstrapper.has_undecided_entry())) {
+    auto reason = node_.bootstrapper.wait_reason();
+    if (reason.code == errc::none)
+      reason = make_error(errc::peer_has_cluster);
+    return outbox_.respond(token, ops::provision_reply{std::move(reason), false, {}});
+  }
+  if (!solo_bootstrap_)
+    start_solo_bootstrap(std::move(wanted));
+  solo_bootstrap_->add_caller(token);
+}
+
+// -- observers ------------------------------------------------------------------------------------
+
+const raft::core* driver::consensus() const noexcept {
+  return node_.replica != nullptr ? &node_.replica->core : nullptr;
+}
+
+const machine::machine* driver::state() const noexcept {
+  return node_.replica != nullptr ? &node_.replica->state : nullptr;
+}
+
+node_id driver::leader() const noexcept {
+  if (!is_active())
+    return {};
+  if (node_.replica != nullptr)
+    return node_.replica->core.current().leader;
+  return node_.outsider.leader(node_.now_ms);
+}
+
+ops::node_status driver::status() const {
+  ops::node_status out;
+  out.id = node_.marker.id;
+  out.name = node_.settings.name;
+  out.address = node_.settings.address;
+  out.cluster = node_.marker.cluster;
+  out.cluster_name = node_.marker.id ? node_.settings.cluster_name : "";
+  out.position = "unprovisioned";
+  out.leader = leader();
+  out.version = node_.outsider.view().version;
+  out.halted = halted();
+  out.room = node_.space.local();
+  out.counters = outbox_.stats().table();
+  procedures_.catalog().add_counters(out.counters);
+  if (node_.marker.id)
+    out.position = node_.outsider.view().own
+                     ? to_string(membership::position_of(*node_.outsider.view().own))
+                     : "unknown";
+  if (node_.replica == nullptr)
+    return out;
+  const auto now = node_.replica->core.current();
+  const auto& state = node_.replica->state;
+  out.position = to_string(state.nodes().position_of(node_.marker.id));
+  out.has_log = true;
+  out.leads = leads();
+  out.current_term = now.current_term;
+  out.commit = now.commit;
+  out.applied = state.applied().index;
+  out.first = now.first;
+  out.snapshot = now.snapshot;
+  out.snapshot_under_way = state.is_snapshotting() || disk_.is_writing_snapshot();
+  out.version = state.nodes().version();
+  out.store = state.store().current();
+  out.keys = state.store().size();
+  out.state_hash = state.state_hash();
+  using base::metric;
+  add(out.counters, metric::rights_enabled, state.auth_registry().enabled() ? 1U : 0U);
+  add(out.counters, metric::memory_bytes, machine::memory_bytes(state));
+  add(out.counters, metric::kv_bytes, state.store().bytes());
+  add(out.counters, metric::kv_puts_total, state.store().puts());
+  add(out.counters, metric::kv_erasures_total, state.store().erasures());
+  if (state.store().has_history()) {
+    add(out.counters, metric::kv_history_bytes, state.store().history_bytes());
+    add(out.counters, metric::kv_history_disk_bytes, archive_.disk_bytes());
+    add(out.counters, metric::kv_history_events,
+        state.store().events().end() - state.store().events().first());
+    add(out.counters, metric::kv_history_limit_bytes, housekeeper_.history_limit_bytes());
+    const auto readable = std::max<std::uint64_t>(state.store().retained_from().value, 1);
+    add(out.counters, metric::kv_readable_revision, readable);
+    add(out.counters, metric::kv_leases, state.store().leases().size());
+    add(out.counters, metric::kv_watches, watches_.size());
+  }
+  queues_.add_counters(out.counters);
+  add(out.counters, metric::memory_limit_bytes, node_.settings.memory_limit_bytes);
+  const auto& counts = node_.replica->core.counts();
+  add(out.counters, metric::elections_total, counts.elections);
+  add(out.counters, metric::leaderships_total, counts.leaderships);
+  add(out.counters, metric::proposals_total, counts.proposals);
+  add(out.counters, metric::proposals_refused_total, counts.proposals_refused);
+  add(out.counters, metric::messages_dropped_total, counts.messages_dropped);
+  add(out.counters, metric::floor_refusals_total, counts.floor_refusals);
+  add(out.counters, metric::snapshots_installed_total, counts.snapshots_installed);
+  return out;
+}
+
+/// Only the leader's nodes config is known to be current, so other nodes reply with a leader hint.
+ops::nodes_reply driver::nodes() const {
+  ops::nodes_reply out;
+  if (!leads()) {
+    out.refusal = node_.not_leader();
+    return out;
+  }
+  const auto& nodes = node_.replica->state.nodes();
+  out.nodes = applied_nodes();
+  out.nodes.history.assign(nodes.history().begin(), nodes.history().end());
+  return out;
+}
+
+nodes_view driver::applied_nodes() const {
+  nodes_view out;
+  if (node_.replica == nullptr)
+    return out;
+  const auto& nodes = node_.replica->state.nodes();
+  out.version = nodes.version();
+  out.leader = node_.replica->core.current().leader;
+  out.cluster_name = nodes.identity().name;
+  out.cluster = nodes.identity().cluster;
+  out.policy = nodes.policy();
+  out.joint = nodes.joint();
+  out.pause = nodes.pause();
+  out.log_time_ms = leads() ? node_.log_time_ms() : node_.replica->state.log_time_ms();
+  for (const auto& [id, row] : nodes.rows())
+    out.rows.push_back({row, nodes.role_of(id)});
+  membership::add_labels(out, nodes);
+  return out;
+}
+
+} // namespace quorate::driver

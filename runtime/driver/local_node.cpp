@@ -1,0 +1,105 @@
+#include "runtime/driver/local_node.hpp"
+
+#include "runtime/base/mutants.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace quorate::driver {
+
+local_node::local_node(options config, const base::random& rng, std::uint64_t start_ms)
+  : settings(std::move(config)),
+    now_ms(start_ms),
+    bootstrapper(membership::bootstrap_config{}, membership::initial_member{}, storage::recovered{},
+                 rng, start_ms),
+    outsider(settings, rng.fork(2)),
+    last_leader_contact{{}, {}, start_ms} {}
+
+std::string local_node::address_of(node_id id) const {
+  if (replica != nullptr) {
+    if (auto heard = replica->addresses.find(id); heard != replica->addresses.end())
+      return heard->second;
+    if (const auto* row = replica->state.nodes().find(id))
+      return row->address;
+  }
+  if (const auto* row = outsider.find_member(id))
+    return row->address;
+  // Until the first entry is applied, only the bootstrap state knows the members.
+  if (const auto& first = bootstrapper.accepted())
+    for (const auto& row : first->members())
+      if (row.id == id)
+        return row.address;
+  return {};
+}
+
+bool local_node::knows_address(const std::string& address) const {
+  if (replica == nullptr)
+    return outsider.knows_address(address);
+  const auto& heard = replica->addresses;
+  if (std::any_of(heard.begin(), heard.end(), [&](const auto& x) { return x.second == address; }))
+    return true;
+  const auto& rows = replica->state.nodes().rows();
+  return std::any_of(rows.begin(), rows.end(),
+                     [&](const auto& x) { return x.second.address == address; });
+}
+
+error local_node::not_leader() const {
+  if (!marker.id)
+    return make_error(errc::unprovisioned);
+  auto out = make_error(errc::not_leader);
+  out.leader = replica != nullptr ? replica->core.current().leader : outsider.view().leader;
+  if (out.leader == marker.id)
+    out.leader = node_id{}; // This node is elected, but can't serve requests yet.
+  if (!out.leader)
+    return make_error(errc::no_leader);
+  out.leader_address = address_of(out.leader);
+  if (replica == nullptr)
+    outsider.redirect_if_leader_down(out, marker.id);
+  return out;
+}
+
+std::uint64_t local_node::log_time_ms() const {
+  if (mutated(mutant::stamps_own_clock))
+    return now_ms;
+  const auto applied_ms = replica->state.log_time_ms();
+  return leadership ? leadership->log_time_ms(applied_ms, now_ms) : applied_ms;
+}
+
+std::uint64_t local_node::heartbeat_ms() const {
+  const auto nodes = replica->state.nodes().rows().size();
+  return std::max(settings.heartbeat_ms, nodes * 1'000 / settings.heartbeats_per_second_max);
+}
+
+std::vector<node_id> local_node::successors(bool only_with_space) const {
+  auto peers = replica->core.peers();
+  const auto is_ineligible = [&](const raft::peer_status& x) {
+    return x.ticks_since_contact >= settings.consensus.election_ticks
+           || processes.has_shut_down(x.peer.storage)
+           || (only_with_space && !space.has_enough(x.peer.id));
+  };
+  peers.erase(std::remove_if(peers.begin(), peers.end(), is_ineligible), peers.end());
+  const auto rank = [this](const raft::peer_status& x) {
+    return std::tuple{!x.is_stalled, space.has_enough(x.peer.id), x.match};
+  };
+  std::stable_sort(peers.begin(), peers.end(),
+                   [&](const auto& a, const auto& b) { return rank(a) > rank(b); });
+  std::vector<node_id> out(peers.size());
+  std::transform(peers.begin(), peers.end(), out.begin(),
+                 [](const raft::peer_status& x) { return x.peer.id; });
+  return out;
+}
+
+error local_node::check_disk_space() const {
+  if (space.all_have_enough() || mutated(mutant::full_leader_proposes))
+    return {};
+  const auto& active = replica->core.active_config();
+  const bool committable = space.quorum_has_enough(active, marker.id);
+  if (committable && space.local() == disk_room::enough)
+    return {};
+  if (committable && !successors(true).empty())
+    return make_error(errc::transfer_in_progress); // Leadership moves to a peer with space.
+  return space.full_error(active, marker.id, replica->state.nodes());
+}
+
+} // namespace quorate::driver

@@ -1,0 +1,99 @@
+// A node's identity, clocks and role, and its knowledge of the other nodes.
+//
+// The driver updates this state. The store services can't access it directly: `store_context`
+// exposes the part that they need.
+//
+// Thread safety: none; owned by the driver.
+#pragma once
+
+#include "runtime/driver/disk_space.hpp"
+#include "runtime/driver/leader_contact.hpp"
+#include "runtime/driver/leadership.hpp"
+#include "runtime/driver/options.hpp"
+#include "runtime/driver/outsider.hpp"
+#include "runtime/driver/replica.hpp"
+#include "runtime/driver/senders.hpp"
+#include "runtime/membership/bootstrapper.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorate::driver {
+
+struct local_node {
+  local_node(options config, const base::random& rng, std::uint64_t start_ms);
+
+  /// Not copyable or movable: `outsider` and `replica` refer to `settings`.
+  local_node(const local_node&) = delete;
+  local_node& operator=(const local_node&) = delete;
+
+  raft::replica self() const noexcept {
+    return {marker.id, marker.storage};
+  }
+
+  /// Returns whether the node is the leader and has applied an entry of its own term.
+  bool leads() const noexcept {
+    return leadership && leadership->established();
+  }
+
+  /// Returns whether the node has a store that supports ranges, transactions, watches and leases.
+  bool has_history() const noexcept {
+    return replica != nullptr && replica->state.store().has_history();
+  }
+
+  std::uint64_t election_timeout_ms() const noexcept {
+    return settings.consensus.election_ticks * settings.tick_ms;
+  }
+
+  /// Returns the best known address of a node, or an empty string.
+  std::string address_of(node_id id) const;
+  bool knows_address(const std::string& address) const;
+
+  /// Returns the error that redirects a client, with a leader hint if a leader is known.
+  error not_leader() const;
+
+  // -- queries that require a log -----------------------------------------------------------------
+
+  /// Returns the timestamp for a new log entry.
+  std::uint64_t log_time_ms() const;
+
+  /// Returns the heartbeat interval for outsiders. It grows with the cluster, so that the leader
+  /// receives at most `heartbeats_per_second_max` in total.
+  std::uint64_t heartbeat_ms() const;
+
+  /// Returns the candidates for a leadership transfer, best first: by a disk that isn't stalled,
+  /// then by enough free space, then by the longest log.
+  std::vector<node_id> successors(bool only_with_space) const;
+
+  /// Returns the error for proposals while disk space is low, or `none`.
+  error check_disk_space() const;
+
+  // -- identity and clocks ------------------------------------------------------------------------
+
+  options settings;
+  storage::marker marker;
+  storage::floor floor;
+  std::uint64_t now_ms;
+  /// Elapsed time without process pauses and clock jumps, so that a local pause neither expires
+  /// leases nor makes peers look unresponsive.
+  std::uint64_t awake_ms = 0;
+  std::uint64_t wall_ms = 0; ///< Unix time, which may jump.
+
+  // -- role ---------------------------------------------------------------------------------------
+
+  membership::bootstrapper bootstrapper;
+  quorate::driver::outsider outsider;
+  std::unique_ptr<quorate::driver::replica> replica;     ///< Null while the node has no log.
+  std::optional<quorate::driver::leadership> leadership; ///< Set while the core is the leader.
+
+  // -- other nodes --------------------------------------------------------------------------------
+
+  leader_contact last_leader_contact;
+  peer_processes processes;
+  disk_space space; ///< Free space of the local disk and of the peers' disks.
+};
+
+} // namespace quorate::driver

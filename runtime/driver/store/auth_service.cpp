@@ -1,0 +1,157 @@
+#include "runtime/driver/store/auth_service.hpp"
+
+#include "quorate/endpoint.hpp"
+#include "runtime/base/mutants.hpp"
+#include "runtime/membership/feature_levels.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::driver {
+
+// -- authorization --------------------------------------------------------------------------------
+
+bool auth_service::can_authorize_locally(const principal& caller) const {
+  if (is_trusted(caller) || node_.leads())
+    return true;
+  if (!node_.has_applied_admission() && !mutated(mutant::new_replica_authorizes_early))
+    return false;
+  const auto& state = node_.state();
+  const bool is_replaying = node_.local_replica().replayed_auth.is_pending(
+    state.applied().index, node_.core().current().last.index, state.auth_registry().enabled());
+  return !is_replaying || mutated(mutant::restart_forgets_auth_change);
+}
+
+bool auth_service::may_use_session(const principal& caller, kv::session_id session) const {
+  const auto* owner = auth::required_session_owner(node_.state().auth_registry(), caller);
+  return owner == nullptr || node_.state().sessions().belongs_to(session, *owner);
+}
+
+result<auth_service::approval> auth_service::authorize_write(const std::optional<kv::write_id>& id,
+                                                             const kv::command& command,
+                                                             const principal& caller) {
+  const auto& state = node_.state();
+  // If no auth change is unapplied, every replica would reach the same decision for a single-key
+  // write. Other writes also depend on the keys that are attached to leases at apply time.
+  const bool is_definitive = std::holds_alternative<kv::session_write>(command.content)
+                             && last_proposed_change_ <= state.applied().index;
+  const auto approved = is_definitive ? approval::definitive : approval::provisional;
+  const bool is_store_write = !std::holds_alternative<auth::session_change>(command.content);
+  if (!state.auth_registry().enabled() && is_store_write && !caller.needs_rights)
+    return approved;
+  const auto allowed = state.authorizer_for(caller).check_command(command);
+  if (allowed)
+    return approved;
+  if (id && state.sessions().belongs_to(id->session, auth::owner_of_new_session(caller))
+      && !state.sessions().would_execute(id->session, id->sequence))
+    return approval::provisional;
+  node_.count_refusal(allowed.error().code);
+  return allowed.error();
+}
+
+/// Without TLS, a peer that changes the membership has no certificate to prove its role.
+error auth_service::check_operator(const principal& caller) const {
+  if (is_trusted(caller) || !node_.has_log() || !node_.state().auth_registry().enabled())
+    return {};
+  return make_error(errc::no_user, "Auth is enabled, and a client without TLS has no user. Change "
+                                   "members with etcdctl as root, or disable auth first.");
+}
+
+// -- auth changes ---------------------------------------------------------------------------------
+
+error auth_service::check_change(const auth::change& change) const {
+  if (!node_.leads())
+    return node_.not_leader();
+  const auto& state = node_.state();
+  if (state.nodes().feature_level() < auth::feature_level)
+    return node_.feature_level_error(auth::feature_level, "users and roles");
+  const bool enables = change.op == auth::operation::enable && !state.auth_registry().enabled();
+  return enables ? check_can_enable() : error{};
+}
+
+/// Requires the user `root` to be applied already, so that every write after the enabling entry
+/// carries its principal.
+error auth_service::check_can_enable() const {
+  if (const auto code = node_.state().auth_registry().check_can_enable(); code != errc::none)
+    return make_error(code, "Auth can't be enabled without a user root that has the role root.");
+  for (const auto& [id, row] : node_.state().nodes().rows())
+    if (membership::supported_level(row.versions) < auth::feature_level)
+      return make_error(errc::feature_level_too_low,
+                        row.name + " runs a build without auth support: upgrade or remove it.");
+  return node_.settings().has_plain_port ? check_can_enable_without_tls() : error{};
+}
+
+bool auth_service::take_applied_change() noexcept {
+  const auto current = node_.state().auth_registry().revision();
+  return std::exchange(seen_revision_, current) != current;
+}
+
+void auth_service::on_log_dropped() noexcept {
+  seen_revision_ = 0;
+  last_proposed_change_ = {};
+}
+
+// -- auth without TLS -----------------------------------------------------------------------------
+
+/// This check misses an exposed node that is down and advertises a loopback address. Such a node
+/// halts when it returns.
+error auth_service::check_can_enable_without_tls() const {
+  const auto exposed = [](const std::string& node) {
+    return make_error(errc::tls_needed, "The node " + node
+                                          + " is reachable from other machines without TLS. Auth "
+                                            "needs TLS, unless all nodes listen on loopback only.");
+  };
+  if (node_.settings().has_exposed_port)
+    return exposed(node_.settings().name);
+  constexpr std::uint64_t heartbeats = 3;
+  const auto window_ms = std::max(heartbeats * node_.heartbeat_ms(), node_.election_timeout_ms());
+  const auto since_ms = node_.now_ms() - std::min(node_.now_ms(), window_ms);
+  if (const auto address = exposed_peers_.find_since(since_ms); !address.empty())
+    return exposed("at " + address);
+  for (const auto& [id, row] : node_.state().nodes().rows()) {
+    if (const auto address = parse_endpoint(row.address); address && !is_loopback(*address))
+      return exposed(row.name);
+    if (membership::supported_level(row.versions) < auth::without_tls_feature_level)
+      return make_error(errc::tls_needed, row.name
+                                            + " enforces auth only with TLS: upgrade it, or start "
+                                              "it without a lower --feature-level.");
+  }
+  return {};
+}
+
+/// Only the leader rejects a sender: a follower may not know yet that auth has been disabled.
+bool auth_service::reject_if_exposed(const node_mail& incoming) {
+  if (!node_.settings().has_plain_port || !node_.leads()
+      || !node_.state().auth_registry().enabled()) {
+    exposed_peers_.observe(incoming, node_.now_ms());
+    return false;
+  }
+  const auto* joiner = std::get_if<membership::register_request>(&incoming.message);
+  if (incoming.exposed) {
+    node_.send(incoming.from, tls_required{node_.cluster()});
+  } else if (joiner != nullptr
+             && membership::supported_level(joiner->versions) < auth::without_tls_feature_level) {
+    membership::register_reply reply;
+    reply.refusal = make_error(errc::tls_needed, "Auth is enabled without TLS, which needs feature "
+                                                 "level 5 on every node.");
+    node_.send(incoming.from, std::move(reply));
+  } else {
+    return false;
+  }
+  node_.count_refusal(errc::tls_needed);
+  return true;
+}
+
+/// Checks once after the startup replay, and while the node leads. At other times the node may be
+/// replaying a past period with auth enabled, so it leaves the decision to the leader.
+bool auth_service::detect_exposed_port() {
+  if (!node_.settings().has_exposed_port || !node_.has_log())
+    return false;
+  auto& replay_end = node_.local_replica().replay_end;
+  const bool has_replayed = replay_end && *replay_end <= node_.state().applied().index;
+  if (has_replayed)
+    replay_end.reset();
+  return (has_replayed || node_.leads()) && node_.state().auth_registry().enabled();
+}
+
+} // namespace quorate::driver

@@ -1,0 +1,101 @@
+#include "runtime/driver/store/housekeeper.hpp"
+
+#include "runtime/kv/commands.hpp"
+#include "runtime/machine/memory.hpp"
+
+#include <utility>
+
+namespace quorate::driver {
+
+namespace {
+
+/// Minimum interval between compactions, each of which is a log entry.
+constexpr std::uint64_t compact_every_ms = 1'000;
+
+/// The shorter interval applies while the history exceeds its limit by more than the tolerated
+/// surplus, because busy writers would add many times that amount in a second.
+constexpr std::uint64_t busy_compact_every_ms = 20;
+constexpr std::uint64_t tolerated_surplus_bytes = std::uint64_t{1} << 20;
+
+/// History is retained for this long after the last watch, in case its client reconnects.
+constexpr std::uint64_t watch_reconnect_grace_ms = 60'000;
+
+constexpr std::size_t events_freed_per_tick = 2'000;
+
+} // namespace
+
+void housekeeper::on_elected() {
+  last_run_ms_ = 0;
+  last_compaction_ms_ = 0;
+  last_watched_ms_.reset();
+  if (has_large_surplus(false)) // The previous leader kept history for a watcher.
+    record_watch_activity();
+}
+
+void housekeeper::tick() {
+  node_.local_replica().state.free_compacted(events_freed_per_tick);
+}
+
+void housekeeper::propose() {
+  if (!node_.leads() || !node_.has_history() || last_run_ms_ == node_.now_ms())
+    return;
+  last_run_ms_ = node_.now_ms();
+  if (node_.state().is_applying())
+    return; // Keep-alives are blocked until the entry is applied.
+  if (node_.check_disk_space().code != errc::none)
+    return; // No client could write the keys that an expiry would free.
+  archive_.propose_changes();
+  kv::housekeeping entry;
+  entry.expired_leases = leases_.take_expired();
+  entry.compact_to = take_compaction_target();
+  if (!entry.compact_to && entry.expired_leases.empty())
+    return;
+  auto expired = entry.expired_leases;
+  const auto position = node_.propose(kv::make_housekeeping(std::move(entry)));
+  leases_.on_expiry_proposed(std::move(expired), position ? position->index : log_index{});
+}
+
+/// Returns the revision to compact to, or 0 if no compaction is due.
+revision housekeeper::take_compaction_target() {
+  if (take_local_history_demand())
+    record_watch_activity();
+  const bool watched = is_watched();
+  const auto interval_ms = has_large_surplus(watched) ? busy_compact_every_ms : compact_every_ms;
+  if (node_.now_ms() - last_compaction_ms_ < interval_ms)
+    return {};
+  last_compaction_ms_ = node_.now_ms();
+  return node_.store().compaction_target(bytes_to_retain(watched));
+}
+
+bool housekeeper::take_watched_flag(bool is_to_leader) noexcept {
+  if (!node_.has_history())
+    return false;
+  return node_.elected_in() ? is_watched() : is_to_leader && take_local_history_demand();
+}
+
+std::uint64_t housekeeper::history_limit_bytes() const noexcept {
+  if (node_.elected_in())
+    return bytes_to_retain(is_watched());
+  return bytes_to_retain(node_.last_leader_contact().watched || watches_.size() > 0);
+}
+
+bool housekeeper::is_watched() const noexcept {
+  return last_watched_ms_ && node_.now_ms() - *last_watched_ms_ < watch_reconnect_grace_ms;
+}
+
+/// etcd clients may start a watch at any time, so without an archive they always need history.
+bool housekeeper::take_local_history_demand() noexcept {
+  return watches_.take_history_demand() || archive_.is_wanted_but_unusable();
+}
+
+std::uint64_t housekeeper::bytes_to_retain(bool watched) const noexcept {
+  return machine::history_bytes_to_retain(node_.state(), node_.settings().memory_limit_bytes,
+                                          watched);
+}
+
+bool housekeeper::has_large_surplus(bool watched) const {
+  return node_.has_history()
+         && node_.store().history_bytes() > tolerated_surplus_bytes + bytes_to_retain(watched);
+}
+
+} // namespace quorate::driver

@@ -1,0 +1,145 @@
+#include "runtime/driver/store/lease_service.hpp"
+
+#include "runtime/base/limits.hpp"
+#include "runtime/base/mutants.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::driver {
+
+namespace {
+
+/// A keep-alive may have been queued since the last tick, so this many ticks don't count against a
+/// lease. Longer gaps are process pauses, which lease time excludes.
+constexpr std::uint64_t lease_grace_ticks = 2;
+
+} // namespace
+
+// -- requests -------------------------------------------------------------------------------------
+
+void lease_service::keep_alive(request_token token, std::vector<lease_id> leases,
+                               const principal& caller) {
+  if (!node_.leads())
+    return node_.refuse(token, node_.not_leader());
+  const auto authorizer = node_.state().authorizer_for(caller);
+  pending_keep_alive request{token, std::move(leases), {}};
+  for (const auto id : request.leases) {
+    if (const auto allowed = authorizer.check_lease_keys(auth::mode::write, id); !allowed) {
+      request.denied.push_back(id);
+      if (request.denied.size() == request.leases.size())
+        return node_.refuse(token, allowed.error());
+    } else if (node_.store().leases().find(id) != nullptr) {
+      // Cover only the read-index round: a deposed leader must not promise a full TTL.
+      leader_->clock.extend(id, node_.election_timeout_ms(), node_.awake_ms());
+    }
+  }
+  std::sort(request.denied.begin(), request.denied.end());
+  if (mutated(mutant::lease_kept_without_round))
+    return renew(request);
+  node_.await_read_index(token, std::move(request));
+}
+
+void lease_service::renew(const pending_keep_alive& request) {
+  if (!node_.leads())
+    return node_.refuse(request.token, node_.not_leader());
+  auto& clock = leader_->clock;
+  if (std::any_of(request.leases.begin(), request.leases.end(),
+                  [&](lease_id id) { return clock.is_expiring(id); }))
+    return leader_->deferred.push_back(request);
+  kv::lease_reply out;
+  for (const auto id : request.leases) {
+    const bool is_denied = std::binary_search(request.denied.begin(), request.denied.end(), id);
+    const auto* lease = is_denied ? nullptr : node_.store().leases().find(id);
+    const auto ttl_ms = lease != nullptr ? lease->ttl_ms : 0;
+    if (lease != nullptr)
+      clock.extend(id, ttl_ms, node_.awake_ms());
+    out.leases.push_back({id, ttl_ms, ttl_ms, {}});
+  }
+  node_.respond(request.token, kv::store_reply{std::move(out)});
+}
+
+kv::lease_reply lease_service::describe(const kv::lease_request& request) const {
+  const auto& leases = node_.store().leases();
+  kv::lease_reply out;
+  const auto add = [&](lease_id id, const kv::leases::lease* lease) {
+    auto& added = out.leases.emplace_back();
+    added.lease = id;
+    if (lease == nullptr)
+      return;
+    added.ttl_ms = lease->ttl_ms;
+    added.remaining_ms = leader_ != nullptr
+                           ? leader_->clock.remaining_ms(id, lease->ttl_ms, node_.awake_ms())
+                           : 0;
+    if (request.keys && request.lease)
+      for (const auto* key : lease->keys)
+        added.keys.push_back(*key);
+  };
+  if (request.lease)
+    add(request.lease, leases.find(request.lease));
+  else
+    for (const auto& [id, lease] : leases.by_id())
+      add(id, &lease);
+  return out;
+}
+
+// -- expiry ---------------------------------------------------------------------------------------
+
+void lease_service::start_ttl(lease_id lease, std::uint64_t ttl_ms) {
+  leader_->clock.extend(lease, ttl_ms, node_.awake_ms());
+}
+
+std::vector<lease_id> lease_service::take_expired() {
+  const auto& leases = node_.store().leases();
+  leader_->clock.schedule_existing(leases);
+  const auto now_ms = lease_time_ms();
+  const auto grace_ms = mutated(mutant::lease_ends_a_tick_early)
+                          ? 0
+                          : std::min(now_ms, lease_grace_ticks * node_.settings().tick_ms);
+  return leader_->clock.take_expired(leases, limits::keys_per_change_max, now_ms - grace_ms);
+}
+
+void lease_service::on_expiry_proposed(std::vector<lease_id> leases, log_index index) {
+  leader_->clock.on_expiry_proposed(std::move(leases), index, lease_time_ms());
+}
+
+std::uint64_t lease_service::lease_time_ms() const noexcept {
+  return mutated(mutant::lease_counts_standstill) ? node_.now_ms() : node_.awake_ms();
+}
+
+// -- events ---------------------------------------------------------------------------------------
+
+void lease_service::on_elected() {
+  leader_ = std::make_unique<leader_state>();
+}
+
+void lease_service::on_leadership_established(std::uint64_t last_led_ms) {
+  const auto elapsed_ms = mutated(mutant::lease_end_outlives_leadership)
+                            ? std::min(node_.awake_ms(), node_.now_ms() - last_led_ms)
+                            : 0;
+  leader_->clock.begin(lease_time_ms() - elapsed_ms);
+}
+
+void lease_service::on_deposed() {
+  for (const auto& request : leader_->deferred)
+    node_.refuse(request.token, make_error(errc::no_leader));
+  leader_.reset();
+}
+
+void lease_service::on_process_resumed() {
+  if (leader_ != nullptr && !mutated(mutant::lease_ends_before_waiting_mail))
+    leader_->clock.pause_until(node_.awake_ms() + node_.election_timeout_ms());
+}
+
+void lease_service::on_applied(log_index index, const machine::outcome& outcome) {
+  if (!node_.leads())
+    return;
+  const auto* granted = std::get_if<kv::change_result>(&outcome);
+  if (granted != nullptr && granted->ttl_ms != 0)
+    start_ttl(granted->lease, granted->ttl_ms);
+  if (leader_->clock.on_applied(index))
+    for (const auto& request : std::exchange(leader_->deferred, {}))
+      renew(request);
+}
+
+} // namespace quorate::driver

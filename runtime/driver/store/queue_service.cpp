@@ -1,0 +1,157 @@
+#include "runtime/driver/store/queue_service.hpp"
+
+#include "runtime/base/tables/metrics.hpp"
+#include "runtime/kv/commands.hpp"
+#include "runtime/machine/memory.hpp"
+
+#include <algorithm>
+
+namespace quorate::driver {
+
+namespace {
+
+result<void> authorize_queue(const auth::authorizer& authorizer, auth::mode mode,
+                             const queues::queue_keys& keys) {
+  for (const auto& folder : keys.folders())
+    if (auto allowed = authorizer.check_range(mode, folder); !allowed)
+      return allowed;
+  return {};
+}
+
+result<void> authorize_poll(const auth::authorizer& authorizer, const kv::poll_request& request) {
+  const queues::queue_keys keys{request.queue};
+  for (const auto mode : {auth::mode::read, auth::mode::write})
+    if (auto allowed = authorize_queue(authorizer, mode, keys); !allowed)
+      return allowed;
+  return authorizer.check_lease_keys(auth::mode::write, request.lease);
+}
+
+void add_queue_counters(std::vector<counter>& counters, const kv::queue_summary& queue) {
+  using base::metric;
+  add(counters, metric::queue_delayed_jobs, queue.delayed, queue.name);
+  add(counters, metric::queue_failed_jobs, queue.failed, queue.name);
+  add(counters, metric::queue_oldest_ready_ms, queue.oldest_ready_ms, queue.name);
+  add(counters, metric::queue_paused, queue.is_paused ? 1U : 0U, queue.name);
+  add(counters, metric::queue_ready_jobs, queue.ready, queue.name);
+  add(counters, metric::queue_running_jobs, queue.running, queue.name);
+  add(counters, metric::queue_schedule_problem, queue.problem.empty() ? 0U : 1U, queue.name);
+  add(counters, metric::queue_workers, queue.workers, queue.name);
+}
+
+} // namespace
+
+/// Starts the dispatcher if the node may run one, and returns whether it is running.
+bool queue_service::ensure_dispatcher() {
+  if (dispatcher_ == nullptr && node_.has_log() && node_.leads()
+      && node_.state().nodes().feature_level() >= kv::dispatch_feature_level)
+    dispatcher_ = std::make_unique<queues::dispatcher>(
+      node_.settings().queues, rng_.fork(node_.elected_in().value), dispatcher_view());
+  return dispatcher_ != nullptr;
+}
+
+queues::leader_state queue_service::dispatcher_view() const {
+  const auto& state = node_.state();
+  queues::leader_state out{state.store(), state.applied().index, node_.now_ms(), node_.wall_ms()};
+  if (const auto limit = node_.settings().memory_limit_bytes; limit != 0) {
+    const auto used = machine::memory_bytes(state);
+    // Job results may take half of the reserve. Processes and shards need the other half.
+    const auto output_limit = limit + machine::internal_keys_reserve(limit) / 2;
+    out.is_store_full = used >= limit;
+    out.output_budget_bytes = output_limit - std::min(output_limit, used);
+  }
+  return out;
+}
+
+void queue_service::submit(request_token token, kv::store_request&& request,
+                           const principal& caller) {
+  if (!ensure_dispatcher())
+    return node_.refuse(
+      token, node_.feature_level_error(kv::dispatch_feature_level, "these queue requests"));
+  const auto authorizer = node_.state().authorizer_for(caller);
+  if (auto* poll = std::get_if<kv::poll_request>(&request)) {
+    const auto allowed = is_trusted(caller) ? result<void>{} : authorize_poll(authorizer, *poll);
+    if (!allowed)
+      return node_.refuse(token, allowed.error());
+    return dispatcher_->poll(token, std::move(*poll), dispatcher_view());
+  }
+  if (const auto allowed = authorizer.require_user(); !allowed)
+    return node_.refuse(token, allowed.error());
+  auto page = dispatcher_->list(
+    std::get<kv::queue_list_request>(request).from, dispatcher_view(),
+    [&](const auto& keys) { return !!authorize_queue(authorizer, auth::mode::read, keys); });
+  if (page)
+    node_.respond(token, kv::store_reply{std::move(*page)});
+  else
+    node_.refuse(token, page.error());
+}
+
+bool queue_service::dispatch() {
+  if (!ensure_dispatcher())
+    return false;
+  bool has_proposed = false;
+  // These entries ignore the memory limit, because a full store must drain.
+  dispatcher_->step(dispatcher_view(), [&](kv::dispatch changes) -> result<log_index> {
+    if (auto refusal = node_.check_disk_space(); refusal.code != errc::none)
+      return refusal;
+    const auto grant = changes.done_lease;
+    const auto position = node_.propose(kv::make_dispatch(std::move(changes)));
+    if (!position)
+      return position.error();
+    if (grant.lease)
+      unapplied_grants_.emplace_back(position->index, grant);
+    has_proposed = true;
+    return position->index;
+  });
+  reply_to_polls();
+  return has_proposed;
+}
+
+bool queue_service::has_work() const noexcept {
+  return dispatcher_ != nullptr && dispatcher_->has_work(node_.store());
+}
+
+void queue_service::on_applied(const raft::log_position& entry) {
+  if (dispatcher_ == nullptr || entry.entry_term != node_.elected_in())
+    return;
+  if (!unapplied_grants_.empty() && unapplied_grants_.front().first == entry.index) {
+    const auto& grant = unapplied_grants_.front().second;
+    leases_.start_ttl(grant.lease, grant.ttl_ms);
+    unapplied_grants_.erase(unapplied_grants_.begin());
+  }
+  dispatcher_->index_changes(dispatcher_view());
+}
+
+void queue_service::reply_to_polls() {
+  for (auto& poll : dispatcher_->take_replies())
+    if (poll.reply)
+      node_.respond(poll.token, kv::store_reply{std::move(*poll.reply)});
+    else
+      node_.refuse(poll.token, poll.reply.error());
+}
+
+void queue_service::refuse_polls() {
+  if (dispatcher_ == nullptr)
+    return;
+  dispatcher_->refuse_polls(make_error(errc::no_leader));
+  reply_to_polls();
+}
+
+void queue_service::on_deposed() {
+  refuse_polls();
+  dispatcher_.reset();
+  unapplied_grants_.clear();
+}
+
+void queue_service::add_counters(std::vector<counter>& out) const {
+  if (dispatcher_ == nullptr)
+    return;
+  const auto page = dispatcher_->list({}, dispatcher_view(), [](const auto&) { return true; });
+  if (!page || page->queues.empty())
+    return;
+  add(out, base::metric::queue_index_build_ms, dispatcher_->index_build_ms());
+  add(out, base::metric::queue_index_bytes, dispatcher_->index_bytes());
+  for (const auto& queue : page->queues)
+    add_queue_counters(out, queue);
+}
+
+} // namespace quorate::driver

@@ -1,0 +1,156 @@
+#include "runtime/driver/store/read_service.hpp"
+
+#include "runtime/base/mutants.hpp"
+#include "runtime/kv/commands.hpp"
+#include "runtime/kv/key_ranges.hpp"
+
+#include <utility>
+
+namespace quorate::driver {
+
+namespace {
+
+/// A client that lists keys may request the next page at the same revision, or watch from it.
+bool needs_history(const kv::store_request& request) {
+  const auto* range = std::get_if<kv::range_request>(&request);
+  return range != nullptr && (range->query.at_revision || !kv::is_one_key(range->query.keys));
+}
+
+bool needs_archive(const kv::store_request& request, const kv::store& store) {
+  const auto* range = std::get_if<kv::range_request>(&request);
+  return range != nullptr && kv::past_range::is_needed(range->query, store);
+}
+
+} // namespace
+
+// -- single keys ----------------------------------------------------------------------------------
+
+void read_service::submit(request_token token, kv::read_request&& request,
+                          const principal& caller) {
+  auto& local = node_.local_replica();
+  if (request.level == kv::consistency::local) {
+    if (!auth_.can_authorize_locally(caller))
+      return node_.refuse(token, node_.not_leader());
+    if (local.state.is_applying())
+      return local.reads.postpone(client_read{token, std::move(request.key), caller});
+    return node_.respond(token, get(request.key, caller));
+  }
+  if (const auto expiry_ms = local.read_lease_expiry_ms(); node_.now_ms() < expiry_ms)
+    return node_.respond(token, get(request.key, caller), expiry_ms);
+  node_.await_read_index(token, client_read{token, std::move(request.key), caller});
+}
+
+void read_service::serve(const client_read& read) {
+  node_.respond(read.token, get(read.key, read.caller));
+}
+
+kv::reply read_service::get(const std::string& key, const principal& caller) const {
+  const auto& state = node_.state();
+  if (!is_trusted(caller))
+    if (const auto allowed = state.authorizer_for(caller).check_key(auth::mode::read, key);
+        !allowed)
+      return allowed.error();
+  return state.store().get(key);
+}
+
+// -- ranges, transactions and queries -------------------------------------------------------------
+
+void read_service::submit(request_token token, kv::store_request&& request,
+                          const principal& caller) {
+  const auto* download = std::get_if<kv::image_request>(&request);
+  const bool is_local = download != nullptr
+                        || kv::consistency_of(request) == kv::consistency::local;
+  if (is_local && !auth_.can_authorize_locally(caller))
+    return node_.refuse(token, node_.not_leader());
+  if (download != nullptr) {
+    if (const auto allowed = node_.state().authorizer_for(caller).check_request(request); !allowed)
+      return node_.respond(token, to_store_refusal(allowed.error()));
+    return download_snapshot(token, *download);
+  }
+  if (needs_history(request))
+    watches_.record_history_demand();
+  if (std::holds_alternative<kv::lease_request>(request) && !node_.leads())
+    return node_.refuse(token, node_.not_leader());
+  if (is_local || mutated(mutant::range_without_round))
+    return serve(store_read{token, std::move(request), caller});
+  // The read lease covers only immediate replies, because it is checked again on delivery.
+  const auto expiry_ms = node_.local_replica().read_lease_expiry_ms();
+  if (node_.now_ms() < expiry_ms && !needs_archive(request, node_.store()))
+    return node_.respond(token, evaluate(request, caller), expiry_ms);
+  node_.await_read_index(token, store_read{token, std::move(request), caller});
+}
+
+void read_service::serve(const store_read& read) {
+  if (const auto* download = std::get_if<kv::image_request>(&read.request)) {
+    const auto started = node_.local_replica().download.begin(download->id, node_.now_ms());
+    return node_.respond(read.token,
+                         started ? snapshot_part(*download) : to_store_refusal(started.error()));
+  }
+  const auto& state = node_.state();
+  if (state.is_applying())
+    return node_.local_replica().reads.postpone(read);
+  if (needs_archive(read.request, state.store())
+      && (is_trusted(read.caller) || state.authorizer_for(read.caller).check_request(read.request)))
+    return archive_.read_range(read.token, std::get<kv::range_request>(read.request).query);
+  node_.respond(read.token, evaluate(read.request, read.caller));
+}
+
+/// Authorizes the request and evaluates it on the state in memory.
+kv::store_reply read_service::evaluate(const kv::store_request& request,
+                                       const principal& caller) const {
+  if (!is_trusted(caller))
+    if (const auto allowed = node_.state().authorizer_for(caller).check_request(request); !allowed)
+      return to_store_refusal(allowed.error());
+  if (const auto* query = std::get_if<auth::question>(&request)) {
+    auto found = node_.state().auth_registry().evaluate(*query, node_.log_time_ms());
+    return found ? kv::store_reply{std::move(found).value()} : to_store_refusal(found.error());
+  }
+  const auto& store = node_.store();
+  if (const auto* range = std::get_if<kv::range_request>(&request))
+    return to_range_reply(store.range(range->query), store);
+  if (const auto* read = std::get_if<kv::txn_read_request>(&request)) {
+    auto found = store.read(read->transaction);
+    if (!found)
+      return to_store_refusal(found.error());
+    return kv::txn_read_reply{std::move(found).value(), store.current()};
+  }
+  if (const auto* query = std::get_if<kv::lease_request>(&request))
+    return leases_.describe(*query);
+  return store_status();
+}
+
+kv::store_state read_service::store_status() const {
+  const auto& store = node_.store();
+  kv::store_state out;
+  out.current = store.current();
+  out.first_readable = store.retained_from();
+  out.keys = store.size();
+  out.bytes = store.bytes();
+  out.history_events = store.events().end() - store.events().first();
+  out.history_bytes = store.history_bytes();
+  out.history_bytes_max = housekeeper_.history_limit_bytes();
+  out.leases = store.leases().size();
+  out.watches = watches_.size();
+  return out;
+}
+
+// -- snapshot downloads ---------------------------------------------------------------------------
+
+/// A new download starts with a read-index round, so the snapshot includes every acknowledged write
+/// on any replica.
+void read_service::download_snapshot(request_token token, const kv::image_request& request) {
+  if (request.offset != 0 || node_.local_replica().download.has(request.id))
+    return node_.respond(token, snapshot_part(request));
+  if (!node_.local_replica().start_read(store_read{token, request}))
+    node_.refuse(token, node_.not_leader());
+}
+
+kv::store_reply read_service::snapshot_part(const kv::image_request& request) {
+  auto part = node_.local_replica().download.part(request, node_.now_ms());
+  if (!part)
+    return to_store_refusal(part.error());
+  part->node = node_.settings().address;
+  return std::move(*part);
+}
+
+} // namespace quorate::driver

@@ -1,0 +1,56 @@
+#include "runtime/driver/store/store_context.hpp"
+
+#include "runtime/membership/feature_levels.hpp"
+
+namespace quorate::driver {
+
+error store_context::feature_level_error(std::uint16_t needed, const char* feature) const {
+  if (!leads())
+    return not_leader();
+  const auto& nodes = state().nodes();
+  const auto outdated = membership::names_below_level(nodes, needed);
+  return make_error(
+    errc::feature_level_too_low,
+    std::string{feature} + " need feature level " + std::to_string(needed)
+      + ", and the cluster is at level " + std::to_string(nodes.feature_level()) + ": "
+      + (outdated.empty() ? "the level rises as soon as the current membership change completes."
+                          : "the level rises when these nodes run a newer build, without a lower "
+                            "--feature-level: "
+                              + outdated + '.'));
+}
+
+error store_context::no_history_error() const {
+  return feature_level_error(machine::store_feature_level,
+                             "ranges, transactions, watches and leases");
+}
+
+bool store_context::has_applied_admission() const {
+  const auto& nodes = state().nodes();
+  const auto* row = nodes.find(self().id);
+  return row != nullptr && row->storage == self().storage
+         && nodes.role_of(self().id) != node_role::outsider
+         && nodes.version() > node_.floor.version;
+}
+
+void store_context::await_read_index(request_token token, pending_read&& read) {
+  if (!settings().follower_reads && core().current().role != raft::role_kind::leader)
+    return refuse(token, not_leader());
+  if (const auto started = local_replica().start_read(std::move(read)); !started)
+    refuse(token, started.error().code == errc::not_leader ? not_leader() : started.error());
+}
+
+void store_context::refuse(request_token token, error reason) {
+  respond(token, kv::reply{std::move(reason)});
+}
+
+kv::store_reply to_store_refusal(const error& reason) {
+  return kv::refusal{reason, reason.at};
+}
+
+kv::store_reply to_range_reply(result<kv::range_result> found, const kv::store& store) {
+  if (!found)
+    return to_store_refusal(found.error());
+  return kv::range_reply{std::move(found).value(), store.current()};
+}
+
+} // namespace quorate::driver
