@@ -101,6 +101,8 @@ void inbound_connection_actor::handle(actors::watch_replies& replies) {
     if (replies.from != local_address_) {
       if (!forwarded_watches_.translate(update))
         continue;
+    } else if (auto* mark = std::get_if<kv::watch_mark>(&update)) {
+      forwarded_watches_.exclude_from(*mark);
     } else if (auto next = forwarded_watches_.forward_if_refused(update,
                                                                  next_forwarded_watch_id())) {
       begun[next->address].requests.emplace_back(std::move(next->request));

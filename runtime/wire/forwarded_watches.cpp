@@ -52,6 +52,11 @@ std::optional<forwarded_watches::forwarded_start> forwarded_watches::forward_if_
   return out;
 }
 
+void forwarded_watches::exclude_from(kv::watch_mark& mark) const {
+  for (const auto& entry : forwarded_)
+    mark.lagging.push_back(entry.first);
+}
+
 /// Drops progress marks, which apply to a whole connection and are optional.
 bool forwarded_watches::translate(kv::watch_notification& update) {
   return std::visit(

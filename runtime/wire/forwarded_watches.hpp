@@ -38,6 +38,10 @@ public:
   std::optional<forwarded_start> forward_if_refused(const kv::watch_notification& update,
                                                     kv::watch_id remote_id);
 
+  /// Excludes the forwarded watches from a progress mark of the local node, which doesn't know
+  /// their progress. The client would otherwise resume them after events that it never received.
+  void exclude_from(kv::watch_mark& mark) const;
+
   /// Rewrites a remote node's update to the client's watch id. Returns false if the update should
   /// be dropped.
   bool translate(kv::watch_notification& update);
