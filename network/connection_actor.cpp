@@ -152,6 +152,9 @@ void connection_actor::linger() {
   linger_until_ms_ = now_ms() + linger_ms;
   socket_->resume();
   socket_->finish();
+  // A pending alarm may be lost with the ticker. The new alarm also keeps this actor alive: CAF
+  // destroys an unreferenced actor twice if its `on_exit` sends a message.
+  alarm_ms_.reset();
   set_alarm();
 }
 
