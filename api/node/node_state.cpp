@@ -7,6 +7,7 @@
 #include "api/process/seed.hpp"
 #include "api/settings.hpp"
 #include "api/sharding/calls/call_host.hpp"
+#include "network/calls/call_network.hpp"
 #include "platform/sockets.hpp"
 #include "runtime/base/tables/metrics.hpp"
 #include "runtime/options/table.hpp"
@@ -186,6 +187,7 @@ result<void> node::state::stop() {
     return api::node_stopped_error();
   exit_reporter_->expect_exit();
   const auto handed_off = sharding_->shut_down(); // First, because this node may be the leader.
+  network_->calls->await_late_calls();
   api::reply_promise<void> promise;
   auto future = promise.future();
   // If the node has exited, dropping the message fails the promise.

@@ -34,6 +34,9 @@ constexpr std::chrono::milliseconds loop_retry_delay{100};
 /// Idle connections are closed, because a thousand processes could otherwise hold a million.
 constexpr std::uint64_t call_idle_timeout_ms = 60'000;
 
+/// How far a caller's view of the owners may lag in a healthy cluster, including a slow sync.
+constexpr std::chrono::milliseconds late_call_grace{200};
+
 std::uint64_t random_caller_id() {
   std::random_device source;
   return std::uint64_t{source()} << 32 | source();
@@ -96,6 +99,10 @@ public:
     return found != open_.end() ? found->second : nullptr;
   }
 
+  bool has_callers() const noexcept {
+    return has_callers_;
+  }
+
   void stop() {
     resolver_.stop();
     std::thread thread;
@@ -148,6 +155,7 @@ public:
         remove_accepted(before->second);
       }
     by_caller_[incoming->caller] = id;
+    has_callers_ = true;
     accepted_.emplace(id, accepted_connection{socket, incoming->caller,
                                               std::move(incoming->close_requested),
                                               std::move(incoming->on_closed)});
@@ -335,6 +343,7 @@ private:
       return;
     const auto connection = std::move(found->second);
     accepted_.erase(found);
+    has_callers_ = !accepted_.empty();
     if (const auto last = by_caller_.find(connection.caller);
         last != by_caller_.end() && last->second == id)
       by_caller_.erase(last);
@@ -425,6 +434,7 @@ private:
   std::map<calls::caller_id, accepted_connection> accepted_;
   std::unordered_map<std::uint64_t, calls::caller_id> by_caller_;
   std::uint64_t last_caller_ = 0;
+  std::atomic<bool> has_callers_{false};
   platform::task_thread resolver_;
 
   mutable std::mutex mutex_; ///< Guards the members below.
@@ -459,6 +469,11 @@ void call_network::adopt(accepted_caller x) {
   const auto kept = std::make_shared<accepted_caller>(std::move(x));
   if (!state_->run([self = state_, kept] { self->adopt(kept); }))
     kept->on_closed(); // The caller sees the connection close, and reconnects.
+}
+
+void call_network::await_late_calls() const {
+  if (state_->has_callers())
+    std::this_thread::sleep_for(late_call_grace);
 }
 
 void call_network::stop() {

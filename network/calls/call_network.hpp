@@ -57,6 +57,10 @@ public:
 
   void adopt(accepted_caller x);
 
+  /// Waits briefly after a hand-off, if callers are connected. A caller that hasn't seen the
+  /// hand-off yet can retry a refused call, but not a call whose connection closed.
+  void await_late_calls() const;
+
   /// Closes all connections and stops the thread. Idempotent.
   void stop();
 
