@@ -1,6 +1,8 @@
 #include "api/client_handle.hpp"
 
 #include "actors/framework/mail.hpp"
+#include "api/simulation_hooks.hpp"
+#include "runtime/client/requests.hpp"
 
 #include <caf/all.hpp>
 
@@ -9,6 +11,39 @@
 #include <cstdint>
 
 namespace quorate::api {
+
+namespace {
+
+/// Names a write in a simulation's timeline.
+std::string describe_write(const client_side::client_request& request) {
+  if (const auto* put = std::get_if<kv::put>(&request))
+    return "put of " + put->key;
+  if (const auto* erase = std::get_if<kv::erase>(&request))
+    return "erase of " + erase->key;
+  if (const auto* procedure = std::get_if<kv::invocation>(&request))
+    return "call of procedure " + procedure->name;
+  const auto* transaction = std::get_if<kv::txn>(std::get_if<kv::change>(&request));
+  if (transaction == nullptr)
+    return "write";
+  for (const auto& block : transaction->blocks)
+    for (const auto& step : block.then)
+      if (const auto* put = std::get_if<kv::put_step>(&step))
+        return "transaction on " + put->key;
+  return "transaction";
+}
+
+/// Lets the simulation inject a fault between a write and its reply.
+void report_to_simulation(const client_side::client_request& request,
+                          std::function<void(client_side::client_reply)>& done) {
+  if (auto on_reply = active_simulation->begin_write(describe_write(request)))
+    done = [on_reply = std::move(on_reply),
+            deliver = std::move(done)](client_side::client_reply reply) {
+      on_reply();
+      deliver(std::move(reply));
+    };
+}
+
+} // namespace
 
 client_handle::client_handle(caf::actor clients, actors::client_id id,
                              std::shared_ptr<user_threads> users,
@@ -47,6 +82,8 @@ void client_handle::refuse(Callback callback) const {
 void client_handle::submit(client_side::client_request request,
                            std::function<void(client_side::client_reply)> done,
                            std::uint64_t timeout_ms) {
+  if (active_simulation != nullptr && client_side::is_write(request))
+    report_to_simulation(request, done);
   {
     const std::lock_guard guard{connection_->mutex};
     if (connection_->clients)
@@ -146,3 +183,8 @@ bool client_handle::closed() const {
 }
 
 } // namespace quorate::api
+
+bool quorate::install_simulation_hooks(const simulation_hooks& hooks) {
+  api::active_simulation = &hooks;
+  return !actors::process_exit::is_forked_child();
+}

@@ -10,6 +10,7 @@
 #include "api/process/host.hpp"
 #include "api/process/paths.hpp"
 #include "api/sharding/calls/call_host.hpp"
+#include "api/simulation_hooks.hpp"
 #include "platform/sockets.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/storage/memory_store.hpp"
@@ -33,6 +34,8 @@ std::string with_port(const std::string& address, std::uint16_t port) {
 result<actors::disk> disk_for(const node_options& options) {
   if (options.storage != nullptr)
     return actors::disk{options.storage};
+  if (!options.data_dir.empty() && api::active_simulation != nullptr)
+    return actors::disk{api::active_simulation->open_disk(options.data_dir)};
   if (!options.data_dir.empty())
     return api::disk_at(options.data_dir, options.disk_reserve_bytes);
   return actors::disk{std::make_shared<storage::memory_store>()};

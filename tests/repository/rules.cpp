@@ -54,9 +54,9 @@ void for_each_line(std::string_view text, F f) {
 
 using names = std::set<std::string>;
 
-const names our_modules{"quorate", "messages", "runtime", "storage",  "platform",
-                        "actors",  "network",  "api",     "web",      "service",
-                        "etcd",    "apps",     "bench",   "examples", "tests"};
+const names our_modules{"quorate", "messages", "runtime", "storage",   "platform", "actors",
+                        "network", "api",      "web",     "service",   "etcd",     "apps",
+                        "bench",   "examples", "tests",   "simulation"};
 
 /// Which of our modules a module's files may include.
 const std::map<std::string, names> modules_seen_by{
@@ -68,6 +68,7 @@ const std::map<std::string, names> modules_seen_by{
   {"actors", {"quorate", "messages", "runtime", "platform", "actors"}},
   {"network", {"quorate", "messages", "runtime", "platform", "actors", "network"}},
   {"api", {"quorate", "messages", "runtime", "storage", "platform", "actors", "network", "api"}},
+  {"simulation", {"quorate", "simulation"}},
   {"web", {"quorate", "platform", "web"}},
   {"service", {"quorate", "platform", "web", "service"}},
   {"etcd", {"quorate", "platform", "web", "etcd"}},
@@ -165,6 +166,9 @@ std::optional<std::string> wrong_module(const std::string& path, const std::stri
   // The pure parts of the command and of the load programs have tests of their own; nobody else
   // knows them.
   if ((to == "apps" || to == "bench") && starts_with(path, "tests/" + to + "/"))
+    return std::nullopt;
+  // A shared library exports nothing else of api/.
+  if (starts_with(path, "simulation/") && header == "api/simulation_hooks.hpp")
     return std::nullopt;
   if (starts_with(path, pure_etcd) && to != "quorate") {
     if (starts_with(header, pure_etcd) || header == "runtime/base/mutants.hpp")

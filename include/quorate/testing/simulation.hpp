@@ -1,0 +1,212 @@
+// Deterministic simulation testing: a service's unchanged code on real nodes, in virtual time, with
+// seeded faults (docs/simulation.md). Link `quorate::simulation`, into test programs only. With
+// GoogleTest, include quorate/testing/simulation_gtest.hpp instead.
+//
+//   const auto outcome = quorate::testing::simulate({}, [](quorate::testing::simulation& world) {
+//     for (const auto* name : {"n1", "n2", "n3"})
+//       world.start(name, my_service);
+//     world.run_with_faults(60s);
+//     world.require(total(world.client()) == expected, "An update was lost.");
+//   });
+//   if (outcome.failure)
+//     std::cerr << to_string(*outcome.failure);
+#pragma once
+
+#include <quorate/client.hpp>
+#include <quorate/export.hpp>
+#include <quorate/membership_client.hpp>
+#include <quorate/node_options.hpp>
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorate::testing {
+
+/// The kinds of random faults. Each has the effect of the `simulation` method of the same name.
+enum class fault_kind : std::uint8_t { pause, partition, cut_link, crash, power_off, restart };
+
+/// Options of `simulation::run_with_faults`.
+struct fault_options {
+  /// Each fault has one of these kinds. Repeat a kind to make it more likely.
+  std::vector<fault_kind> kinds{fault_kind::pause,     fault_kind::pause,    fault_kind::partition,
+                                fault_kind::partition, fault_kind::cut_link, fault_kind::crash,
+                                fault_kind::power_off, fault_kind::restart};
+  /// The processes that faults may hit. Empty: all that are started and not stopped.
+  std::vector<std::string> processes{};
+  /// The mean time from the end of a fault to the next fault. A quarter of the faults overlap.
+  std::chrono::milliseconds interval{2'000};
+  /// The longest fault. Keep it well above the service's leases and timeouts.
+  std::chrono::milliseconds duration_max{16'000};
+};
+
+/// The simulated world of one seed. One thread runs at a time, and virtual time advances when all
+/// threads wait, so `std::this_thread::sleep_for` lets the cluster run.
+///
+/// A simulated process is a group of threads on its own host. All processes share one address
+/// space, including static objects. The scenario runs in the process `test`, which no fault hits.
+///
+/// Thread safety: all methods may be called from any simulated thread. Errors: an invalid argument
+/// fails the seed.
+class QUORATE_EXPORT simulation {
+public:
+  /// The main function of a process. The options have the process's name and address, the initial
+  /// nodes, and a `data_dir` on a simulated disk.
+  using service = std::function<void(node_options options)>;
+  /// The `main` of a program that accepts a node's options on its command line.
+  using program = std::function<int(int argc, char** argv)>;
+
+  class QUORATE_LOCAL state;
+  explicit simulation(state& implementation) noexcept;
+
+  // -- processes ------------------------------------------------------------------------------------
+
+  /// Starts a process; `name` is also its host name. A process that returns or calls `exit` is
+  /// restarted after one second. An uncaught exception or `abort` fails the seed.
+  void start(const std::string& name, service main);
+  /// Starts a process with the options `--name`, `--initial-nodes`, `--listen`, `--data-dir` and
+  /// `--insecure`, followed by `arguments`.
+  void start(const std::string& name, program main, std::vector<std::string> arguments = {});
+  /// Starts a process that runs only a node.
+  void start_node(const std::string& name);
+
+  /// Sends SIGTERM, waits for the process to exit, and returns its exit code. A process with no
+  /// thread in `sigwait` or `wait_for_stop` dies immediately, with code 143. The seed fails if the
+  /// shutdown takes two minutes. `start` may then reuse the name and its disk.
+  int stop(const std::string& name);
+  /// Blocks until the calling process receives SIGTERM.
+  void wait_for_stop();
+
+  // -- faults ---------------------------------------------------------------------------------------
+  // These methods return when the fault has started. `milliseconds::max()` makes a fault permanent.
+
+  /// Suspends all threads of a process, as SIGSTOP does. Its clocks keep running.
+  void pause(const std::string& name, std::chrono::milliseconds duration);
+  /// Separates these processes from all others, except `test`.
+  void partition(const std::vector<std::string>& names, std::chrono::milliseconds duration);
+  /// Separates two processes from each other only.
+  void cut_link(const std::string& first, const std::string& second,
+                std::chrono::milliseconds duration);
+  /// Kills a process without running destructors. Its connections close, and its disk keeps only a
+  /// random prefix of the unsynced writes.
+  void crash(const std::string& name, std::chrono::milliseconds downtime);
+  /// Crashes processes at the same instant. Their peers see only silence during the downtime.
+  void power_off(const std::vector<std::string>& names, std::chrono::milliseconds downtime);
+  /// Sends SIGTERM as `stop` does, and starts the process again `downtime` after its exit.
+  void restart(const std::string& name, std::chrono::milliseconds downtime);
+  /// Steps the wall clock of all hosts forward or back. Monotonic clocks, and waits that have
+  /// already started, are unaffected.
+  void step_wall_clock(std::chrono::milliseconds offset);
+
+  /// Injects random faults for `duration`, and returns when the last fault has ended. Every second
+  /// fault hits a process between a write to the store and the reply.
+  void run_with_faults(std::chrono::milliseconds duration, const fault_options& options = {});
+
+  // -- checks ---------------------------------------------------------------------------------------
+
+  /// Fails the seed immediately unless `condition` holds.
+  void require(bool condition, const std::string& message);
+  /// Polls `condition` every 100 ms, and fails the seed unless it holds within `timeout`.
+  void eventually(const std::function<bool()>& condition, const std::string& message,
+                  std::chrono::milliseconds timeout = std::chrono::minutes{2});
+  /// Adds a line to the timeline. The replay check compares these lines too.
+  void note(const std::string& text);
+
+  /// Returns a client of the process `test`. Only that process may call this method and the next
+  /// two. The connection has no TLS, and requests time out after 30 s.
+  quorate::client client();
+  quorate::membership_client membership();
+  /// Waits for a Raft leader, and returns its name.
+  std::string leader();
+
+  /// Returns the addresses of the initial nodes, for `remote_options::addresses`.
+  std::vector<std::string> addresses() const;
+  /// Returns a seeded random number below `bound`. `std::random_device` is seeded too.
+  std::uint64_t random(std::uint64_t bound);
+  /// Returns the virtual time since the start of the seed.
+  std::chrono::milliseconds elapsed() const;
+
+private:
+  state& state_;
+};
+
+/// Options of `simulate`.
+struct simulation_options {
+  /// The number of seeds. `QUORATE_SIMULATION_SEEDS=7` or `=1-500` in the environment overrides
+  /// this field and the next.
+  std::uint64_t seeds = 20;
+  std::uint64_t first_seed = 1;
+  /// The names of the processes that bootstrap the cluster. Other nodes join it.
+  std::vector<std::string> initial_nodes{"n1", "n2", "n3"};
+  /// How many passing seeds run twice, to check determinism. A failing seed is always checked.
+  std::uint64_t replay_checks = 1;
+  /// The maximum number of runs that search for fewer faults with the same failure.
+  std::size_t shrink_runs_max = 40;
+  /// The virtual time that a seed may take.
+  std::chrono::milliseconds time_limit = std::chrono::minutes{15};
+  /// The CPU time that a seed may take.
+  std::chrono::milliseconds cpu_limit = std::chrono::minutes{5};
+  /// How long a seed may use the CPU, or block in the real kernel, while virtual time stands still.
+  /// Time spent waiting for a CPU doesn't count.
+  std::chrono::milliseconds stall_limit = std::chrono::seconds{10};
+};
+
+/// The reason why a seed failed.
+enum class failure_kind : std::uint8_t {
+  check,       ///< `require`, `eventually` or an assertion of the test framework failed.
+  crash,       ///< An uncaught exception or a fatal signal.
+  hang,        ///< A deadlock, an endless shutdown, or `time_limit`.
+  unsupported, ///< The code did something that can't be simulated.
+  stall,       ///< `stall_limit` or `cpu_limit`.
+  divergence,  ///< The seed passed, but its replay differed.
+  usage,       ///< An invalid argument, or an environment in which no simulation can run.
+};
+
+/// A failed seed, after shrinking.
+struct failed_seed {
+  std::uint64_t seed = 0;
+  failure_kind kind = failure_kind::check;
+  std::string reason{};
+  std::vector<std::string> timeline{}; ///< Faults, restarts, elections and notes.
+  std::size_t faults_before_shrinking = 0;
+  std::size_t faults = 0;   ///< The random faults that remain in the timeline.
+  std::string output{};     ///< The last MiB of standard output and standard error.
+  std::string divergence{}; ///< Where the replay differed; empty: no difference was found.
+  std::string replay_command{};
+};
+
+/// The result of `simulate`.
+struct [[nodiscard]] simulation_result {
+  std::optional<failed_seed> failure{}; ///< The first failure; later seeds didn't run.
+  /// For each passing seed, a hash of its thread switches, their times, and its timeline.
+  std::vector<std::uint64_t> fingerprints{};
+  /// Totals over the passing seeds, without replays.
+  std::chrono::milliseconds virtual_time{};
+  std::chrono::milliseconds cpu_time{};
+};
+
+/// Formats the seed, the reason, the timeline, the end of the output and the replay command.
+QUORATE_EXPORT std::string to_string(const failed_seed& failure);
+
+/// Runs `scenario` once per seed, each time in a forked child, so the caller doesn't see changes to
+/// its variables. The seed ends when `scenario` returns. No node or client may be running in the
+/// calling process. A seed is reproducible with the same build of the program.
+QUORATE_EXPORT simulation_result simulate(const simulation_options& options,
+                                          const std::function<void(simulation&)>& scenario);
+
+/// Connects a test framework to `simulate`.
+struct test_framework {
+  /// Called in each child before the scenario, to forward failed assertions to `require`.
+  void (*forward_failures)(simulation& world) = nullptr;
+  /// Returns the command-line argument that selects the current test.
+  std::string (*current_test_argument)() = nullptr;
+};
+
+/// Sets the framework for all later simulations. Not thread-safe.
+QUORATE_EXPORT void set_test_framework(test_framework framework) noexcept;
+
+} // namespace quorate::testing

@@ -1,0 +1,191 @@
+// The loop over the seeds: replay checks, shrinking and the report.
+#include "quorate/testing/simulation.hpp"
+#include "simulation/libc/interpose.hpp"
+#include "simulation/runner/child.hpp"
+#include "simulation/runner/replay.hpp"
+
+#include <cctype>
+#include <iostream>
+#include <sstream>
+
+/// GoogleTest's `UnitTest::GetInstance`. Its address is null unless the program links GoogleTest.
+extern "C" __attribute__((weak, visibility("default"))) void* quorate_gtest_instance() __asm__(
+  "_ZN7testing8UnitTest11GetInstanceEv");
+
+namespace quorate::testing {
+
+using namespace simulated;
+
+namespace {
+
+test_framework connected_framework;
+
+const char* setup_problem(const simulation_options& options) {
+  if (const system_call call{})
+    os().record.fail(failure_kind::usage, "Simulations can't be nested.");
+  if (options.time_limit <= 0ms || options.cpu_limit <= 0ms || options.stall_limit <= 0ms)
+    return "time_limit, cpu_limit and stall_limit must be positive.";
+  if (&quorate_gtest_instance != nullptr && connected_framework.forward_failures == nullptr)
+    return "This program links GoogleTest, whose assertions would be ignored inside a simulation. Include <quorate/testing/simulation_gtest.hpp>.";
+  return interposition_problem();
+}
+
+/// Runs the request again. Returns where it differs from `first`, or an empty string.
+std::string find_divergence(const run_request& request, const run_outcome& first) {
+  const auto second = run_in_child(request);
+  if (first.fingerprint == second.fingerprint && first.failure == second.failure)
+    return {};
+  const auto& expected = first.checkpoints;
+  const auto differing = std::mismatch(expected.begin(), expected.end(), second.checkpoints.begin(),
+                                       second.checkpoints.end())
+                           .first;
+  const auto equal_time = std::min<nanos>((differing - expected.begin()) * 1s, first.virtual_time);
+  auto text =
+    "The replay diverged after " + std::to_string(equal_time / 1s)
+    + " s of virtual time. Look for a dependency on real files, process ids, memory addresses or uninitialized memory.";
+  if (second.failure && second.reason != first.reason)
+    text += " The replay failed: " + second.reason;
+  return text;
+}
+
+/// Ignores numbers, because counts and times in a message change with the faults.
+bool is_same_failure(const run_outcome& first, const run_outcome& second) {
+  const auto without_digits = [](std::string text) {
+    const auto is_digit = [](unsigned char x) { return std::isdigit(x) != 0; };
+    text.erase(std::remove_if(text.begin(), text.end(), is_digit), text.end());
+    return text;
+  };
+  return first.failure == second.failure
+         && without_digits(first.reason) == without_digits(second.reason);
+}
+
+/// Removes ever smaller groups of faults while the failure remains, until no single fault can be
+/// removed. Late faults go first, because removing them leaves the earlier schedule unchanged.
+void shrink(run_request& request, run_outcome& failed) {
+  std::set<std::set<std::size_t>> tried;
+  const auto remove_group = [&](std::size_t size) {
+    const std::vector<std::size_t> faults(failed.faults.rbegin(), failed.faults.rend());
+    for (std::size_t first = 0;
+         first < faults.size() && tried.size() < request.options.shrink_runs_max; first += size) {
+      auto candidate = request;
+      candidate.faults = failed.faults;
+      for (auto i = first; i < std::min(first + size, faults.size()); ++i)
+        candidate.faults->erase(faults[i]);
+      if (!tried.insert(*candidate.faults).second)
+        continue;
+      if (auto outcome = run_in_child(candidate); is_same_failure(failed, outcome)) {
+        failed = std::move(outcome);
+        request.faults = failed.faults;
+        return true;
+      }
+    }
+    return false;
+  };
+  for (auto size = failed.faults.size(); size != 0;)
+    if (!remove_group(size))
+      size /= 2;
+}
+
+failed_seed investigate(run_request request, run_outcome outcome) {
+  failed_seed failure;
+  failure.seed = request.seed;
+  failure.kind = *outcome.failure;
+  failure.faults_before_shrinking = outcome.faults.size();
+  if (failure.kind == failure_kind::divergence) {
+    failure.divergence = outcome.reason;
+  } else if (failure.kind != failure_kind::stall && failure.kind != failure_kind::usage) {
+    if (!request.faults && !outcome.faults.empty()) {
+      request.faults = outcome.faults; // The replay command then skips the shrinking.
+      shrink(request, outcome);
+    }
+    failure.divergence = find_divergence(request, outcome);
+  }
+  failure.faults = outcome.faults.size();
+  failure.reason = std::move(outcome.reason);
+  failure.timeline = std::move(outcome.timeline);
+  failure.output = std::move(outcome.output);
+  const auto test_argument = connected_framework.current_test_argument;
+  failure.replay_command = replay_command(request.seed, request.faults,
+                                          test_argument != nullptr ? test_argument() : "");
+  return failure;
+}
+
+std::string indented(const std::vector<std::string>& lines) {
+  std::string text;
+  for (const auto& line : lines)
+    text += "  " + line + '\n';
+  return text;
+}
+
+std::vector<std::string> last_lines(const std::string& text) {
+  constexpr std::size_t lines_max = 10;
+  constexpr std::size_t line_bytes_max = 500;
+  std::vector<std::string> lines;
+  std::istringstream input{text};
+  for (std::string line; std::getline(input, line);) {
+    if (lines.size() == lines_max)
+      lines.erase(lines.begin());
+    lines.push_back(line.substr(0, line_bytes_max));
+  }
+  return lines;
+}
+
+} // namespace
+
+void set_test_framework(test_framework framework) noexcept {
+  connected_framework = framework;
+}
+
+simulation_result simulate(const simulation_options& options,
+                           const std::function<void(simulation&)>& scenario) {
+  simulation_result total;
+  const auto seeds = select_seeds(options);
+  if (const auto* problem = seeds ? setup_problem(options) : seeds.error().message.c_str()) {
+    total.failure = {options.first_seed, failure_kind::usage, problem};
+    return total;
+  }
+  const std::function<void(simulation&)> connected_scenario = [&scenario](simulation& world) {
+    if (connected_framework.forward_failures != nullptr)
+      connected_framework.forward_failures(world);
+    scenario(world);
+  };
+  for (std::uint64_t i = 0; i < seeds->count; ++i) {
+    const run_request request{options, connected_scenario, seeds->first + i, seeds->faults};
+    auto outcome = run_in_child(request);
+    if (seeds->is_replay)
+      std::cerr << outcome.output << (outcome.failure ? "" : indented(outcome.timeline));
+    if (!outcome.failure && i < options.replay_checks) {
+      outcome.reason = find_divergence(request, outcome);
+      if (!outcome.reason.empty())
+        outcome.failure = failure_kind::divergence;
+    }
+    if (outcome.failure) {
+      total.failure = investigate(request, std::move(outcome));
+      break;
+    }
+    total.fingerprints.push_back(outcome.fingerprint);
+    total.virtual_time += std::chrono::round<std::chrono::milliseconds>(outcome.virtual_time);
+    total.cpu_time += std::chrono::round<std::chrono::milliseconds>(outcome.cpu_time);
+  }
+  return total;
+}
+
+std::string to_string(const failed_seed& failure) {
+  auto text = "Seed " + std::to_string(failure.seed) + " failed: " + failure.reason + '\n';
+  if (!failure.timeline.empty()) {
+    text += "Timeline";
+    if (failure.faults != failure.faults_before_shrinking)
+      text += ", shrunk to " + std::to_string(failure.faults) + " of "
+              + std::to_string(failure.faults_before_shrinking) + " random faults";
+    text += ":\n" + indented(failure.timeline);
+  }
+  if (!failure.output.empty())
+    text += "End of the output:\n" + indented(last_lines(failure.output));
+  if (!failure.divergence.empty() && failure.kind != failure_kind::divergence)
+    text += failure.divergence + '\n';
+  if (!failure.replay_command.empty())
+    text += "Replay:\n  " + failure.replay_command + '\n';
+  return text;
+}
+
+} // namespace quorate::testing

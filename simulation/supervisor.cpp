@@ -1,0 +1,209 @@
+#include "simulation/supervisor.hpp"
+
+#include <csignal>
+
+namespace quorate::simulated {
+
+namespace {
+
+constexpr nanos restart_delay = 1s;
+constexpr nanos shutdown_timeout = 2min;
+constexpr int killed_by_signal = 128;
+
+host& host_for(const std::string& name) {
+  constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+  if (name.find_first_of(letters) != 0 || name.size() > 63 || name == "test" || name == "localhost"
+      || name.find_first_not_of(std::string{letters} + "0123456789-_.") != std::string::npos)
+    os().record.fail(
+      failure_kind::usage,
+      "The process name '" + name
+        + "' is invalid. Use a host name of up to 63 characters that starts with a letter, other than 'test' and 'localhost'.");
+  auto* known = os().net.find_host(name);
+  return known != nullptr ? *known : os().net.add_host(name);
+}
+
+std::string describe(const fault& injected) {
+  constexpr std::array verbs{"pause ", "partition ", "cut the link between ",
+                             "crash ", "power off ", "gracefully stop "};
+  std::string text = verbs.at(static_cast<std::size_t>(injected.kind));
+  for (const auto& name : injected.targets) {
+    if (&name != &injected.targets.front())
+      text += &name == &injected.targets.back() ? " and " : ", ";
+    text += name;
+  }
+  return text
+         + (injected.duration >= forever ? " permanently"
+                                         : " for " + seconds_text(injected.duration));
+}
+
+} // namespace
+
+supervisor::supervisor(std::uint64_t seed, const std::vector<std::string>& initial_nodes)
+  : disk_random_(seed, random_use::disks) {
+  for (const auto& name : initial_nodes)
+    host_for(name);
+}
+
+supervisor::process& supervisor::find(const std::string& name) {
+  require_known(name);
+  return processes_.at(name);
+}
+
+void supervisor::require_known(const std::string& name) {
+  if (processes_.count(name) == 0)
+    os().record.fail(failure_kind::usage, "No process named '" + name + "' was started.");
+}
+
+std::vector<std::string> supervisor::enabled_processes() const {
+  std::vector<std::string> names;
+  for (const auto& [name, candidate] : processes_)
+    if (candidate.is_enabled)
+      names.push_back(name);
+  return names;
+}
+
+std::shared_ptr<disk> supervisor::open_disk(const std::string& path) {
+  auto& opened = disks_[os().current_host().name][path];
+  if (opened == nullptr)
+    opened = std::make_shared<disk>(disk_random_);
+  return opened;
+}
+
+// -- lifecycle ------------------------------------------------------------------------------------
+
+void supervisor::start(const std::string& name, std::function<int()> main) {
+  auto& target = processes_[name];
+  if (target.is_enabled || target.is_running)
+    os().record.fail(failure_kind::usage,
+                     "Process " + name + " is already started. Stop it first.");
+  target.machine = &host_for(name);
+  target.main = &programs_.emplace_back(std::move(main));
+  target.is_enabled = true;
+  launch(target);
+}
+
+void supervisor::launch(process& target) {
+  os().record.add_event(target.machine->name + " starts");
+  target.machine->has_power = true;
+  target.is_running = true;
+  const auto body = [this, &target]() -> void* {
+    const auto main = *target.main; // A restart must not see changes to captured values.
+    const int code = main();
+    const system_call call;
+    exit_current(code);
+    return nullptr;
+  };
+  os().threads.spawn(*target.machine, body, nullptr);
+}
+
+void supervisor::exit_current(int code) {
+  const auto& name = os().current_host().name;
+  if (&os().current_host() == &os().net.test_host())
+    os().record.fail(failure_kind::crash,
+                     "The scenario called exit with code " + std::to_string(code) + '.');
+  os().threads.call_when_idle([&] {
+    os().record.add_event(name + " exits with code " + std::to_string(code));
+    auto& target = find(name);
+    if (target.downtime_after_stop)
+      extend_faults(*target.downtime_after_stop);
+    terminate(target, code, target.downtime_after_stop.value_or(restart_delay));
+  });
+}
+
+int supervisor::stop(const std::string& name) {
+  auto& target = find(name);
+  os().threads.call_when_idle([&] {
+    os().record.add_event("stop " + name);
+    target.is_enabled = false;
+    if (target.is_running)
+      request_stop(target, forever);
+    else
+      os().threads.cancel(target.timer);
+  });
+  while (target.is_running)
+    os().threads.wait(&target);
+  return target.exit_code;
+}
+
+void supervisor::request_stop(process& target, nanos downtime) {
+  if (std::exchange(target.downtime_after_stop, downtime))
+    return;
+  if (os().threads.wake(&target.machine->sigterm) != 0)
+    return watch_shutdown(target);
+  os().record.add_event(target.machine->name + " dies, because no thread waits for SIGTERM");
+  terminate(target, killed_by_signal + SIGTERM, downtime);
+}
+
+/// A pause restarts the timeout.
+void supervisor::watch_shutdown(process& target) {
+  target.timer = os().threads.call_after(shutdown_timeout, [this, &target] {
+    if (target.machine->paused_until > os().threads.now() - shutdown_timeout)
+      return watch_shutdown(target);
+    os().record.fail(failure_kind::hang, "Process " + target.machine->name
+                                           + " didn't exit within two minutes of SIGTERM.");
+  });
+}
+
+void supervisor::terminate(process& target, int code, nanos downtime) {
+  const auto& name = target.machine->name;
+  os().threads.kill(*target.machine);
+  os().files.close_all(*target.machine);
+  for (const auto& entry : disks_[name])
+    if (const auto lost = entry.second->crash(); lost != 0)
+      os().record.add_event(name + " loses " + std::to_string(lost)
+                            + (lost == 1 ? " unsynced write" : " unsynced writes"));
+  target.is_running = false;
+  target.downtime_after_stop.reset();
+  target.exit_code = code;
+  os().threads.cancel(target.timer);
+  if (target.is_enabled)
+    target.timer = os().threads.call_after(downtime, [this, &target] { launch(target); });
+  os().threads.wake(&target);
+}
+
+// -- faults ---------------------------------------------------------------------------------------
+
+void supervisor::inject(const fault& injected, const std::string& prefix,
+                        const std::string& suffix) {
+  const auto& [kind, names, duration] = injected;
+  if (names.empty() || duration < 0ns)
+    os().record.fail(failure_kind::usage,
+                     "A fault needs at least one process, and a duration that isn't negative.");
+  network::host_set hosts;
+  for (const auto& name : names)
+    hosts.insert(find(name).machine);
+  os().record.add_event(prefix + describe(injected) + suffix);
+  extend_faults(duration);
+  if (kind == fault_kind::partition)
+    return os().net.separate(hosts, {}, duration);
+  if (kind == fault_kind::cut_link)
+    return os().net.separate({find(names.front()).machine}, {find(names.back()).machine}, duration);
+  for (const auto& name : names) {
+    auto& target = find(name);
+    if (!target.is_running) {
+      os().record.add_event(name + " is already down");
+    } else if (kind == fault_kind::pause) {
+      os().threads.pause(*target.machine, duration);
+    } else if (kind == fault_kind::restart) {
+      request_stop(target, duration);
+    } else {
+      target.machine->has_power = kind != fault_kind::power_off;
+      terminate(target, killed_by_signal + SIGKILL, duration);
+    }
+  }
+}
+
+void supervisor::extend_faults(nanos duration) {
+  if (duration < forever)
+    faults_end_ = std::max(faults_end_, os().threads.now() + duration);
+}
+
+bool supervisor::has_temporary_fault() const {
+  return os().threads.now() <= faults_end_
+         || std::any_of(processes_.begin(), processes_.end(), [](const auto& entry) {
+              return entry.second.downtime_after_stop
+                     && entry.second.machine->paused_until < forever;
+            });
+}
+
+} // namespace quorate::simulated

@@ -1,0 +1,75 @@
+// Starts, stops and restarts the simulated processes, and applies faults to them.
+//
+// Thread safety: call inside a `system_call`.
+#pragma once
+
+#include "simulation/disk.hpp"
+#include "simulation/kernel/kernel.hpp"
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorate::simulated {
+
+using testing::fault_kind;
+
+struct fault {
+  fault_kind kind = fault_kind::pause;
+  std::vector<std::string> targets;
+  nanos duration{};
+};
+
+class supervisor {
+public:
+  supervisor(std::uint64_t seed, const std::vector<std::string>& initial_nodes);
+
+  void start(const std::string& name, std::function<int()> main);
+  /// Blocks until the process has exited, and returns its exit code.
+  int stop(const std::string& name);
+  /// Ends the calling process, and doesn't return.
+  void exit_current(int code);
+  /// May only be called by a timer. The two texts surround the fault's line in the timeline.
+  void inject(const fault& injected, const std::string& prefix = {},
+              const std::string& suffix = {});
+
+  /// Returns the calling process's disk for a data directory.
+  std::shared_ptr<disk> open_disk(const std::string& path);
+  /// Returns the processes that are started and not stopped.
+  std::vector<std::string> enabled_processes() const;
+  /// Fails the seed unless a process of that name was started.
+  void require_known(const std::string& name);
+  /// Returns whether a fault that will end is still in effect.
+  bool has_temporary_fault() const;
+
+private:
+  struct process {
+    host* machine = nullptr;
+    /// Never freed, because the threads of a dead process still refer to the function's captures.
+    const std::function<int()>* main = nullptr;
+    bool is_enabled = false;
+    bool is_running = false;
+    std::optional<nanos> downtime_after_stop; ///< Set during a graceful shutdown.
+    timer_id timer{};                         ///< The next start, or the deadline of the shutdown.
+    int exit_code = 0;
+  };
+
+  process& find(const std::string& name);
+  void launch(process& target);
+  void request_stop(process& target, nanos downtime);
+  void watch_shutdown(process& target);
+  void terminate(process& target, int code, nanos downtime);
+  void extend_faults(nanos duration);
+
+  random_stream disk_random_;
+  std::map<std::string, process> processes_;
+  std::deque<std::function<int()>> programs_;
+  /// By host name and path.
+  std::map<std::string, std::map<std::string, std::shared_ptr<disk>>> disks_;
+  nanos faults_end_{};
+};
+
+} // namespace quorate::simulated

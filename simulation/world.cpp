@@ -1,0 +1,286 @@
+#include "simulation/world.hpp"
+
+#include "quorate/node.hpp"
+#include "quorate/remote_cluster.hpp"
+#include "api/simulation_hooks.hpp"
+
+#include <cstdlib>
+#include <exception>
+#include <mutex>
+#include <thread>
+
+namespace quorate::testing {
+
+using namespace simulated;
+using std::chrono::milliseconds;
+
+namespace {
+
+std::string node_address(const std::string& name) {
+  return name + ":7400";
+}
+
+[[noreturn]] void fail_seed(failure_kind kind, const std::string& reason) {
+  const system_call call;
+  os().record.fail(kind, reason);
+}
+
+[[noreturn]] void report_termination() {
+  std::string action = "called std::terminate.";
+  try {
+    if (const auto thrown = std::current_exception())
+      std::rethrow_exception(thrown);
+  } catch (const std::exception& thrown) {
+    action = std::string{"didn't catch an exception: "} + thrown.what();
+  } catch (...) {
+    action = "didn't catch an exception.";
+  }
+  fail_seed(failure_kind::crash, "Process " + os().current_host().name + ' ' + action);
+}
+
+void record_notice(const notice& event) {
+  const system_call call;
+  if (event.kind == notice_kind::halted)
+    os().record.add_event(to_string(event));
+  else if (event.kind == notice_kind::leader && event.leader_name == event.node)
+    os().record.add_event(event.node + " becomes the leader");
+}
+
+} // namespace
+
+class simulation::state {
+public:
+  explicit state(const run_request& request)
+    : initial_nodes(request.options.initial_nodes),
+      processes(request.seed, initial_nodes),
+      faults(processes, request.seed, request.faults) {
+    os().exit_process = [this](int code) { processes.exit_current(code); };
+    hooks_.open_disk = [this](const std::string& path) {
+      const system_call call;
+      return processes.open_disk(path);
+    };
+    hooks_.begin_write = [this](const std::string& description) {
+      const system_call call;
+      return faults.begin_write(description);
+    };
+    if (!install_simulation_hooks(hooks_))
+      fail_seed(
+        failure_kind::usage,
+        "A node or client is running outside the simulation. Destroy it before calling simulate.");
+  }
+
+  node_options options_for(const std::string& name) const {
+    node_options options;
+    options.name = name;
+    options.listen = node_address(name);
+    for (const auto& member : initial_nodes)
+      options.initial_nodes.push_back(member + '=' + node_address(member));
+    options.data_dir = "/simulated/" + name;
+    options.insecure = true;
+    options.on_notice = record_notice;
+    return options;
+  }
+
+  void inject(fault_kind kind, const std::vector<std::string>& names, milliseconds duration) {
+    const system_call call;
+    os().threads.call_when_idle([&] { processes.inject({kind, names, saturate(duration)}); });
+  }
+
+  remote_cluster& connection(const simulation& world) {
+    if (&os().current_host() != &os().net.test_host())
+      fail_seed(
+        failure_kind::usage,
+        "Process " + os().current_host().name
+          + " uses the test's client, which no fault affects. Use the process's own node or remote_cluster.");
+    std::call_once(connected_, [&] {
+      remote_options options;
+      options.addresses = world.addresses();
+      options.deadline = 30s;
+      auto connected = remote_cluster::connect(options);
+      if (!connected)
+        fail_seed(failure_kind::usage,
+                  "The test's client can't start: " + connected.error().message);
+      connection_.emplace(std::move(*connected));
+    });
+    return *connection_;
+  }
+
+  const std::vector<std::string> initial_nodes;
+  supervisor processes;
+  random_faults faults;
+
+private:
+  simulation_hooks hooks_;
+  std::once_flag connected_;
+  std::optional<remote_cluster> connection_;
+};
+
+simulation::simulation(state& implementation) noexcept : state_(implementation) {
+  // nop
+}
+
+// -- processes ------------------------------------------------------------------------------------
+
+void simulation::start(const std::string& name, service main) {
+  const system_call call;
+  state_.processes.start(name, [main = std::move(main), options = state_.options_for(name)] {
+    main(options);
+    return 0;
+  });
+}
+
+void simulation::start(const std::string& name, program main, std::vector<std::string> arguments) {
+  const system_call call;
+  const auto options = state_.options_for(name);
+  std::string members;
+  for (const auto& member : options.initial_nodes)
+    members += (members.empty() ? "" : ",") + member;
+  arguments.insert(arguments.begin(),
+                   {name, "--name", name, "--initial-nodes", members, "--listen", options.listen,
+                    "--data-dir", options.data_dir, "--insecure"});
+  state_.processes.start(name, [main = std::move(main), args = std::move(arguments)]() mutable {
+    std::vector<char*> argv(args.size() + 1);
+    std::transform(args.begin(), args.end(), argv.begin(), [](std::string& x) { return x.data(); });
+    return main(static_cast<int>(args.size()), argv.data());
+  });
+}
+
+void simulation::start_node(const std::string& name) {
+  start(name, [this](node_options options) {
+    auto started = node::start(std::move(options));
+    if (!started)
+      fail_seed(failure_kind::usage, "A node can't start: " + started.error().message);
+    wait_for_stop();
+    if (const auto stopped = started->stop(); !stopped)
+      note(to_string(stopped.error()));
+  });
+}
+
+int simulation::stop(const std::string& name) {
+  const system_call call;
+  return state_.processes.stop(name);
+}
+
+void simulation::wait_for_stop() {
+  const system_call call;
+  os().threads.wait(&os().current_host().sigterm);
+}
+
+// -- faults ---------------------------------------------------------------------------------------
+
+void simulation::pause(const std::string& name, milliseconds duration) {
+  state_.inject(fault_kind::pause, {name}, duration);
+}
+
+void simulation::partition(const std::vector<std::string>& names, milliseconds duration) {
+  state_.inject(fault_kind::partition, names, duration);
+}
+
+void simulation::cut_link(const std::string& first, const std::string& second,
+                          milliseconds duration) {
+  state_.inject(fault_kind::cut_link, {first, second}, duration);
+}
+
+void simulation::crash(const std::string& name, milliseconds downtime) {
+  state_.inject(fault_kind::crash, {name}, downtime);
+}
+
+void simulation::power_off(const std::vector<std::string>& names, milliseconds downtime) {
+  state_.inject(fault_kind::power_off, names, downtime);
+}
+
+void simulation::restart(const std::string& name, milliseconds downtime) {
+  state_.inject(fault_kind::restart, {name}, downtime);
+}
+
+void simulation::step_wall_clock(milliseconds offset) {
+  const system_call call;
+  const auto step = saturate(offset);
+  os().wall_offset += step;
+  if (std::chrono::abs(os().wall_offset - wall_start) > forever / 2)
+    fail_seed(failure_kind::usage, "The wall clock can be stepped by at most 25 years in total.");
+  os().record.add_event(step < 0ns ? "step the wall clock back by " + seconds_text(-step)
+                                   : "step the wall clock forward by " + seconds_text(step));
+}
+
+void simulation::run_with_faults(milliseconds duration, const fault_options& options) {
+  const system_call call;
+  state_.faults.run(saturate(duration), options);
+}
+
+// -- checks ---------------------------------------------------------------------------------------
+
+void simulation::require(bool condition, const std::string& message) {
+  if (!condition)
+    fail_seed(failure_kind::check, message);
+}
+
+void simulation::eventually(const std::function<bool()>& condition, const std::string& message,
+                            milliseconds timeout) {
+  for (const auto start = elapsed(); !condition(); std::this_thread::sleep_for(100ms))
+    require(elapsed() - start < timeout, message);
+}
+
+void simulation::note(const std::string& text) {
+  const system_call call;
+  os().record.add_note(os().current_host().name + ": " + text);
+}
+
+quorate::client simulation::client() {
+  return state_.connection(*this).client();
+}
+
+quorate::membership_client simulation::membership() {
+  return state_.connection(*this).membership();
+}
+
+std::string simulation::leader() {
+  std::string name;
+  const auto find_leader = [&] {
+    if (const auto view = membership().nodes())
+      for (const auto& row : view->rows)
+        if (row.record.id == view->leader)
+          name = row.record.name;
+    return !name.empty();
+  };
+  eventually(find_leader, "The cluster has had no leader for two minutes.");
+  return name;
+}
+
+std::vector<std::string> simulation::addresses() const {
+  auto all = state_.initial_nodes;
+  std::transform(all.begin(), all.end(), all.begin(), node_address);
+  return all;
+}
+
+std::uint64_t simulation::random(std::uint64_t bound) {
+  if (bound == 0)
+    fail_seed(failure_kind::usage, "simulation::random needs a positive bound.");
+  return os().entropy.below(bound);
+}
+
+milliseconds simulation::elapsed() const {
+  return std::chrono::duration_cast<milliseconds>(os().threads.now());
+}
+
+} // namespace quorate::testing
+
+namespace quorate::simulated {
+
+void run_scenario(const run_request& request, run_record& record) noexcept {
+  kernel simulated_os{record, request.seed, saturate(request.options.time_limit)};
+  testing::simulation::state state{request};
+  testing::simulation world{state};
+  std::srand(static_cast<unsigned>(simulated_os.entropy.next()));
+  std::set_terminate(testing::report_termination);
+  system_call::intercept_this_thread();
+  try {
+    request.scenario(world);
+  } catch (...) {
+    testing::report_termination();
+  }
+  const system_call call;
+  record.finish();
+}
+
+} // namespace quorate::simulated
