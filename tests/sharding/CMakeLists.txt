@@ -28,4 +28,8 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   quorate_shards_test(stay_while_0.2.0_is_upgraded shards_upgrade_test 0.2.0)
 endif()
 
+# tests/simulation/failover_test.cpp checks the same for each change, in virtual time.
+set_tests_properties(
+  shards.move_twice_at_most_in_a_rolling_restart shards.move_only_when_their_process_is_gone
+  shards.answer_each_call_once_when_a_process_is_gone PROPERTIES LABELS long)
 quorate_quick_tests(shards.move_although_memory_is_full NEEDS quorate_app shard_worker)

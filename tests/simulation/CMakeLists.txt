@@ -1,0 +1,52 @@
+if(NOT TARGET quorate_simulation OR QUORATE_SANITIZE)
+  return()
+endif()
+
+# Runs a suite with many seeds in the long run. Without the thread cache, malloc poisons all freed memory.
+function(quorate_many_seeds program suite seeds)
+  add_test(NAME simulation.${suite}_with_${seeds}_seeds COMMAND ${program} --gtest_filter=${suite}.*)
+  set_tests_properties(
+    simulation.${suite}_with_${seeds}_seeds
+    PROPERTIES LABELS long TIMEOUT 7200
+               ENVIRONMENT "QUORATE_SIMULATION_SEEDS=1-${seeds};GLIBC_TUNABLES=glibc.malloc.tcache_count=0")
+endfunction()
+
+quorate_test(NAME simulation_tests PLAIN TIMEOUT 600 LIBRARIES quorate::simulation
+             SOURCES faults_test.cpp libc_test.cpp runner_test.cpp user_bugs.cpp)
+quorate_test(NAME simulated_cluster_tests PLAIN TIMEOUT 600 LABEL ci LIBRARIES quorate::simulation
+             SOURCES failover_test.cpp shutdown_test.cpp stack_test.cpp)
+foreach(program simulation_tests simulated_cluster_tests)
+  target_include_directories(${program} PRIVATE "${PROJECT_SOURCE_DIR}")
+endforeach()
+foreach(suite failover shutdown stack)
+  quorate_many_seeds(simulated_cluster_tests ${suite} 50)
+endforeach()
+
+if(NOT TARGET quorate_feeds OR NOT TARGET quorate_shop)
+  return()
+endif()
+
+# Compiles an example's main file into the test program, with `main` renamed to NAME_main.
+function(quorate_simulate_example name source)
+  set(path "${PROJECT_SOURCE_DIR}/examples/${source}")
+  set_source_files_properties("${path}" PROPERTIES COMPILE_DEFINITIONS main=${name}_main)
+  target_sources(simulated_cluster_tests PRIVATE "${path}")
+  get_target_property(libraries quorate_${name} LINK_LIBRARIES)
+  target_link_libraries(simulated_cluster_tests PRIVATE ${libraries})
+endfunction()
+
+target_sources(simulated_cluster_tests PRIVATE examples_test.cpp)
+quorate_simulate_example(feeds feeds/main.cpp)
+quorate_simulate_example(shop tutorial/shop.cpp)
+if(TARGET quorate_cart)
+  quorate_simulate_example(cart cart/main.cpp)
+  target_compile_definitions(simulated_cluster_tests PRIVATE QUORATE_HAS_CART)
+endif()
+if(TARGET quorate_ledger)
+  quorate_simulate_example(ledger ledger/main.cpp)
+  target_compile_definitions(simulated_cluster_tests PRIVATE QUORATE_HAS_LEDGER)
+  add_test(NAME simulation.whole_hour COMMAND simulated_cluster_tests --gtest_filter=whole_hour.*
+                                              --gtest_also_run_disabled_tests)
+  set_tests_properties(simulation.whole_hour PROPERTIES LABELS long TIMEOUT 3600)
+endif()
+quorate_many_seeds(simulated_cluster_tests examples 100)

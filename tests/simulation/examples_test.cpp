@@ -1,0 +1,191 @@
+// The unchanged example programs under random faults. The build renames their `main` functions.
+#include "tests/simulation/helpers.hpp"
+
+#include <httplib.h>
+
+#include <set>
+
+int cart_main(int argc, char** argv);
+int feeds_main(int argc, char** argv);
+int ledger_main(int argc, char** argv);
+int shop_main(int argc, char** argv);
+
+namespace simulation_test {
+namespace {
+
+/// Sends a request to a random process. Returns the body of a successful response.
+std::optional<std::string> http(simulation& world, const std::string& method,
+                                const std::string& path, const std::string& body = {},
+                                const httplib::Headers& headers = {}) {
+  httplib::Client connection{three_names[world.random(3)], 8080};
+  connection.set_connection_timeout(1s);
+  connection.set_read_timeout(2s);
+  httplib::Request request;
+  request.method = method;
+  request.path = path;
+  request.body = body;
+  request.headers = headers;
+  const auto response = connection.send(request);
+  return response && response->status == 200 ? std::optional{response->body} : std::nullopt;
+}
+
+void run_example_under_faults(simulation& world, const std::function<void()>& step) {
+  const background_load load{250ms, step};
+  world.run_with_faults(40s);
+}
+
+TEST(examples, feeds_serves_the_latest_news_after_faults) {
+  expect_pass([](simulation& world) {
+    int edition = 0;
+    world.start("publisher", [&](const node_options&) {
+      httplib::Server server;
+      server.Get("/", [&](const httplib::Request&, httplib::Response& response) {
+        response.set_content(std::to_string(edition), "text/plain");
+      });
+      server.listen("0.0.0.0", 80);
+    });
+    for (const auto& name : three_names)
+      world.start(name, feeds_main, {"--http", "0.0.0.0:8080"});
+    const std::vector<std::string> paths{"/feeds/a", "/feeds/b", "/feeds/c", "/feeds/d"};
+    for (const auto& path : paths)
+      world.eventually([&] { return http(world, "PUT", path, "http://publisher:80/").has_value(); },
+                       "A feed can't be added.");
+    run_example_under_faults(world, [&] { http(world, "GET", paths[++edition % paths.size()]); });
+    for (const auto& path : paths)
+      world.eventually([&] { return http(world, "GET", path) == std::to_string(edition); },
+                       path + " stays outdated.");
+  });
+}
+
+TEST(examples, shop_reserves_each_order_once) {
+  expect_pass([](simulation& world) {
+    constexpr std::size_t stock = 10'000;
+    for (const auto& name : three_names)
+      world.start(name, shop_main);
+    auto store = world.client();
+    ASSERT_TRUE(store.put("stock/book", std::to_string(stock)));
+    queue orders{store, "orders"};
+    std::size_t placed = 0;
+    run_example_under_faults(world, [&] {
+      const auto id = std::to_string(++placed);
+      world.eventually([&] { return static_cast<bool>(orders.add(id, "book")); },
+                       "An order can't be placed.");
+    });
+    world.eventually([&] { return orders.list(job_state::waiting).value().jobs.empty(); },
+                     "Orders stay in the queue.");
+    EXPECT_EQ(store.range(prefix("order/")).value().entries.size(), placed);
+    EXPECT_EQ(store.get("stock/book").value()->value, std::to_string(stock - placed));
+  });
+}
+
+#ifdef QUORATE_HAS_LEDGER
+/// Three ledger processes, and a client that repeats each request until it succeeds.
+class ledger_cluster {
+public:
+  explicit ledger_cluster(simulation& world) : world_(world) {
+    for (const auto& name : three_names)
+      world.start(name, ledger_main, {"--api", "0.0.0.0:8080"});
+  }
+
+  void post(const std::string& account, const std::string& action, const std::string& form) {
+    const httplib::Headers headers{{"Content-Type", "application/x-www-form-urlencoded"},
+                                   {"Idempotency-Key", std::to_string(++requests_)}};
+    const auto path = "/accounts/" + account + '/' + action;
+    world_.eventually([&] { return http(world_, "POST", path, form, headers).has_value(); },
+                      "A request to the ledger keeps failing.");
+  }
+
+  void await_balance(const std::string& account, int balance) {
+    const auto expected = "\"balance\":" + std::to_string(balance) + ',';
+    const auto matches = [&] {
+      return http(world_, "GET", "/accounts/" + account).value_or("").find(expected)
+             != std::string::npos;
+    };
+    world_.eventually(matches, "Account " + account + " doesn't reach " + expected);
+  }
+
+private:
+  simulation& world_;
+  int requests_ = 0;
+};
+
+TEST(examples, ledger_books_each_transfer_and_expiry_once) {
+  expect_pass([](simulation& world) {
+    ledger_cluster ledger{world};
+    std::map<std::string, int> balances;
+    for (const auto* account : {"0", "1", "2", "3"}) {
+      ledger.post(account, "deposit", "amount=100000");
+      balances[account] = 100'000;
+    }
+    int amount = 0;
+    run_example_under_faults(world, [&] {
+      const auto sender = std::to_string(world.random(4));
+      const auto receiver = std::to_string(world.random(4));
+      const auto text = std::to_string(++amount);
+      if (sender == receiver)
+        return ledger.post(sender, "reserve", "expires_ms=3000&amount=" + text + "&name=" + text);
+      ledger.post(sender, "transfer", "amount=" + text + "&name=" + receiver);
+      balances[sender] -= amount;
+      balances[receiver] += amount;
+    });
+    for (const auto& [account, balance] : balances)
+      ledger.await_balance(account, balance);
+  });
+}
+
+void expire_after_an_hour(simulation& world, bool skips_ahead) {
+  ledger_cluster ledger{world};
+  ledger.post("ada", "deposit", "amount=100");
+  ledger.post("ada", "reserve", "amount=30&name=hotel&expires_ms=3600000");
+  world.power_off(three_names, 1s);
+  if (skips_ahead)
+    world.step_wall_clock(59min);
+  else
+    sleep_for(59min);
+  sleep_for(30s);
+  ledger.await_balance("ada", 70);
+  sleep_for(30s);
+  ledger.await_balance("ada", 100);
+}
+
+TEST(examples, ledger_fires_an_hour_long_reminder_after_a_power_failure) {
+  expect_pass([](simulation& world) { expire_after_an_hour(world, true); });
+}
+
+/// The long run enables this test, which simulates every heartbeat of the hour.
+TEST(whole_hour, DISABLED_ledger_fires_its_reminder) {
+  simulation_options options{1};
+  options.time_limit = options.cpu_limit = 2h;
+  options.replay_checks = 0;
+  EXPECT_TRUE(
+    passes_simulation(options, [](simulation& world) { expire_after_an_hour(world, false); }));
+}
+#endif
+
+#ifdef QUORATE_HAS_CART
+TEST(examples, cart_keeps_every_confirmed_item) {
+  expect_pass([](simulation& world) {
+    for (const auto& name : three_names)
+      world.start(name, cart_main, {"--api", "0.0.0.0:8080"});
+    std::map<std::string, std::set<std::string>> confirmed;
+    int items = 0;
+    const auto add_item = [&] {
+      const auto cart = "/carts/" + std::to_string(world.random(4));
+      const auto item = "item" + std::to_string(++items);
+      return http(world, "PUT", cart + '/' + item, "1") && confirmed[cart].insert(item).second;
+    };
+    run_example_under_faults(world, add_item);
+    world.eventually(add_item, "The shop doesn't recover.");
+    for (const auto& cart : confirmed) {
+      std::optional<std::string> content;
+      world.eventually([&] { return (content = http(world, "GET", cart.first)).has_value(); },
+                       cart.first + " doesn't reply.");
+      for (const auto& item : cart.second)
+        EXPECT_NE(content->find('"' + item + '"'), std::string::npos) << item << " is lost.";
+    }
+  });
+}
+#endif
+
+} // namespace
+} // namespace simulation_test

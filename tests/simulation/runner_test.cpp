@@ -1,0 +1,249 @@
+// How a seed fails: reasons, the watchdog, shrinking, the replay check and the report.
+#include "tests/simulation/helpers.hpp"
+#include "tests/simulation/sockets.hpp"
+#include "tests/simulation/user_bugs.hpp"
+
+#include <poll.h>
+
+#include <csignal>
+#include <cstdio>
+#include <mutex>
+
+namespace simulation_test {
+namespace {
+
+scenario_function in_process(const std::function<void()>& main) {
+  return [main](simulation& world) {
+    world.start("app", [main](const node_options&) { main(); });
+    sleep_for(5s);
+  };
+}
+
+simulation_options with_short_stall_limit() {
+  simulation_options options{1};
+  options.stall_limit = 500ms;
+  return options;
+}
+
+/// Fails if the process was started three times, which takes two faults.
+void fail_after_two_restarts(simulation& world) {
+  int starts = 0;
+  world.start("app", [&](const node_options&) {
+    ++starts;
+    sleep_for(1h);
+  });
+  world.run_with_faults(2min);
+  world.require(starts < 3, "Started " + std::to_string(starts) + " times.");
+}
+
+TEST(runner, shrinks_to_the_necessary_faults_and_prints_a_command_that_replays_them) {
+  const auto failure = expect_failure(failure_kind::check, "Started 3 times",
+                                      fail_after_two_restarts);
+  if (std::getenv("QUORATE_SIMULATION_FAULTS") != nullptr) { // This process is the replay.
+    std::fputs(to_string(failure).c_str(), stdout);
+    return;
+  }
+  EXPECT_GT(failure.faults_before_shrinking, 8U);
+  EXPECT_EQ(failure.faults, 2U);
+  EXPECT_EQ(failure.divergence, "");
+  ASSERT_THAT(failure.replay_command, HasSubstr("QUORATE_SIMULATION_FAULTS="));
+  const auto command = "unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX; " + failure.replay_command;
+  auto* replay = ::popen(command.c_str(), "r");
+  std::string report(65'536, ' ');
+  report.resize(std::fread(report.data(), 1, report.size(), replay));
+  EXPECT_EQ(::pclose(replay), 0);
+  for (const auto& line : failure.timeline)
+    EXPECT_THAT(report, HasSubstr(line));
+}
+
+TEST(runner, reports_when_a_replay_diverges) {
+  for (const bool passes : {true, false}) {
+    const auto kind = passes ? failure_kind::divergence : failure_kind::check;
+    const auto failure = expect_failure(kind, "", [passes](simulation& world) {
+      sleep_for(7500ms);
+      world.note(std::to_string(::getpid()));
+      world.require(passes, "A check failed.");
+    });
+    EXPECT_THAT(to_string(failure), HasSubstr("The replay diverged after 7 s"));
+  }
+}
+
+TEST(runner, reports_assertions_exceptions_and_signals) {
+  expect_failure(failure_kind::check, "runner_test.cpp:", in_process([] { EXPECT_EQ(1, 2); }));
+  expect_failure(failure_kind::check, "Never.",
+                 [](simulation& world) { world.eventually([] { return false; }, "Never."); });
+  expect_failure(failure_kind::crash, "app didn't catch an exception: bad",
+                 in_process([] { throw std::runtime_error{"bad"}; }));
+  expect_failure(failure_kind::crash, "test didn't catch", [](simulation&) { throw 1; });
+  expect_failure(failure_kind::crash, "called exit", [](simulation&) { std::exit(0); });
+  const auto failure = expect_failure(failure_kind::crash, "app crashed: Aborted", in_process([] {
+                                        std::printf("last words");
+                                        std::abort();
+                                      }));
+  EXPECT_EQ(failure.output, "last words");
+}
+
+TEST(runner, bounds_the_report_and_keeps_its_faults) {
+  const auto failure = expect_failure(failure_kind::check, "End.", [](simulation& world) {
+    in_process(::pause)(world);
+    world.crash("app", 1s);
+    for (int i = 0; i < 3'000; ++i) {
+      world.note("two\nlines");
+      std::puts(std::string(1'000, 'x').c_str());
+    }
+    world.require(false, "End.");
+  });
+  EXPECT_EQ(failure.output.size(), 1U << 20);
+  EXPECT_LT(to_string(failure).size(), 30'000U);
+  EXPECT_THAT(to_string(failure), HasSubstr("5.000 s  crash app for 1.000 s\n"));
+  EXPECT_THAT(to_string(failure), HasSubstr("test: two?lines\n"));
+}
+
+TEST(runner, finds_a_lock_order_inversion) {
+  expect_failure(failure_kind::hang, "Deadlock", [](simulation&) {
+    std::array<std::mutex, 2> locks;
+    const auto lock_both = [&locks](int first) {
+      for (int i = 0; i < 100; ++i) {
+        const std::lock_guard outer{locks[first]};
+        const std::lock_guard inner{locks[1 - first]};
+      }
+    };
+    std::array threads{std::thread{lock_both, 0}, std::thread{lock_both, 1}};
+    for (auto& each : threads)
+      each.join();
+  });
+}
+
+TEST(runner, ends_an_endless_scenario_or_shutdown) {
+  expect_failure(failure_kind::hang, "time_limit", [](simulation&) { sleep_for(1h); });
+  expect_failure(failure_kind::hang, "app didn't exit", [](simulation& world) {
+    world.start("app", [&](const node_options&) {
+      world.wait_for_stop();
+      ::pause();
+    });
+    world.stop("app");
+  });
+}
+
+TEST(runner, rejects_child_processes) {
+  expect_failure(failure_kind::unsupported, "app calls fork", in_process(::fork));
+  expect_failure(failure_kind::unsupported, "app calls system",
+                 in_process([] { return std::system("true"); }));
+  expect_failure(failure_kind::unsupported, "app calls popen",
+                 in_process([] { return ::popen("true", "r"); }));
+}
+
+TEST(runner, rejects_outside_sockets_without_using_them) {
+  const test_socket listener;
+  const test_socket inherited;
+  const auto port = listener.listen("127.0.0.1");
+  pollfd pending{listener.fd, POLLIN, 0};
+  expect_failure(failure_kind::unsupported, "app connects to 127.0.0.1:" + std::to_string(port),
+                 in_process([&] { test_socket{}.connect("localhost", port); }));
+  expect_failure(failure_kind::unsupported, "a socket from outside",
+                 in_process([&] { inherited.connect("127.0.0.1", port); }));
+  expect_failure(failure_kind::unsupported, "polls a real file",
+                 in_process([&] { ::poll(&pending, 1, -1); }));
+  EXPECT_EQ(::poll(&pending, 1, 0), 0);
+}
+
+TEST(runner, names_a_static_mutex_that_a_crashed_process_holds) {
+  expect_failure(failure_kind::unsupported, "app held when it died", [](simulation& world) {
+    in_process([] {
+      static std::mutex shared;
+      const std::lock_guard guard{shared};
+      ::pause();
+    })(world);
+    world.crash("app", 1s);
+    sleep_for(2s);
+  });
+}
+
+TEST(runner, rejects_invalid_arguments) {
+  const auto rejects = [](const std::string& reason, const scenario_function& scenario) {
+    expect_failure(failure_kind::usage, reason, scenario);
+  };
+  const scenario_function nothing = [](simulation&) {};
+  rejects("No process named 'n9'", [](simulation& world) { world.crash("n9", 1s); });
+  rejects("'a b' is invalid", [](simulation& world) { world.start_node("a b"); });
+  rejects("at least one process", [](simulation& world) { world.partition({}, 1s); });
+  rejects("needs a started process", [](simulation& world) { world.run_with_faults(1s); });
+  rejects("positive bound", [](simulation& world) { world.random(0); });
+  rejects("25 years", [](simulation& world) { world.step_wall_clock(permanently); });
+  rejects("nested", [&](simulation&) { expect_pass(nothing); });
+  rejects("the test's client",
+          [](simulation& world) { in_process([&] { world.client(); })(world); });
+  rejects("already started", [](simulation& world) {
+    world.start_node("n1");
+    world.start_node("n1");
+  });
+  expect_failure(failure_kind::usage, "at least 1", nothing, {0});
+  for (const auto* seeds : {"x", "5-1", "1-", "-1", "1-2-3", "99999999999999999999"}) {
+    ::setenv("QUORATE_SIMULATION_SEEDS", seeds, 1);
+    rejects("a range such as", nothing);
+  }
+  ::setenv("QUORATE_SIMULATION_SEEDS", "4-6", 1);
+  EXPECT_EQ(simulate({}, nothing).fingerprints.size(), 3U);
+  ::unsetenv("QUORATE_SIMULATION_SEEDS");
+}
+
+TEST(watchdog, ends_a_spinning_thread) {
+  const auto spin = [] {
+    for (std::atomic<bool> is_set{false}; !is_set;) {}
+  };
+  expect_failure(failure_kind::stall, "app is spinning", in_process(spin),
+                 with_short_stall_limit());
+}
+
+TEST(watchdog, ends_a_thread_that_blocks_in_the_real_kernel) {
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::pipe(ends.data()), 0);
+  const test_socket reader{ends[0]};
+  const test_socket writer{ends[1]};
+  expect_failure(failure_kind::stall, "app was blocked", in_process([&] { reader.read_byte(); }),
+                 with_short_stall_limit());
+}
+
+TEST(watchdog, ends_a_seed_at_its_cpu_limit) {
+  simulation_options options;
+  options.cpu_limit = 200ms;
+  const auto poll_clock = [](simulation&) {
+    while (std::time(nullptr) != 0) {}
+  };
+  expect_failure(failure_kind::stall, "cpu_limit", poll_clock, options);
+}
+
+TEST(watchdog, tolerates_a_child_that_gets_no_cpu) {
+  auto options = with_short_stall_limit();
+  options.replay_checks = 0;
+  EXPECT_TRUE(passes_simulation(options, [](simulation&) {
+    sigevent resume{}; // POSIX timers are real.
+    resume.sigev_notify = SIGEV_SIGNAL;
+    resume.sigev_signo = SIGCONT;
+    ASSERT_NE(std::signal(SIGCONT, [](int) {}), SIG_ERR); // An ignored timer wouldn't repeat.
+    timer_t timer{};
+    const itimerspec every_two_seconds{{2, 0}, {2, 0}};
+    ASSERT_EQ(::timer_create(CLOCK_MONOTONIC, &resume, &timer), 0);
+    ::timer_settime(timer, 0, &every_two_seconds, nullptr);
+    std::raise(SIGSTOP);
+  }));
+}
+
+/// Every change to quorate reshuffles the seeds, so this test allows more than the 20 seeds that
+/// scripts/simulation-targets does.
+TEST(user_bugs, are_found) {
+  simulation_options options{100};
+  options.replay_checks = options.shrink_runs_max = 0;
+  for (const auto& bug : user_bugs())
+    EXPECT_EQ(
+      expect_failure(failure_kind::check, bug.symptom, bug.scenario(false), options).divergence,
+      "");
+}
+
+TEST(user_bugs, are_gone_after_their_correction) {
+  for (const auto& bug : user_bugs())
+    expect_pass(bug.scenario(true));
+}
+
+} // namespace
+} // namespace simulation_test

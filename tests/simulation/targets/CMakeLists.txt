@@ -1,0 +1,8 @@
+# A separate project, which scripts/simulation-targets builds against an installed quorate.
+cmake_minimum_required(VERSION 3.24)
+project(simulation_targets LANGUAGES CXX)
+
+find_package(quorate 0.4 REQUIRED COMPONENTS simulation)
+add_executable(simulation_targets main.cpp ../user_bugs.cpp)
+target_include_directories(simulation_targets PRIVATE ../../..)
+target_link_libraries(simulation_targets PRIVATE quorate::simulation)

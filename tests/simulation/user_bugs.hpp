@@ -1,0 +1,26 @@
+// Five services with a typical user's bug, each with its correction. They use only installed
+// headers. Their leases and timeouts are short, so that a short seed has many faults.
+#pragma once
+
+#include <quorate/testing/simulation.hpp>
+
+#include <vector>
+
+namespace simulation_test {
+
+struct user_bug {
+  const char* name;
+  const char* symptom; ///< The failure's reason.
+  /// Returns whether the service kept its invariant.
+  bool (*run)(quorate::testing::simulation& world, bool is_fixed);
+
+  auto scenario(bool is_fixed) const {
+    return [*this, is_fixed](quorate::testing::simulation& world) {
+      world.require(run(world, is_fixed), symptom);
+    };
+  }
+};
+
+std::vector<user_bug> user_bugs();
+
+} // namespace simulation_test
