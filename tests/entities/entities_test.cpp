@@ -38,7 +38,7 @@ TEST(entities, are_passivated_when_idle_and_reactivated) {
   const auto a = app.join(options);
   const auto target = a.at("one");
   int requests = 0;
-  ASSERT_TRUE(soon([&] {
+  ASSERT_TRUE(wait_until([&] {
     const auto got = app.request_and_wait(target, add_to{1});
     EXPECT_EQ(got.value, ++requests) << caf::to_string(got.failure);
     if (requests % 4 == 0)
@@ -46,7 +46,7 @@ TEST(entities, are_passivated_when_idle_and_reactivated) {
     const std::lock_guard guard{app.activity->mutex};
     return app.activity->activations >= 30;
   }));
-  EXPECT_TRUE(soon([&] {
+  EXPECT_TRUE(wait_until([&] {
     const std::lock_guard guard{app.activity->mutex};
     return app.activity->alive["one"] == 0;
   }));
@@ -68,7 +68,7 @@ TEST(entities, that_quit_or_drop_a_request_cause_outcome_unknown) {
             errc::outcome_unknown);
   EXPECT_EQ(errc_of(all.request_and_wait(a.at("one"), fail{"quit"}).failure),
             errc::outcome_unknown);
-  EXPECT_TRUE(soon([&] { return all.request_and_wait(a.at("one"), ask_sum{}).value == 0; }));
+  EXPECT_TRUE(wait_until([&] { return all.request_and_wait(a.at("one"), ask_sum{}).value == 0; }));
 }
 
 /// Messages sent while shards move arrive exactly once, and no key has two actors.
@@ -89,7 +89,7 @@ TEST(entities, lose_no_messages_while_shards_move) {
     auto b = std::make_optional(app.join());
     EXPECT_TRUE(wait_until_balanced(*a, *b));
     a.reset(); // Shuts down gracefully.
-    EXPECT_TRUE(soon([&] { return b->processes().mine().size() == 8; }));
+    EXPECT_TRUE(wait_until([&] { return b->processes().mine().size() == 8; }));
     a = std::move(b);
   }
   should_stop = true;
@@ -104,7 +104,7 @@ TEST(entities, that_deadlock_do_not_block_a_hand_off) {
   const auto sender = app.join(sender_only_options());
   std::thread first{[&] { app.request_and_wait(sender.at("one"), add_later{"two"}); }};
   std::thread two{[&] { app.request_and_wait(sender.at("two"), add_later{"one"}); }};
-  ASSERT_TRUE(soon([&] {
+  ASSERT_TRUE(wait_until([&] {
     const std::lock_guard guard{app.activity->mutex};
     return app.activity->activations == 2;
   }));
@@ -140,7 +140,7 @@ TEST(entities, report_lost_one_way_messages) {
   actors::anon_send(a.at("one"), unnamed{});
   actors::anon_send(a.at("one"), add_to{1});
   actors::anon_send(a.at("one"), fail{"quit"}); // Quits without replying.
-  EXPECT_TRUE(soon([&] { return unsent == 1 && unknown == 1; }));
+  EXPECT_TRUE(wait_until([&] { return unsent == 1 && unknown == 1; }));
   EXPECT_EQ(app.activity->sum_of("one"), 1);
 }
 

@@ -59,7 +59,7 @@ protected:
       return service_.host().spawn<scripted>(me, script);
     };
     auto set = service_.join_with("scripted", spawn, options_);
-    EXPECT_TRUE(soon([&] { return !set.processes().mine().empty(); }));
+    EXPECT_TRUE(wait_until([&] { return !set.processes().mine().empty(); }));
     return set;
   }
   static caf::result<int> echo(scripted&, int x) {
@@ -176,7 +176,7 @@ TEST_F(an_entity, reports_one_way_messages_whose_handler_throws_or_is_missing) {
     {[](scripted&, int) -> caf::result<int> { throw std::runtime_error{"bug"}; }});
   actors::anon_send(set.at("a"), 1);
   actors::anon_send(set.at("a"), std::string{"no handler"});
-  EXPECT_TRUE(soon([&] { return lost_ == 2; }));
+  EXPECT_TRUE(wait_until([&] { return lost_ == 2; }));
 }
 
 TEST_F(an_entity, has_the_messages_of_its_exit_handler_reported_if_no_process_is_left) {
@@ -198,15 +198,15 @@ TEST_F(an_entity, never_sees_messages_that_expired_while_it_awaited_the_store) {
       resume = await_in(&self, [](const result<int>&) {});
     return x == 2 ? seen_.load() : ++seen_;
   }});
-  ASSERT_TRUE(soon([&] { return service_.request_and_wait(set.at("hot"), 2).value == 0; }));
+  ASSERT_TRUE(wait_until([&] { return service_.request_and_wait(set.at("hot"), 2).value == 0; }));
   actors::anon_send(set.at("hot"), 0);
-  ASSERT_TRUE(soon([&] { return seen_ == 1; }));
+  ASSERT_TRUE(wait_until([&] { return seen_ == 1; }));
   for (int i = 0; i < 100; ++i)
     actors::anon_send(set.at("hot"), 1);
-  EXPECT_TRUE(soon([&] { return service_.request_and_wait(set.at("cold"), 2).value == 1; }));
-  ASSERT_TRUE(soon([&] { return lost_ >= 100; }));
+  EXPECT_TRUE(wait_until([&] { return service_.request_and_wait(set.at("cold"), 2).value == 1; }));
+  ASSERT_TRUE(wait_until([&] { return lost_ >= 100; }));
   resume(0);
-  EXPECT_TRUE(soon([&] { return service_.request_and_wait(set.at("hot"), 2).value > 0; }));
+  EXPECT_TRUE(wait_until([&] { return service_.request_and_wait(set.at("hot"), 2).value > 0; }));
   EXPECT_LE(seen_, 2) << "only one message waits in the actor's own mailbox";
 }
 
@@ -239,7 +239,7 @@ TEST_F(an_entity, handles_messages_during_then_in_and_notices_a_dropped_callback
   EXPECT_EQ(service_.request_and_wait(set.at("a"), 0).value, 0);
   EXPECT_EQ(service_.request_and_wait(set.at("a"), 1).value, 1);
   pending = nullptr;
-  EXPECT_TRUE(soon([&] { return outcome == errc::shutting_down; }));
+  EXPECT_TRUE(wait_until([&] { return outcome == errc::shutting_down; }));
 }
 
 } // namespace

@@ -49,7 +49,7 @@ TEST(a_sharded_process, runs_a_bounded_number_of_handlers) {
   const auto set = shards::join(app.store(), "slow", callbacks, options).value();
   auto first = set.async_call("a", "");
   auto second = set.async_call("b", "");
-  EXPECT_TRUE(soon([&] { return entered == 2; }));
+  EXPECT_TRUE(wait_until([&] { return entered == 2; }));
   EXPECT_FALSE(set.call("c", "", 200ms));
   release.set_value();
   EXPECT_TRUE(first.get() && second.get() && set.call("c", ""));
@@ -63,9 +63,9 @@ TEST(a_sharded_process, is_present_only_while_it_announces_itself) {
   const auto observer = presence::announce(all.store(), "observer").value();
   EXPECT_TRUE(observer.others().empty());
   auto announced = std::make_optional(presence::announce(store, "").value());
-  EXPECT_TRUE(soon([&] { return observer.others().size() == 1; }));
+  EXPECT_TRUE(wait_until([&] { return observer.others().size() == 1; }));
   announced.reset();
-  EXPECT_TRUE(soon([&] { return observer.others().empty(); }));
+  EXPECT_TRUE(wait_until([&] { return observer.others().empty(); }));
 }
 
 TEST(a_sharded_process, stops_after_an_on_end_that_outlasts_the_request_timeout) {
@@ -77,7 +77,7 @@ TEST(a_sharded_process, stops_after_an_on_end_that_outlasts_the_request_timeout)
     has_written = static_cast<bool>(store.put("state", "saved"));
   };
   const auto set = shards::join(self.client(), "slow", callbacks, {1}).value();
-  ASSERT_TRUE(soon([&] { return !set.mine().empty(); }));
+  ASSERT_TRUE(wait_until([&] { return !set.mine().empty(); }));
   EXPECT_TRUE(self.stop());
   EXPECT_TRUE(has_written);
 }
@@ -88,7 +88,7 @@ TEST(a_sharded_process, reports_an_on_end_that_times_out_when_it_stops) {
   shard_callbacks callbacks;
   callbacks.on_end = [released = release.get_future().share()](const shard&) { released.wait(); };
   const auto set = shards::join(self.client(), "stuck", callbacks, {1, 1, "", 1s}).value();
-  EXPECT_TRUE(soon([&] { return !set.mine().empty(); }));
+  EXPECT_TRUE(wait_until([&] { return !set.mine().empty(); }));
   const auto stopped = self.stop();
   release.set_value();
   ASSERT_FALSE(stopped);
@@ -104,7 +104,7 @@ TEST(a_sharded_process, counts_its_entities_and_destroys_their_actor_system_befo
   const auto set = entities::join(self.client(), *host, "carts", {}, ignore).value();
   for (const auto* key : {"a", "b", "a"})
     actors::anon_send(set.at(key), 1);
-  EXPECT_TRUE(soon([&] {
+  EXPECT_TRUE(wait_until([&] {
     const auto counters = self.status().value().counters;
     return std::any_of(counters.begin(), counters.end(), [](const counter& x) {
       return x.name == "entities_active" && x.label == "carts" && x.value == 2;

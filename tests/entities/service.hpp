@@ -6,6 +6,7 @@
 #include "actors/framework/actor.hpp"
 #include "actors/framework/mail.hpp"
 #include "actors/framework/scheduling.hpp"
+#include "tests/base/wait_until.hpp"
 #include "tests/entities/messages.hpp"
 
 #include <caf/all.hpp>
@@ -197,13 +198,6 @@ inline std::string key(int number) {
   return "key/" + std::to_string(number);
 }
 
-template <class Condition>
-bool soon(const Condition& holds) {
-  for (int i = 0; i < 6'000 && !holds(); ++i)
-    std::this_thread::sleep_for(5ms);
-  return holds();
-}
-
 inline entities_options sender_only_options() {
   entities_options options;
   options.shards.weight = 0;
@@ -212,7 +206,8 @@ inline entities_options sender_only_options() {
 
 /// Waits until each process owns four of the eight shards.
 inline bool wait_until_balanced(const entities& a, const entities& b) {
-  return soon([&] { return a.processes().mine().size() == 4 && b.processes().mine().size() == 4; });
+  return wait_until(
+    [&] { return a.processes().mine().size() == 4 && b.processes().mine().size() == 4; });
 }
 
 } // namespace quorate::entity_tests
