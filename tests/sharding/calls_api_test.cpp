@@ -59,6 +59,29 @@ std::function<void(incoming_call)> replying_as(const std::string& name) {
   };
 }
 
+TEST_F(shard_call_api, keeps_the_timeout_of_a_call_that_delays_no_hand_off) {
+  std::promise<incoming_call> received;
+  const auto slow = shards::join(cluster_->client(), "slow", {{}, {}, [&](incoming_call call) {
+                                                                received.set_value(std::move(call));
+                                                              }});
+  const auto process = cluster_->client();
+  shards_options caller_only;
+  caller_only.weight = 0;
+  const auto to_slow = shards::join(process, "slow", {}, caller_only);
+  std::future<result<std::string>> nested;
+  const auto forward = [&](incoming_call call) {
+    nested = to_slow->async_call("key", "");
+    call.answer(std::string{});
+  };
+  auto front = shards::join(process, "front", {{}, {}, forward});
+  ASSERT_TRUE(slow && to_slow && front && front->call("key", ""));
+  auto pending = received.get_future().get();
+  front->drain();
+  EXPECT_EQ(nested.wait_for(1500ms), std::future_status::timeout);
+  pending.answer(std::string{"late"});
+  EXPECT_EQ(nested.get().value_or(""), "late");
+}
+
 TEST_F(shard_call_api, routes_calls_to_the_owner) {
   const auto first = join(replying_as("first"));
   const auto sender = join_as_caller();

@@ -13,16 +13,21 @@ namespace quorate {
 
 class incoming_call::state {
 public:
-  state(std::shared_ptr<api::shard_set_calls> set, calls::run_id id, calls::request content,
-        std::string caller, shard held)
+  state(std::shared_ptr<api::shard_set_calls> set, calls::started_call call, std::string caller,
+        shard held)
     : set_(std::move(set)),
-      id_(id),
-      request_(std::move(content)),
+      id_(call.id),
+      deadline_ms_(call.deadline_ms),
+      request_(std::move(call.content)),
       caller_(std::move(caller)),
       shard_(std::move(held)) {
     // nop
   }
 
+  /// Returns when the caller stops waiting, on the clock of `actors::boottime_ms`.
+  static std::uint64_t deadline_ms(const incoming_call& call) noexcept {
+    return call.state_->deadline_ms_;
+  }
   const calls::request& request() const noexcept {
     return request_;
   }
@@ -40,6 +45,7 @@ public:
 private:
   const std::shared_ptr<api::shard_set_calls> set_;
   const calls::run_id id_;
+  const std::uint64_t deadline_ms_;
   const calls::request request_;
   const std::string caller_;
   const shard shard_;

@@ -214,8 +214,11 @@ void shard_set_calls::activate_shard(shard owned) {
 void shard_set_calls::drain(std::uint32_t number, stop_reason reason,
                             std::function<void(bool)> then) {
   const calls::origin from{options().shards, number};
-  host_->update_all(
-    [&](auto& state, std::uint64_t now) { state.outbound().shorten_deadlines_from(from, now); });
+  bool has_handlers = false;
+  update([&](auto& state, std::uint64_t) { has_handlers = state.inbound().prepare_drain(number); });
+  if (has_handlers)
+    host_->update_all(
+      [&](auto& state, std::uint64_t now) { state.outbound().shorten_deadlines_from(from, now); });
   update([&](auto& state, std::uint64_t now) {
     on_drained_[number] = [this, from, then = std::move(then)](bool is_graceful) {
       host_->update_all([&](auto& each, std::uint64_t) { each.outbound().remove_origin(from); });
@@ -248,9 +251,9 @@ void shard_set_calls::run_handlers() {
       return;
     previous = next->id;
     const calls::origin from{options().shards, owned.number};
-    incoming_call call{
-      std::make_shared<incoming_call::state>(shared_from_this(), next->id, std::move(next->content),
-                                             host_->find(next->caller).name, std::move(owned))};
+    auto caller = host_->find(next->caller).name;
+    incoming_call call{std::make_shared<incoming_call::state>(shared_from_this(), std::move(*next),
+                                                              std::move(caller), std::move(owned))};
     callbacks_->call(callback_kind::may_block, [&] {
       const origin_scope scope{from};
       settings_.on_call(std::move(call));
@@ -303,6 +306,8 @@ void shard_set_calls::await_one_way_messages() {
 // -- the whole set --------------------------------------------------------------------------------
 
 void shard_set_calls::add_counters(std::vector<counter>& counters) {
+  if (counter_source_)
+    counter_source_(counters);
   using base::metric;
   const auto add = [&](metric name, std::uint64_t value) {
     base::add(counters, name, value, options().shards);

@@ -110,6 +110,10 @@ public:
     return settings_.inbound;
   }
   void add_counters(std::vector<counter>& counters);
+  /// Adds further counters to those of the set. Must be called before the join.
+  void set_counter_source(std::function<void(std::vector<counter>&)> source) {
+    counter_source_ = std::move(source);
+  }
   /// Fails the outbound calls, also future calls, with `shutting_down`.
   void close_outbound();
   /// Fails the outbound calls, redirects the queued inbound calls, and waits for running handlers.
@@ -143,6 +147,7 @@ private:
   const std::shared_ptr<call_host> host_;
   const std::shared_ptr<callback_queue> callbacks_;
   std::function<void()> wake_entities_;
+  std::function<void(std::vector<counter>&)> counter_source_;
   wait_group one_way_messages_;
   std::atomic<std::uint64_t> lost_messages_{0};
 

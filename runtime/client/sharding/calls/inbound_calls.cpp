@@ -29,6 +29,13 @@ void inbound_calls::begin(std::uint32_t number, revision token) {
     shard->second.is_active = true;
 }
 
+bool inbound_calls::prepare_drain(std::uint32_t number) {
+  stop_accepting(number);
+  return options_.has_entities
+         || std::any_of(running_.begin(), running_.end(),
+                        [number](const auto& x) { return x.second.shard == number; });
+}
+
 void inbound_calls::drain(std::uint32_t number, stop_reason reason, std::uint64_t now_ms) {
   if (reason == stop_reason::shard_lost)
     lose(number);

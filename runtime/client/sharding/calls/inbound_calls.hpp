@@ -71,6 +71,8 @@ public:
   void drain(std::uint32_t number, stop_reason reason, std::uint64_t now_ms);
   /// Another process may own the shard: redirects the queued calls, and fails the running calls.
   void lose(std::uint32_t number);
+  /// Redirects the queued calls, and returns whether `drain` may have to wait for a handler.
+  bool prepare_drain(std::uint32_t number);
   /// Sets the earliest expiry of the process's lease. Zero: the lease has expired, so all running
   /// calls fail, even if the process gets a new lease.
   void set_valid_until(std::uint64_t ms);

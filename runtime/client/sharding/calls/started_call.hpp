@@ -48,10 +48,6 @@ struct entity_output {
   std::vector<started_call> requeued; ///< No handler has seen these calls. In order for each key.
   std::vector<run_id> detached;       ///< A terminated actor has handled these calls.
   std::vector<drained_shard> drained;
-
-  bool empty() const noexcept {
-    return failed.empty() && requeued.empty() && detached.empty() && drained.empty();
-  }
 };
 
 } // namespace quorate::calls
