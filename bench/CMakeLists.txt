@@ -69,6 +69,14 @@ quorate_executable(
   LIBRARIES quorate::caf Boost::program_options nlohmann_json::nlohmann_json)
 target_include_directories(entity_crowd PRIVATE "${PROJECT_SOURCE_DIR}")
 
+# Throughput, latency and idle cost of durable entities.
+quorate_executable(
+  NAME quorate_durable
+  OUTPUT durable
+  SOURCES cluster_files.cpp durable/main.cpp durable/service.cpp kv_load/histogram.cpp own_process.cpp
+  LIBRARIES quorate::caf Boost::program_options nlohmann_json::nlohmann_json)
+target_include_directories(quorate_durable PRIVATE "${PROJECT_SOURCE_DIR}")
+
 # How many jobs a queue takes, does and records, and what many cost that wait.
 quorate_executable(
   NAME quorate_queue

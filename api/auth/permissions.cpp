@@ -1,5 +1,6 @@
 // The permissions that shard sets and queues need for their internal keys.
 #include "quorate/access_control.hpp"
+#include "runtime/client/durable/keys.hpp"
 #include "runtime/client/sharding/keys.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/queues/keys.hpp"
@@ -26,6 +27,14 @@ std::vector<permission> permissions_for_queue(std::string_view name) {
   auto out = permissions_for_shards(queues::shards_of(name));
   for (const auto& each : queues::queue_keys{name}.folders())
     out.push_back({access_mode::read_write, {each.from, each.to}});
+  return out;
+}
+
+std::vector<permission> permissions_for_durable_entities(std::string_view name) {
+  auto out = permissions_for_shards(name);
+  const durable::set_keys keys{name};
+  out.push_back({access_mode::read_write, prefix(keys.prefix())});
+  out.push_back({access_mode::read_write, prefix(keys.markers_prefix())});
   return out;
 }
 

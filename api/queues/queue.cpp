@@ -25,15 +25,6 @@ std::uint64_t due_ms_of(const job_options& options) {
   return at.count() > 0 ? static_cast<std::uint64_t>(at.count()) + delay_ms : 0;
 }
 
-result<kv::txn_block> make_enqueue_block(const std::string& queue, const std::string& name,
-                                         const std::string& value, const job_options& options) {
-  if (auto valid = api::check_new_job(queue, name, value); !valid)
-    return valid.error();
-  return queues::add_job(queues::queue_keys{queue}, name,
-                         {options.priority, 0, due_ms_of(options), value},
-                         api::job_duration_ms(options.timeout));
-}
-
 /// Calls `visit` with the names of the jobs in `keys`, a page at a time, and sums up its results.
 template <class Visit>
 result<std::uint64_t> sum_over_pages(const client& store, kv::key_range keys, Visit visit) {
@@ -62,6 +53,16 @@ result<std::uint64_t> sum_over_pages(const client& store, kv::key_range keys, Vi
 
 } // namespace
 
+result<kv::txn_block> api::make_enqueue_block(const std::string& queue, const std::string& name,
+                                              const std::string& value,
+                                              const job_options& options) {
+  if (auto valid = check_new_job(queue, name, value); !valid)
+    return valid.error();
+  return queues::add_job(queues::queue_keys{queue}, name,
+                         {options.priority, 0, due_ms_of(options), value},
+                         job_duration_ms(options.timeout));
+}
+
 queue::queue(client store, std::string name) : client_(std::move(store)), name_(std::move(name)) {
   // nop
 }
@@ -70,7 +71,7 @@ queue::queue(client store, std::string name) : client_(std::move(store)), name_(
 
 void queue::add(const std::string& name, std::string value, job_options options,
                 client::callback<bool> done) {
-  auto block = make_enqueue_block(name_, name, std::exchange(value, {}), options);
+  auto block = api::make_enqueue_block(name_, name, std::exchange(value, {}), options);
   if (!block) {
     if (done)
       done(block.error());
@@ -105,7 +106,7 @@ result<bool> queue::add(std::string name, std::string value, job_options options
 
 result<void> enqueue(txn& transaction, const std::string& queue, const std::string& name,
                      const std::string& value, const job_options& options) {
-  const auto block = make_enqueue_block(queue, name, value, options);
+  const auto block = api::make_enqueue_block(queue, name, value, options);
   if (!block)
     return block.error();
   auto adding = std::make_shared<txn>();
@@ -121,7 +122,7 @@ result<void> enqueue(txn& transaction, const std::string& queue, const std::stri
 
 result<bool> enqueue(procedure_call& call, const std::string& queue, const std::string& name,
                      const std::string& value, const job_options& options) {
-  const auto block = make_enqueue_block(queue, name, value, options);
+  const auto block = api::make_enqueue_block(queue, name, value, options);
   if (!block)
     return block.error();
   for (const auto& absent : block->conditions)

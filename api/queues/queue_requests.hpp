@@ -20,6 +20,10 @@ result<void> check_new_job(const std::string& queue, const std::string& name,
 /// Validates the name of an existing job, which may be longer if a schedule generated it.
 result<void> check_job_name(const std::string& queue, const std::string& name);
 
+/// Validates a new job, and returns the conditional block that adds it.
+result<kv::txn_block> make_enqueue_block(const std::string& queue, const std::string& name,
+                                         const std::string& value, const job_options& options);
+
 /// Negative durations count as zero, and very long durations as a century.
 std::uint64_t job_duration_ms(std::chrono::milliseconds duration);
 kv::retry_policy policy_of(const work_options& options);

@@ -153,3 +153,10 @@ groups:
         annotations:
           summary: Many requests are denied
           description: "See the `denied` lines in the log."
+      - alert: QuorateDeadLetters
+        expr: increase(quorate_durable_dead_letters_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: Durable entities have new dead letters
+          description: "Run `quorate entity ls SET dead`, fix the cause, and retry them."

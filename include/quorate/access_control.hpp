@@ -35,6 +35,9 @@ struct permission {
 QUORATE_EXPORT std::vector<permission> permissions_for_shards(std::string_view name);
 /// Returns the permissions that a process needs to add and run jobs of the named queue.
 QUORATE_EXPORT std::vector<permission> permissions_for_queue(std::string_view name);
+/// Returns the permissions to host or inspect a set of durable entities. A process that only sends
+/// requests needs just `permissions_for_shards`.
+QUORATE_EXPORT std::vector<permission> permissions_for_durable_entities(std::string_view name);
 /// Returns whether all shard sets and queues share this permission. Keep such a permission when you
 /// revoke access to one set or queue.
 QUORATE_EXPORT bool is_shared_permission(const permission& granted);

@@ -65,6 +65,7 @@ enum class errc : std::uint16_t {
   unknown_procedure = 67, ///< The leader has no procedure of that name; the sentence says who has.
   procedure_failed = 68,  ///< The procedure has refused the call, or thrown; nothing was written.
   job_rejected = 69,      ///< A job handler's error that dead-letters the job without a retry.
+  handler_failed = 70,    ///< A durable entity's handler threw; nothing was changed.
 
   // -- 100 to 149: identity -----------------------------------------------------------------------
   storage_not_empty = 100,    ///< Provisioning needs empty storage.

@@ -11,6 +11,8 @@
 #include <quorate/certificates.hpp>
 #include <quorate/client.hpp>
 #include <quorate/counter_info.hpp>
+#include <quorate/durable.hpp>
+#include <quorate/durable/inspection.hpp>
 #include <quorate/election.hpp>
 #include <quorate/endpoint.hpp>
 #include <quorate/errc.hpp>

@@ -78,6 +78,17 @@ inline constexpr std::size_t calls_in_flight_bytes_max = std::size_t{256} << 20;
 /// Size of one shard call or reply. Fits the store's largest key and value.
 inline constexpr std::size_t call_bytes_max = std::size_t{4} << 20;
 
+// -- durable entities -----------------------------------------------------------------------------
+
+/// An entity's key, an idempotency key or a reminder's name: a long URL fits.
+inline constexpr std::size_t durable_key_bytes_max = 4'096;
+/// The messages and jobs of one handler call, which have to fit into one transaction.
+inline constexpr std::size_t durable_outputs_max = 128;
+inline constexpr std::size_t durable_output_bytes_max = std::size_t{4} << 20;
+/// The reminders of one entity, which are stored and rewritten as one value.
+inline constexpr std::size_t durable_reminders_max = 4'096;
+inline constexpr std::size_t durable_reminder_bytes_max = std::size_t{1} << 20;
+
 // -- job queues -----------------------------------------------------------------------------------
 /// A job's value, and its result. Larger data belongs in keys of its own.
 inline constexpr std::size_t job_bytes_max = std::size_t{1} << 20;

@@ -14,6 +14,12 @@ inline constexpr std::string_view internal_keys_v1_prefix = "_quorate/1/";
 /// The prefix of queued jobs, which count as user data.
 inline constexpr std::string_view job_keys = "_quorate/1/jobs/";
 
+/// The states, reminders, inboxes and replies of durable entities, which count as user data.
+inline constexpr std::string_view entity_keys = "_quorate/1/entities/";
+
+/// The commit markers of durable entities: at most one small key per shard.
+inline constexpr std::string_view commit_marker_keys = "_quorate/1/commits/";
+
 /// The claims of running jobs, and the markers of paused queues.
 inline constexpr std::string_view claim_keys = "_quorate/1/claims/";
 
@@ -35,7 +41,8 @@ constexpr bool is_process_key(std::string_view key) noexcept {
 /// Returns true if the key may still be written after user data has reached the memory limit.
 constexpr bool may_use_memory_reserve(std::string_view key) noexcept {
   return key.substr(0, internal_keys_prefix.size()) == internal_keys_prefix
-         && key.substr(0, job_keys.size()) != job_keys;
+         && key.substr(0, job_keys.size()) != job_keys
+         && key.substr(0, entity_keys.size()) != entity_keys;
 }
 
 } // namespace quorate::kv

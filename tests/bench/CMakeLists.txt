@@ -110,3 +110,8 @@ if(TARGET quorate_procedures)
   add_test(NAME procedures.are_measured_beside_transactions COMMAND quorate_procedures --clients 8 --seconds 0.2)
   set_tests_properties(procedures.are_measured_beside_transactions PROPERTIES TIMEOUT 120)
 endif()
+
+if(TARGET quorate_durable AND QUORATE_BUILD_ROCKSDB)
+  add_test(NAME durable.measures_all_workloads COMMAND quorate_durable --seconds 0.2 --reminders 1000)
+  set_tests_properties(durable.measures_all_workloads PROPERTIES TIMEOUT 300 RUN_SERIAL TRUE LABELS long)
+endif()

@@ -120,7 +120,8 @@ bool may_include_caf(const std::string& path) {
          || module == "examples" || path == "include/quorate/caf.hpp"
          || path == "include/quorate/entities.hpp" || path == "include/quorate/in_actor.hpp"
          || path == "include/quorate/entities/messages.hpp"
-         || starts_with(path, "bench/entity_crowd/") || starts_with(path, "bench/calls/");
+         || starts_with(path, "bench/entity_crowd/") || starts_with(path, "bench/calls/")
+         || starts_with(path, "bench/durable/");
 }
 
 const names host_file_headers{"fcntl.h", "sys/stat.h", "sys/statvfs.h", "unistd.h"};

@@ -188,10 +188,13 @@ int show_user(call& context) {
 result<std::vector<permission>> permissions_from(const invocation& given) {
   const auto shards = given.value("shards");
   const auto queue = given.value("queue");
+  const auto entities = given.value("entities");
   const bool has_key = given.operands.size() > 1;
-  if ((shards ? 1 : 0) + (queue ? 1 : 0) + (has_key ? 1 : 0) != 1
+  if ((shards ? 1 : 0) + (queue ? 1 : 0) + (entities ? 1 : 0) + (has_key ? 1 : 0) != 1
       || (!has_key && (selects_range(given) || given.has("read-only") || given.has("write-only"))))
-    return make_error(errc::invalid_argument, "give a key, --shards or --queue.");
+    return make_error(errc::invalid_argument, "give a key, --entities, --shards or --queue.");
+  if (entities)
+    return permissions_for_durable_entities(*entities);
   if (!has_key)
     return shards ? permissions_for_shards(*shards) : permissions_for_queue(*queue);
   if (given.has("read-only") && given.has("write-only"))
@@ -401,6 +404,8 @@ void add_role_verbs(verb_table& table) {
     key_range_flags(),
     {with_value("shards", "NAME",
                 "instead of a key: everything that this shard set and its calls need"),
+     with_value("entities", "SET",
+                "instead of a key: the data and shards of these durable entities"),
      with_value("queue", "NAME", "instead of a key: everything that this queue needs")});
   table.push_back({"role add",
                    "NAME",

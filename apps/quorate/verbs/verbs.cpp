@@ -87,6 +87,7 @@ verb_table all_verbs(const own_verbs& entry_points) {
   end_section("Keys, leases and locks");
   add_queue_verbs(table);
   add_shard_verbs(table);
+  add_entity_verbs(table);
   end_section("Job queues and sharding");
   add_dev(table, entry_points.serve);
   add_serve(table, entry_points.serve);

@@ -33,6 +33,7 @@ void add_lease_verbs(verb_table& table);
 void add_lock_verbs(verb_table& table);
 void add_history_verbs(verb_table& table);
 void add_shard_verbs(verb_table& table);
+void add_entity_verbs(verb_table& table);
 void add_queue_verbs(verb_table& to);
 void add_queue_work_verb(verb_table& to);
 void add_schedule_verbs(verb_table& table);

@@ -100,6 +100,12 @@ struct is_container<
                                                     std::declval<typename T::value_type>()))>>
   : std::true_type {};
 
+/// Whether the type is declared with `QUORATE_SCHEMA`.
+template <class T, class = void>
+struct has_schema : std::false_type {};
+template <class T>
+struct has_schema<T, std::void_t<decltype(T::quorate_schema())>> : std::true_type {};
+
 template <class Inspector, class T, class = void>
 struct lists_fields : std::false_type {};
 template <class Inspector, class T>

@@ -74,6 +74,15 @@ export interface Entities {
   queued?: number;
   expired?: number;
   rejected?: number;
+  /** The remaining counters exist for durable entities only. */
+  changes?: number;
+  commits?: number;
+  dead_letters?: number;
+  overdue_ms?: number;
+  problems?: number;
+  refused?: number;
+  scheduled?: number;
+  staged_bytes?: number;
 }
 
 /** One value a second. */

@@ -96,6 +96,19 @@ function showEntities(state) {
   );
 }
 
+/** @param {Live} state */
+function showDurableEntities(state) {
+  const sets = state.entities.filter((set) => set.commits !== undefined);
+  at("durable").hidden = sets.length === 0;
+  at("durable-rows").replaceChildren(
+    ...sets.map((set) => {
+      const values = [set.changes, set.commits, set.staged_bytes, set.scheduled, set.refused, set.problems, set.dead_letters];
+      const cells = [...values.map((value) => count(value ?? 0)), set.overdue_ms ? span(set.overdue_ms) : "–"];
+      return make("tr", "", make("th", "", set.name), ...cells.map((text) => make("td", "", text)));
+    }),
+  );
+}
+
 /** States the age of stale data, and the parts that are missing. @param {Live} state */
 function showAge(state) {
   const age = span((state.age_ms ?? 0) + Date.now() - receivedAt);
@@ -135,6 +148,7 @@ function show(x) {
   showWhy(x);
   showShards(x);
   showEntities(x);
+  showDurableEntities(x);
   showQueues(x);
   showHistory(x);
   say(at("self"), `Reported by ${x.self.name} at ${x.self.address} (${x.self.position}).`);

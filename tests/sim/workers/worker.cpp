@@ -64,6 +64,13 @@ worker::worker(world& sim_world, base::random rng, const worker_options& options
             [this](action what) { run_when_active(std::move(what)); },
             [this] { return paused_until_; }}) {
   participant_.subscribe_to_owners(shards_);
+  if (options.durable)
+    durable_.emplace(sim_world, rng_.fork(6), *options.durable, common.durable,
+                     worker_durable::host{[this](action task) { run_when_active(std::move(task)); },
+                                          [this](sharding::request request, store_callback then) {
+                                            submit(std::move(request), std::move(then));
+                                          },
+                                          watch_client_});
   if (options.jobs.concurrency != 0)
     jobs_.emplace(sim_world, rng_.fork(5), options.jobs, common.jobs,
                   worker_jobs::host{options.process.name,
@@ -78,6 +85,8 @@ void worker::begin() {
   calls_.begin();
   if (jobs_)
     jobs_->begin();
+  if (durable_)
+    durable_->start();
   run_until_idle();
 }
 
@@ -102,8 +111,9 @@ void worker::run_until_idle() {
     return;
   checks_.require_released_after_expiry(number_, world_.now());
   calls_.require_in_time();
-  const auto due_ms = std::min(participant_.due_ms(),
-                               jobs_ ? jobs_->queue().due_ms() : sharding::never);
+  const auto due_ms = std::min({participant_.due_ms(),
+                                jobs_ ? jobs_->queue().due_ms() : sharding::never,
+                                durable_ ? durable_->due_ms() : sharding::never});
   require(due_ms > now_ms(), "a process that has nothing to do sleeps", name(), "wakes at ms",
           due_ms, "now", now_ms());
   schedule_wakeup();
@@ -124,6 +134,7 @@ bool worker::run_once() {
     watch_client_.start(std::move(each), false, now_ms());
   const bool has_called = calls_.run_once();
   const bool has_worked = jobs_ && jobs_->run_once(participant_.entry().lease(now_ms()));
+  const bool has_stepped = durable_ && durable_->step();
   auto called = caller_.take_effects();
   for (const auto& each : called.requests)
     send(each);
@@ -138,11 +149,12 @@ bool worker::run_once() {
     watch(to, calls);
   for (auto& [id, update] : watched.notifications) {
     const bool is_batch = std::holds_alternative<kv::watch_batch>(update);
-    participant_.on_watch_event(id, std::move(update), now_ms());
+    if (!durable_ || !durable_->on_watch(id, update))
+      participant_.on_watch_event(id, std::move(update), now_ms());
     if (is_batch)
       watch_client_.acknowledge(id);
   }
-  return finish_retirement() || has_called || has_worked || !wanted.requests.empty()
+  return finish_retirement() || has_called || has_worked || has_stepped || !wanted.requests.empty()
          || !wanted.watches_to_open.empty() || !wanted.watches_to_cancel.empty()
          || !wanted.callbacks.empty() || !called.requests.empty() || !called.finished.empty()
          || !watched.calls.empty() || !watched.notifications.empty();
@@ -152,6 +164,7 @@ bool worker::run_once() {
 void worker::schedule_wakeup() {
   const auto due = std::min({participant_.due_ms(), calls_.due_ms(),
                              jobs_ ? jobs_->queue().due_ms() : sharding::never,
+                             durable_ ? durable_->due_ms() : sharding::never,
                              caller_.next_due_ms().value_or(sharding::never),
                              watch_client_.next_due_ms().value_or(sharding::never)});
   if (due >= wakeup_ms_)
@@ -237,6 +250,10 @@ void worker::run_callback(const sharding::participant::user_callback& callback, 
       run_when_active([this, event, fails, is_heard_after, returned] {
         if (event.is_start && !fails)
           calls_.activate(event.number, event.token);
+        if (durable_ && !event.is_start)
+          durable_->release(event.number);
+        else if (durable_ && !fails)
+          durable_->acquire(event.number, event.token);
         if (is_heard_after == 0)
           return returned();
         world_.time().after(is_heard_after, [this, returned] { run_when_active(returned); });

@@ -14,6 +14,7 @@
 #include "tests/sim/workers/call_connections.hpp"
 #include "tests/sim/workers/shard_checks.hpp"
 #include "tests/sim/workers/worker_calls.hpp"
+#include "tests/sim/workers/worker_durable.hpp"
 #include "tests/sim/workers/worker_jobs.hpp"
 
 #include <cstddef>
@@ -34,6 +35,7 @@ struct worker_options {
   std::uint64_t fail_percent = 0;
   call_profile calls;
   job_profile jobs;
+  std::optional<durable_workload> durable;
 };
 
 /// The checkers and connections that all workers share.
@@ -42,6 +44,7 @@ struct worker_environment {
   call_checks calls;
   call_connections network;
   job_checks jobs;
+  durable_checks durable;
 };
 
 class worker {
@@ -75,6 +78,8 @@ public:
     calls_.quiesce();
     if (jobs_)
       jobs_->quiesce();
+    if (durable_)
+      durable_->quiesce();
   }
 
   // -- state --------------------------------------------------------------------------------------
@@ -97,6 +102,9 @@ public:
   /// Null: the process has no queue.
   worker_jobs* jobs() noexcept {
     return jobs_ ? &*jobs_ : nullptr;
+  }
+  bool awaits_durable_replies() const noexcept {
+    return is_alive_ && durable_ && !durable_->is_idle();
   }
   bool is_retiring() const noexcept {
     return is_retiring_;
@@ -147,6 +155,7 @@ private:
   sharding::set_id shards_;
   worker_calls calls_;
   std::optional<worker_jobs> jobs_; ///< Empty if the run has no queue.
+  std::optional<worker_durable> durable_;
   std::map<client_side::call_id, store_callback> requests_;
   std::uint64_t last_call_ = 0;
   std::map<std::string, connection> connections_; ///< By address.

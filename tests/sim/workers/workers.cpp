@@ -82,6 +82,8 @@ job_profile random_job_profile(base::random rng, bool large_values) {
 }
 
 worker_options random_worker_options(base::random& rng, bool large_values) {
+  auto durable_rng = rng.fork(22'596); // This label leaves the other mutants' known seeds
+                                       // unchanged.
   worker_options out;
   out.process.ttl_ms = rng.between(1'000, 3'000);
   out.shards.name = queues::shards_of(queue_name);
@@ -96,6 +98,8 @@ worker_options random_worker_options(base::random& rng, bool large_values) {
   out.calls.handoff_awaits_nested_calls = out.shards.callback_timeout_ms >= 1'500;
   randomize_handlers(rng.fork(7), out);
   out.jobs = random_job_profile(rng.fork(6), large_values);
+  if (durable_rng.chance(55))
+    out.durable = random_durable_workload(durable_rng, out.shards.name, out.shards.count);
   return out;
 }
 
@@ -111,7 +115,8 @@ workers::workers(world& sim_world, base::random rng, std::size_t count, bool lar
               ms(options_.process.ttl_ms)}},
             {common_.shards, sim_world.situations()},
             {sim_world, rng_.fork(5)},
-            {sim_world.log(), sim_world.situations()}} {
+            {sim_world.log(), sim_world.situations()},
+            {sim_world.log(), options_.shards.name, options_.shards.count}} {
   for (std::size_t i = 0; i < count; ++i) {
     slots_.push_back({options_, nullptr, 0, false});
     slots_.back().options.process.name = slots_.back().options.shards.address = "p"
@@ -228,6 +233,7 @@ bool workers::run_until(const std::function<bool()>& condition, micros timeout) 
   for (const auto until = world_.now() + timeout; world_.now() < until; world_.run_for(ms(20))) {
     checks_.check_new_events(world_.now());
     common_.jobs.check_new_events();
+    common_.durable.check_log();
     for (const auto& x : incarnations_)
       if (x->is_alive() && !x->is_paused() && x->jobs() != nullptr)
         x->jobs()->require_not_idle();
@@ -289,6 +295,14 @@ void workers::require_convergence() {
                       },
                       seconds(60)),
                     "all jobs are done, and no claim stays", "keys", common_.jobs.remaining_keys());
+  const auto are_delivered = [this] {
+    return common_.durable.undelivered() == 0
+           && std::none_of(incarnations_.begin(), incarnations_.end(),
+                           [](const auto& x) { return x->awaits_durable_replies(); });
+  };
+  if (options_.durable)
+    require_in_time(run_until(are_delivered, seconds(60)),
+                    "durable entities get all reminders and messages, and reply to all requests");
   const auto are_done = [this, so_far = common_.calls.count()] {
     return common_.calls.have_completed(so_far);
   };

@@ -1,0 +1,209 @@
+// The public class `durable_entities`: joining a set, and sending requests.
+#include "quorate/durable.hpp"
+#include "api/sharding/calls/call_host.hpp"
+#include "api/sharding/durable/durable_host.hpp"
+#include "api/sharding/shards.hpp"
+
+#include <algorithm>
+
+namespace quorate {
+
+class durable_entities::state {
+public:
+  state(const client& store, std::shared_ptr<api::durable_host> hosted,
+        std::shared_ptr<shards::state> shard_set)
+    : process(client::state::state_of(store)),
+      host(std::move(hosted)),
+      set(std::move(shard_set)),
+      processes(set) {
+    // nop
+  }
+  ~state() {
+    set->close();
+    if (host != nullptr && !actors::process_exit::is_forked_child())
+      host->close();
+  }
+
+  const std::shared_ptr<client::state> process;
+  const std::shared_ptr<api::durable_host> host; ///< Null: the process only sends requests.
+  const std::shared_ptr<shards::state> set;
+  const shards processes;
+};
+
+namespace {
+
+result<void> check_durable_options(const durable_options& options) {
+  const auto refuse = [](const char* rule) {
+    return make_error(errc::invalid_argument, std::string{"durable_options::"} + rule);
+  };
+  if (options.idle_timeout.count() < 0)
+    return refuse("idle_timeout must not be negative.");
+  if (options.staged_bytes_max == 0 || options.attempts_max == 0)
+    return refuse("staged_bytes_max and attempts_max must be greater than zero.");
+  if (options.idempotency_retention < std::chrono::seconds{1})
+    return refuse("idempotency_retention must be at least one second.");
+  if (options.first_backoff.count() <= 0 || options.longest_backoff < options.first_backoff)
+    return refuse("first_backoff must be greater than zero, and at most longest_backoff.");
+  return {};
+}
+
+result<std::string> handler_reply_in(const result<std::string>& reply) {
+  if (!reply)
+    return reply;
+  const auto record = durable::read_record<durable::reply_record>(*reply);
+  if (!record)
+    return make_error(
+      errc::outcome_unknown,
+      "The reply is not from a durable entity. All processes that join under this name must use quorate::durable_entities.");
+  std::string content{record->content.view()};
+  if (record->code != 0)
+    return error{static_cast<errc>(record->code), std::move(content)};
+  return content;
+}
+
+/// Repeats a request with an idempotency key until it has a definite outcome, or times out.
+class idempotent_request : public std::enable_shared_from_this<idempotent_request> {
+public:
+  idempotent_request(const durable_entities::state& target, std::string key, std::string input,
+                     std::uint64_t timeout_ms, client::callback<std::string> done)
+    : set_(target.set),
+      timers_(target.process->sharding().calls()),
+      key_(std::move(key)),
+      input_(std::move(input)),
+      deadline_ms_(actors::boottime_ms() + timeout_ms),
+      done_(std::move(done)) {
+    // nop
+  }
+  idempotent_request(const idempotent_request&) = delete;
+  idempotent_request& operator=(const idempotent_request&) = delete;
+  /// A process that stops drops its timers.
+  ~idempotent_request() {
+    if (done_)
+      fail(make_error(errc::shutting_down));
+  }
+
+  void attempt() {
+    const auto left_ms = deadline_ms_ - std::min(actors::boottime_ms(), deadline_ms_ - 1);
+    if (const auto set = set_.lock())
+      set->call(
+        key_, input_, std::chrono::milliseconds{left_ms},
+        [self = shared_from_this()](const result<std::string>& reply) { self->on_reply(reply); });
+  }
+
+private:
+  void on_reply(const result<std::string>& reply) {
+    if (reply)
+      return std::exchange(done_, nullptr)(handler_reply_in(reply));
+    const auto code = reply.error().code;
+    is_in_doubt_ = is_in_doubt_ || code == errc::outcome_unknown;
+    backoff_ms_ = sharding::request_backoff.next(backoff_ms_);
+    const bool is_transient = code == errc::outcome_unknown || code == errc::unreachable
+                              || code == errc::deadline_exceeded;
+    if (!is_transient || actors::boottime_ms() + backoff_ms_ >= deadline_ms_)
+      return fail(reply.error());
+    timers_->run_after(std::chrono::milliseconds{backoff_ms_},
+                       [self = shared_from_this()] { self->attempt(); });
+  }
+
+  void fail(error reason) {
+    if (is_in_doubt_ && reason.code != errc::outcome_unknown)
+      reason = make_error(errc::outcome_unknown,
+                          "An earlier attempt may have taken effect. The last attempt: "
+                            + to_string(reason));
+    api::call_user(api::callback_kind::must_not_block,
+                   [&] { std::exchange(done_, nullptr)(std::move(reason)); });
+  }
+
+  const std::weak_ptr<shards::state> set_;
+  const std::shared_ptr<api::call_host> timers_;
+  const std::string key_;
+  const std::string input_;
+  const std::uint64_t deadline_ms_;
+  client::callback<std::string> done_;
+  std::uint64_t backoff_ms_ = 0;
+  bool is_in_doubt_ = false;
+};
+
+} // namespace
+
+result<durable_entities> durable_entities::join_program(const client& store,
+                                                        const std::string& name,
+                                                        detail::durable_program program,
+                                                        const durable_options& options) {
+  if (const auto valid = check_durable_options(options); !valid)
+    return valid.error();
+  auto layout = options.shards;
+  layout.hash = shard_hash::mixed;
+  const api::handler_table handlers{name, std::move(program)};
+  const auto host = layout.weight > 0 ? std::make_shared<api::durable_host>(
+                      client::state::state_of(store), handlers, options)
+                                      : nullptr;
+  const auto set = shards::state::make(
+    store, name, host != nullptr ? host->callbacks() : shard_callbacks{}, layout, false);
+  if (!set)
+    return set.error();
+  if (host != nullptr) {
+    if (const auto registered = handlers.register_types(store); !registered)
+      return registered.error();
+    (*set)->calls()->set_counter_source(
+      [weak = std::weak_ptr{host}](std::vector<counter>& counters) {
+        if (const auto alive = weak.lock())
+          alive->add_counters(counters);
+      });
+  }
+  durable_entities out{std::make_shared<state>(store, host, *set)};
+  if (const auto joined = (*set)->join(); !joined)
+    return joined.error();
+  return out;
+}
+
+result<durable_entities> durable_entities::connect(const client& store, const std::string& name,
+                                                   std::uint32_t shard_count) {
+  durable_options options;
+  options.shards.count = shard_count;
+  options.shards.weight = 0;
+  return join_program(store, name, {}, options);
+}
+
+durable_entities::durable_entities(std::shared_ptr<state> implementation)
+  : state_(std::move(implementation)) {
+  // nop
+}
+
+durable_entities::durable_entities(durable_entities&&) noexcept = default;
+durable_entities& durable_entities::operator=(durable_entities&&) noexcept = default;
+durable_entities::~durable_entities() = default;
+
+const shards& durable_entities::processes() const noexcept {
+  return state_->processes;
+}
+
+void durable_entities::send(std::string key, result<std::string> message,
+                            const request_options& options,
+                            client::callback<std::string> done) const {
+  if (const auto valid = message ? durable::check_request_keys(key, options.idempotency_key)
+                                 : message.error();
+      !valid)
+    return api::call_user(api::callback_kind::must_not_block, [&] { done(valid.error()); });
+  auto input = durable::write_record(
+    durable::request_record{options.idempotency_key, std::move(*message)});
+  if (options.idempotency_key.empty())
+    return state_->set->call(std::move(key), std::move(input), options.timeout,
+                             [callback = std::move(done)](const result<std::string>& reply) {
+                               callback(handler_reply_in(reply));
+                             });
+  const auto timeout = options.timeout.count() > 0 ? options.timeout
+                                                   : state_->process->sharding().options().deadline;
+  std::make_shared<idempotent_request>(*state_, std::move(key), std::move(input),
+                                       static_cast<std::uint64_t>(clamp_timeout(timeout).count()),
+                                       std::move(done))
+    ->attempt();
+}
+
+result<std::string> durable_entities::send_and_wait(std::string key, result<std::string> message,
+                                                    const request_options& options) const {
+  return api::call_and_wait<std::string>(
+    [&](auto done) { send(std::move(key), std::move(message), options, std::move(done)); });
+}
+
+} // namespace quorate

@@ -1,0 +1,246 @@
+#include "api/sharding/durable/durable_host.hpp"
+
+#include "api/process/seed.hpp"
+#include "api/process/single_line.hpp"
+#include "api/queues/queue_requests.hpp"
+#include "api/replies.hpp"
+#include "api/sharding/calls/call_host.hpp"
+#include "api/sharding/calls/incoming_call.hpp"
+#include "api/sharding/sharding_host.hpp"
+#include "runtime/base/tables/metrics.hpp"
+
+#include <iostream>
+#include <utility>
+
+namespace quorate::api {
+
+namespace {
+
+durable::engine_options engine_options_of(const std::string& set, const durable_options& options) {
+  durable::engine_options out;
+  out.set = set;
+  out.shard_count = options.shards.count;
+  out.idle_timeout_ms = job_duration_ms(options.idle_timeout);
+  out.cache_bytes_max = options.cache_bytes_max;
+  out.staged_bytes_max = options.staged_bytes_max;
+  out.reply_retention_ms = job_duration_ms(options.idempotency_retention);
+  out.attempts_max = options.attempts_max;
+  out.retry_backoff = {job_duration_ms(options.first_backoff),
+                       job_duration_ms(options.longest_backoff)};
+  out.handler_timeout_ms = job_duration_ms(options.shards.patience);
+  return out;
+}
+
+} // namespace
+
+durable_host::durable_host(std::shared_ptr<client::state> store, handler_table handlers,
+                           const durable_options& options)
+  : store_(std::move(store)),
+    handlers_(std::move(handlers)),
+    handler_threads_max_(options.shards.handler_threads_max),
+    on_problem_(options.on_problem),
+    callbacks_(store_->handle().make_callback_queue()),
+    engine_(engine_options_of(handlers_.set(), options), base::random{draw_seed()}) {
+  // nop
+}
+
+/// Calls `event` under the lock, and performs the effects.
+template <class Event>
+void durable_host::update(Event event) {
+  if (actors::process_exit::is_exiting()) // Callbacks then run inline, and would lock twice.
+    return;
+  std::unique_lock lock{mutex_};
+  const auto now_ms = actors::boottime_ms();
+  engine_.set_time({now_ms, actors::unix_time_ms()});
+  event();
+  perform_effects(lock, now_ms);
+}
+
+/// Returns a callback that passes its arguments to `event` within `update`, if the host exists.
+template <class Event>
+auto durable_host::updater(Event event) {
+  return [weak = weak_from_this(), event](auto&&... arguments) {
+    if (const auto self = weak.lock())
+      self->update([&] { event(std::forward<decltype(arguments)>(arguments)...); });
+  };
+}
+
+shard_callbacks durable_host::callbacks() {
+  return {updater([this](const shard& owned) {
+            engine_.acquire(owned.number, revision{owned.token.value});
+          }),
+          updater([this](const shard& owned) { engine_.release(owned.number); }),
+          [weak = weak_from_this()](incoming_call call) {
+            if (const auto self = weak.lock())
+              self->on_call(std::move(call));
+          }};
+}
+
+void durable_host::close() {
+  update([this] { engine_.release_all(); });
+  callbacks_->close();
+}
+
+// -- effects --------------------------------------------------------------------------------------
+
+void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms) {
+  auto effects = engine_.take_effects();
+  update_watches(effects);
+  set_timer(now_ms);
+  std::vector<std::shared_ptr<incoming_call>> replied;
+  replied.reserve(effects.replies.size());
+  for (const auto& [id, reply] : effects.replies)
+    replied.push_back(std::move(calls_.extract(id).mapped()));
+  const bool starts_thread = engine_.has_runnable() && handler_threads_ < handler_threads_max_
+                             && !std::exchange(is_thread_starting_, true);
+  lock.unlock();
+
+  for (auto& [id, request] : effects.requests)
+    store_->handle().submit(
+      std::visit([](auto& x) { return client_side::client_request{std::move(x)}; },
+                 request.content),
+      updater([this, sent = id](client_side::client_reply reply) {
+        engine_.on_reply(sent, extract_store_reply(std::move(reply)));
+      }));
+  if (starts_thread)
+    callbacks_->run([self = shared_from_this()] { self->run_handlers(); });
+  for (std::size_t i = 0; i < replied.size(); ++i) {
+    const auto& reply = effects.replies[i].second;
+    replied[i]->answer(reply ? result<std::string>{std::string{reply->view()}} : reply.error());
+  }
+  for (auto& problem : effects.problems)
+    report(std::move(problem), now_ms);
+}
+
+/// Runs under the lock, so that no watch is closed before it is opened.
+void durable_host::update_watches(durable::effects& effects) {
+  for (auto& request : effects.opened_watches) {
+    const auto client_id = client_handle::next_watch_id();
+    const auto id = std::exchange(request.id, client_id);
+    watches_.emplace(id, client_id);
+    store_->handle().open_watch(
+      std::move(request), false,
+      updater([this, id, client_id](const client_side::watch_notification& event) {
+        engine_.on_watch(id, event);
+        if (std::holds_alternative<kv::watch_batch>(event))
+          store_->handle().acknowledge_watch(client_id);
+      }));
+  }
+  for (const auto id : effects.closed_watches)
+    store_->handle().close_watch(watches_.extract(id).mapped());
+}
+
+void durable_host::set_timer(std::uint64_t now_ms) {
+  // Timers can't be cancelled, so a distant timer would pile up with each earlier one that fires.
+  constexpr std::uint64_t delay_ms_max = 10'000;
+  const auto due_ms = engine_.due_ms();
+  if (due_ms >= timer_ms_)
+    return;
+  timer_ms_ = std::clamp(due_ms, now_ms, now_ms + delay_ms_max);
+  store_->sharding().calls()->run_after(std::chrono::milliseconds{timer_ms_ - now_ms},
+                                        updater([this, fired_ms = timer_ms_] {
+                                          if (timer_ms_ == fired_ms)
+                                            timer_ms_ = durable::never;
+                                        }));
+}
+
+/// The metric counts the problems that are dropped here.
+void durable_host::report(durable::problem problem, std::uint64_t now_ms) {
+  constexpr std::size_t queued_max = 1'024;
+  const auto second = now_ms / 1'000;
+  if (queued_problems_ >= queued_max
+      || (!on_problem_ && last_logged_second_.exchange(second) == second))
+    return;
+  ++queued_problems_;
+  callbacks_->add_callback([self = shared_from_this(), reported = std::move(problem)] {
+    --self->queued_problems_;
+    if (self->on_problem_)
+      return self->on_problem_(reported.key, reported.reason);
+    std::cerr << "quorate: durable entity "
+                   + single_line(self->handlers_.set() + '/' + reported.key) + ": "
+                   + single_line(to_string(reported.reason)) + '\n';
+  });
+}
+
+// -- handlers -------------------------------------------------------------------------------------
+
+/// If the entity is ready, its handler runs on this thread. The key's next call starts before the
+/// commit, so the requests of a hot entity share a transaction.
+void durable_host::on_call(incoming_call call) {
+  const auto pending = std::make_shared<incoming_call>(std::move(call));
+  std::optional<durable::invocation> started;
+  bool accepts_more = false;
+  update([&] {
+    const durable::call_id id{++last_call_};
+    calls_.emplace(id, pending);
+    const bool are_others_ready = engine_.has_runnable();
+    accepts_more = engine_.request(id, std::string{pending->key()}, pending->input(),
+                                   incoming_call::state::deadline_ms(*pending));
+    if (!are_others_ready && handler_threads_ < handler_threads_max_)
+      started = engine_.next_invocation();
+    handler_threads_ += started ? 1 : 0;
+  });
+  if (started) {
+    auto outcome = run_handler(*started);
+    update([&] {
+      --handler_threads_;
+      engine_.finished(started->activation, std::move(outcome));
+    });
+  }
+  if (accepts_more)
+    pending->let_next_begin();
+}
+
+/// A thread that takes a handler while more handlers are ready requests one more thread. So short
+/// handlers share a thread, and a slow handler delays no other entity.
+void durable_host::run_handlers() {
+  std::optional<durable::invocation> current;
+  durable::handler_result outcome;
+  for (;;) {
+    const auto previous = std::exchange(current, std::nullopt);
+    update([&] {
+      if (previous) {
+        --handler_threads_;
+        engine_.finished(previous->activation, std::move(outcome));
+      } else {
+        is_thread_starting_ = false;
+      }
+      if (handler_threads_ < handler_threads_max_)
+        current = engine_.next_invocation();
+      handler_threads_ += current ? 1 : 0;
+    });
+    if (!current)
+      return;
+    outcome = run_handler(*current);
+  }
+}
+
+durable::handler_result durable_host::run_handler(const durable::invocation& input) {
+  std::optional<durable::handler_result> out;
+  callbacks_->call(callback_kind::may_block, [&] { out = handlers_.run(input); });
+  return out ? std::move(*out) : durable::handler_result{make_error(errc::handler_failed)};
+}
+
+void durable_host::add_counters(std::vector<counter>& counters) {
+  using base::metric;
+  std::unique_lock lock{mutex_};
+  engine_.set_time({actors::boottime_ms(), actors::unix_time_ms()});
+  const auto counts = engine_.counts();
+  lock.unlock();
+  const auto add = [&](metric name, std::uint64_t value) {
+    base::add(counters, name, value, handlers_.set());
+  };
+  add(metric::durable_changes_total, counts.changes_total);
+  add(metric::durable_commits_total, counts.commits_total);
+  add(metric::durable_dead_letters_total, counts.dead_letters_total);
+  add(metric::durable_overdue_ms, counts.overdue_ms);
+  add(metric::durable_problems_total, counts.problems_total);
+  add(metric::durable_refused_total, counts.refused_total);
+  add(metric::durable_scheduled, counts.scheduled);
+  add(metric::durable_staged_bytes, counts.staged_bytes);
+  add(metric::entities_active, counts.active);
+  add(metric::entities_activated_total, counts.activated_total);
+  add(metric::entities_passivated_total, counts.activated_total - counts.active);
+}
+
+} // namespace quorate::api

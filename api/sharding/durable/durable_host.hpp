@@ -1,0 +1,66 @@
+// Connects a `durable::engine` to the clocks, the store, the shard calls and the callback threads.
+#pragma once
+
+#include "quorate/durable.hpp"
+#include "quorate/status.hpp"
+#include "api/callbacks/callback_queue.hpp"
+#include "api/facade.hpp"
+#include "api/sharding/durable/handler_table.hpp"
+#include "runtime/client/durable/engine.hpp"
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <unordered_map>
+#include <vector>
+
+namespace quorate::api {
+
+/// Thread safety: all methods may be called from any thread. No user code runs under the lock.
+class durable_host : public std::enable_shared_from_this<durable_host> {
+public:
+  durable_host(std::shared_ptr<client::state> store, handler_table handlers,
+               const durable_options& options);
+
+  /// Returns the callbacks of the set's shards, which don't keep this host alive.
+  shard_callbacks callbacks();
+  void add_counters(std::vector<counter>& counters);
+  /// Fails the remaining requests, and waits for running handlers. Call it after the hand-off.
+  void close();
+
+private:
+  template <class Event>
+  void update(Event event);
+  template <class Event>
+  auto updater(Event event);
+  void perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms);
+  void update_watches(durable::effects& effects);
+  void set_timer(std::uint64_t now_ms);
+  void on_call(incoming_call call);
+  durable::handler_result run_handler(const durable::invocation& input);
+  void run_handlers();
+  void report(durable::problem problem, std::uint64_t now_ms);
+
+  const std::shared_ptr<client::state> store_;
+  const handler_table handlers_;
+  const std::size_t handler_threads_max_;
+  const std::function<void(const std::string&, const error&)> on_problem_;
+  const std::shared_ptr<callback_queue> callbacks_;
+  std::atomic<std::size_t> queued_problems_{0};
+  std::atomic<std::uint64_t> last_logged_second_{durable::never};
+
+  std::mutex mutex_; ///< Guards the members below.
+  durable::engine engine_;
+  std::unordered_map<durable::call_id, std::shared_ptr<incoming_call>> calls_;
+  std::uint64_t last_call_ = 0;
+  std::unordered_map<kv::watch_id, kv::watch_id> watches_; ///< From the engine's id to the
+                                                           ///< client's.
+  std::size_t handler_threads_ = 0;
+  bool is_thread_starting_ = false;
+  std::uint64_t timer_ms_ = durable::never;
+};
+
+} // namespace quorate::api

@@ -1,0 +1,171 @@
+#include "quorate/durable/inspection.hpp"
+
+#include "api/queues/queue_requests.hpp"
+#include "api/sharding/durable/handler_table.hpp"
+#include "runtime/client/durable/keys.hpp"
+#include "runtime/client/durable/layout.hpp"
+#include "runtime/kv/internal_keys.hpp"
+#include "runtime/kv/key_names.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/txn_builder.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace quorate {
+
+namespace {
+
+/// Returns the keys of one entity in a folder, or of all entities if `key` is empty.
+kv::key_range durable_range(const durable::set_keys& keys, durable::folder kind,
+                            const std::string& key) {
+  if (key.empty())
+    return kv::prefix_range(keys.prefix(kind));
+  const bool is_single = kind == durable::folder::state || kind == durable::folder::reminders;
+  return is_single ? kv::single_key(keys.key(kind, key))
+                   : kv::prefix_range(keys.key(kind, key, {}));
+}
+
+/// Reads one response, which the store limits to about 1 MiB.
+result<kv::range_reply> read_durable_page(const client& store, kv::key_range keys,
+                                          std::uint64_t limit) {
+  auto page = txns::read_values(std::move(keys));
+  page.limit = limit;
+  return api::request_and_wait<kv::range_reply>(
+    store, kv::store_request{kv::range_request{std::move(page)}});
+}
+
+/// Returns a state, or an unreadable record, as a single delivery of its raw bytes.
+durable::reminder_list deliveries_in(durable::folder kind, const shared_bytes& value) {
+  const durable::delivery raw{{}, 0, 0, value};
+  if (kind == durable::folder::state)
+    return {raw};
+  if (kind == durable::folder::reminders)
+    return durable::read_record<durable::reminder_list>(value.view())
+      .value_or(durable::reminder_list{raw});
+  return {durable::read_record<durable::delivery>(value.view()).value_or(raw)};
+}
+
+result<durable_set_info> count_durable_keys(client& store, const std::string& set) {
+  using durable::folder;
+  durable_set_info out{set};
+  range_options options;
+  options.count_only = true;
+  for (const auto& [kind, count] :
+       {std::pair{folder::state, &out.entities}, std::pair{folder::reminders, &out.with_reminders},
+        std::pair{folder::inbox, &out.messages}, std::pair{folder::dead, &out.dead_letters}}) {
+    const auto found = store.range(prefix(durable::set_keys{set}.prefix(kind)), options);
+    if (!found)
+      return found.error();
+    *count = found->count;
+  }
+  return out;
+}
+
+} // namespace
+
+result<std::vector<durable_set_info>> list_durable_sets(client store) {
+  std::vector<durable_set_info> out;
+  for (auto rest = kv::prefix_range(kv::entity_keys);;) {
+    const auto first = read_durable_page(store, rest, 1);
+    if (!first)
+      return first.error();
+    if (first->found.records.empty())
+      return out;
+    const auto& key = first->found.records.front().key;
+    const auto slash = key.find('/', kv::entity_keys.size());
+    rest.from = slash != key.npos ? kv::prefix_range(key.substr(0, slash + 1)).to : key + '\0';
+    const auto name = kv::unescaped(key.substr(0, slash).substr(kv::entity_keys.size()));
+    if (!name || slash == key.npos)
+      continue;
+    auto counted = count_durable_keys(store, *name);
+    if (!counted)
+      return counted.error();
+    out.push_back(std::move(*counted));
+  }
+}
+
+result<durable_page> list_durable_items(client store, const std::string& set,
+                                        durable_item_kind kind, const std::string& key,
+                                        const std::string& cursor) {
+  using durable::folder;
+  constexpr std::uint64_t page_keys_max = 1'000;
+  const auto listed = kind == durable_item_kind::state      ? folder::state
+                      : kind == durable_item_kind::reminder ? folder::reminders
+                      : kind == durable_item_kind::message  ? folder::inbox
+                                                            : folder::dead;
+  const durable::set_keys keys{set};
+  auto range = durable_range(keys, listed, key);
+  range.from = std::max(range.from, cursor);
+  const auto page = read_durable_page(store, std::move(range), page_keys_max);
+  const auto recorded = page ? store.range(prefix(keys.prefix(folder::layout))) : page.error();
+  if (!recorded)
+    return recorded.error();
+  std::map<std::string, std::string> layouts;
+  for (const auto& entry : recorded->entries)
+    layouts.emplace(entry.key, entry.value);
+  durable_page out;
+  for (const auto& record : page->found.records) {
+    if (page->found.more)
+      out.next = record.key + '\0';
+    const auto entity_key = keys.entity_of(listed, record.key);
+    if (!entity_key)
+      continue;
+    for (const auto& each : deliveries_in(listed, record.value)) {
+      const auto value = api::split_tag(each.message.view());
+      const auto json = durable::fields_as_json(layouts[keys.layout(value.type, value.version)],
+                                                value.fields);
+      out.items.push_back({*entity_key, value.type, value.version, std::string{value.fields},
+                           json.value_or(""), each.reminder, each.due_ms, each.attempts,
+                           each.cause});
+    }
+  }
+  return out;
+}
+
+result<std::uint64_t> retry_dead_letters(const client& store, const std::string& set,
+                                         const std::string& key) {
+  using durable::folder;
+  constexpr std::uint64_t letters_per_txn = 100;
+  const durable::set_keys keys{set};
+  std::uint64_t retried = 0;
+  revision started{}; // A letter that fails again meanwhile isn't retried twice.
+  for (auto rest = durable_range(keys, folder::dead, key);;) {
+    const auto page = read_durable_page(store, rest, letters_per_txn);
+    if (!page)
+      return page.error();
+    if (page->found.records.empty())
+      return retried;
+    started = started ? started : page->store_revision;
+    rest.from = page->found.records.back().key + '\0';
+    txns::txn_builder batch;
+    for (const auto& record : page->found.records) {
+      const auto receiver = keys.entity_of(folder::dead, record.key);
+      if (!receiver || record.modified > started)
+        continue;
+      const auto letter = deliveries_in(folder::dead, record.value).front();
+      const auto id = record.key.substr(record.key.rfind('/') + 1);
+      batch.add({{txns::unchanged(record.key, record.modified)},
+                 {txns::erase(record.key), txns::put(keys.key(folder::inbox, *receiver, id),
+                                                     durable::write_record(durable::delivery{
+                                                       letter.reminder, 0, 0, letter.message}))},
+                 {}});
+    }
+    if (batch.empty())
+      continue;
+    const auto written = api::write_and_wait(store, std::move(batch).take());
+    if (!written)
+      return written.error();
+    for (std::size_t block = 1; block < written->blocks.size(); ++block)
+      retried += written->blocks[block].succeeded ? 1 : 0;
+  }
+}
+
+result<std::uint64_t> discard_dead_letters(client store, const std::string& set,
+                                           const std::string& key) {
+  const auto range = durable_range(durable::set_keys{set}, durable::folder::dead, key);
+  const auto erased = store.erase(erase_request{{range.from, range.to}});
+  return erased ? result<std::uint64_t>{erased->count} : erased.error();
+}
+
+} // namespace quorate

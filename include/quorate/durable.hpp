@@ -1,0 +1,142 @@
+// Durable entities: virtual actors whose state is kept in the cluster's store. One handler call is
+// one atomic, fenced transaction, and its reply is sent when that transaction is durable.
+//
+//   quorate::durable_behavior<counter> behavior;
+//   behavior.on<add>([](auto& self, const add& x) { return self.state().value += x.amount; });
+//   auto counters = quorate::durable_entities::join(client, "counters", behavior);
+//   auto value = counters->request("visits", add{1}, {"request-17"});
+//
+// examples/ledger is a complete service, and docs/durable.md states the guarantees.
+#pragma once
+
+#include <quorate/client.hpp>
+#include <quorate/durable/behavior.hpp>
+#include <quorate/export.hpp>
+#include <quorate/result.hpp>
+#include <quorate/shards.hpp>
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <type_traits>
+#include <utility>
+
+namespace quorate {
+
+/// Options of `durable_entities::join`.
+struct durable_options {
+  /// The options of the underlying shard set, whose hash is always `shard_hash::mixed`.
+  shards_options shards{};
+  /// An entity that has been idle for this long is passivated: it leaves the process's cache.
+  std::chrono::milliseconds idle_timeout = std::chrono::minutes{2};
+  /// The memory for idle entities. Beyond it, the least recently used entity is passivated.
+  std::size_t cache_bytes_max = std::size_t{256} << 20;
+  /// Handlers pause while uncommitted writes occupy this much memory. Requests fail with
+  /// `overloaded` while unanswered requests occupy as much.
+  std::size_t staged_bytes_max = std::size_t{64} << 20;
+  /// How long the reply to a request with an idempotency key is stored; at least one second.
+  std::chrono::milliseconds idempotency_retention = std::chrono::minutes{10};
+  /// A reminder, or a message from an entity, is dead-lettered after this many failed attempts.
+  std::uint32_t attempts_max = 10;
+  /// The delay after the first failed attempt. It doubles up to `longest_backoff`.
+  std::chrono::milliseconds first_backoff = std::chrono::seconds{1};
+  std::chrono::milliseconds longest_backoff = std::chrono::minutes{10};
+  /// Receives failed reminders and messages, exceptions, stuck handlers, unreadable state and
+  /// refused writes. `key` is empty if no single entity is concerned. May block. Without this
+  /// callback, at most one problem per second is written to standard error.
+  std::function<void(const std::string& key, const error& reason)> on_problem{};
+};
+
+/// Options of `durable_entities::request`.
+struct request_options {
+  /// All requests to one entity with this key take effect once, and get the same reply or handler
+  /// error. Such a request is retried automatically until its timeout. Empty: at-most-once.
+  std::string idempotency_key{};
+  std::chrono::milliseconds timeout{}; ///< Zero: the client's request timeout.
+};
+
+/// A set of durable entities. All processes that join under the same name share the keys, and each
+/// process runs the handlers for its shards.
+///
+/// Thread safety: all methods may be called from any thread, except the destructor and moves.
+class QUORATE_EXPORT durable_entities {
+public:
+  /// Joins the set `name` as a host, which needs a process with a node. Errors: those of
+  /// `shards::join`; `invalid_argument`, also if a type's fields differ from those that the set has
+  /// recorded for its name and version.
+  template <class State>
+  static result<durable_entities> join(const client& store, const std::string& name,
+                                       const durable_behavior<State>& behavior,
+                                       const durable_options& options = {}) {
+    return join_program(store, name, behavior.to_program(), options);
+  }
+  /// Joins only to send requests, which also works with a remote client. `shard_count` must be that
+  /// of the hosts. Errors: those of `shards::join`.
+  static result<durable_entities> connect(const client& store, const std::string& name,
+                                          std::uint32_t shard_count = shards_options{}.count);
+
+  class QUORATE_LOCAL state;
+  explicit durable_entities(std::shared_ptr<state> implementation);
+  durable_entities(durable_entities&&) noexcept;
+  durable_entities& operator=(durable_entities&&) noexcept;
+  /// Completes the accepted requests, hands off the shards, and waits for running handlers.
+  ~durable_entities();
+
+  /// Sends a request to the entity `key`, and blocks until its changes are durable.
+  ///
+  /// Errors: the handler's own; `handler_failed` if it threw; `malformed` if the owner can't read
+  /// the message or the state; `memory_full`; those of `shards::call`. After `outcome_unknown` the
+  /// request may have taken effect, after any other error this attempt has not.
+  template <class Message>
+  result<reply_to<Message>> request(const std::string& key, const Message& message,
+                                    const request_options& options = {}) const {
+    return read_reply<reply_to<Message>>(
+      send_and_wait(key, detail::write_message(message), options));
+  }
+  /// Calls `done` with the reply instead of blocking. `done` must not block; in a CAF actor, pass
+  /// `await_in` or `then_in`.
+  template <class Message>
+  void request(const std::string& key, const Message& message, const request_options& options,
+               client::callback<reply_to<Message>> done) const {
+    send(key, detail::write_message(message), options,
+         [callback = std::move(done)](const result<std::string>& reply) {
+           if (callback)
+             callback(read_reply<reply_to<Message>>(reply));
+         });
+  }
+
+  /// Returns the underlying shard set, for queries about ownership.
+  const quorate::shards& processes() const noexcept;
+
+private:
+  static result<durable_entities> join_program(const client& store, const std::string& name,
+                                               detail::durable_program program,
+                                               const durable_options& options);
+  void send(std::string key, result<std::string> message, const request_options& options,
+            client::callback<std::string> done) const;
+  result<std::string> send_and_wait(std::string key, result<std::string> message,
+                                    const request_options& options) const;
+
+  template <class Reply>
+  static result<Reply> read_reply(const result<std::string>& bytes) {
+    if (!bytes)
+      return bytes.error();
+    if constexpr (std::is_void_v<Reply>) {
+      return {};
+    } else {
+      Reply reply{};
+      if (!fields::read_tagged(*bytes, reply))
+        return make_error(
+          errc::outcome_unknown,
+          "The request was handled, but its reply has another type or version. A new reply type needs a new version of the message.");
+      return reply;
+    }
+  }
+
+  std::shared_ptr<state> state_;
+};
+
+} // namespace quorate

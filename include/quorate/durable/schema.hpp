@@ -1,0 +1,149 @@
+// Declares the stored form of a durable entity's state, messages and replies.
+//
+//   struct deposit {
+//     std::int64_t amount = 0;
+//     QUORATE_SCHEMA("deposit", 1, amount)
+//   };
+//
+// quorate/entities/fields.hpp lists the supported field types.
+#pragma once
+
+#include <quorate/entities/fields.hpp>
+#include <quorate/result.hpp>
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <type_traits>
+#include <utility>
+#include <variant>
+
+/// `QUORATE_SCHEMA(name, version, fields...)` goes into the public part of a struct. The name and
+/// the version are stored with each value. Any change of the fields, except a rename, needs a new
+/// version. Members that aren't listed aren't stored.
+#define QUORATE_SCHEMA(name, ...)                                                                  \
+  static constexpr ::quorate::fields::schema quorate_schema() {                                    \
+    return {name, QUORATE_SCHEMA_VERSION(__VA_ARGS__, 0), #__VA_ARGS__};                           \
+  }                                                                                                \
+  auto quorate_fields() {                                                                          \
+    return ::quorate::fields::tie_fields(__VA_ARGS__);                                             \
+  }
+#define QUORATE_SCHEMA_VERSION(version, ...) version
+
+namespace quorate::fields {
+
+/// The maximum encoded size of a durable entity's state, of a message, and of a reply.
+inline constexpr std::size_t durable_bytes_max = std::size_t{1} << 20;
+
+/// The arguments of `QUORATE_SCHEMA`.
+struct schema {
+  std::string_view name{};
+  std::uint32_t version = 0;
+  std::string_view arguments{}; ///< The source text of the version and the fields.
+};
+
+template <class... Fields>
+std::tuple<Fields&...> tie_fields(std::uint32_t /*version*/, Fields&... members) {
+  return {members...};
+}
+
+// -- layouts (docs/storage_format.md) -------------------------------------------------------------
+
+/// Describes the encoding of `T`. `Outer` are the enclosing structs, which detect recursive types.
+template <class T, class... Outer>
+std::string layout_of();
+
+template <class Tuple, class... Outer, std::size_t... Index>
+std::string member_layouts(std::string_view arguments, std::index_sequence<Index...>) {
+  std::string out = "(";
+  [[maybe_unused]] const auto add = [&](const std::string& layout) {
+    out += out.size() > 1 ? "," : "";
+    if (const auto start = arguments.find_first_not_of(", ", arguments.find(','));
+        start != arguments.npos) {
+      arguments.remove_prefix(start);
+      out.append(arguments.substr(0, arguments.find_first_of(", :("))) += ':';
+    }
+    out += layout;
+  };
+  (add(layout_of<std::decay_t<std::tuple_element_t<Index, Tuple>>, Outer...>()), ...);
+  return out + ')';
+}
+
+template <class... Outer, class... Ts>
+std::string alternative_layouts(const std::variant<Ts...>*) {
+  return member_layouts<std::tuple<Ts...>, Outer...>({}, std::index_sequence_for<Ts...>{});
+}
+
+template <class T, class... Outer>
+std::string layout_of() {
+  if constexpr (has_schema<T>::value && !(std::is_same_v<T, Outer> || ...)) {
+    using members = decltype(std::declval<T&>().quorate_fields());
+    return 'S'
+           + member_layouts<members, T, Outer...>(
+             T::quorate_schema().arguments, std::make_index_sequence<std::tuple_size_v<members>>{});
+  } else if constexpr (std::is_enum_v<T>) {
+    return layout_of<std::underlying_type_t<T>>();
+  } else if constexpr (std::is_integral_v<T> && sizeof(T) == 1) {
+    return std::is_same_v<T, bool> ? "b" : std::is_same_v<T, signed char> ? "c" : "y";
+  } else if constexpr (std::is_integral_v<T>) {
+    return std::is_signed_v<T> ? "i" : "u";
+  } else if constexpr (std::is_floating_point_v<T>) {
+    return std::is_same_v<T, float> ? "f" : "d";
+  } else if constexpr (std::is_same_v<T, std::string>) {
+    return "s";
+  } else if constexpr (is_duration<T>::value || is_system_time<T>::value) {
+    return layout_of<typename T::rep>();
+  } else if constexpr (is_optional<T>::value || is_container<T>::value) {
+    return (is_optional<T>::value ? "O(" : "L(") + layout_of<typename T::value_type, Outer...>()
+           + ')';
+  } else if constexpr (is_variant<T>::value) {
+    return 'V' + alternative_layouts<Outer...>(static_cast<const T*>(nullptr));
+  } else if constexpr (is_tuple<T>::value) {
+    return 'T' + member_layouts<T, Outer...>({}, std::make_index_sequence<std::tuple_size_v<T>>{});
+  } else {
+    return "?";
+  }
+}
+
+// -- tagged values --------------------------------------------------------------------------------
+
+/// Returns the bytes that precede each value of `T`: its name and version. A type without a schema,
+/// which only a reply may be, has an empty name.
+template <class T>
+std::string tag_of() {
+  std::string name;
+  std::uint64_t version = 0;
+  if constexpr (has_schema<T>::value) {
+    static_assert(!T::quorate_schema().name.empty() && T::quorate_schema().name.size() <= 255,
+                  "quorate: a schema's name must have 1 to 255 bytes.");
+    name = T::quorate_schema().name;
+    version = T::quorate_schema().version;
+  }
+  std::string out;
+  writer f{out, durable_bytes_max};
+  f.text(name);
+  f.number(version);
+  return out;
+}
+
+/// Encodes a value after its tag. Errors: `value_too_large`.
+template <class T>
+result<std::string> write_tagged(const T& value) {
+  auto out = tag_of<T>();
+  if (!fields::write(value, out, durable_bytes_max))
+    return make_error(
+      errc::value_too_large,
+      "A durable entity's state, message or reply is limited to 1 MiB and 64 levels of nesting.");
+  return out;
+}
+
+/// Returns false unless `in` is what `write_tagged` produces for a `T`.
+template <class T>
+bool read_tagged(std::string_view in, T& value) {
+  const auto tag = tag_of<T>();
+  return in.substr(0, tag.size()) == tag && fields::read(in.substr(tag.size()), value);
+}
+
+} // namespace quorate::fields

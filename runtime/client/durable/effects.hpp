@@ -1,0 +1,42 @@
+// The output of `durable::engine`, which its host performs.
+#pragma once
+
+#include "messages/watch.hpp"
+#include "runtime/client/sharding/request.hpp"
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::durable {
+
+/// Identifies a request to an entity. Chosen by the host.
+using call_id = strong<struct durable_call_tag, std::uint64_t>;
+/// Identifies a request to the store.
+using request_id = strong<struct durable_request_tag, std::uint64_t>;
+
+using sharding::store_response;
+
+/// The current time on both clocks.
+struct instant {
+  std::uint64_t steady_ms = 0;
+  std::uint64_t wall_ms = 0; ///< Unix time.
+};
+
+/// A failure that an operator should see.
+struct problem {
+  std::string key; ///< Empty if the failure concerns no single entity.
+  error reason;
+};
+
+struct effects {
+  std::vector<std::pair<request_id, sharding::request>> requests;
+  std::vector<kv::watch_begin> opened_watches; ///< To be opened before any watch is closed.
+  std::vector<kv::watch_id> closed_watches;
+  /// An encoded `reply_record`, or an error that didn't come from a handler.
+  std::vector<std::pair<call_id, result<shared_bytes>>> replies;
+  std::vector<problem> problems;
+};
+
+} // namespace quorate::durable

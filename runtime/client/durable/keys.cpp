@@ -1,0 +1,75 @@
+#include "runtime/client/durable/keys.hpp"
+
+#include "runtime/base/shard_of.hpp"
+#include "runtime/kv/internal_keys.hpp"
+#include "runtime/kv/key_names.hpp"
+#include "runtime/kv/key_ranges.hpp"
+
+namespace quorate::durable {
+
+namespace {
+
+constexpr std::size_t position_digits = 8;
+
+std::string fixed_hex(std::uint64_t number, std::size_t digits) {
+  std::string out(digits, '0');
+  for (; digits > 0; number >>= 4)
+    out[--digits] = "0123456789abcdef"[number & 15];
+  return out;
+}
+
+bool has_position(folder kind) {
+  return kind == folder::reminders || kind == folder::inbox;
+}
+
+} // namespace
+
+set_keys::set_keys(std::string_view set)
+  : prefix_(std::string{kv::entity_keys} + kv::escaped(set) + '/'),
+    markers_(std::string{kv::commit_marker_keys} + kv::escaped(set) + '/') {
+  // nop
+}
+
+std::string set_keys::prefix(folder kind) const {
+  constexpr const char* names[]{"state/", "reminders/", "inbox/", "dead/", "reply/", "layout/"};
+  return prefix_ + names[static_cast<std::size_t>(kind)];
+}
+
+std::string set_keys::key(folder kind, std::string_view entity) const {
+  auto out = prefix(kind);
+  if (has_position(kind))
+    out += fixed_hex(sharding::position_of(entity), position_digits) + '/';
+  out += kv::escaped(entity);
+  return out;
+}
+
+std::string set_keys::key(folder kind, std::string_view entity, std::string_view id) const {
+  return key(kind, entity) + '/' + kv::escaped(id);
+}
+
+std::string set_keys::layout(std::string_view type, std::uint64_t version) const {
+  return key(folder::layout, type, std::to_string(version));
+}
+
+kv::key_range set_keys::shard_range(folder kind, std::uint32_t shard, std::uint32_t count) const {
+  const auto first_key = [&](std::uint64_t number) {
+    return prefix(kind) + fixed_hex(((number << 32) + count - 1) / count, position_digits);
+  };
+  return {first_key(shard),
+          shard + 1 < count ? first_key(shard + 1) : kv::prefix_range(prefix(kind)).to};
+}
+
+std::optional<std::string> set_keys::entity_of(folder kind, std::string_view store_key) const {
+  const auto start = prefix(kind).size() + (has_position(kind) ? position_digits + 1 : 0);
+  if (store_key.size() <= start)
+    return std::nullopt;
+  store_key = store_key.substr(0, store_key.find('/', start));
+  auto entity = kv::unescaped(store_key.substr(start));
+  return entity && key(kind, *entity) == store_key ? entity : std::nullopt;
+}
+
+std::string message_id(revision clock, std::uint64_t writer, std::uint64_t sequence) {
+  return fixed_hex(clock.value, 16) + fixed_hex(writer, 16) + fixed_hex(sequence, 16);
+}
+
+} // namespace quorate::durable

@@ -1,0 +1,54 @@
+// The store keys of a set of durable entities. records.hpp has the values, and
+// docs/storage_format.md describes both.
+//
+// Thread safety: immutable values, and functions without shared state.
+#pragma once
+
+#include "messages/txn.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace quorate::durable {
+
+/// Keys in `reminders` and `inbox` start with the entity's hash position. So each shard is one key
+/// range, and no key depends on the shard count.
+enum class folder : std::uint8_t { state, reminders, inbox, dead, reply, layout };
+
+class set_keys {
+public:
+  explicit set_keys(std::string_view set);
+
+  const std::string& prefix() const noexcept {
+    return prefix_;
+  }
+  std::string prefix(folder kind) const;
+  /// Returns the key of an entity's state or reminders.
+  std::string key(folder kind, std::string_view entity) const;
+  /// Returns the key of one of an entity's messages, dead letters or replies. With an empty `id`,
+  /// returns the prefix of all those keys.
+  std::string key(folder kind, std::string_view entity, std::string_view id) const;
+  std::string layout(std::string_view type, std::uint64_t version) const;
+  /// Returns the part of `reminders` or `inbox` that belongs to one of `count` shards.
+  kv::key_range shard_range(folder kind, std::uint32_t shard, std::uint32_t count) const;
+  /// Returns the entity that a key in that folder belongs to, or nothing for a foreign key.
+  std::optional<std::string> entity_of(folder kind, std::string_view store_key) const;
+
+  const std::string& markers_prefix() const noexcept {
+    return markers_;
+  }
+  std::string commit_marker(std::uint32_t shard) const {
+    return markers_ + std::to_string(shard);
+  }
+
+private:
+  std::string prefix_;
+  std::string markers_;
+};
+
+/// Returns a unique id for a message. Ids sort by `clock`, and then by one writer's `sequence`.
+std::string message_id(revision clock, std::uint64_t writer, std::uint64_t sequence);
+
+} // namespace quorate::durable

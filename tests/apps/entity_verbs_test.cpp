@@ -1,0 +1,74 @@
+// Tests the `entity` subcommands.
+#include "quorate/durable.hpp"
+#include "tests/apps/command_cluster.hpp"
+#include "tests/base/wait_until.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace quorate::app {
+
+namespace {
+
+using testing::HasSubstr;
+
+struct label_text {
+  std::string text;
+  QUORATE_SCHEMA("label", 3, text)
+};
+
+result<void> set_label(durable_entity<label_text>& self, const label_text& label) {
+  if (label.text == "poison")
+    return make_error(errc::precondition_failed, "no\npoison");
+  self.state() = label;
+  self.set_reminder("later", std::chrono::hours{1}, label_text{"expired"});
+  self.send(self.key(), label_text{"poison"});
+  return {};
+}
+
+TEST(entity_verbs, inspect_entities_and_resolve_dead_letters_without_a_host) {
+  command_cluster quorate{1};
+  const auto counts = [&] { return quorate.run({"entity", "ls", "--json"}).object()["sets"][0]; };
+  {
+    durable_options options;
+    options.attempts_max = 1;
+    options.on_problem = [](const std::string&, const error&) {};
+    const auto labels = durable_entities::join(
+      quorate.nodes().client(), "a/b", durable_behavior<label_text>{}.on<label_text>(set_label),
+      options);
+    ASSERT_TRUE(labels);
+    ASSERT_TRUE(labels->request("ada", label_text{"\x1b[0m"}));
+    ASSERT_TRUE(labels->request("ada/\xff", label_text{"\xff"}));
+    ASSERT_TRUE(wait_until([&] { return counts()["dead_letters"] == 2; }));
+  }
+  EXPECT_THAT(quorate.run({"entity", "ls"}).out, HasSubstr("a/b  2         2               0"));
+  const auto limited = quorate.run({"entity", "ls", "a/b", "--limit", "1"});
+  EXPECT_EQ(limited.out, "ada label/3 {\"text\":\"\\u001b[0m\"}\n");
+  EXPECT_THAT(limited.err, HasSubstr("more"));
+  EXPECT_THAT(quorate.run({"entity", "ls", "a/b", "reminders"}).out, HasSubstr("named later, due"));
+  EXPECT_THAT(quorate.run({"entity", "show", "a/b", "ada"}).out, HasSubstr("no\\npoison"));
+  const auto items = quorate.run({"entity", "show", "a/b", "ada/\xff", "--json"}).object()["items"];
+  ASSERT_EQ(items.size(), 3U);
+  EXPECT_EQ(items[1]["fields"]["text"], "expired");
+
+  EXPECT_EQ(quorate.run({"entity", "show", "a/b", "typo"}).code, exit_refused);
+  EXPECT_EQ(quorate.run({"entity", "ls", "a/b", "typo"}).code, exit_usage);
+  EXPECT_EQ(quorate.run({"entity", "discard", "a/b", ""}).code, exit_usage);
+  EXPECT_EQ(quorate.run({"entity", "discard", "a/b", "ada"}).out, "1 dead letter discarded.\n");
+  EXPECT_EQ(quorate.run({"entity", "retry", "a/b", "--all", "--json"}).object()["count"], 1);
+  EXPECT_EQ(counts()["messages"], 1);
+  EXPECT_EQ(counts()["dead_letters"], 0);
+}
+
+TEST(entity_verbs, have_a_grant_for_their_data) {
+  command_cluster quorate{1};
+  ASSERT_EQ(quorate.run({"role", "add", "r"}).code, exit_ok);
+  ASSERT_EQ(quorate.run({"role", "grant", "r", "--entities", "accounts"}).code, exit_ok);
+  EXPECT_THAT(quorate.run({"role", "show", "r"}).out, HasSubstr("_quorate/1/entities/accounts/"));
+  ASSERT_EQ(quorate.run({"role", "revoke", "r", "--entities", "accounts"}).code, exit_ok);
+  EXPECT_THAT(quorate.run({"role", "show", "r"}).out, testing::Not(HasSubstr("accounts")));
+}
+
+} // namespace
+
+} // namespace quorate::app

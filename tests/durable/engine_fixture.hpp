@@ -1,0 +1,148 @@
+// A `durable::engine` on a real store, where the test decides when and how each write is executed.
+#pragma once
+
+#include "runtime/client/durable/engine.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/store.hpp"
+#include "runtime/kv/txn_builder.hpp"
+#include "runtime/kv/txn_rules.hpp"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorate::durable {
+
+/// The handler appends its message to the state, and replies with the state. `?` only reads.
+class durable_engine : public testing::Test {
+protected:
+  durable_engine() {
+    store.begin_history();
+    restart();
+  }
+
+  /// Replaces the engine by one that owns all shards, under new tokens.
+  void restart() {
+    subject.emplace(options, base::random{store.current().value});
+    subject->set_time(now);
+    write.reset();
+    watches.clear();
+    for (std::uint32_t shard = 0; shard < options.shard_count; ++shard)
+      subject->acquire(shard, change_owner(shard));
+    run();
+  }
+  revision change_owner(std::uint32_t shard) {
+    const auto key = sharding::shard_keys{options.set}.held(shard);
+    store.execute(kv::change{txns::in_one_block({{}, {txns::erase(key)}, {}})});
+    return put(key, "owner");
+  }
+  revision put(const std::string& key, const std::string& value) {
+    return store.execute(kv::change{txns::in_one_block({{}, {txns::put(key, value)}, {}})})
+      .at_revision;
+  }
+
+  call_id request(const std::string& key, const std::string& message,
+                  const std::string& idempotency_key = {}) {
+    const call_id call{++last_call};
+    subject->request(call, key, write_record(request_record{idempotency_key, message}),
+                     now.steady_ms + 10'000);
+    run();
+    return call;
+  }
+
+  /// Runs handlers and reads until only a write is left.
+  void run() {
+    for (bool is_busy = true; is_busy;) {
+      while (const auto next = subject->next_invocation()) {
+        handler_result out;
+        const std::string message{next->message.view()};
+        out.state = out.reply = std::string{next->state.view()} + (message == "?" ? "" : message);
+        if (actions.count(message) != 0)
+          actions[message](out);
+        subject->finished(next->activation, out);
+      }
+      const auto output = subject->take_effects();
+      for (const auto& [call, reply] : output.replies)
+        replies[call] = text_of(reply);
+      watches.insert(watches.end(), output.opened_watches.begin(), output.opened_watches.end());
+      for (const auto& [id, sent] : output.requests)
+        if (const auto* change = std::get_if<kv::change>(&sent.content))
+          write.emplace(id, *change);
+        else
+          subject->on_reply(id, read(std::get<kv::store_request>(sent.content)));
+      is_busy = !output.requests.empty() || subject->has_runnable();
+    }
+  }
+  kv::store_reply read(const kv::store_request& query) {
+    ++reads;
+    if (const auto* range = std::get_if<kv::range_request>(&query))
+      return kv::range_reply{store.range(range->query).value(), store.current()};
+    return kv::txn_read_reply{store.read(std::get<kv::txn_read_request>(query).transaction).value(),
+                              store.current()};
+  }
+
+  /// Executes a write and notifies the watches, without a reply to the writer.
+  kv::change_result execute(const kv::change& change) {
+    const auto* transaction = std::get_if<kv::txn>(&change);
+    EXPECT_TRUE(transaction == nullptr || kv::check_txn(*transaction));
+    const auto before = store.current();
+    auto out = store.execute(change);
+    for (const auto& watch : watches) {
+      const auto watched = store.range({watch.keys});
+      for (const auto& record : watched->records)
+        if (record.modified > before)
+          subject->on_watch(watch.id, kv::watch_batch{watch.id, {{false, record, {}}}});
+    }
+    return out;
+  }
+  void reply_to_write(store_response reply) {
+    subject->on_reply(std::exchange(write, std::nullopt).value().first, std::move(reply));
+    run();
+  }
+  void commit() {
+    reply_to_write(kv::store_reply{execute(write.value().second)});
+  }
+  /// Commits all writes, except that those which contain `refused` fail with `code`.
+  void settle(const std::string& refused = {}, errc code = errc::memory_full) {
+    while (write)
+      if (!refused.empty() && base::encode(write->second).find(refused) != std::string::npos)
+        reply_to_write(make_error(code));
+      else
+        commit();
+  }
+  void advance(std::uint64_t ms) {
+    subject->set_time(now = {now.steady_ms + ms, now.wall_ms + ms});
+    run();
+  }
+
+  std::string state_of(const std::string& key) const {
+    return std::string{store.get(keys.key(folder::state, key)).value.value_or("").view()};
+  }
+  std::size_t keys_in(folder kind) const {
+    return store.range({kv::prefix_range(keys.prefix(kind))})->records.size();
+  }
+  static std::string text_of(const result<shared_bytes>& reply) {
+    const auto record = reply ? read_record<reply_record>(reply->view()) : reply.error();
+    const auto code = record ? static_cast<errc>(record->code) : record.error().code;
+    return code == errc::none ? std::string{record->content.view()} : std::string{to_string(code)};
+  }
+
+  engine_options options{"set", 4};
+  const set_keys keys{"set"};
+  instant now{1'000, 1'000'000};
+  kv::store store;
+  std::optional<engine> subject;
+  /// What the handler does in addition, by message.
+  std::map<std::string, std::function<void(handler_result&)>> actions;
+  std::optional<std::pair<request_id, kv::change>> write;
+  std::vector<kv::watch_begin> watches;
+  std::map<call_id, std::string> replies; ///< The reply, or the name of the error.
+  std::uint64_t last_call = 0;
+  std::size_t reads = 0;
+};
+
+} // namespace quorate::durable

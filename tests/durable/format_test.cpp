@@ -1,0 +1,89 @@
+// The stored format of durable entities, which later releases have to read.
+#include "quorate/durable/schema.hpp"
+#include "runtime/base/shard_of.hpp"
+#include "runtime/client/durable/keys.hpp"
+#include "runtime/client/durable/layout.hpp"
+#include "runtime/client/durable/records.hpp"
+#include "runtime/kv/internal_keys.hpp"
+#include "runtime/kv/key_ranges.hpp"
+
+#include <gtest/gtest.h>
+
+#include <map>
+
+namespace quorate::durable {
+
+namespace {
+
+using namespace std::string_literals;
+
+struct no_fields {
+  QUORATE_SCHEMA("no_fields", 1)
+};
+
+struct all_kinds {
+  bool flag = true;
+  std::chrono::seconds time{-3};
+  std::map<std::string, double> prices{{"\"\xff", 1.5}};
+  std::optional<no_fields> nested = no_fields{};
+  std::variant<float, std::uint8_t> either = std::uint8_t{200};
+  QUORATE_SCHEMA("all", 2, flag, time, prices, nested, either)
+};
+
+struct tree_node {
+  std::vector<tree_node> children;
+  QUORATE_SCHEMA("tree", 1, children)
+};
+
+TEST(durable_format, has_stable_keys_and_records) {
+  const set_keys keys{"a/b"};
+  EXPECT_EQ(keys.key(folder::state, "x/y"), "_quorate/1/entities/a%2Fb/state/x%2Fy");
+  EXPECT_EQ(keys.key(folder::inbox, "ada", "7"), "_quorate/1/entities/a%2Fb/inbox/21a512b9/ada/7");
+  EXPECT_EQ(keys.commit_marker(12), "_quorate/1/commits/a%2Fb/12");
+  EXPECT_FALSE(kv::may_use_memory_reserve(keys.key(folder::state, "x")));
+  EXPECT_TRUE(kv::may_use_memory_reserve(keys.commit_marker(0)));
+  EXPECT_EQ(write_record(reminder_list{{"n", 5, 2, "m", "x"}}), "D\1\1n\5\2\1m\1x");
+  EXPECT_EQ(write_record(request_record{"k", "m"}), "D\1k\1m");
+  EXPECT_EQ(write_record(reply_record{7, 3, "r"}), "D\7\3\1r");
+  EXPECT_EQ(fields::write_tagged(tree_node{}).value(), "\4tree\1\0"s);
+}
+
+TEST(durable_format, puts_each_entity_into_the_range_of_its_shard) {
+  const set_keys keys{"set"};
+  for (const auto count : {1U, 3U, 64U, 4'095U})
+    for (int i = 0; i < 1'000; ++i) {
+      const auto entity = "%/\0"s + std::to_string(i);
+      const auto shard = sharding::shard_layout{count, shard_hash::mixed}.shard_of(entity);
+      const auto key = keys.key(folder::inbox, entity, "id");
+      ASSERT_TRUE(kv::in_range(keys.shard_range(folder::inbox, shard, count), key));
+      ASSERT_EQ(keys.entity_of(folder::inbox, key), entity);
+    }
+  EXPECT_FALSE(keys.entity_of(folder::inbox, keys.prefix(folder::inbox) + "00000000/misplaced/1"));
+}
+
+TEST(durable_layout, describes_values_as_json) {
+  const auto layout = fields::layout_of<all_kinds>();
+  EXPECT_EQ(layout, "S(flag:b,time:i,prices:L(T(s,d)),nested:O(S()),either:V(f,y))");
+  EXPECT_EQ(fields::layout_of<tree_node>(), "S(children:L(?))");
+  const auto bytes = fields::write_tagged(all_kinds{})->substr(fields::tag_of<all_kinds>().size());
+  EXPECT_EQ(
+    fields_as_json(layout, bytes),
+    "{\"flag\":true,\"time\":-3,\"prices\":[[\"\\u0022\\u00ff\",1.5]],\"nested\":{},\"either\":200}");
+  for (std::size_t size = 0; size < bytes.size(); ++size)
+    EXPECT_FALSE(fields_as_json(layout, bytes.substr(0, size)));
+  for (std::size_t size = 0; size < layout.size(); ++size)
+    EXPECT_FALSE(fields_as_json(layout.substr(0, size), bytes));
+  EXPECT_FALSE(fields_as_json(std::string(1'000'000, '('), bytes));
+  EXPECT_FALSE(fields_as_json("L(S())", "\xff\xff\xff\xff\x7f"));
+}
+
+TEST(durable_layout, allows_only_renames_within_a_version) {
+  EXPECT_TRUE(are_compatible_layouts("S(a:i,b:i)", "S(a:i,c:i)"));
+  EXPECT_FALSE(are_compatible_layouts("S(a:i,b:i)", "S(b:i,a:i)"));
+  EXPECT_FALSE(are_compatible_layouts("S(a:i)", "S(a:i,b:i)"));
+  EXPECT_FALSE(are_compatible_layouts("S(a:L(i))", "S(a:L(u))"));
+}
+
+} // namespace
+
+} // namespace quorate::durable
