@@ -205,6 +205,9 @@ bool visit(Inspector& f, T& object) {
     return visit_optional(f, value);
   } else if constexpr (is_variant<type>::value) {
     return visit_variant(f, value, std::make_index_sequence<std::variant_size_v<type>>{});
+  } else if constexpr (has_schema<type>::value) {
+    auto members = value.quorate_fields();
+    return visit(f, members);
   } else if constexpr (is_tuple<type>::value) {
     return visit_at_least_a_byte(
       f, [&] { return std::apply([&](auto&... each) { return (visit(f, each) && ...); }, value); });
