@@ -83,7 +83,7 @@ public:
                               {proof::invalid, user.substr(0, name_bytes_max), 0, false},
                               {}};
     handle.submit(
-      kv::store_request{auth::failed_login_report()}, [](const client_side::client_reply&) {},
+      kv::store_request{auth::make_failed_login_query()}, [](const client_side::client_reply&) {},
       timeout_ms);
   }
 

@@ -125,7 +125,7 @@ void report_import_warnings(const etcd::import_result& snapshot,
          + " keys refer to a lease that the snapshot doesn't contain. They are restored without a "
            "lease.");
   for (const auto& [name, user] : snapshot.state.auth_registry().users())
-    if (!user.hash.empty() && !password_hash::parse(user.hash))
+    if (!user.password_hash.empty() && !password_hash::parse(user.password_hash))
       warn("The user " + name
            + " needs a new password: its hash isn't bcrypt's with a cost of 4 to " + "15.");
   if (snapshot.state.auth_registry().enabled())

@@ -53,11 +53,11 @@ const std::string* required_session_owner(const registry& auth_state,
 }
 
 authorizer::authorizer(const registry& auth_state, const kv::leases& leases,
-                       const principal& caller, process_directory processes)
+                       const principal& caller, presence_auth_context processes)
   : registry_(auth_state),
     leases_(leases),
     caller_(caller),
-    processes_(std::move(processes)) {
+    presence_context_(std::move(processes)) {
   if (is_trusted(caller))
     return;
   if (!auth_state.enabled()) {
@@ -76,7 +76,7 @@ authorizer::authorizer(const registry& auth_state, const kv::leases& leases,
 
 // -- users and key ranges -------------------------------------------------------------------------
 
-result<void> authorizer::require_user() const {
+result<void> authorizer::require_authenticated_user() const {
   if (auth_error_ == errc::not_authorised)
     return make_error(auth_error_,
                       "Auth is enabled, and there is no user " + quoted_key(caller_.user) + '.');
@@ -85,7 +85,7 @@ result<void> authorizer::require_user() const {
 
 result<void> authorizer::require_root() const {
   if (user_ == nullptr)
-    return require_user();
+    return require_authenticated_user();
   return make_error(errc::not_authorised,
                     "The user " + quoted_key(caller_.user) + " doesn't have the role root.");
 }
@@ -94,7 +94,7 @@ result<void> authorizer::require_root() const {
 const kv::key_range* authorizer::find_permitted_range(mode access, std::string_view key) const {
   const kv::key_range* out = nullptr;
   for (const auto* user_role : user_->resolved_roles) {
-    const auto& writable = processes_.owners != nullptr && user_role->writable_if_confined
+    const auto& writable = presence_context_.owners != nullptr && user_role->writable_if_confined
                              ? *user_role->writable_if_confined
                              : user_role->writable;
     const auto& ranges = access == mode::read ? user_role->readable : writable;
@@ -114,9 +114,9 @@ const kv::key_range* authorizer::find_permitted_range(mode access, std::string_v
 
 /// Adjacent permissions may cover the range together. An unbounded range needs an unbounded
 /// permission.
-result<void> authorizer::check_range(mode access, const kv::key_range& range) const {
+result<void> authorizer::check_range_access(mode access, const kv::key_range& range) const {
   if (user_ == nullptr)
-    return require_user();
+    return require_authenticated_user();
   constexpr std::string_view first_key{"\0", 1};
   std::string_view next = range.from.empty() ? first_key : range.from;
   for (;;) {
@@ -133,22 +133,23 @@ result<void> authorizer::check_range(mode access, const kv::key_range& range) co
   }
 }
 
-result<void> authorizer::check_key(mode access, const std::string& name) const {
+result<void> authorizer::check_key_access(mode access, const std::string& name) const {
   if (user_ == nullptr)
-    return require_user();
-  return find_permitted_range(access, name) != nullptr ? result<void>{}
-                                                       : check_range(access, kv::single_key(name));
+    return require_authenticated_user();
+  return find_permitted_range(access, name) != nullptr
+           ? result<void>{}
+           : check_range_access(access, kv::single_key(name));
 }
 
 /// Skips all attached keys that one permission covers in a single step. The error names no key,
 /// because the user may not be allowed to see it.
-result<void> authorizer::check_lease_keys(mode access, lease_id lease) const {
+result<void> authorizer::check_lease_keys_access(mode access, lease_id lease) const {
   const auto* lease_state = user_ != nullptr ? leases_.find(lease) : nullptr;
   if (lease_state == nullptr)
-    return require_user();
+    return require_authenticated_user();
   for (auto next = lease_state->keys.begin(); next != lease_state->keys.end();) {
     const auto* found = find_permitted_range(access, **next);
-    if (found == nullptr && access == mode::write && owns_process(**next)) {
+    if (found == nullptr && access == mode::write && owns_presence_entry(**next)) {
       ++next;
       continue;
     }
@@ -159,30 +160,32 @@ result<void> authorizer::check_lease_keys(mode access, lease_id lease) const {
   return {};
 }
 
-bool authorizer::is_confined() const {
-  return user_ != nullptr && processes_.owners != nullptr
+bool authorizer::has_confined_role() const {
+  return user_ != nullptr && presence_context_.owners != nullptr
          && std::any_of(user_->resolved_roles.begin(), user_->resolved_roles.end(),
                         [](const role* x) { return x->writable_if_confined.has_value(); });
 }
 
-bool authorizer::owns_process(const std::string& key) const {
-  return is_confined() && processes_.owners->is_owner(*processes_.store, key, caller_.user);
+bool authorizer::owns_presence_entry(const std::string& key) const {
+  return has_confined_role()
+         && presence_context_.owners->is_owner(*presence_context_.store, key, caller_.user);
 }
 
 /// An entry without a lease would occupy its name permanently, so a lease is required. The names of
 /// nodes and of other users are reserved, even while their processes are down.
-bool authorizer::may_put_process(const kv::put_step& put) const {
-  if (!kv::is_process_key(put.key) || !put.lease || !is_confined())
+bool authorizer::may_put_presence_entry(const kv::put_step& put) const {
+  if (!kv::is_process_key(put.key) || !put.lease || !has_confined_role())
     return false;
   // The process's `announced` key needs the same permission as its presence entry.
   const auto entry = put.key.substr(0, put.key.find('/', kv::process_keys.size()));
   if (entry != put.key && put.key.substr(entry.size()) != kv::announced_suffix)
     return false;
-  if (owns_process(entry))
+  if (owns_presence_entry(entry))
     return true;
   const auto name = kv::unescaped(std::string_view{entry}.substr(kv::process_keys.size()));
   return name && name->size() <= limits::name_bytes_max
-         && process_owners::is_vacant(*processes_.store, entry) && !processes_.is_node_name(*name)
+         && process_owners::is_entry_vacant(*presence_context_.store, entry)
+         && !presence_context_.is_node_name(*name)
          && (*name == caller_.user || registry_.find_user(*name) == nullptr);
 }
 
@@ -198,14 +201,14 @@ result<void> authorizer::check_command(const kv::command& command) const {
   if (const auto* auth_change = std::get_if<session_change>(&command.content))
     return check(auth_change->content);
   if (user_ == nullptr)
-    return require_user();
+    return require_authenticated_user();
   if (const auto* write = std::get_if<kv::session_write>(&command.content))
     return check(write->content);
   if (const auto* store_change = std::get_if<kv::session_change>(&command.content))
     return check(store_change->content);
   if (const auto* call = std::get_if<kv::session_procedure>(&command.content))
     return check(call->writes);
-  return std::holds_alternative<kv::open_session>(command.content) ? require_user()
+  return std::holds_alternative<kv::open_session>(command.content) ? require_authenticated_user()
                                                                    : require_root();
 }
 
@@ -213,8 +216,9 @@ result<void> authorizer::check_command(const kv::command& command) const {
 result<void> authorizer::check(const kv::write& write) const {
   return std::visit(
     [this](const auto& x) {
-      auto allowed = check_key(mode::write, x.key);
-      return allowed && x.pre.kind != kv::condition::none ? check_key(mode::read, x.key) : allowed;
+      auto allowed = check_key_access(mode::write, x.key);
+      return allowed && x.pre.kind != kv::condition::none ? check_key_access(mode::read, x.key)
+                                                          : allowed;
     },
     write);
 }
@@ -223,7 +227,7 @@ result<void> authorizer::check(const kv::write& write) const {
 result<void> authorizer::check(const kv::txn& transaction) const {
   for (const auto& block : transaction.blocks) {
     for (const auto& each : block.conditions)
-      if (auto allowed = check_range(mode::read, each.keys); !allowed)
+      if (auto allowed = check_range_access(mode::read, each.keys); !allowed)
         return allowed;
     for (const auto* branch : {&block.then, &block.otherwise})
       for (const auto& step : *branch)
@@ -235,26 +239,29 @@ result<void> authorizer::check(const kv::txn& transaction) const {
 
 result<void> authorizer::check(const kv::txn_step& step) const {
   if (const auto* put = std::get_if<kv::put_step>(&step)) {
-    auto allowed = may_put_process(*put) ? result<void>{} : check_key(mode::write, put->key);
+    auto allowed = may_put_presence_entry(*put) ? result<void>{}
+                                                : check_key_access(mode::write, put->key);
     if (allowed && put->previous)
-      allowed = check_key(mode::read, put->key);
-    return allowed && put->lease ? check_lease_keys(mode::write, put->lease) : allowed;
+      allowed = check_key_access(mode::read, put->key);
+    return allowed && put->lease ? check_lease_keys_access(mode::write, put->lease) : allowed;
   }
   if (const auto* erase = std::get_if<kv::erase_step>(&step)) {
-    const bool is_own_process = kv::is_one_key(erase->keys) && owns_process(erase->keys.from);
-    auto allowed = is_own_process ? result<void>{} : check_range(mode::write, erase->keys);
-    return allowed && erase->previous ? check_range(mode::read, erase->keys) : allowed;
+    const bool is_own_process = kv::is_one_key(erase->keys)
+                                && owns_presence_entry(erase->keys.from);
+    auto allowed = is_own_process ? result<void>{} : check_range_access(mode::write, erase->keys);
+    return allowed && erase->previous ? check_range_access(mode::read, erase->keys) : allowed;
   }
   const auto* range = std::get_if<kv::range_query>(&step);
-  return range != nullptr ? check_range(mode::read, range->keys) : result<void>{};
+  return range != nullptr ? check_range_access(mode::read, range->keys) : result<void>{};
 }
 
 result<void> authorizer::check(const kv::change& requested) const {
   if (const auto* transaction = std::get_if<kv::txn>(&requested))
     return check(*transaction);
   if (const auto* revocation = std::get_if<kv::lease_revocation>(&requested))
-    return check_lease_keys(mode::write, revocation->lease);
-  return std::holds_alternative<kv::lease_grant>(requested) ? require_user() : require_root();
+    return check_lease_keys_access(mode::write, revocation->lease);
+  return std::holds_alternative<kv::lease_grant>(requested) ? require_authenticated_user()
+                                                            : require_root();
 }
 
 /// Only nodes and operators may store tokens. While auth is disabled, a client certificate is not
@@ -274,23 +281,24 @@ result<void> authorizer::check_request(const kv::store_request& request) const {
   if (const auto* query = std::get_if<question>(&request))
     return check(*query);
   if (user_ == nullptr)
-    return require_user();
+    return require_authenticated_user();
   if (const auto* range = std::get_if<kv::range_request>(&request))
-    return check_range(mode::read, range->query.keys);
+    return check_range_access(mode::read, range->query.keys);
   if (const auto* read = std::get_if<kv::txn_read_request>(&request))
     return check(read->transaction);
   if (const auto* leases = std::get_if<kv::lease_request>(&request))
     return check(*leases);
   const bool needs_only_a_user = std::holds_alternative<kv::store_status_request>(request)
                                  || std::holds_alternative<kv::keep_alive_request>(request);
-  return needs_only_a_user ? require_user() : require_root();
+  return needs_only_a_user ? require_authenticated_user() : require_root();
 }
 
 result<void> authorizer::check(const kv::lease_request& request) const {
   if (request.lease)
-    return request.keys ? check_lease_keys(mode::read, request.lease) : require_user();
+    return request.keys ? check_lease_keys_access(mode::read, request.lease)
+                        : require_authenticated_user();
   for (const auto& each : leases_.by_id())
-    if (auto allowed = check_lease_keys(mode::read, each.first); !allowed)
+    if (auto allowed = check_lease_keys_access(mode::read, each.first); !allowed)
       return allowed;
   return {};
 }
@@ -306,7 +314,8 @@ result<void> authorizer::check(const question& query) const {
                                      : query.subject == topic::role
                                          && std::binary_search(user_->roles.begin(),
                                                                user_->roles.end(), query.name));
-  return is_about_caller || query.subject == topic::any_user ? require_user() : require_root();
+  return is_about_caller || query.subject == topic::any_user ? require_authenticated_user()
+                                                             : require_root();
 }
 
 } // namespace quorate::auth

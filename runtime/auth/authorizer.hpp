@@ -29,7 +29,7 @@
 namespace quorate::auth {
 
 /// The state needed to authorize a confined role, which may write only its user's presence entries.
-struct process_directory {
+struct presence_auth_context {
   const process_owners* owners = nullptr; ///< Null below feature level 5: no role is confined.
   const kv::store* store = nullptr;
   std::function<bool(const std::string& name)> is_node_name{};
@@ -40,14 +40,14 @@ class authorizer {
 public:
   /// The registry, the leases and the principal must outlive the authorizer.
   authorizer(const registry& auth_state, const kv::leases& leases, const principal& caller,
-             process_directory processes = {});
+             presence_auth_context processes = {});
 
-  result<void> require_user() const;
+  result<void> require_authenticated_user() const;
   result<void> require_root() const;
   /// Checks access to every key in the range. `access` must be `read` or `write`.
-  result<void> check_range(mode access, const kv::key_range& range) const;
-  result<void> check_key(mode access, const std::string& name) const;
-  result<void> check_lease_keys(mode access, lease_id lease) const;
+  result<void> check_range_access(mode access, const kv::key_range& range) const;
+  result<void> check_key_access(mode access, const std::string& name) const;
+  result<void> check_lease_keys_access(mode access, lease_id lease) const;
 
   result<void> check_command(const kv::command& command) const;
   /// Checks a read-only request. For a keep-alive it checks only the user; the caller must check
@@ -56,9 +56,9 @@ public:
 
 private:
   const kv::key_range* find_permitted_range(mode access, std::string_view key) const;
-  bool is_confined() const;
-  bool owns_process(const std::string& key) const;
-  bool may_put_process(const kv::put_step& put) const;
+  bool has_confined_role() const;
+  bool owns_presence_entry(const std::string& key) const;
+  bool may_put_presence_entry(const kv::put_step& put) const;
   error permission_denied(mode access, std::string_view target) const;
   result<void> check(const kv::write& write) const;
   result<void> check(const kv::txn& transaction) const;
@@ -71,7 +71,7 @@ private:
   const registry& registry_;
   const kv::leases& leases_;
   const principal& caller_;
-  process_directory processes_;
+  presence_auth_context presence_context_;
   errc auth_error_ = errc::none; ///< If set, every check fails with this error.
   const user* user_ = nullptr;   ///< Null without an auth error: access is unrestricted.
 };

@@ -8,14 +8,14 @@
 
 namespace quorate::auth {
 
-inline constexpr auto failed_login_name = "failed_login";
+inline constexpr auto failed_login_query_name = "failed_login";
 
-inline question failed_login_report() {
-  return {topic::any_user, failed_login_name, kv::consistency::local};
+inline question make_failed_login_query() {
+  return {topic::any_user, failed_login_query_name, kv::consistency::local};
 }
 
-inline bool reports_failed_login(const question& query) {
-  return query.subject == topic::any_user && query.name == failed_login_name;
+inline bool is_failed_login_query(const question& query) {
+  return query.subject == topic::any_user && query.name == failed_login_query_name;
 }
 
 } // namespace quorate::auth

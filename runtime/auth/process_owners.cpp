@@ -8,32 +8,32 @@
 
 namespace quorate::auth {
 
-bool process_owners::is_vacant(const kv::store& store, const std::string& key) {
+bool process_owners::is_entry_vacant(const kv::store& store, const std::string& key) {
   const auto* entry = store.find_content(key);
   return entry == nullptr || !entry->lease;
 }
 
-std::vector<std::string> process_owners::vacant_entries_put_by(const kv::store& store,
-                                                               const kv::txn& transaction) {
+std::vector<std::string> process_owners::find_entries_claimed_by_txn(const kv::store& store,
+                                                                     const kv::txn& transaction) {
   std::vector<std::string> out;
   for (const auto& block : transaction.blocks)
     for (const auto* branch : {&block.then, &block.otherwise})
       for (const auto& step : *branch)
         if (const auto* put = std::get_if<kv::put_step>(&step);
-            put != nullptr && kv::is_process_key(put->key) && is_vacant(store, put->key))
+            put != nullptr && kv::is_process_key(put->key) && is_entry_vacant(store, put->key))
           out.push_back(put->key);
   return out;
 }
 
-void process_owners::record(const kv::store& store, const std::string& key,
-                            const std::string& user) {
-  if (is_vacant(store, key))
+void process_owners::record_owner(const kv::store& store, const std::string& key,
+                                  const std::string& user) {
+  if (is_entry_vacant(store, key))
     return;
   // Depends on the replicated state alone, so all replicas remove the same owners.
   constexpr std::size_t cleanup_interval = 64;
   if (owners_.size() % cleanup_interval == cleanup_interval - 1)
-    remove_deleted(store);
-  set(key, {user, store.find_content(key)->created});
+    remove_owners_of_deleted_keys(store);
+  set_owner(key, {user, store.find_content(key)->created});
 }
 
 bool process_owners::is_owner(const kv::store& store, const std::string& key,
@@ -41,16 +41,16 @@ bool process_owners::is_owner(const kv::store& store, const std::string& key,
   const auto known = owners_.find(key);
   const auto* entry = store.find_content(key);
   return known != owners_.end() && entry != nullptr && known->second.user == user
-         && known->second.created == entry->created;
+         && known->second.create_revision == entry->created;
 }
 
-void process_owners::set(const std::string& key, owner entry) {
+void process_owners::set_owner(const std::string& key, owner entry) {
   const auto [it, is_new] = owners_.try_emplace(key);
   hash_sum_ += hash_of(key, entry) - (is_new ? 0 : hash_of(key, it->second));
   it->second = std::move(entry);
 }
 
-void process_owners::remove_deleted(const kv::store& store) {
+void process_owners::remove_owners_of_deleted_keys(const kv::store& store) {
   for (auto next = owners_.begin(); next != owners_.end();) {
     if (is_owner(store, next->first, next->second.user)) {
       ++next;
@@ -65,7 +65,7 @@ std::uint64_t process_owners::hash_of(const std::string& key, const owner& entry
   base::hasher out;
   out.add(key);
   out.add(entry.user);
-  out.add(entry.created.value);
+  out.add(entry.create_revision.value);
   return out.value();
 }
 
@@ -74,7 +74,7 @@ void process_owners::save(base::encoder& out) const {
   for (const auto& [key, entry] : owners_) {
     out.value(key);
     out.value(entry.user);
-    out.value(entry.created);
+    out.value(entry.create_revision);
   }
 }
 
@@ -86,11 +86,11 @@ bool process_owners::load(base::decoder& in) {
   for (std::uint64_t i = 0; i < count; ++i) {
     std::string key;
     owner entry;
-    if (!in.value(key) || !in.value(entry.user) || !in.value(entry.created))
+    if (!in.value(key) || !in.value(entry.user) || !in.value(entry.create_revision))
       return false;
     if (!kv::is_process_key(key) || (!empty() && key <= owners_.rbegin()->first))
       return in.fail("the owners of presence entries are not in the order of such keys");
-    set(key, std::move(entry));
+    set_owner(key, std::move(entry));
   }
   return !empty() || in.fail("an empty list of owners is not saved");
 }

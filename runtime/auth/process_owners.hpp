@@ -27,14 +27,14 @@ inline constexpr std::uint16_t process_owners_feature_level = 5;
 class process_owners {
 public:
   /// Whether no process holds the entry: the key is absent, or attached to no lease.
-  static bool is_vacant(const kv::store& store, const std::string& key);
+  static bool is_entry_vacant(const kv::store& store, const std::string& key);
   /// The vacant entries that a transaction may put. Call it before the transaction is applied.
-  static std::vector<std::string> vacant_entries_put_by(const kv::store& store,
-                                                        const kv::txn& transaction);
+  static std::vector<std::string> find_entries_claimed_by_txn(const kv::store& store,
+                                                              const kv::txn& transaction);
 
   /// Makes `user` the owner of `key`, if the transaction since `vacant_entries_put_by` has claimed
   /// the key.
-  void record(const kv::store& store, const std::string& key, const std::string& user);
+  void record_owner(const kv::store& store, const std::string& key, const std::string& user);
   bool is_owner(const kv::store& store, const std::string& key, const std::string& user) const;
 
   bool empty() const noexcept {
@@ -51,12 +51,12 @@ public:
 private:
   struct owner {
     std::string user;
-    revision created{};
+    revision create_revision{};
   };
 
   static std::uint64_t hash_of(const std::string& key, const owner& entry);
-  void set(const std::string& key, owner entry);
-  void remove_deleted(const kv::store& store);
+  void set_owner(const std::string& key, owner entry);
+  void remove_owners_of_deleted_keys(const kv::store& store);
 
   std::map<std::string, owner> owners_;
   std::uint64_t hash_sum_ = 0; ///< Sum of the entries' hashes, modulo 2^64.

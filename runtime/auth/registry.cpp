@@ -44,7 +44,7 @@ std::uint64_t hash_of_record(const std::string& bytes) {
 }
 
 template <class Map>
-std::vector<std::string> names_in(const Map& all) {
+std::vector<std::string> keys_of(const Map& all) {
   std::vector<std::string> out;
   out.reserve(all.size());
   for (const auto& each : all)
@@ -101,7 +101,7 @@ errc registry::set_enabled(bool on) {
   enabled_ = on;
   ++revision_;
   if (on)
-    enabled_at_ = revision_;
+    enabled_at_revision_ = revision_;
   else
     revoke_all_tokens();
   return errc::none;
@@ -117,7 +117,7 @@ errc registry::change_user(const change& request) {
   if (request.op != operation::remove_user)
     next = user{request.hash, revision_ + 1,
                 known != nullptr ? known->roles : std::vector<std::string>{}};
-  return replace(users_, request.user, std::move(next)) ? errc::none : errc::too_many_rights;
+  return replace_record(users_, request.user, std::move(next)) ? errc::none : errc::too_many_rights;
 }
 
 /// The role `root` can be granted even if it was never created.
@@ -139,8 +139,8 @@ errc registry::change_roles_of_user(const change& request) {
     next.roles.insert(position, request.role);
   }
   const bool fits = next.roles.size() <= limits::roles_per_user_max;
-  return fits && replace(users_, request.user, {std::move(next)}) ? errc::none
-                                                                  : errc::too_many_rights;
+  return fits && replace_record(users_, request.user, {std::move(next)}) ? errc::none
+                                                                         : errc::too_many_rights;
 }
 
 errc registry::add_or_remove_role(const change& request) {
@@ -148,13 +148,13 @@ errc registry::add_or_remove_role(const change& request) {
   if (request.op == operation::add_role) {
     if (is_known)
       return errc::role_exists;
-    return replace(roles_, request.role, {role{}}) ? errc::none : errc::too_many_rights;
+    return replace_record(roles_, request.role, {role{}}) ? errc::none : errc::too_many_rights;
   }
   if (enabled_ && request.role == root)
     return errc::root_needed;
   if (!is_known)
     return errc::unknown_role;
-  replace(roles_, request.role, {});
+  replace_record(roles_, request.role, {});
   for (const auto& [name, holder] : users_)
     if (has_role(holder, request.role))
       change_roles_of_user({operation::revoke_role, name, request.role, {}, {}, 0, 0});
@@ -177,7 +177,7 @@ errc registry::change_permissions(const change& request) {
   if (request.op == operation::grant_keys)
     grants.insert(position, request.permission);
   const bool fits = grants.size() <= limits::permissions_per_role_max;
-  return fits && replace(roles_, request.role, {make_role(std::move(grants))})
+  return fits && replace_record(roles_, request.role, {make_role(std::move(grants))})
            ? errc::none
            : errc::too_many_rights;
 }
@@ -203,15 +203,15 @@ role registry::make_role(std::vector<grant> permissions) {
 }
 
 template <class Record>
-bool registry::replace(std::map<std::string, Record>& records, const std::string& name,
-                       std::optional<Record> replacement) {
+bool registry::replace_record(std::map<std::string, Record>& records, const std::string& name,
+                              std::optional<Record> replacement) {
   const auto known = records.find(name);
   const auto before = known != records.end() ? encode_record(name, known->second) : std::string{};
   const auto after = replacement ? encode_record(name, *replacement) : std::string{};
-  if (bytes_ - before.size() + after.size() > limits::auth_bytes_max
+  if (encoded_bytes_ - before.size() + after.size() > limits::auth_bytes_max
       || (known == records.end() && records.size() >= limits::users_max))
     return false;
-  bytes_ = bytes_ - before.size() + after.size();
+  encoded_bytes_ = encoded_bytes_ - before.size() + after.size();
   hash_sum_ += hash_of_record(after) - hash_of_record(before);
   [[maybe_unused]] const bool is_added_or_removed = known == records.end() || !replacement;
   if (replacement)
@@ -237,10 +237,10 @@ void registry::resolve_roles(user& account) const {
       account.resolved_roles.push_back(found);
 }
 
-template bool registry::replace(std::map<std::string, user>&, const std::string&,
-                                std::optional<user>);
-template bool registry::replace(std::map<std::string, role>&, const std::string&,
-                                std::optional<role>);
+template bool registry::replace_record(std::map<std::string, user>&, const std::string&,
+                                       std::optional<user>);
+template bool registry::replace_record(std::map<std::string, role>&, const std::string&,
+                                       std::optional<role>);
 
 // -- tokens ---------------------------------------------------------------------------------------
 
@@ -280,7 +280,8 @@ void registry::revoke_all_tokens() {
 
 bool registry::is_login_valid(const std::string& name, std::uint64_t checked_at) const {
   const auto* known = find_user(name);
-  return known != nullptr && checked_at >= known->password_revision && checked_at >= enabled_at_;
+  return known != nullptr && checked_at >= known->password_revision
+         && checked_at >= enabled_at_revision_;
 }
 
 const user* registry::find_user(const std::string& name) const {
@@ -299,7 +300,7 @@ result<report> registry::evaluate(const question& query, std::uint64_t log_time_
   out.revision = revision_;
   const auto* named_user = find_user(query.name);
   if (query.subject == topic::users || query.subject == topic::roles) {
-    out.names = query.subject == topic::users ? names_in(users_) : names_in(roles_);
+    out.names = query.subject == topic::users ? keys_of(users_) : keys_of(roles_);
   } else if (query.subject == topic::user) {
     if (named_user == nullptr)
       return make_error(errc::unknown_user);
@@ -310,7 +311,7 @@ result<report> registry::evaluate(const question& query, std::uint64_t log_time_
       return make_error(errc::unknown_role);
     out.permissions = named_role->permissions;
   } else if (query.subject == topic::password && named_user != nullptr) {
-    out.hash = named_user->hash;
+    out.hash = named_user->password_hash;
   } else if (const auto found = tokens_.find(query.name);
              query.subject == topic::token && found != tokens_.end()) {
     const auto& [name, since, expires_ms] = found->second;
@@ -326,7 +327,7 @@ std::uint64_t registry::state_hash() const {
   base::hasher out;
   out.add(std::uint64_t{enabled_});
   out.add(revision_);
-  out.add(enabled_at_);
+  out.add(enabled_at_revision_);
   out.add(hash_sum_);
   return out.value();
 }

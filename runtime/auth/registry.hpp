@@ -35,7 +35,7 @@ struct role {
 };
 
 struct user {
-  std::string hash;                    ///< Password hash; empty if the user has no password.
+  std::string password_hash;           ///< Password hash; empty if the user has no password.
   std::uint64_t password_revision = 0; ///< The auth revision at which the password was set.
   std::vector<std::string> roles;      ///< Sorted by name.
   /// `roles` resolved to pointers, so that authorization needs no lookups by name.
@@ -45,7 +45,7 @@ struct user {
 
 struct token {
   std::string user;
-  std::uint64_t revision = 0;
+  std::uint64_t auth_revision = 0;
   std::uint64_t expires_ms = 0; ///< Expiry, in log time.
 };
 
@@ -108,28 +108,28 @@ private:
   /// Inserts, replaces or deletes the named record. Returns false, without a change, if that would
   /// exceed a limit.
   template <class Record>
-  bool replace(std::map<std::string, Record>& records, const std::string& name,
-               std::optional<Record> replacement);
+  bool replace_record(std::map<std::string, Record>& records, const std::string& name,
+                      std::optional<Record> replacement);
   void resolve_roles(user& account) const;
   void set_token(const std::string& hash, std::optional<token> replacement);
   static role make_role(std::vector<grant> permissions);
 
   bool enabled_ = false;
   std::uint64_t revision_ = 0;
-  std::uint64_t enabled_at_ = 0; ///< The auth revision at which auth was last enabled.
+  std::uint64_t enabled_at_revision_ = 0; ///< The auth revision at which auth was last enabled.
   std::map<std::string, user> users_;
   std::map<std::string, role> roles_;
   std::map<std::string, token> tokens_; ///< Keyed by token hash.
   std::set<std::pair<std::uint64_t, std::string>> tokens_by_expiry_;
-  std::size_t bytes_ = 0;      ///< Encoded size of all users and roles.
-  std::uint64_t hash_sum_ = 0; ///< Sum of the hashes of all records, modulo 2^64.
+  std::size_t encoded_bytes_ = 0; ///< Encoded size of all users and roles.
+  std::uint64_t hash_sum_ = 0;    ///< Sum of the hashes of all records, modulo 2^64.
 };
 
 // -- fields ---------------------------------------------------------------------------------------
 
 template <class Inspector>
 inspected<Inspector, user> inspect(Inspector& f, user& x) {
-  return f.object(x).fields(f.field("hash", x.hash), f.field("since", x.password_revision),
+  return f.object(x).fields(f.field("hash", x.password_hash), f.field("since", x.password_revision),
                             f.field("roles", x.roles));
 }
 
@@ -140,7 +140,7 @@ inspected<Inspector, role> inspect(Inspector& f, role& x) {
 
 template <class Inspector>
 inspected<Inspector, token> inspect(Inspector& f, token& x) {
-  return f.object(x).fields(f.field("user", x.user), f.field("revision", x.revision),
+  return f.object(x).fields(f.field("user", x.user), f.field("revision", x.auth_revision),
                             f.field("ends_ms", x.expires_ms));
 }
 

@@ -55,7 +55,7 @@ bool are_sorted_and_nonempty(const std::vector<grant>& grants) {
 void registry::save(base::encoder& out) const {
   out.value(enabled_);
   out.value(revision_);
-  out.value(enabled_at_);
+  out.value(enabled_at_revision_);
   save_records(out, roles_);
   save_records(out, users_);
   save_records(out, tokens_);
@@ -66,17 +66,17 @@ bool registry::load(base::decoder& in) {
   const auto take_user = [this](const std::string& name, user x) {
     return std::adjacent_find(x.roles.begin(), x.roles.end(), std::greater_equal<>{})
              == x.roles.end()
-           && replace(users_, name, {std::move(x)});
+           && replace_record(users_, name, {std::move(x)});
   };
   const auto take_role = [this](const std::string& name, role x) {
     return are_sorted_and_nonempty(x.permissions)
-           && replace(roles_, name, {make_role(std::move(x.permissions))});
+           && replace_record(roles_, name, {make_role(std::move(x.permissions))});
   };
   const auto take_token = [this](const std::string& hash, token x) {
     set_token(hash, std::move(x));
     return true;
   };
-  return in.value(enabled_) && in.value(revision_) && in.value(enabled_at_)
+  return in.value(enabled_) && in.value(revision_) && in.value(enabled_at_revision_)
          && (revision_ != 0 || in.fail("rights that were never changed aren't saved"))
          && load_records<role>(in, limits::users_max, take_role)
          && load_records<user>(in, limits::users_max, take_user)

@@ -199,7 +199,7 @@ outcome machine::apply_command(const raft::entry& next, std::size_t erase_batch_
     auto done = apply_change(next, std::move(*change), authorization, time_before_ms,
                              erase_batch_size);
     for (const auto& key : claimable)
-      process_owners_.record(store_, key, caller.user);
+      process_owners_.record_owner(store_, key, caller.user);
     return done;
   }
   if (auto* call = std::get_if<kv::session_procedure>(&command->content)) {
@@ -236,7 +236,7 @@ std::vector<std::string> machine::claimable_processes(const principal& caller,
   if (transaction == nullptr || caller.user.empty() || auth_registry_.revision() == 0
       || nodes_.feature_level() < auth::process_owners_feature_level)
     return {};
-  return auth::process_owners::vacant_entries_put_by(store_, *transaction);
+  return auth::process_owners::find_entries_claimed_by_txn(store_, *transaction);
 }
 
 auth::authorizer machine::authorizer_for(const principal& caller) const {

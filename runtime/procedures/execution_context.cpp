@@ -32,7 +32,7 @@ execution_context::execution_context(const kv::store& applied, const unapplied_w
 // -- reading --------------------------------------------------------------------------------------
 
 std::optional<shared_bytes> execution_context::get(const std::string& key) {
-  if (!require(authorizer_.check_key(auth::mode::read, key)))
+  if (!require(authorizer_.check_key_access(auth::mode::read, key)))
     return std::nullopt;
   if (const auto own = buffered_.find(key); own != buffered_.end()) {
     const auto& value = own->second.value;
@@ -53,7 +53,7 @@ std::vector<std::pair<std::string, shared_bytes>> execution_context::range(
     fail(limit_error(errc::invalid_argument, "asks a range for one key at least, and for",
                      limits::procedure_range_max, "keys"));
   std::vector<std::pair<std::string, shared_bytes>> out;
-  if (!require(authorizer_.check_range(auth::mode::read, keys))
+  if (!require(authorizer_.check_range_access(auth::mode::read, keys))
       || !count_operation(keys.from.size() + keys.to.size()))
     return out;
   auto from = keys.from;
@@ -75,7 +75,7 @@ std::vector<std::pair<std::string, shared_bytes>> execution_context::range(
 }
 
 bool execution_context::holds(const kv::comparison& condition) {
-  if (!require(authorizer_.check_range(auth::mode::read, condition.keys))
+  if (!require(authorizer_.check_range_access(auth::mode::read, condition.keys))
       || !count_operation(condition.keys.from.size() + condition.keys.to.size()))
     return false;
   depend_on(condition.keys);
@@ -136,7 +136,8 @@ void execution_context::put(std::string key, shared_bytes value, lease_id lease)
   if (auto fits = kv::check_value(value.view()); !fits)
     return fail(fits.error());
   if (!lease
-      || (require(authorizer_.check_lease_keys(auth::mode::write, lease)) && can_attach_to(lease)))
+      || (require(authorizer_.check_lease_keys_access(auth::mode::write, lease))
+          && can_attach_to(lease)))
     write(std::move(key), {std::move(value), lease});
 }
 
@@ -159,7 +160,7 @@ bool execution_context::can_attach_to(lease_id lease) {
 void execution_context::write(std::string key, buffered_write update) {
   if (auto fits = kv::check_key(key); !fits)
     return fail(fits.error());
-  if (!require(authorizer_.check_key(auth::mode::write, key)) || !count_operation(0))
+  if (!require(authorizer_.check_key_access(auth::mode::write, key)) || !count_operation(0))
     return;
   const auto [it, is_new] = buffered_.try_emplace(std::move(key));
   write_bytes_ += bytes_of(it->first, update);

@@ -73,14 +73,15 @@ public:
       require_lease(mode::read, lease_id{2});
       return authorize(kv::lease_request{}, ann);
     case 7: // The checks used for a watch and for a keep-alive.
-      return rng_.chance(50) ? state.authorizer_for(ann)
-                                 .check_range(mode::read, require_range(mode::read, range()))
-                                 .error()
-                                 .code
-                             : state.authorizer_for(ann)
-                                 .check_lease_keys(mode::write, require_lease(mode::write, id))
-                                 .error()
-                                 .code;
+      return rng_.chance(50)
+               ? state.authorizer_for(ann)
+                   .check_range_access(mode::read, require_range(mode::read, range()))
+                   .error()
+                   .code
+               : state.authorizer_for(ann)
+                   .check_lease_keys_access(mode::write, require_lease(mode::write, id))
+                   .error()
+                   .code;
     default:
       permitted = false;
       return rng_.chance(50) ? execute(kv::compaction{revision{1}}, ann)

@@ -136,8 +136,8 @@ TEST_F(the_authorizer, entries_and_snapshots_match_the_golden_formats) {
   const auto read = machine::machine::load(base::from_hexadecimal(golden_image), state.applied());
   ASSERT_TRUE(read) << to_string(read.error());
   EXPECT_EQ(read->state_hash(), state.state_hash());
-  EXPECT_TRUE(read->authorizer_for(ann).check_key(mode::read, "shop/a"));
-  EXPECT_FALSE(read->authorizer_for(ann).check_key(mode::read, "box"));
+  EXPECT_TRUE(read->authorizer_for(ann).check_key_access(mode::read, "shop/a"));
+  EXPECT_FALSE(read->authorizer_for(ann).check_key_access(mode::read, "box"));
 }
 
 } // namespace

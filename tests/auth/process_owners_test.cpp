@@ -23,10 +23,10 @@ protected:
   }
   void run(const std::string& user, const kv::txn_step& step) {
     const kv::txn transaction{{{{}, {step}, {}}}};
-    const auto vacant = process_owners::vacant_entries_put_by(store, transaction);
+    const auto vacant = process_owners::find_entries_claimed_by_txn(store, transaction);
     ASSERT_EQ(store.execute(kv::change{transaction}).outcome, errc::none);
     for (const auto& key : vacant)
-      owners.record(store, key, user);
+      owners.record_owner(store, key, user);
   }
   void put(const std::string& user, int process) {
     run(user, kv::put_step{key_of(process), {}, lease, false, false, false});

@@ -188,14 +188,14 @@ TEST(an_etcd_snapshot, round_trips_users_roles_and_permissions) {
   etcd.add({"root", "", {"root"}});
   const auto back = imported_from(export_to_etcd(etcd.import()->state)).value();
   const principal app{proof::certificate, "app", 0};
-  EXPECT_TRUE(back.state.authorizer_for(app).check_key(mode::read, "a"));
-  EXPECT_TRUE(back.state.authorizer_for(app).check_key(mode::write, "a"));
-  EXPECT_TRUE(back.state.authorizer_for(app).check_range(mode::read, {"y", ""}));
-  EXPECT_FALSE(back.state.authorizer_for(app).check_key(mode::write, "y"));
-  EXPECT_FALSE(back.state.authorizer_for(app).check_key(mode::read, "b"));
-  EXPECT_EQ(back.state.auth_registry().find_user("app")->hash, "hash");
+  EXPECT_TRUE(back.state.authorizer_for(app).check_key_access(mode::read, "a"));
+  EXPECT_TRUE(back.state.authorizer_for(app).check_key_access(mode::write, "a"));
+  EXPECT_TRUE(back.state.authorizer_for(app).check_range_access(mode::read, {"y", ""}));
+  EXPECT_FALSE(back.state.authorizer_for(app).check_key_access(mode::write, "y"));
+  EXPECT_FALSE(back.state.authorizer_for(app).check_key_access(mode::read, "b"));
+  EXPECT_EQ(back.state.auth_registry().find_user("app")->password_hash, "hash");
   const principal of_old_token{proof::jwt, "app", 500};
-  EXPECT_EQ(back.state.authorizer_for(of_old_token).require_user().error().code,
+  EXPECT_EQ(back.state.authorizer_for(of_old_token).require_authenticated_user().error().code,
             errc::outdated_token);
 }
 

@@ -55,7 +55,7 @@ bolt::buckets buckets_of(const machine::snapshot_view& from, log_index applied,
   out[names::auth] = [&from](const auto& put) { put_auth(from.auth_registry, put); };
   out[names::users] = [&from](const auto& put) {
     for (const auto& [name, x] : from.auth_registry.users())
-      put(name, encode_record(user{name, x.hash, x.roles}));
+      put(name, encode_record(user{name, x.password_hash, x.roles}));
   };
   out[names::roles] = [&from](const auto& put) {
     for (const auto& [name, x] : from.auth_registry.roles())

@@ -96,7 +96,7 @@ request_class class_of(const kv::request& request) {
 
 request_class class_of(const kv::store_request& request) {
   if (const auto* query = std::get_if<auth::question>(&request)) {
-    if (auth::reports_failed_login(*query))
+    if (auth::is_failed_login_query(*query))
       return request_class::login;
     const bool is_admission = query->subject == auth::topic::any_user
                               || query->subject == auth::topic::root;

@@ -25,7 +25,7 @@ void lease_service::keep_alive(request_token token, std::vector<lease_id> leases
   const auto authorizer = node_.state().authorizer_for(caller);
   pending_keep_alive request{token, std::move(leases), {}};
   for (const auto id : request.leases) {
-    if (const auto allowed = authorizer.check_lease_keys(auth::mode::write, id); !allowed) {
+    if (const auto allowed = authorizer.check_lease_keys_access(auth::mode::write, id); !allowed) {
       request.denied.push_back(id);
       if (request.denied.size() == request.leases.size())
         return node_.refuse(token, allowed.error());

@@ -61,7 +61,7 @@ void procedure_service::schedule(procedures::waiting_call call) {
   const bool has_started = call.start == procedures::start_record::committed;
   if (!has_started && !state.sessions().would_execute(call.request.session, call.request.sequence))
     return propose(std::move(call), {}, procedures::failure_of(make_error(errc::session_expired)));
-  if (const auto allowed = state.authorizer_for(call.caller).require_user(); !allowed)
+  if (const auto allowed = state.authorizer_for(call.caller).require_authenticated_user(); !allowed)
     return refuse(call, allowed.error());
   if (!catalog_.has(name)) {
     auto output = procedures::failure_of(unknown_procedure_error(name));

@@ -13,7 +13,7 @@ namespace {
 result<void> authorize_queue(const auth::authorizer& authorizer, auth::mode mode,
                              const queues::queue_keys& keys) {
   for (const auto& folder : keys.folders())
-    if (auto allowed = authorizer.check_range(mode, folder); !allowed)
+    if (auto allowed = authorizer.check_range_access(mode, folder); !allowed)
       return allowed;
   return {};
 }
@@ -23,7 +23,7 @@ result<void> authorize_poll(const auth::authorizer& authorizer, const kv::poll_r
   for (const auto mode : {auth::mode::read, auth::mode::write})
     if (auto allowed = authorize_queue(authorizer, mode, keys); !allowed)
       return allowed;
-  return authorizer.check_lease_keys(auth::mode::write, request.lease);
+  return authorizer.check_lease_keys_access(auth::mode::write, request.lease);
 }
 
 void add_queue_counters(std::vector<counter>& counters, const kv::queue_summary& queue) {
@@ -74,7 +74,7 @@ void queue_service::submit(request_token token, kv::store_request&& request,
       return node_.refuse(token, allowed.error());
     return dispatcher_->poll(token, std::move(*poll), dispatcher_view());
   }
-  if (const auto allowed = authorizer.require_user(); !allowed)
+  if (const auto allowed = authorizer.require_authenticated_user(); !allowed)
     return node_.refuse(token, allowed.error());
   auto page = dispatcher_->list(
     std::get<kv::queue_list_request>(request).from, dispatcher_view(),

@@ -47,7 +47,7 @@ void read_service::serve(const client_read& read) {
 kv::reply read_service::get(const std::string& key, const principal& caller) const {
   const auto& state = node_.state();
   if (!is_trusted(caller))
-    if (const auto allowed = state.authorizer_for(caller).check_key(auth::mode::read, key);
+    if (const auto allowed = state.authorizer_for(caller).check_key_access(auth::mode::read, key);
         !allowed)
       return allowed.error();
   return state.store().get(key);
