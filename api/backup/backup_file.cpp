@@ -41,15 +41,15 @@ contents contents_of(const file_header& from) {
   out.format = from.is_etcd_snapshot ? file_format::etcd : file_format::quorate;
   // etcd keeps the time of an imported snapshot in its later ones, so that time is a lower bound.
   out.made_ms = from.is_etcd_snapshot ? 0 : from.created_ms;
-  out.cluster_name = from.is_etcd_snapshot ? "" : from.facts.cluster_name;
-  out.cluster = from.facts.cluster;
-  out.feature_level = from.facts.feature_level;
-  out.store = from.facts.store_revision;
-  out.readable = from.facts.first_readable;
-  out.keys = from.facts.keys;
-  out.bytes = from.facts.bytes;
-  out.history_events = from.facts.history_events;
-  out.leases = from.facts.leases;
+  out.cluster_name = from.is_etcd_snapshot ? "" : from.source_metadata.cluster_name;
+  out.cluster = from.source_metadata.cluster;
+  out.feature_level = from.source_metadata.feature_level;
+  out.store = from.source_metadata.store_revision;
+  out.readable = from.source_metadata.first_readable;
+  out.keys = from.source_metadata.keys;
+  out.bytes = from.source_metadata.bytes;
+  out.history_events = from.source_metadata.history_events;
+  out.leases = from.source_metadata.leases;
   out.data_bytes = from.image_bytes;
   return out;
 }
@@ -77,7 +77,7 @@ result<file_header> read_backup(const std::string& file,
       return make_error(errc::malformed, file
                                            + " is a snapshot of etcd, which can't be read from a "
                                            + "pipe: write it to a file first.");
-    const auto taken = reader.add(next);
+    const auto taken = reader.parse_bytes(next);
     if (head_only && reader.header())
       return *reader.header(); // Errors after the header don't matter.
     if (!taken)

@@ -81,7 +81,7 @@ private:
 };
 
 /// Computes the database's SHA-256, and verifies it against the file's trailer if `has_sum`.
-result<std::string> verify_checksum(const bolt::source& from, std::uint64_t database_bytes,
+result<std::string> verify_checksum(const bolt::byte_source& from, std::uint64_t database_bytes,
                                     bool has_sum) {
   constexpr std::uint64_t piece_bytes = std::uint64_t{1} << 20;
   sha256 sum;
@@ -105,16 +105,17 @@ result<std::string> verify_checksum(const bolt::source& from, std::uint64_t data
 
 file_header make_header(const machine::machine& state, std::string_view sum,
                         std::uint64_t file_bytes) {
-  const auto part = [sum](std::size_t i) { return *etcd::read_number(sum.substr(8 * i, 8)); };
+  const auto part = [sum](std::size_t i) { return *etcd::decode_big_endian(sum.substr(8 * i, 8)); };
   file_header out;
   out.is_etcd_snapshot = true;
   out.image_bytes = file_bytes;
-  out.facts = state.snapshot_metadata();
-  out.facts.cluster_name = node_options{}.cluster_name;
-  out.facts.cluster = fingerprint{part(0), part(1)};
-  out.facts.state_hash = part(2);
-  out.facts.feature_level = state.auth_registry().revision() != 0 ? auth::feature_level
-                                                                  : machine::store_feature_level;
+  out.source_metadata = state.snapshot_metadata();
+  out.source_metadata.cluster_name = node_options{}.cluster_name;
+  out.source_metadata.cluster = fingerprint{part(0), part(1)};
+  out.source_metadata.state_hash = part(2);
+  out.source_metadata.feature_level = state.auth_registry().revision() != 0
+                                        ? auth::feature_level
+                                        : machine::store_feature_level;
   return out;
 }
 
@@ -138,7 +139,7 @@ result<etcd_snapshot> read_checked(const snapshot_file& file, std::uint64_t file
   const bool has_sum = file_bytes % sector_bytes == sha256::bytes;
   const auto database_bytes = file_bytes - (has_sum ? sha256::bytes : 0);
   std::uint64_t done = 0;
-  const bolt::source from = [&](std::uint64_t offset, std::size_t count, std::string& to) {
+  const bolt::byte_source from = [&](std::uint64_t offset, std::size_t count, std::string& to) {
     done += count;
     if (options.progress)
       options.progress(std::min(done, 2 * file_bytes), 2 * file_bytes);
@@ -167,7 +168,7 @@ result<etcd_snapshot> read_checked(const snapshot_file& file, std::uint64_t file
   if (options.warning)
     report_import_warnings(*found, options.warning);
   auto header = make_header(found->state, *sum, file_bytes);
-  header.created_ms = found->saved_ms;
+  header.created_ms = found->saved_at_ms;
   return etcd_snapshot{std::move(header), std::move(found->state)};
 }
 
@@ -196,9 +197,10 @@ result<std::uint64_t> write_etcd_snapshot(std::string_view image, const file_hea
   const auto outline = machine::view_snapshot(image);
   if (!outline)
     return outline.error();
-  const auto buckets = etcd::buckets_of(*outline, header.facts.applied, header.created_ms);
-  const auto layout = bolt::measure(buckets);
-  const auto total_bytes = layout.bytes() + sha256::bytes;
+  const auto buckets = etcd::buckets_of(*outline, header.source_metadata.applied,
+                                        header.created_ms);
+  const auto layout = bolt::compute_layout(buckets);
+  const auto total_bytes = layout.file_bytes() + sha256::bytes;
   std::uint64_t done = 0;
   sha256 sum;
   const auto emit = [&](std::string_view bytes) {

@@ -81,25 +81,25 @@ result<outcome> check_already_restored(const loaded_file& from, const std::strin
   out.what = contents_of(from.header);
   out.cluster = disk.identity->cluster;
   out.cluster_name = earlier->cluster_name;
-  out.has_begun = earlier->has_writes;
+  out.has_begun = earlier->has_writes_since_restore;
   return out;
 }
 
-first_node first_node_of(const restore_options& options, const file_header& from,
-                         const storage::recovered& disk) {
+first_node_options first_node_of(const restore_options& options, const file_header& from,
+                                 const storage::recovered& disk) {
   const auto random_id = [] { return api::draw_seed() | 1; };
-  first_node out;
+  first_node_options out;
   out.name = options.name;
   out.address = options.address;
   out.cluster_name = options.cluster_name;
   out.storage = disk.identity ? disk.identity->storage : storage_id{random_id(), random_id()};
-  out.boots = disk.identity ? disk.identity->boots + 1 : 1;
+  out.boot_count = disk.identity ? disk.identity->boots + 1 : 1;
   out.cluster = new_cluster_fingerprint(from, random_id());
-  out.nonce = random_id();
+  out.boot_nonce = random_id();
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   out.now_ms = static_cast<std::uint64_t>(
     std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
-  out.no_later_writes = options.nothing_followed;
+  out.no_writes_since_backup = options.nothing_followed;
   out.initial_node_count = options.initial_node_count;
   return out;
 }
@@ -142,9 +142,9 @@ result<outcome> restore(const std::string& file, const std::string& directory,
   out.changed = true;
   out.what = contents_of(from->header);
   out.cluster = first.cluster;
-  out.cluster_name = requested.cluster_name.empty() ? from->header.facts.cluster_name
+  out.cluster_name = requested.cluster_name.empty() ? from->header.source_metadata.cluster_name
                                                     : requested.cluster_name;
-  out.store = first_revision(from->header, first);
+  out.store = revision_after_restore(from->header, first);
   return out;
 }
 

@@ -79,7 +79,7 @@ public:
         std::this_thread::sleep_for(pause);
         continue;
       }
-      if (!first->metadata || first->content.empty() || first->content.size() > part_bytes_max)
+      if (!first->metadata || first->content.empty() || first->content.size() > file_part_bytes_max)
         return unexpected_reply();
       bytes_ = first->image_bytes;
       part_bytes_ = first->content.size();
@@ -185,7 +185,7 @@ result<contents> save_for_etcd(std::optional<image_reader>& from, result<kv::ima
   file_header header;
   header.is_etcd_snapshot = true;
   header.created_ms = now_ms();
-  header.facts = *part->metadata;
+  header.source_metadata = *part->metadata;
   image_assembler image;
   for (; part && !part->content.empty(); part = from->next())
     image.add(*part);
@@ -211,11 +211,11 @@ result<contents> save_once(const client& from, const sink& output, const save_op
   file_header header;
   header.created_ms = now_ms();
   header.image_bytes = part->image_bytes;
-  header.facts = *part->metadata;
+  header.source_metadata = *part->metadata;
   part_writer out;
-  auto written = output(out.begin(header));
+  auto written = output(out.encode_header(header));
   for (std::uint64_t done = 0; written && !part->content.empty();) {
-    written = output(out.part(part->content.view()));
+    written = output(out.encode_part(part->content.view()));
     done += part->content.size();
     if (options.progress)
       options.progress(done, header.image_bytes);
@@ -224,7 +224,7 @@ result<contents> save_once(const client& from, const sink& output, const save_op
       return part.error();
   }
   if (written)
-    written = output(out.end());
+    written = output(out.encode_end_marker());
   return written ? result<contents>{contents_of(header)} : written.error();
 }
 

@@ -15,17 +15,17 @@ namespace {
 /// text-mode transfer.
 constexpr std::string_view signature_prefix = "quorate backup ";
 constexpr std::string_view signature_line = "quorate backup 1\n";
-constexpr std::size_t number_bytes_max = 5; ///< Digits of a format number, plus newline.
+constexpr std::size_t version_text_bytes_max = 5; ///< Digits of a format number, plus newline.
 
-constexpr std::size_t length_bytes = 4;
+constexpr std::size_t length_field_bytes = 4;
 constexpr std::size_t checksum_bytes = 8;
 
-void append_fixed(std::string& to, std::uint64_t x, std::size_t bytes) {
+void append_little_endian(std::string& to, std::uint64_t x, std::size_t bytes) {
   for (std::size_t i = 0; i < bytes; ++i)
     to += static_cast<char>(x >> (8 * i));
 }
 
-std::uint64_t decode_fixed(std::string_view from) {
+std::uint64_t decode_little_endian(std::string_view from) {
   std::uint64_t out = 0;
   for (std::size_t i = from.size(); i > 0; --i)
     out = out << 8 | static_cast<unsigned char>(from[i - 1]);
@@ -45,7 +45,7 @@ std::uint64_t signature_checksum() {
 
 struct compression_format {
   std::string_view magic;
-  std::string_view decompressor;
+  std::string_view decompress_command;
 };
 constexpr std::array<compression_format, 4> compression_formats{{{"\x1F\x8B", "gunzip"},
                                                                  {"\x28\xB5\x2F\xFD", "unzstd"},
@@ -55,11 +55,12 @@ constexpr std::array<compression_format, 4> compression_formats{{{"\x1F\x8B", "g
                                                                  {"BZh", "bunzip2"}}};
 
 /// Returns an error that names the file's actual type, if its first bytes identify it.
-error not_a_backup(std::string_view prefix) {
+error not_a_backup_error(std::string_view prefix) {
   for (const auto& each : compression_formats)
     if (prefix.substr(0, each.magic.size()) == each.magic)
-      return make_error(errc::malformed, "The file is compressed: " + std::string{each.decompressor}
-                                           + " decompresses it.");
+      return make_error(errc::malformed,
+                        "The file is compressed: " + std::string{each.decompress_command}
+                          + " decompresses it.");
   const auto digits = std::min(prefix.size(), signature_line.size() - 1);
   if (digits == signature_line.size() - 1
       && prefix.substr(0, digits) == signature_line.substr(0, digits)
@@ -75,27 +76,27 @@ error not_a_backup(std::string_view prefix) {
 
 // -- writing --------------------------------------------------------------------------------------
 
-std::string part_writer::begin(const file_header& x) {
+std::string part_writer::encode_header(const file_header& x) {
   checksum_ = signature_checksum();
   return std::string{signature_line} + frame_with_checksum(base::encode(x));
 }
 
-std::string part_writer::part(std::string_view image) {
-  QUORATE_CHECK(!image.empty() && image.size() <= part_bytes_max, "bytes", image.size());
+std::string part_writer::encode_part(std::string_view image) {
+  QUORATE_CHECK(!image.empty() && image.size() <= file_part_bytes_max, "bytes", image.size());
   return frame_with_checksum(image);
 }
 
-std::string part_writer::end() {
+std::string part_writer::encode_end_marker() {
   return frame_with_checksum({});
 }
 
 std::string part_writer::frame_with_checksum(std::string_view content) {
   checksum_ = chained_checksum(content, checksum_);
   std::string out;
-  out.reserve(length_bytes + content.size() + checksum_bytes);
-  append_fixed(out, content.size(), length_bytes);
+  out.reserve(length_field_bytes + content.size() + checksum_bytes);
+  append_little_endian(out, content.size(), length_field_bytes);
   out += content;
-  append_fixed(out, checksum_, checksum_bytes);
+  append_little_endian(out, checksum_, checksum_bytes);
   return out;
 }
 
@@ -111,20 +112,20 @@ error part_reader::corruption_error(const std::string& problem) const {
   return make_error(errc::malformed, "Byte " + std::to_string(offset_) + ": " + problem);
 }
 
-result<void> part_reader::add(std::string_view bytes) {
-  buffer_.erase(0, std::exchange(consumed_, 0));
+result<void> part_reader::parse_bytes(std::string_view bytes) {
+  buffer_.erase(0, std::exchange(consumed_bytes_, 0));
   buffer_ += bytes;
-  if (state_ == parse_state::line)
+  if (state_ == parse_state::expect_signature)
     if (auto line = parse_signature(); !line)
       return line;
-  while (state_ == parse_state::parts) {
+  while (state_ == parse_state::expect_parts) {
     const auto parsed = parse_part();
     if (!parsed)
       return parsed.error();
     if (!*parsed)
       return {};
   }
-  if (state_ == parse_state::done && consumed_ < buffer_.size())
+  if (state_ == parse_state::done && consumed_bytes_ < buffer_.size())
     return corruption_error("the backup ends here, but the file has trailing bytes.");
   return {};
 }
@@ -134,8 +135,8 @@ result<void> part_reader::parse_signature() {
   if (std::string_view{buffer_}.substr(0, known) == signature_line.substr(0, known)) {
     if (known < signature_line.size())
       return {};
-    state_ = parse_state::parts;
-    consumed_ = known;
+    state_ = parse_state::expect_parts;
+    consumed_bytes_ = known;
     offset_ = known;
     return {};
   }
@@ -144,39 +145,40 @@ result<void> part_reader::parse_signature() {
     std::min(buffer_.size(), signature_prefix.size()),
     end == std::string::npos ? end : end - std::min(end, signature_prefix.size()));
   if (buffer_.compare(0, signature_prefix.size(), signature_prefix) == 0 && !number.empty()
-      && number.size() < number_bytes_max
+      && number.size() < version_text_bytes_max
       && number.find_first_not_of("0123456789") == std::string_view::npos)
     return make_error(errc::storage_format_newer, "The backup has format " + std::string{number}
                                                     + ", and this build knows format 1.");
-  return not_a_backup(buffer_);
+  return not_a_backup_error(buffer_);
 }
 
 /// Parses one part. Returns false if more input is needed.
 result<bool> part_reader::parse_part() {
-  const auto left = std::string_view{buffer_}.substr(consumed_);
-  if (left.size() < length_bytes)
+  const auto left = std::string_view{buffer_}.substr(consumed_bytes_);
+  if (left.size() < length_field_bytes)
     return false;
-  const auto size = static_cast<std::size_t>(decode_fixed(left.substr(0, length_bytes)));
-  if (size > part_bytes_max)
+  const auto size = static_cast<std::size_t>(
+    decode_little_endian(left.substr(0, length_field_bytes)));
+  if (size > file_part_bytes_max)
     return corruption_error("the file was modified: no part is " + std::to_string(size)
                             + " bytes long.");
-  const auto part_bytes = length_bytes + size + checksum_bytes;
+  const auto part_bytes = length_field_bytes + size + checksum_bytes;
   if (left.size() < part_bytes)
     return false;
-  const auto content = left.substr(length_bytes, size);
+  const auto content = left.substr(length_field_bytes, size);
   const auto sum = chained_checksum(content, checksum_);
-  if (sum != decode_fixed(left.substr(length_bytes + size, checksum_bytes)))
+  if (sum != decode_little_endian(left.substr(length_field_bytes + size, checksum_bytes)))
     return corruption_error("the " + std::to_string(part_bytes)
                             + " bytes from this offset fail their checksum.");
   checksum_ = sum;
-  if (auto parsed = handle_content(content); !parsed)
+  if (auto parsed = handle_part_content(content); !parsed)
     return parsed.error();
-  consumed_ += part_bytes;
+  consumed_bytes_ += part_bytes;
   offset_ += part_bytes;
   return true;
 }
 
-result<void> part_reader::handle_content(std::string_view content) {
+result<void> part_reader::handle_part_content(std::string_view content) {
   if (!header_) {
     auto found = base::decode<file_header>(content);
     if (!found)
@@ -204,7 +206,7 @@ result<void> part_reader::handle_content(std::string_view content) {
 result<void> part_reader::finish() const {
   if (state_ == parse_state::done)
     return {};
-  const auto size = offset_ + buffer_.size() - consumed_;
+  const auto size = offset_ + buffer_.size() - consumed_bytes_;
   if (size == 0)
     return make_error(errc::malformed, "The file is empty.");
   return make_error(errc::malformed,

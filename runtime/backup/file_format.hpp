@@ -30,19 +30,19 @@ struct file_header {
   std::uint16_t format = 1;
   std::uint64_t created_ms = 0; ///< Unix time, by the writer's clock.
   std::uint64_t image_bytes = 0;
-  kv::image_metadata facts;
+  kv::image_metadata source_metadata;
   bool is_etcd_snapshot = false; ///< The source is an etcd snapshot. Not serialized.
 };
 
 /// A longer part indicates a corrupt file.
-inline constexpr std::size_t part_bytes_max = std::size_t{16} << 20;
+inline constexpr std::size_t file_part_bytes_max = std::size_t{16} << 20;
 
 class part_writer {
 public:
-  std::string begin(const file_header& x);
+  std::string encode_header(const file_header& x);
   /// Encodes the next 1 to `part_bytes_max` bytes of the snapshot image.
-  std::string part(std::string_view image);
-  std::string end();
+  std::string encode_part(std::string_view image);
+  std::string encode_end_marker();
 
 private:
   std::string frame_with_checksum(std::string_view content);
@@ -58,7 +58,7 @@ public:
   explicit part_reader(std::function<void(std::string_view)> image);
 
   /// Parses the next bytes of the file, which may be split anywhere.
-  result<void> add(std::string_view bytes);
+  result<void> parse_bytes(std::string_view bytes);
   /// Call at the end of the file. Fails if the backup is incomplete.
   result<void> finish() const;
 
@@ -72,18 +72,18 @@ public:
   }
 
 private:
-  enum class parse_state : std::uint8_t { line, parts, done };
+  enum class parse_state : std::uint8_t { expect_signature, expect_parts, done };
 
   result<void> parse_signature();
   result<bool> parse_part();
-  result<void> handle_content(std::string_view content);
+  result<void> handle_part_content(std::string_view content);
   error corruption_error(const std::string& problem) const;
 
   std::function<void(std::string_view)> on_image_bytes_;
-  parse_state state_ = parse_state::line;
-  std::string buffer_;       ///< Holds input until a line or part is complete.
-  std::size_t consumed_ = 0; ///< Bytes of `buffer_` already parsed.
-  std::uint64_t offset_ = 0; ///< File offset of the next byte to parse.
+  parse_state state_ = parse_state::expect_signature;
+  std::string buffer_;             ///< Holds input until a line or part is complete.
+  std::size_t consumed_bytes_ = 0; ///< Bytes of `buffer_` already parsed.
+  std::uint64_t offset_ = 0;       ///< File offset of the next byte to parse.
   std::uint64_t checksum_ = 0;
   std::uint64_t image_bytes_ = 0;
   std::optional<file_header> header_;
@@ -94,7 +94,8 @@ private:
 template <class Inspector>
 inspected<Inspector, file_header> inspect(Inspector& f, file_header& x) {
   return f.object(x).fields(f.field("format", x.format), f.field("made_ms", x.created_ms),
-                            f.field("image_bytes", x.image_bytes), f.field("facts", x.facts));
+                            f.field("image_bytes", x.image_bytes),
+                            f.field("facts", x.source_metadata));
 }
 
 } // namespace quorate::backup

@@ -23,7 +23,7 @@ constexpr std::uint64_t writes_per_ms_max = 1'000;
 /// The jump for a snapshot that doesn't record when it was saved. It grows with the date, so that a
 /// later restore starts above an earlier one. Until 2028 it grows at the rate of release 0.3.0, and
 /// then at a tenth of that, which keeps revisions within the 14 digits of Lua's cjson until 2039.
-std::uint64_t undated_jump(std::uint64_t now_ms) noexcept {
+std::uint64_t undated_revision_jump(std::uint64_t now_ms) noexcept {
   constexpr std::uint64_t start_of_2026_ms = 1'767'225'600'000;
   constexpr std::uint64_t start_of_2028_ms = 1'830'297'600'000;
   const auto fast_ms = std::clamp(now_ms, start_of_2026_ms, start_of_2028_ms) - start_of_2026_ms;
@@ -34,19 +34,21 @@ std::uint64_t undated_jump(std::uint64_t now_ms) noexcept {
 /// Returns a hash that identifies the backup.
 std::uint64_t hash_of(const file_header& header) {
   base::hasher sum;
-  for (const auto x : {header.facts.cluster.high, header.facts.cluster.low,
-                       header.facts.applied.value, header.facts.state_hash, header.created_ms})
+  for (const auto x :
+       {header.source_metadata.cluster.high, header.source_metadata.cluster.low,
+        header.source_metadata.applied.value, header.source_metadata.state_hash, header.created_ms})
     sum.add(x);
   return sum.value();
 }
 
-result<machine::machine> load_state(const file_header& header, std::string_view image) {
-  if (header.facts.feature_level > membership::this_build.feature_level)
-    return make_error(errc::feature_level_too_low, "the backup is from a cluster at feature level "
-                                                     + std::to_string(header.facts.feature_level)
-                                                     + ": use a newer build.");
-  auto out = machine::machine::load(image, {header.facts.applied, term{1}});
-  if (out && out->state_hash() != header.facts.state_hash)
+result<machine::machine> load_state_machine(const file_header& header, std::string_view image) {
+  if (header.source_metadata.feature_level > membership::this_build.feature_level)
+    return make_error(errc::feature_level_too_low,
+                      "the backup is from a cluster at feature level "
+                        + std::to_string(header.source_metadata.feature_level)
+                        + ": use a newer build.");
+  auto out = machine::machine::load(image, {header.source_metadata.applied, term{1}});
+  if (out && out->state_hash() != header.source_metadata.state_hash)
     return make_error(errc::malformed,
                       "the backup's content doesn't match the state of the node that produced it.");
   return out;
@@ -54,15 +56,16 @@ result<machine::machine> load_state(const file_header& header, std::string_view 
 
 result<membership::nodes_config> make_nodes_config(const file_header& header,
                                                    const machine::machine& state,
-                                                   const first_node& node) {
-  const auto& name = node.cluster_name.empty() ? header.facts.cluster_name : node.cluster_name;
+                                                   const first_node_options& node) {
+  const auto& name = node.cluster_name.empty() ? header.source_metadata.cluster_name
+                                               : node.cluster_name;
   if (node.name.empty() || node.name.size() > limits::name_bytes_max)
     return make_error(errc::invalid_argument, "a node name must have 1 to 255 bytes.");
   // The feature level rises again when the node starts, unless an option pins it.
   auto versions = membership::this_build;
-  versions.feature_level = header.facts.feature_level;
+  versions.feature_level = header.source_metadata.feature_level;
   const membership::initial_member founder{node.name, node.address, node.storage,
-                                           boot_number{node.boots, node.nonce},
+                                           boot_number{node.boot_count, node.boot_nonce},
                                            membership::reported_versions(versions)};
   auto policy = state.nodes().policy();
   if (policy.target_members < node.initial_node_count)
@@ -78,26 +81,28 @@ result<membership::nodes_config> make_nodes_config(const file_header& header,
   auto& transition = table.history.back();
   transition.log_time_ms = table.log_time_ms;
   transition.op = base::restore_op_id(hash_of(header));
-  const auto source = header.is_etcd_snapshot ? "a snapshot of etcd"
-                                              : "a backup of cluster " + header.facts.cluster_name
-                                                  + " (" + to_string(header.facts.cluster) + ')';
+  const auto source = header.is_etcd_snapshot
+                        ? "a snapshot of etcd"
+                        : "a backup of cluster " + header.source_metadata.cluster_name + " ("
+                            + to_string(header.source_metadata.cluster) + ')';
   transition.why = "restored from " + source + " at revision "
-                   + std::to_string(header.facts.store_revision.value);
+                   + std::to_string(header.source_metadata.store_revision.value);
   return membership::nodes_config::load(table);
 }
 
 } // namespace
 
-std::uint64_t revision_jump(const file_header& header, std::uint64_t now_ms) noexcept {
+std::uint64_t restore_revision_jump(const file_header& header, std::uint64_t now_ms) noexcept {
   if (header.is_etcd_snapshot && header.created_ms == 0)
-    return machine::revisions_skipped + undated_jump(now_ms);
+    return machine::revisions_skipped + undated_revision_jump(now_ms);
   const auto age_ms = now_ms - std::min(now_ms, header.created_ms);
   return machine::revisions_skipped + age_ms * writes_per_ms_max;
 }
 
-revision first_revision(const file_header& header, const first_node& node) noexcept {
-  const auto jump = node.no_later_writes ? 0 : revision_jump(header, node.now_ms);
-  return revision{header.facts.store_revision.value + jump};
+revision revision_after_restore(const file_header& header,
+                                const first_node_options& node) noexcept {
+  const auto jump = node.no_writes_since_backup ? 0 : restore_revision_jump(header, node.now_ms);
+  return revision{header.source_metadata.store_revision.value + jump};
 }
 
 fingerprint new_cluster_fingerprint(const file_header& header, std::uint64_t random_bits) {
@@ -105,8 +110,8 @@ fingerprint new_cluster_fingerprint(const file_header& header, std::uint64_t ran
 }
 
 result<storage::write_batch> make_restore_batch(const file_header& header, std::string image,
-                                                const first_node& node) {
-  auto state = load_state(header, image);
+                                                const first_node_options& node) {
+  auto state = load_state_machine(header, image);
   if (!state)
     return state.error();
   std::string{}.swap(image); // Free the old image before building the new image.
@@ -114,22 +119,24 @@ result<storage::write_batch> make_restore_batch(const file_header& header, std::
 }
 
 result<storage::write_batch> make_restore_batch(const file_header& header, machine::machine state,
-                                                const first_node& node) {
+                                                const first_node_options& node) {
   auto nodes = make_nodes_config(header, state, node);
   if (!nodes)
     return nodes.error();
   nodes->check_all();
-  const auto jump = revision_jump(header, node.now_ms);
+  const auto jump = restore_revision_jump(header, node.now_ms);
   auto snapshot = std::make_shared<raft::snapshot>();
-  snapshot->last = {log_index{header.facts.applied.value + jump}, term{1}};
+  snapshot->last = {log_index{header.source_metadata.applied.value + jump}, term{1}};
   snapshot->config = nodes->configuration();
   state.begin_cluster(std::move(*nodes), snapshot->last,
-                      first_revision(header, node).value - header.facts.store_revision.value);
+                      revision_after_restore(header, node).value
+                        - header.source_metadata.store_revision.value);
   snapshot->image = shared_bytes{state.image()};
 
   storage::write_batch out;
   out.sequence = storage::write_sequence{1};
-  out.identity = storage::marker{1, node.name, node.storage, node.cluster, node_id{1}, node.boots};
+  out.identity = storage::marker{1,          node.name,      node.storage, node.cluster,
+                                 node_id{1}, node.boot_count};
   out.state = {snapshot->last.entry_term, {}, snapshot->last.index};
   out.image = std::move(snapshot);
   out.image_replaces_log = true;

@@ -18,27 +18,27 @@
 namespace quorate::backup {
 
 /// Describes the first node and its cluster. Random ids must be unique to this restore.
-struct first_node {
+struct first_node_options {
   std::string name;
   std::string address;
-  std::string cluster_name; ///< Empty: the old cluster's name is kept.
-  storage_id storage;       ///< Random, or the id of an unprovisioned node's storage.
-  std::uint64_t boots = 1;  ///< The storage's boot count, including this boot.
-  fingerprint cluster;      ///< From `new_cluster_fingerprint()`.
-  std::uint64_t nonce = 0;  ///< Random; unique to this boot.
-  std::uint64_t now_ms = 0; ///< Milliseconds since 1970.
+  std::string cluster_name;     ///< Empty: the old cluster's name is kept.
+  storage_id storage;           ///< Random, or the id of an unprovisioned node's storage.
+  std::uint64_t boot_count = 1; ///< The storage's boot count, including this boot.
+  fingerprint cluster;          ///< From `new_cluster_fingerprint()`.
+  std::uint64_t boot_nonce = 0; ///< Random; unique to this boot.
+  std::uint64_t now_ms = 0;     ///< Milliseconds since 1970.
   /// If true, no client has seen a write newer than the backup, so revisions continue without a gap
   /// and the history is retained.
-  bool no_later_writes = false;
+  bool no_writes_since_backup = false;
   std::uint32_t initial_node_count = 0; ///< Lower bound for `target_members`.
 };
 
 /// Returns how far log indexes jump ahead of the backup's. Revisions jump equally, unless
 /// `no_later_writes` is set. The jump exceeds the number of writes possible since the backup, in
 /// the old cluster or in another cluster restored from the same file.
-std::uint64_t revision_jump(const file_header& header, std::uint64_t now_ms) noexcept;
+std::uint64_t restore_revision_jump(const file_header& header, std::uint64_t now_ms) noexcept;
 /// Returns the store's revision when the new cluster starts.
-revision first_revision(const file_header& header, const first_node& node) noexcept;
+revision revision_after_restore(const file_header& header, const first_node_options& node) noexcept;
 
 /// Derives the restored cluster's fingerprint from the backup and a fresh random number.
 fingerprint new_cluster_fingerprint(const file_header& header, std::uint64_t random_bits);
@@ -47,15 +47,15 @@ fingerprint new_cluster_fingerprint(const file_header& header, std::uint64_t ran
 /// doesn't match the source replica's state; `feature_level_too_low` if this build is older than
 /// the source cluster; `invalid_argument` for an invalid name.
 result<storage::write_batch> make_restore_batch(const file_header& header, std::string image,
-                                                const first_node& node);
+                                                const first_node_options& node);
 /// Overload for a state machine that is already loaded.
 result<storage::write_batch> make_restore_batch(const file_header& header, machine::machine state,
-                                                const first_node& node);
+                                                const first_node_options& node);
 
 /// Describes an earlier restore of the same backup to a disk.
 struct earlier_restoration {
   std::string cluster_name;
-  bool has_writes = false; ///< The new cluster has written since the restore.
+  bool has_writes_since_restore = false; ///< The new cluster has written since the restore.
 };
 
 /// Returns nullopt unless the disk's node or its cluster was restored from this backup.

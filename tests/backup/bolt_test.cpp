@@ -40,9 +40,9 @@ result<database> records_in(std::string_view file) {
 template <class Visit>
 void for_each_page(std::string_view file, Visit visit) {
   for (std::size_t at = 0; at < file.size();
-       at += small_page * (1 + bolt::number_at<std::uint32_t>(file, at + 12)))
-    visit(at, bolt::number_at<bolt::page_kind>(file, at + 8),
-          bolt::number_at<std::uint16_t>(file, at + 10));
+       at += small_page * (1 + bolt::read_little_endian<std::uint32_t>(file, at + 12)))
+    visit(at, bolt::read_little_endian<bolt::page_kind>(file, at + 8),
+          bolt::read_little_endian<std::uint16_t>(file, at + 10));
 }
 
 std::size_t last_page_of(std::string_view file, bolt::page_kind wanted) {
@@ -93,12 +93,12 @@ TEST(a_bolt_database, uses_the_first_meta_page_if_the_second_is_torn) {
 }
 
 TEST(a_bolt_database, stops_writing_after_a_sink_error) {
-  const bolt::buckets contents{{"long", [](const bolt::record_sink& put) {
-                                  for (char key = 'a'; key < 'z'; ++key)
-                                    put({&key, 1}, std::string(200'000, 'v'));
-                                }}};
+  const bolt::bucket_generators contents{{"long", [](const bolt::record_sink& put) {
+                                            for (char key = 'a'; key < 'z'; ++key)
+                                              put({&key, 1}, std::string(200'000, 'v'));
+                                          }}};
   int calls = 0;
-  const auto written = bolt::write(contents, bolt::measure(contents),
+  const auto written = bolt::write(contents, bolt::compute_layout(contents),
                                    [&calls](auto) -> result<void> {
                                      ++calls;
                                      return make_error(errc::storage_full);

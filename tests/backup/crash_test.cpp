@@ -30,7 +30,7 @@ public:
     if (!found)
       return found.error();
     EXPECT_FALSE(found->identity);
-    first_node node;
+    first_node_options node;
     node.name = "n1";
     node.storage = storage_id{31, 32};
     node.cluster = new_fingerprint;

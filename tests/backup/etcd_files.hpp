@@ -17,9 +17,9 @@ namespace quorate::backup {
 /// Maps bucket name to key to value.
 using database = std::map<std::string, std::map<std::string, std::string>>;
 
-inline std::string file_of(const bolt::buckets& all, std::size_t page_bytes) {
+inline std::string file_of(const bolt::bucket_generators& all, std::size_t page_bytes) {
   std::string out;
-  const auto written = bolt::write(all, bolt::measure(all, page_bytes), [&out](auto bytes) {
+  const auto written = bolt::write(all, bolt::compute_layout(all, page_bytes), [&out](auto bytes) {
     out += bytes;
     return result<void>{};
   });
@@ -28,7 +28,7 @@ inline std::string file_of(const bolt::buckets& all, std::size_t page_bytes) {
 }
 
 inline std::string file_of(const database& from, std::size_t page_bytes = 4'096) {
-  bolt::buckets contents;
+  bolt::bucket_generators contents;
   for (const auto& bucket : from)
     contents[bucket.first] = [&bucket](const bolt::record_sink& put) {
       for (const auto& [key, value] : bucket.second)
@@ -46,7 +46,7 @@ inline std::string export_to_etcd(const machine::machine& from, std::size_t page
 
 /// `file` must outlive the reader.
 inline result<bolt::reader> reader_of(std::string_view file) {
-  const bolt::source from = [file](std::uint64_t offset, std::size_t count, std::string& to) {
+  const bolt::byte_source from = [file](std::uint64_t offset, std::size_t count, std::string& to) {
     QUORATE_CHECK(offset <= file.size() && count <= file.size() - offset, "offset", offset);
     to += file.substr(offset, count);
     return result<void>{};

@@ -176,7 +176,7 @@ TEST(an_etcd_snapshot, round_trips_users_roles_and_permissions) {
   using auth::mode;
   etcd_data etcd;
   etcd.records[names::auth] = {{names::auth_enabled, "\1"},
-                               {names::auth_revision, etcd::encode_number(500)}};
+                               {names::auth_revision, etcd::encode_big_endian(500)}};
   etcd.add({"app", "hash", {"gone", "shop"}});
   etcd.records[names::roles]["shop"] = etcd::encode_record(
     etcd::role{"shop",
@@ -206,26 +206,30 @@ TEST(an_etcd_snapshot, advances_revisions_by_its_age_if_quorate_saved_it) {
   about.is_etcd_snapshot = true;
   about.created_ms = imported_from(
                        file_of(etcd::buckets_of(outline, log_index{9}, saved_ms), 4'096))
-                       ->saved_ms;
-  EXPECT_EQ(revision_jump(about, saved_ms + 1'000), machine::revisions_skipped + 1'000'000);
+                       ->saved_at_ms;
+  EXPECT_EQ(restore_revision_jump(about, saved_ms + 1'000), machine::revisions_skipped + 1'000'000);
 }
 
 TEST(an_etcd_snapshot, without_a_date_keeps_revisions_within_14_digits_until_2039) {
   file_header about;
   about.is_etcd_snapshot = true;
   constexpr std::uint64_t in_2039_ms = 2'177'452'800'000;
-  EXPECT_LT(revision_jump(about, in_2039_ms), 100'000'000'000'000U);
-  EXPECT_EQ(revision_jump(about, in_2039_ms + 1'000) - revision_jump(about, in_2039_ms), 100'000U);
-  EXPECT_EQ(revision_jump(about, 0), machine::revisions_skipped);
+  EXPECT_LT(restore_revision_jump(about, in_2039_ms), 100'000'000'000'000U);
+  EXPECT_EQ(restore_revision_jump(about, in_2039_ms + 1'000)
+              - restore_revision_jump(about, in_2039_ms),
+            100'000U);
+  EXPECT_EQ(restore_revision_jump(about, 0), machine::revisions_skipped);
 }
 
 TEST(an_etcd_snapshot, starts_at_a_higher_revision_when_restored_later) {
   file_header about;
   about.is_etcd_snapshot = true;
   constexpr std::uint64_t in_2027_ms = 1'800'000'000'000;
-  EXPECT_EQ(revision_jump(about, in_2027_ms + 1'000) - revision_jump(about, in_2027_ms),
+  EXPECT_EQ(restore_revision_jump(about, in_2027_ms + 1'000)
+              - restore_revision_jump(about, in_2027_ms),
             1'000'000U);
-  EXPECT_LT(revision_jump(about, in_2027_ms), std::uint64_t{1} << 48); // Exact in JavaScript, too.
+  EXPECT_LT(restore_revision_jump(about, in_2027_ms), std::uint64_t{1} << 48); // Exact in
+                                                                               // JavaScript, too.
 }
 
 } // namespace

@@ -28,7 +28,7 @@ parsed_backup read(std::string_view file, std::size_t piece = 64) {
   parsed_backup out;
   part_reader reader{[&out](std::string_view part) { out.image += part; }};
   for (; !file.empty() && out.status; file.remove_prefix(std::min(piece, file.size())))
-    out.status = reader.add(file.substr(0, piece));
+    out.status = reader.parse_bytes(file.substr(0, piece));
   if (out.status)
     out.status = reader.finish();
   out.header = reader.header();
@@ -43,8 +43,8 @@ TEST(a_backup, round_trips_with_any_read_size) {
     ASSERT_TRUE(got.status) << to_string(got.status.error());
     EXPECT_EQ(got.image, from.image());
     EXPECT_EQ(got.header->created_ms, saved_ms);
-    EXPECT_EQ(got.header->facts.keys, 3U);
-    EXPECT_EQ(got.header->facts.state_hash, from.state.state_hash());
+    EXPECT_EQ(got.header->source_metadata.keys, 3U);
+    EXPECT_EQ(got.header->source_metadata.state_hash, from.state.state_hash());
   }
 }
 
@@ -87,12 +87,12 @@ TEST(a_backup, reports_the_offset_of_any_bit_flip) {
 TEST(a_backup, whose_parts_were_swapped_or_left_out_is_refused) {
   const saved_store from;
   part_writer writer;
-  const auto begins = writer.begin(from.header());
+  const auto begins = writer.encode_header(from.header());
   const auto image = from.image();
   const auto half = image.size() / 2;
-  const auto first = writer.part(std::string_view{image}.substr(0, half));
-  const auto second = writer.part(std::string_view{image}.substr(half));
-  const auto ends = writer.end();
+  const auto first = writer.encode_part(std::string_view{image}.substr(0, half));
+  const auto second = writer.encode_part(std::string_view{image}.substr(half));
+  const auto ends = writer.encode_end_marker();
   EXPECT_TRUE(read(begins + first + second + ends).status);
   EXPECT_FALSE(read(begins + second + first + ends).status);
   EXPECT_FALSE(read(begins + second + ends).status);
@@ -124,22 +124,22 @@ TEST(format_1, matches_the_golden_file) {
   file_header about;
   about.created_ms = saved_ms;
   about.image_bytes = 11;
-  about.facts = {"home",
-                 fingerprint{1, 2},
-                 3,
-                 log_index{53},
-                 0x0123456789ABCDEF,
-                 revision{9},
-                 revision{4},
-                 3,
-                 300,
-                 5,
-                 1};
+  about.source_metadata = {"home",
+                           fingerprint{1, 2},
+                           3,
+                           log_index{53},
+                           0x0123456789ABCDEF,
+                           revision{9},
+                           revision{4},
+                           3,
+                           300,
+                           5,
+                           1};
   part_writer to;
-  auto file = to.begin(about); // Checksums are chained, so call order matters.
-  file += to.part("image, ");
-  file += to.part("more");
-  file += to.end();
+  auto file = to.encode_header(about); // Checksums are chained, so call order matters.
+  file += to.encode_part("image, ");
+  file += to.encode_part("more");
+  file += to.encode_end_marker();
   std::ifstream from{"tests/backup/format_1.txt"};
   std::string golden;
   ASSERT_TRUE(from >> golden) << base::hexadecimal(file);
@@ -147,7 +147,7 @@ TEST(format_1, matches_the_golden_file) {
   const auto got = read(file);
   ASSERT_TRUE(got.status) << to_string(got.status.error());
   EXPECT_EQ(got.image, "image, more");
-  EXPECT_EQ(got.header->facts.leases, 1U);
+  EXPECT_EQ(got.header->source_metadata.leases, 1U);
 }
 
 } // namespace

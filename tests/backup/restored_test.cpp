@@ -16,13 +16,13 @@ using testing::HasSubstr;
 
 constexpr std::uint64_t an_hour_ms = 3'600'000;
 
-first_node make_first_node() {
-  first_node out;
+first_node_options make_first_node() {
+  first_node_options out;
   out.name = "n1";
   out.address = "10.0.0.1:7400";
   out.storage = storage_id{31, 32};
   out.cluster = new_fingerprint;
-  out.nonce = 33;
+  out.boot_nonce = 33;
   out.now_ms = saved_ms + an_hour_ms;
   return out;
 }
@@ -82,7 +82,7 @@ TEST(a_restored_cluster, has_a_new_fingerprint_and_one_member) {
   EXPECT_EQ(nodes.find(node_id{1})->address, "10.0.0.1:7400");
   EXPECT_EQ(batch->image->config, nodes.configuration());
   EXPECT_EQ(nodes.policy(), from.state.nodes().policy());
-  EXPECT_EQ(nodes.feature_level(), from.header().facts.feature_level);
+  EXPECT_EQ(nodes.feature_level(), from.header().source_metadata.feature_level);
   EXPECT_THAT(nodes.history().back().why, HasSubstr("restored from a backup of cluster home"));
   auto named = make_first_node();
   named.cluster_name = "staging";
@@ -106,24 +106,24 @@ TEST(a_restored_cluster, starts_above_any_revision_that_clients_may_have_seen) {
   const saved_store from;
   const auto batch = make_restore_batch(from.header(), from.image(), make_first_node());
   const auto state = state_of(*batch);
-  EXPECT_EQ(state.store().current(), first_revision(from.header(), make_first_node()));
+  EXPECT_EQ(state.store().current(), revision_after_restore(from.header(), make_first_node()));
   EXPECT_GT(state.store().current().value, from.state.store().current().value + an_hour_ms * 1'000);
   EXPECT_EQ(state.store().readable_from(), state.store().current());
   EXPECT_GT(batch->image->last.index.value, from.state.applied().index.value + an_hour_ms);
   EXPECT_EQ(state.sessions().size(), 0U);
   auto later = make_first_node();
   later.now_ms += 1;
-  EXPECT_GT(first_revision(from.header(), later), state.store().current());
+  EXPECT_GT(revision_after_restore(from.header(), later), state.store().current());
   auto early = make_first_node();
   early.now_ms = 0; // A clock that isn't set.
-  EXPECT_GT(first_revision(from.header(), early).value,
+  EXPECT_GT(revision_after_restore(from.header(), early).value,
             from.state.store().current().value + 1'000'000);
 }
 
 TEST(a_restored_cluster, keeps_revisions_and_history_without_later_writes) {
   const saved_store from;
   auto node = make_first_node();
-  node.no_later_writes = true;
+  node.no_writes_since_backup = true;
   const auto state = state_of(*make_restore_batch(from.header(), from.image(), node));
   EXPECT_EQ(state.store().current(), from.state.store().current());
   EXPECT_EQ(state.store().readable_from(), from.state.store().readable_from());
@@ -137,9 +137,9 @@ TEST(a_backup, is_recognized_on_a_disk_that_was_restored_from_it) {
   auto found = find_earlier_restoration(from.header(), disk);
   ASSERT_TRUE(found);
   EXPECT_EQ(found->cluster_name, "home");
-  EXPECT_FALSE(found->has_writes);
+  EXPECT_FALSE(found->has_writes_since_restore);
   disk.state.current_term = term{2};
-  EXPECT_TRUE(find_earlier_restoration(from.header(), disk)->has_writes);
+  EXPECT_TRUE(find_earlier_restoration(from.header(), disk)->has_writes_since_restore);
   auto another = from.header();
   ++another.created_ms;
   EXPECT_FALSE(find_earlier_restoration(another, disk));
@@ -149,13 +149,13 @@ TEST(a_backup, is_recognized_on_a_disk_that_was_restored_from_it) {
 TEST(a_backup, is_refused_if_its_content_does_not_match_its_header) {
   const saved_store from;
   auto about = from.header();
-  ++about.facts.state_hash;
+  ++about.source_metadata.state_hash;
   const auto other = make_restore_batch(about, from.image(), make_first_node());
   ASSERT_FALSE(other);
   EXPECT_EQ(other.error().code, errc::malformed);
   EXPECT_FALSE(make_restore_batch(from.header(), "no image", make_first_node()));
   about = from.header();
-  about.facts.feature_level = 99;
+  about.source_metadata.feature_level = 99;
   EXPECT_EQ(make_restore_batch(about, from.image(), make_first_node()).error().code,
             errc::feature_level_too_low);
   auto nameless = make_first_node();

@@ -83,18 +83,18 @@ file_header saved_store::header() const {
   file_header out;
   out.created_ms = saved_ms;
   out.image_bytes = image().size();
-  out.facts = state.snapshot_metadata();
+  out.source_metadata = state.snapshot_metadata();
   return out;
 }
 
 std::string saved_store::file(std::size_t part_bytes) const {
   const auto all = image();
   part_writer writer;
-  auto out = writer.begin(header());
+  auto out = writer.encode_header(header());
   for (std::string_view left{all}; !left.empty();
        left.remove_prefix(std::min(part_bytes, left.size())))
-    out += writer.part(left.substr(0, part_bytes));
-  return out + writer.end();
+    out += writer.encode_part(left.substr(0, part_bytes));
+  return out + writer.encode_end_marker();
 }
 
 } // namespace quorate::backup

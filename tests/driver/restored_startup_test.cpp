@@ -24,13 +24,13 @@ storage::recovered restored_disk(const std::string& name, std::uint64_t day, std
   const backup::saved_store from;
   auto about = from.header();
   about.created_ms += day;
-  backup::first_node as;
+  backup::first_node_options as;
   as.name = name;
   as.address = name;
   as.cluster_name = sim::quick_options().cluster_name;
   as.storage = storage_id{nonce, nonce + 1};
   as.cluster = backup::new_cluster_fingerprint(about, nonce);
-  as.nonce = nonce;
+  as.boot_nonce = nonce;
   as.now_ms = about.created_ms;
   const auto batch = backup::make_restore_batch(about, from.image(), as);
   EXPECT_TRUE(batch) << to_string(batch.error());

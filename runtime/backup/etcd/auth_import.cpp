@@ -27,7 +27,7 @@ error corrupt_auth_error() {
   return make_error(errc::malformed, "Its users and roles are damaged.");
 }
 
-result<auth_state> read_auth(bolt::reader& from) {
+result<auth_state> read_auth_state(bolt::reader& from) {
   auth_state out;
   auto read = from.for_each(names::auth, [&out](auto name, auto value) -> result<void> {
     if (name == names::auth_enabled) {
@@ -35,7 +35,7 @@ result<auth_state> read_auth(bolt::reader& from) {
         return corrupt_auth_error();
       out.enabled = value[0] == 1;
     } else if (name == names::auth_revision) {
-      out.revision = read_number(value).value_or(auth_revision_max);
+      out.revision = decode_big_endian(value).value_or(auth_revision_max);
     }
     return out.revision < auth_revision_max ? result<void>{} : corrupt_auth_error();
   });
@@ -79,7 +79,8 @@ result<void> add_user(auth::registry& registry, std::string_view record) {
   const auto parsed = read_user(record);
   if (!parsed)
     return corrupt_auth_error();
-  auto done = apply_auth_change(registry, {operation::add_user, parsed->name, {}, parsed->hash});
+  auto done = apply_auth_change(registry,
+                                {operation::add_user, parsed->name, {}, parsed->password_hash});
   for (const auto& name : parsed->roles)
     if (done && (name == auth::root || registry.find_role(name) != nullptr))
       done = apply_auth_change(registry, {operation::grant_role, parsed->name, name});
@@ -89,7 +90,7 @@ result<void> add_user(auth::registry& registry, std::string_view record) {
 } // namespace
 
 result<auth::registry> import_auth(bolt::reader& from) {
-  const auto auth = read_auth(from);
+  const auto auth = read_auth_state(from);
   if (!auth)
     return auth.error();
   auth::registry out;

@@ -22,28 +22,28 @@ enum class page_kind : std::uint16_t { branch = 1, leaf = 2, meta = 4, free_list
 inline constexpr std::size_t page_header_bytes = 16;
 /// A branch element holds key offset, key length and child page. A leaf element holds flags, key
 /// offset, key length and value length.
-inline constexpr std::size_t element_bytes = 16;
+inline constexpr std::size_t page_element_bytes = 16;
 /// Marks an element whose value is a bucket: a root page and a counter, followed by an inline leaf
 /// if the root is 0.
 inline constexpr std::uint32_t bucket_flag = 1;
 inline constexpr std::size_t bucket_header_bytes = 16;
 /// Size of the metadata in pages 0 and 1, between the page header and the checksum.
-inline constexpr std::size_t meta_bytes = 56;
+inline constexpr std::size_t meta_page_body_bytes = 56;
 
 /// The file layout, as recorded in the meta pages.
 struct layout {
   std::size_t page_bytes = 0;
   page_id root = 0; ///< Root of the tree of buckets.
-  std::uint64_t pages = 0;
+  std::uint64_t page_count = 0;
 
-  std::uint64_t bytes() const noexcept {
-    return pages * page_bytes;
+  std::uint64_t file_bytes() const noexcept {
+    return page_count * page_bytes;
   }
 };
 
 /// Reads a little-endian number, which must lie within `bytes`.
 template <class Number>
-Number number_at(std::string_view bytes, std::size_t offset) noexcept {
+Number read_little_endian(std::string_view bytes, std::size_t offset) noexcept {
   std::uint64_t out = 0;
   for (std::size_t i = 0; i < sizeof(Number); ++i)
     out |= std::uint64_t{static_cast<unsigned char>(bytes[offset + i])} << (8 * i);
@@ -51,7 +51,7 @@ Number number_at(std::string_view bytes, std::size_t offset) noexcept {
 }
 
 template <class Number>
-void append_number(std::string& to, std::uint64_t x) {
+void append_little_endian(std::string& to, std::uint64_t x) {
   for (std::size_t i = 0; i < sizeof(Number); ++i)
     to += static_cast<char>(x >> (8 * i));
 }
@@ -67,7 +67,7 @@ inline std::uint64_t checksum_of(std::string_view meta) noexcept {
 /// Returns true if `bytes` starts with a page that has bbolt's magic number.
 inline bool has_bolt_magic(std::string_view bytes) noexcept {
   return bytes.size() >= page_header_bytes + sizeof magic
-         && number_at<std::uint32_t>(bytes, page_header_bytes) == magic;
+         && read_little_endian<std::uint32_t>(bytes, page_header_bytes) == magic;
 }
 
 } // namespace quorate::backup::bolt

@@ -23,8 +23,8 @@
 namespace quorate::backup::bolt {
 
 /// Appends exactly `count` bytes from `offset`. The range lies within the file.
-using source = std::function<result<void>(std::uint64_t offset, std::size_t count,
-                                          std::string& to)>;
+using byte_source = std::function<result<void>(std::uint64_t offset, std::size_t count,
+                                               std::string& to)>;
 
 /// Returns the error for an intact database whose buckets aren't etcd's.
 error not_etcd_error();
@@ -35,11 +35,11 @@ public:
   using visitor = std::function<result<void>(std::string_view key, std::string_view value)>;
 
   /// Reads the first two pages only.
-  static result<layout> layout_of(const source& from, std::uint64_t file_bytes);
+  static result<layout> layout_of(const byte_source& from, std::uint64_t file_bytes);
   /// Reads the bucket names. `file_layout` must come from `layout_of`.
-  static result<reader> open(source from, const layout& file_layout);
+  static result<reader> open(byte_source from, const layout& file_layout);
 
-  bool has(std::string_view bucket) const {
+  bool has_bucket(std::string_view bucket) const {
     return buckets_.count(bucket) != 0;
   }
   /// Visits the records in key order. Call at most once per bucket. A missing bucket counts as
@@ -50,23 +50,23 @@ private:
   /// The state of a depth-first tree traversal.
   struct traversal {
     const visitor& visit;
-    std::uint32_t flags = 0;              ///< Every record must have these flags.
+    std::uint32_t required_flags = 0;     ///< Every record must have these flags.
     std::vector<page_id> pending_pages{}; ///< Stack of pages to visit.
     std::string last_key{};
   };
 
-  reader(source from, const layout& file_layout);
+  reader(byte_source from, const layout& file_layout);
 
   result<void> read_tree(page_id root, traversal state);
   result<void> read_page(page_id id, std::string& out);
   result<void> visit_branch(page_id id, std::string_view page, traversal& state);
   static result<void> visit_leaf(page_id id, std::string_view page, traversal& state);
   /// Marks a page as used. Returns false if it is out of range or already used.
-  bool claim(page_id id);
+  bool mark_page_referenced(page_id id);
 
-  source source_;
+  byte_source source_;
   layout layout_;
-  std::vector<bool> claimed_;
+  std::vector<bool> referenced_pages_;
   std::map<std::string, std::string, std::less<>> buckets_; ///< Name to raw bucket value.
 };
 

@@ -21,13 +21,14 @@ namespace quorate::backup::bolt {
 /// Receives the next record. Keys must be non-empty and ascending.
 using record_sink = std::function<void(std::string_view key, std::string_view value)>;
 /// Maps bucket names to record generators, which must yield the same records on every call.
-using buckets = std::map<std::string, std::function<void(const record_sink&)>, std::less<>>;
+using bucket_generators = std::map<std::string, std::function<void(const record_sink&)>,
+                                   std::less<>>;
 /// Receives the next bytes of the file.
-using sink = std::function<result<void>(std::string_view)>;
+using byte_sink = std::function<result<void>(std::string_view)>;
 
-layout measure(const buckets& all, std::size_t page_bytes = 4'096);
+layout compute_layout(const bucket_generators& all, std::size_t page_bytes = 4'096);
 
 /// Writes the database. Returns the sink's first error, after which the sink isn't called again.
-result<void> write(const buckets& all, const layout& plan, const sink& to);
+result<void> write(const bucket_generators& all, const layout& plan, const byte_sink& to);
 
 } // namespace quorate::backup::bolt

@@ -21,7 +21,7 @@ inline void append_varint(std::string& to, std::uint64_t x) {
 }
 
 /// Omits the field if its value is zero.
-inline void append_number(std::string& to, std::uint64_t field, std::uint64_t x) {
+inline void append_varint_field(std::string& to, std::uint64_t field, std::uint64_t x) {
   if (x == 0)
     return;
   append_varint(to, field << 3 | varint);
@@ -29,16 +29,16 @@ inline void append_number(std::string& to, std::uint64_t field, std::uint64_t x)
 }
 
 /// Appends a length-delimited field even if it is empty, as nested messages require.
-inline void append_message(std::string& to, std::uint64_t field, std::string_view x) {
+inline void append_message_field(std::string& to, std::uint64_t field, std::string_view x) {
   append_varint(to, field << 3 | length_delimited);
   append_varint(to, x.size());
   to += x;
 }
 
 /// Omits the field if it is empty.
-inline void append_bytes(std::string& to, std::uint64_t field, std::string_view x) {
+inline void append_bytes_field(std::string& to, std::uint64_t field, std::string_view x) {
   if (!x.empty())
-    append_message(to, field, x);
+    append_message_field(to, field, x);
 }
 
 inline std::optional<std::uint64_t> consume_varint(std::string_view& from) {

@@ -9,18 +9,18 @@ namespace quorate::backup::etcd {
 
 namespace {
 
-constexpr std::size_t number_size = 8;
-constexpr std::size_t revision_key_size = 2 * number_size + 1;
+constexpr std::size_t uint64_bytes = 8;
+constexpr std::size_t revision_key_size = 2 * uint64_bytes + 1;
 /// Means "unbounded" as the end of a range, and the lowest key as its start.
 constexpr std::string_view zero_byte{"\0", 1};
 
 /// etcd encodes read as 0, write as 1, and read-write as 2.
-std::string permission_bytes(const auth::grant& grant) {
+std::string encode_permission(const auth::grant& grant) {
   std::string out;
-  protobuf::append_number(out, 1, static_cast<std::uint64_t>(grant.allows) - 1);
-  protobuf::append_bytes(out, 2, grant.keys.from.empty() ? zero_byte : grant.keys.from);
+  protobuf::append_varint_field(out, 1, static_cast<std::uint64_t>(grant.allows) - 1);
+  protobuf::append_bytes_field(out, 2, grant.keys.from.empty() ? zero_byte : grant.keys.from);
   if (grant.keys.from.empty() || !kv::is_one_key(grant.keys))
-    protobuf::append_bytes(out, 3, grant.keys.to.empty() ? zero_byte : grant.keys.to);
+    protobuf::append_bytes_field(out, 3, grant.keys.to.empty() ? zero_byte : grant.keys.to);
   return out;
 }
 
@@ -42,7 +42,7 @@ std::optional<auth::grant> read_permission(std::string_view bytes) {
 }
 
 template <class Record>
-std::optional<Record> record_if(bool parsed, Record& x) {
+std::optional<Record> optional_if_parsed(bool parsed, Record& x) {
   return parsed ? std::optional{std::move(x)} : std::nullopt;
 }
 
@@ -50,31 +50,31 @@ std::optional<Record> record_if(bool parsed, Record& x) {
 
 // -- record keys ----------------------------------------------------------------------------------
 
-std::string encode_number(std::uint64_t x) {
-  std::string out(number_size, '\0');
+std::string encode_big_endian(std::uint64_t x) {
+  std::string out(uint64_bytes, '\0');
   for (auto next = out.rbegin(); next != out.rend(); ++next, x >>= 8)
     *next = static_cast<char>(x);
   return out;
 }
 
-std::optional<std::uint64_t> read_number(std::string_view bytes) {
+std::optional<std::uint64_t> decode_big_endian(std::string_view bytes) {
   std::uint64_t out = 0;
   for (const auto each : bytes)
     out = out << 8 | static_cast<unsigned char>(each);
-  return record_if(bytes.size() == number_size, out);
+  return optional_if_parsed(bytes.size() == uint64_bytes, out);
 }
 
 std::string encode_record(const revision_key& x) {
-  return encode_number(x.main_revision.value) + '_' + encode_number(x.sub_revision)
+  return encode_big_endian(x.main_revision.value) + '_' + encode_big_endian(x.sub_revision)
          + (x.is_tombstone ? "t" : "");
 }
 
 std::optional<revision_key> read_revision_key(std::string_view bytes) {
   const bool erases = bytes.size() == revision_key_size + 1 && bytes.back() == 't';
-  if ((bytes.size() != revision_key_size && !erases) || bytes[number_size] != '_')
+  if ((bytes.size() != revision_key_size && !erases) || bytes[uint64_bytes] != '_')
     return std::nullopt;
-  return revision_key{revision{*read_number(bytes.substr(0, number_size))},
-                      *read_number(bytes.substr(number_size + 1, number_size)), erases};
+  return revision_key{revision{*decode_big_endian(bytes.substr(0, uint64_bytes))},
+                      *decode_big_endian(bytes.substr(uint64_bytes + 1, uint64_bytes)), erases};
 }
 
 // -- keys and leases ------------------------------------------------------------------------------
@@ -83,12 +83,12 @@ std::string encode_record(const key_value& record) {
   constexpr std::size_t numbers_bytes_max = 64;
   std::string out;
   out.reserve(record.key.size() + record.value.size() + numbers_bytes_max);
-  protobuf::append_bytes(out, 1, record.key);
-  protobuf::append_number(out, 2, record.created.value);
-  protobuf::append_number(out, 3, record.modified.value);
-  protobuf::append_number(out, 4, record.version);
-  protobuf::append_bytes(out, 5, record.value);
-  protobuf::append_number(out, 6, record.lease.value);
+  protobuf::append_bytes_field(out, 1, record.key);
+  protobuf::append_varint_field(out, 2, record.create_revision.value);
+  protobuf::append_varint_field(out, 3, record.mod_revision.value);
+  protobuf::append_varint_field(out, 4, record.version);
+  protobuf::append_bytes_field(out, 5, record.value);
+  protobuf::append_varint_field(out, 6, record.lease.value);
   return out;
 }
 
@@ -98,19 +98,19 @@ std::optional<key_value> read_key_value(std::string_view bytes) {
     if (field == 1 || field == 5)
       (field == 1 ? out.key : out.value) = text;
     else if (field == 2 || field == 3)
-      (field == 2 ? out.created : out.modified) = revision{number};
+      (field == 2 ? out.create_revision : out.mod_revision) = revision{number};
     else if (field == 4)
       out.version = number;
     else if (field == 6)
       out.lease = lease_id{number};
   });
-  return record_if(parsed, out);
+  return optional_if_parsed(parsed, out);
 }
 
 std::string encode_record(const lease& x) {
   std::string out;
-  protobuf::append_number(out, 1, x.id.value);
-  protobuf::append_number(out, 2, x.ttl_s);
+  protobuf::append_varint_field(out, 1, x.id.value);
+  protobuf::append_varint_field(out, 2, x.ttl_s);
   return out;
 }
 
@@ -120,20 +120,20 @@ std::optional<lease> read_lease(std::string_view bytes) {
     if (field == 1 || field == 2)
       (field == 1 ? out.id.value : out.ttl_s) = number;
   });
-  return record_if(parsed, out);
+  return optional_if_parsed(parsed, out);
 }
 
 // -- users and roles ------------------------------------------------------------------------------
 
 std::string encode_record(const user& record) {
   std::string out;
-  protobuf::append_bytes(out, 1, record.name);
-  protobuf::append_bytes(out, 2, record.hash);
+  protobuf::append_bytes_field(out, 1, record.name);
+  protobuf::append_bytes_field(out, 2, record.password_hash);
   for (const auto& each : record.roles)
-    protobuf::append_bytes(out, 3, each);
+    protobuf::append_bytes_field(out, 3, each);
   std::string options;
-  protobuf::append_number(options, 1, record.hash.empty() ? 1 : 0);
-  protobuf::append_message(out, 4, options);
+  protobuf::append_varint_field(options, 1, record.password_hash.empty() ? 1 : 0);
+  protobuf::append_message_field(out, 4, options);
   return out;
 }
 
@@ -144,7 +144,7 @@ std::optional<user> read_user(std::string_view bytes) {
   bool has_no_password = false;
   const auto take = [&](auto field, auto, auto text) {
     if (field == 1 || field == 2)
-      (field == 1 ? out.name : out.hash) = text;
+      (field == 1 ? out.name : out.password_hash) = text;
     else if (field == 3)
       out.roles.emplace_back(text);
     else if (field == 4)
@@ -156,15 +156,15 @@ std::optional<user> read_user(std::string_view bytes) {
   const bool parsed = protobuf::read_fields(bytes, take)
                       && protobuf::read_fields(options, take_option);
   if (has_no_password)
-    out.hash.clear();
-  return record_if(parsed, out);
+    out.password_hash.clear();
+  return optional_if_parsed(parsed, out);
 }
 
 std::string encode_record(const role& x) {
   std::string out;
-  protobuf::append_bytes(out, 1, x.name);
+  protobuf::append_bytes_field(out, 1, x.name);
   for (const auto& each : x.permissions)
-    protobuf::append_message(out, 2, permission_bytes(each));
+    protobuf::append_message_field(out, 2, encode_permission(each));
   return out;
 }
 
@@ -181,7 +181,7 @@ std::optional<role> read_role(std::string_view bytes) {
     if (permission)
       out.permissions.push_back(std::move(*permission));
   });
-  return record_if(parsed && all_parsed, out);
+  return optional_if_parsed(parsed && all_parsed, out);
 }
 
 } // namespace quorate::backup::etcd

@@ -31,13 +31,13 @@ inline constexpr const char* finished_compaction = "finishedCompactRev";
 inline constexpr const char* scheduled_compaction = "scheduledCompactRev";
 inline constexpr const char* storage_version = "storageVersion";
 /// Only in snapshots that quorate saved: the Unix time in milliseconds. etcd ignores it.
-inline constexpr const char* saved_ms = "writtenByQuorateMs";
+inline constexpr const char* saved_at_ms_key = "writtenByQuorateMs";
 
 } // namespace names
 
 /// Encodes a number as eight big-endian bytes.
-std::string encode_number(std::uint64_t x);
-std::optional<std::uint64_t> read_number(std::string_view bytes);
+std::string encode_big_endian(std::uint64_t x);
+std::optional<std::uint64_t> decode_big_endian(std::string_view bytes);
 
 /// The key under which etcd stores a change in its `key` bucket.
 struct revision_key {
@@ -48,8 +48,8 @@ struct revision_key {
 
 struct key_value {
   std::string_view key{};
-  revision created{};
-  revision modified{};
+  revision create_revision{};
+  revision mod_revision{};
   std::uint64_t version = 0;
   std::string_view value{};
   lease_id lease{};
@@ -62,7 +62,7 @@ struct lease {
 
 struct user {
   std::string name{};
-  std::string hash{}; ///< Empty if the user has no password.
+  std::string password_hash{}; ///< Empty if the user has no password.
   std::vector<std::string> roles{};
 };
 

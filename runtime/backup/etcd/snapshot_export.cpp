@@ -6,20 +6,21 @@ namespace quorate::backup::etcd {
 
 namespace {
 
-void put_keys(const kv::image_index& from, const bolt::record_sink& record_sink) {
+void write_key_bucket(const kv::image_index& from, const bolt::record_sink& record_sink) {
   revision_key last;
-  from.for_each([&](const kv::image_index::change& x) {
-    const bool erases = !x.created;
-    last = {x.rev, x.rev == last.main_revision ? last.sub_revision + 1 : 0, erases};
-    record_sink(encode_record(last),
-                encode_record(key_value{x.key, x.created, erases ? revision{} : x.rev, x.version,
-                                        x.value, x.lease}));
+  from.for_each([&](const kv::image_index::change& change) {
+    const bool erases = !change.created;
+    last = {change.rev, change.rev == last.main_revision ? last.sub_revision + 1 : 0, erases};
+    record_sink(encode_record(last), encode_record(key_value{
+                                       change.key, change.created, erases ? revision{} : change.rev,
+                                       change.version, change.value, change.lease}));
   });
 }
 
 /// etcd resumes at the revision of its newest record or of its compaction, whichever is later.
-void put_meta(const kv::image_index& from, log_index applied, const bolt::record_sink& put) {
-  put(names::consistent_index, encode_number(applied.value));
+void write_meta_bucket(const kv::image_index& from, log_index applied,
+                       const bolt::record_sink& put) {
+  put(names::consistent_index, encode_big_endian(applied.value));
   const bool revision_would_regress = from.current().value > 1
                                       && from.newest_change() < from.current();
   if (const auto compacted = revision_would_regress ? from.current() : from.readable_from())
@@ -27,32 +28,32 @@ void put_meta(const kv::image_index& from, log_index applied, const bolt::record
       put(name, encode_record(revision_key{compacted}));
 }
 
-void put_leases(const kv::image_index& from, const bolt::record_sink& put) {
+void write_lease_bucket(const kv::image_index& from, const bolt::record_sink& put) {
   for (const auto& [id, ttl_ms] : from.leases())
-    put(encode_number(id.value), encode_record(lease{id, (ttl_ms + 999) / 1'000}));
+    put(encode_big_endian(id.value), encode_record(lease{id, (ttl_ms + 999) / 1'000}));
 }
 
 /// Increments the auth revision, which invalidates tokens signed by this cluster.
-void put_auth(const auth::registry& from, const bolt::record_sink& put) {
+void write_auth_bucket(const auth::registry& from, const bolt::record_sink& put) {
   put(names::auth_enabled, std::string(1, from.enabled() ? '\1' : '\0'));
-  put(names::auth_revision, encode_number(from.revision() + 1));
+  put(names::auth_revision, encode_big_endian(from.revision() + 1));
 }
 
 } // namespace
 
-bolt::buckets buckets_of(const machine::snapshot_view& from, log_index applied,
-                         std::uint64_t saved_ms) {
-  bolt::buckets out;
+bolt::bucket_generators buckets_of(const machine::snapshot_view& from, log_index applied,
+                                   std::uint64_t saved_ms) {
+  bolt::bucket_generators out;
   for (const auto* name : {"alarm", "cluster", "members", "members_removed"})
     out[name] = [](const bolt::record_sink&) {};
-  out[names::keys] = [&from](const auto& put) { put_keys(from.store, put); };
-  out[names::leases] = [&from](const auto& put) { put_leases(from.store, put); };
+  out[names::keys] = [&from](const auto& put) { write_key_bucket(from.store, put); };
+  out[names::leases] = [&from](const auto& put) { write_lease_bucket(from.store, put); };
   out[names::meta] = [&from, applied, saved_ms](const auto& put) {
-    put_meta(from.store, applied, put);
+    write_meta_bucket(from.store, applied, put);
     if (saved_ms != 0)
-      put(names::saved_ms, encode_number(saved_ms));
+      put(names::saved_at_ms_key, encode_big_endian(saved_ms));
   };
-  out[names::auth] = [&from](const auto& put) { put_auth(from.auth_registry, put); };
+  out[names::auth] = [&from](const auto& put) { write_auth_bucket(from.auth_registry, put); };
   out[names::users] = [&from](const auto& put) {
     for (const auto& [name, x] : from.auth_registry.users())
       put(name, encode_record(user{name, x.password_hash, x.roles}));

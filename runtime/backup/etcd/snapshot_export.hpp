@@ -13,7 +13,7 @@
 namespace quorate::backup::etcd {
 
 /// Returns buckets with the keys, history, leases, users and roles. `from` must outlive the result.
-bolt::buckets buckets_of(const machine::snapshot_view& from, log_index applied,
-                         std::uint64_t saved_ms);
+bolt::bucket_generators buckets_of(const machine::snapshot_view& from, log_index applied,
+                                   std::uint64_t saved_ms);
 
 } // namespace quorate::backup::etcd

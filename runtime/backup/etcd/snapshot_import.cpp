@@ -23,15 +23,15 @@ error error_at_revision(errc code, revision at, const std::string& problem) {
 }
 
 struct snapshot_metadata {
-  revision compacted{}; ///< Includes a compaction in progress, which etcd completes, too.
-  std::uint64_t saved_ms = 0;
+  revision compacted_revision{}; ///< Includes a compaction in progress, which etcd completes, too.
+  std::uint64_t saved_at_ms = 0;
 };
 
 result<snapshot_metadata> read_metadata(bolt::reader& from) {
   snapshot_metadata out;
   auto read = from.for_each(names::meta, [&out](auto name, auto value) -> result<void> {
-    if (name == names::saved_ms)
-      out.saved_ms = read_number(value).value_or(0);
+    if (name == names::saved_at_ms_key)
+      out.saved_at_ms = decode_big_endian(value).value_or(0);
     if (name == names::storage_version && !value.empty() && value.substr(0, 2) != "3.")
       return make_error(errc::storage_format_newer,
                         "The snapshot is from an etcd version newer than 3.");
@@ -40,19 +40,19 @@ result<snapshot_metadata> read_metadata(bolt::reader& from) {
     const auto to = read_revision_key(value);
     if (!to || to->main_revision > revision_max)
       return make_error(errc::malformed, "The revision of its compaction is damaged.");
-    out.compacted = std::max(out.compacted, to->main_revision);
+    out.compacted_revision = std::max(out.compacted_revision, to->main_revision);
     return {};
   });
   return read ? result<snapshot_metadata>{out} : read.error();
 }
 
 /// Replays key changes into a store, oldest first.
-class key_replay {
+class key_change_replayer {
 public:
-  key_replay(revision compacted, const import_options& options)
-    : compacted_(compacted),
+  key_change_replayer(revision compacted, const import_options& options)
+    : compacted_revision_(compacted),
       options_(options),
-      history_bytes_(
+      history_bytes_max_(
         machine::cap_history_bytes(options.memory_limit_bytes, limits::history_bytes_default)) {
     // nop
   }
@@ -62,16 +62,18 @@ public:
     if (!record_key || !record_key->main_revision || record_key->main_revision > revision_max)
       return error_at_revision(errc::malformed, store_.current(), "The next revision is damaged.");
     const auto rev = record_key->main_revision;
-    if (record.empty() && rev <= compacted_) // Left by `etcdutl snapshot restore --bump-revision`.
+    if (record.empty() && rev <= compacted_revision_) // Left by `etcdutl snapshot restore
+                                                      // --bump-revision`.
       return {};
     const auto parsed = read_key_value(record);
-    if (!parsed || parsed->key.empty() || (!record_key->is_tombstone && !is_put_at(rev, *parsed)))
+    if (!parsed || parsed->key.empty()
+        || (!record_key->is_tombstone && !is_valid_put_record(rev, *parsed)))
       return error_at_revision(errc::malformed, rev, "A key is damaged.");
     kv::content content;
     if (!record_key->is_tombstone)
       content = {kv::stored_value::copy_of(parsed->value),
                  rev,
-                 parsed->created,
+                 parsed->create_revision,
                  parsed->version,
                  parsed->lease,
                  0};
@@ -79,30 +81,31 @@ public:
     if (fits)
       fits = kv::check_value(content.value.view());
     if (!fits)
-      return error_at_revision(fits.error().code, rev, fits.error().message + remedy);
-    if (options_.with_history && rev > compacted_)
-      store_.begin_history_at(compacted_);
+      return error_at_revision(fits.error().code, rev, fits.error().message + compaction_advice);
+    if (options_.with_history && rev > compacted_revision_)
+      store_.begin_history_at(compacted_revision_);
     store_.replay(parsed->key, std::move(content), rev);
-    return keep_within_limits();
+    return enforce_memory_limits();
   }
 
   kv::store finish() {
-    store_.begin_history_at(std::max(compacted_, store_.current()));
+    store_.begin_history_at(std::max(compacted_revision_, store_.current()));
     return std::move(store_);
   }
 
 private:
   static constexpr const char*
-    remedy = " If etcd holds less data now, compact it and save a new snapshot.";
+    compaction_advice = " If etcd holds less data now, compact it and save a new snapshot.";
 
-  static bool is_put_at(revision at, const key_value& x) {
-    return x.modified == at && x.created && x.created <= at && x.version != 0;
+  static bool is_valid_put_record(revision at, const key_value& x) {
+    return x.mod_revision == at && x.create_revision && x.create_revision <= at && x.version != 0;
   }
 
-  result<void> keep_within_limits() {
-    if (store_.has_history() && store_.history_bytes() > history_bytes_) {
+  result<void> enforce_memory_limits() {
+    if (store_.has_history() && store_.history_bytes() > history_bytes_max_) {
       kv::housekeeping oldest;
-      oldest.compact_to = store_.compaction_target(history_bytes_ / 8 * 7); // Compact in batches.
+      oldest.compact_to = store_.compaction_target(history_bytes_max_ / 8 * 7); // Compact in
+                                                                                // batches.
       store_.execute(oldest);
       store_.free_compacted(std::numeric_limits<std::size_t>::max());
     }
@@ -112,12 +115,12 @@ private:
     return error_at_revision(errc::memory_full, store_.current(),
                              "Its " + std::to_string(store_.size())
                                + " keys need more memory than the limit of " + std::to_string(limit)
-                               + " bytes." + remedy);
+                               + " bytes." + compaction_advice);
   }
 
-  const revision compacted_;
+  const revision compacted_revision_;
   const import_options& options_;
-  const std::uint64_t history_bytes_;
+  const std::uint64_t history_bytes_max_;
   kv::store store_;
 };
 
@@ -137,7 +140,7 @@ result<void> grant_lease(kv::store& store, std::string_view record) {
 } // namespace
 
 result<import_result> import_snapshot(bolt::reader& from, const import_options& options) {
-  if (!from.has(names::keys) || !from.has(names::meta))
+  if (!from.has_bucket(names::keys) || !from.has_bucket(names::meta))
     return bolt::not_etcd_error();
   const auto metadata = read_metadata(from);
   if (!metadata)
@@ -145,7 +148,7 @@ result<import_result> import_snapshot(bolt::reader& from, const import_options& 
   auto users = import_auth(from);
   if (!users)
     return users.error();
-  key_replay keys{metadata->compacted, options};
+  key_change_replayer keys{metadata->compacted_revision, options};
   auto read = from.for_each(
     names::keys, [&keys](auto name, auto record) { return keys.apply_record(name, record); });
   if (!read)
@@ -157,7 +160,7 @@ result<import_result> import_snapshot(bolt::reader& from, const import_options& 
     return read.error();
   const auto without_lease = store.finish_replay();
   return import_result{machine::machine{std::move(store), std::move(*users)}, without_lease,
-                       metadata->saved_ms};
+                       metadata->saved_at_ms};
 }
 
 } // namespace quorate::backup::etcd

@@ -23,7 +23,7 @@ struct import_result {
   machine::machine state; ///< Has an empty nodes config.
   /// Number of keys whose lease is missing from the file. As in etcd, these keys never expire.
   std::size_t keys_with_missing_lease = 0;
-  std::uint64_t saved_ms = 0; ///< When quorate saved the snapshot; 0: unknown.
+  std::uint64_t saved_at_ms = 0; ///< When quorate saved the snapshot; 0: unknown.
 };
 
 /// Errors: reader errors; `malformed`; `storage_format_newer`; `memory_full`; and, if a store limit
