@@ -22,13 +22,13 @@ void node_actor::send_notices() {
 
 node_status node_actor::status() const {
   auto out = driver_->status();
-  base::add(out.counters, base::metric::reads_total, reads_);
+  base::append_counter(out.counters, base::metric::reads_total, reads_);
   if (out.has_log)
     add_replica_counters(out.counters);
   if (slow_.is_enabled())
-    base::add(out.counters, base::metric::slow_requests_total, slow_.total());
+    base::append_counter(out.counters, base::metric::slow_requests_total, slow_.total());
   if (setup_.network != nullptr) {
-    base::add(out.counters, base::metric::storage_in_memory, setup_.in_memory ? 1U : 0U);
+    base::append_counter(out.counters, base::metric::storage_in_memory, setup_.in_memory ? 1U : 0U);
     for (auto& each : setup_.network->refused->counters())
       out.counters.push_back(std::move(each));
     out.serves = setup_.network->protocols->get();
@@ -40,18 +40,18 @@ node_status node_actor::status() const {
 
 void node_actor::add_replica_counters(std::vector<counter>& counters) const {
   using base::metric;
-  read_latency_.add_to(counters, metric::kv_read_us_bucket, metric::kv_read_us_total);
-  write_latency_.add_to(counters, metric::kv_write_us_bucket, metric::kv_write_us_total);
-  base::add(counters, metric::auth_denied_total, audit_.denied_total());
+  read_latency_.export_counters(counters, metric::kv_read_us_bucket, metric::kv_read_us_total);
+  write_latency_.export_counters(counters, metric::kv_write_us_bucket, metric::kv_write_us_total);
+  base::append_counter(counters, metric::auth_denied_total, audit_.denied_total());
   const auto members = contacts_.list(*driver_, setup_.options);
-  base::add(counters, metric::quorum_lost,
-            !driver_->leader() && driver::lacks_quorum(members) ? 1U : 0U);
+  base::append_counter(counters, metric::quorum_lost,
+                       !driver_->leader() && driver::lacks_quorum(members) ? 1U : 0U);
   std::map<std::string, bool> by_name; // A member with a lost disk shares its successor's name.
   for (const auto& member : members)
     if (member.reachable && member.id != driver_->identity().id)
       by_name[member.name] = *member.reachable;
   for (const auto& [member, reachable] : by_name)
-    base::add(counters, metric::member_reachable, reachable ? 1U : 0U, member);
+    base::append_counter(counters, metric::member_reachable, reachable ? 1U : 0U, member);
 }
 
 error node_actor::waits_for() const {

@@ -71,7 +71,8 @@ public:
     const std::lock_guard guard{mutex_};
     std::vector<counter> out;
     for (const auto& [code, count] : counts_)
-      base::add(out, base::metric::connections_refused_total, count, std::string{to_string(code)});
+      base::append_counter(out, base::metric::connections_refused_total, count,
+                           std::string{to_string(code)});
     return out;
   }
 

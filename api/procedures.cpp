@@ -40,7 +40,7 @@ public:
       return;
     // A procedure that has caught `aborted` may still write from its destructors. Throw again only
     // to break an endless loop.
-    if (has_thrown_ && is_write && ++ignored_writes_ <= limits::procedure_steps_max)
+    if (has_thrown_ && is_write && ++ignored_writes_ <= limits::procedure_key_accesses_max)
       return;
     has_thrown_ = true;
     throw aborted{};

@@ -159,7 +159,7 @@ result<outcome> write_forced(const std::string& directory, const std::string& ph
     return before.summary.unusable;
   if (confirmation_phrase(before) != phrase) // Somebody has started the node meanwhile.
     return another_phrase(directory);
-  const auto fresh = base::successor_of(before.identity.cluster, api::draw_seed());
+  const auto fresh = base::successor_fingerprint(before.identity.cluster, api::draw_seed());
   const auto version = plan_of(before).version;
   auto batch = make_recovery_batch(std::move(at->what), fresh);
   if (!batch)

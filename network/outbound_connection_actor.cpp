@@ -328,8 +328,8 @@ void outbound_connection_actor::back_off(const error& reason) {
   const bool is_overloaded = reason.code == errc::overloaded
                              && network_->self->get().role != wire::peer_role::node;
   next_dial_ms_ = now_ms() + backoff_ms_ / 2 + rng_.below(backoff_ms_ / 2 + 1);
-  backoff_ms_ = base::backoff{0, is_overloaded ? overloaded_backoff_ms_max : backoff_ms_max}.next(
-    backoff_ms_);
+  backoff_ms_ = base::backoff{0, is_overloaded ? overloaded_backoff_ms_max : backoff_ms_max}
+                  .next_delay_ms(backoff_ms_);
 }
 
 void outbound_connection_actor::on_alarm() {

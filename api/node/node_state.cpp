@@ -140,15 +140,17 @@ result<node_status> node::state::status() {
 void node::state::add_sharding_counters(node_status& report) const {
   using base::metric;
   for (const auto& [shards, counts] : sharding_->counts()) {
-    base::add(report.counters, metric::shards_begun_total, counts.acquired_total, shards);
-    base::add(report.counters, metric::shards_hanging, counts.hanging.size(), shards);
-    base::add(report.counters, metric::shards_held, counts.held, shards);
+    base::append_counter(report.counters, metric::shards_begun_total, counts.acquired_total,
+                         shards);
+    base::append_counter(report.counters, metric::shards_hanging, counts.hanging.size(), shards);
+    base::append_counter(report.counters, metric::shards_held, counts.held, shards);
   }
   for (const auto& [queue, counts] : sharding_->counts_of_jobs()) {
-    base::add(report.counters, metric::jobs_done_total, counts.done_total, queue);
-    base::add(report.counters, metric::jobs_failed_total, counts.failed_total, queue);
-    base::add(report.counters, metric::jobs_running, counts.running, queue);
-    base::add(report.counters, metric::jobs_worker_errors_total, counts.problems_total, queue);
+    base::append_counter(report.counters, metric::jobs_done_total, counts.done_total, queue);
+    base::append_counter(report.counters, metric::jobs_failed_total, counts.failed_total, queue);
+    base::append_counter(report.counters, metric::jobs_running, counts.running, queue);
+    base::append_counter(report.counters, metric::jobs_worker_errors_total, counts.problems_total,
+                         queue);
   }
   api::add_counters(report.counters, *sharding_->calls());
 }

@@ -169,7 +169,8 @@ private:
   /// Retries until the keys are read, the error is permanent, or the map is destroyed.
   void reload() {
     constexpr base::backoff retries{20, 1'000};
-    for (auto delay_ms = retries.first_ms; cache_.needs_read(); delay_ms = retries.next(delay_ms)) {
+    for (auto delay_ms = retries.initial_delay_ms; cache_.needs_read();
+         delay_ms = retries.next_delay_ms(delay_ms)) {
       const auto slept = wait_until([] { return false; }, std::chrono::milliseconds{delay_ms});
       if (slept.error().code != errc::deadline_exceeded)
         return;

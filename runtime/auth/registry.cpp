@@ -208,7 +208,7 @@ bool registry::replace_record(std::map<std::string, Record>& records, const std:
   const auto known = records.find(name);
   const auto before = known != records.end() ? encode_record(name, known->second) : std::string{};
   const auto after = replacement ? encode_record(name, *replacement) : std::string{};
-  if (encoded_bytes_ - before.size() + after.size() > limits::auth_bytes_max
+  if (encoded_bytes_ - before.size() + after.size() > limits::auth_state_bytes_max
       || (known == records.end() && records.size() >= limits::users_max))
     return false;
   encoded_bytes_ = encoded_bytes_ - before.size() + after.size();

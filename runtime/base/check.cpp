@@ -7,11 +7,11 @@ namespace quorate::base {
 
 namespace {
 
-check_hook installed_hook = nullptr;
+check_failure_hook installed_hook = nullptr;
 
 } // namespace
 
-void set_check_hook(check_hook hook) noexcept {
+void set_check_failure_hook(check_failure_hook hook) noexcept {
   installed_hook = hook;
 }
 

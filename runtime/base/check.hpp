@@ -11,8 +11,8 @@ namespace quorate::base {
                                const std::string& state) noexcept;
 
 /// A hook that runs before a failed check aborts. The simulator uses it to report the seed.
-using check_hook = void (*)(const std::string& text);
-void set_check_hook(check_hook hook) noexcept;
+using check_failure_hook = void (*)(const std::string& text);
+void set_check_failure_hook(check_failure_hook hook) noexcept;
 
 /// Joins the arguments with spaces, for the message of a failed check.
 template <class... Ts>

@@ -41,7 +41,7 @@ result<T> decode(std::string_view in) {
 
 /// Like `decode`, but large byte strings share the buffer of `in` instead of being copied.
 template <class T>
-result<T> decode_sharing(const shared_bytes& in) {
+result<T> decode_zero_copy(const shared_bytes& in) {
   T decoded{};
   decoder f{in};
   f.value(decoded);

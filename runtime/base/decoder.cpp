@@ -11,13 +11,13 @@ result<void> decoder::finish() {
                         + std::to_string(input_.size());
   if (!error_path_.empty())
     message += ", in " + error_path_;
-  return make_error(errc::malformed, message + ": " + problem_ + '.');
+  return make_error(errc::malformed, message + ": " + first_error_ + '.');
 }
 
 bool decoder::fail(std::string problem) {
   QUORATE_CHECK(!problem.empty(), "position", position_);
   if (!failed())
-    problem_ = std::move(problem);
+    first_error_ = std::move(problem);
   return false;
 }
 
@@ -29,7 +29,7 @@ bool decoder::prepend_error_path(std::string_view name) {
   return false;
 }
 
-bool decoder::byte(std::uint8_t& out) {
+bool decoder::read_byte(std::uint8_t& out) {
   if (failed())
     return false;
   if (bytes_left() == 0)
@@ -38,9 +38,9 @@ bool decoder::byte(std::uint8_t& out) {
   return true;
 }
 
-bool decoder::boolean(bool& out) {
+bool decoder::read_bool(bool& out) {
   std::uint8_t found = 0;
-  if (!byte(found))
+  if (!read_byte(found))
     return false;
   if (found > 1)
     return fail("a flag is 0 or 1, not " + std::to_string(found));
@@ -48,11 +48,11 @@ bool decoder::boolean(bool& out) {
   return true;
 }
 
-bool decoder::varint(std::uint64_t& out) {
+bool decoder::read_varint(std::uint64_t& out) {
   std::uint64_t sum = 0;
   for (int shift = 0; shift < 64; shift += 7) {
     std::uint8_t next = 0;
-    if (!byte(next))
+    if (!read_byte(next))
       return false;
     if (shift == 63 && next > 1)
       return fail("a number has more than 64 bits");
@@ -67,11 +67,11 @@ bool decoder::varint(std::uint64_t& out) {
   return fail("a number has more than 64 bits");
 }
 
-bool decoder::fixed64(std::uint64_t& out) {
+bool decoder::read_fixed64(std::uint64_t& out) {
   std::uint64_t sum = 0;
   for (int shift = 0; shift < 64; shift += 8) {
     std::uint8_t next = 0;
-    if (!byte(next))
+    if (!read_byte(next))
       return false;
     sum |= static_cast<std::uint64_t>(next) << shift;
   }
@@ -79,8 +79,8 @@ bool decoder::fixed64(std::uint64_t& out) {
   return true;
 }
 
-bool decoder::length(std::uint64_t& out, std::uint64_t max, std::string_view unit) {
-  if (!varint(out))
+bool decoder::read_length(std::uint64_t& out, std::uint64_t max, std::string_view unit) {
+  if (!read_varint(out))
     return false;
   if (out <= max && out <= bytes_left())
     return true;
@@ -89,9 +89,9 @@ bool decoder::length(std::uint64_t& out, std::uint64_t max, std::string_view uni
   return fail(problem + (out > max ? ", more than allowed" : ", more than there are bytes"));
 }
 
-bool decoder::bytes(std::string_view& x) {
+bool decoder::read_length_prefixed(std::string_view& x) {
   std::uint64_t size = 0;
-  if (!length(size, limits::decoded_string_bytes_max, "bytes"))
+  if (!read_length(size, limits::decoded_string_bytes_max, "bytes"))
     return false;
   x = input_.substr(position_, size);
   position_ += size;

@@ -38,7 +38,7 @@ public:
 
   /// Byte strings of at least half the size of `in` share its buffer. Shorter strings are copied,
   /// so that they don't pin the whole buffer. `in` must outlive the decoder, but not the values.
-  explicit decoder(const shared_bytes& in) : input_(in.view()), shared_(&in) {
+  explicit decoder(const shared_bytes& in) : input_(in.view()), shared_input_(&in) {
     // nop
   }
 
@@ -47,13 +47,13 @@ public:
   template <class T>
   bool value(T& out) {
     if constexpr (std::is_enum_v<T>)
-      return enumeration(out);
+      return read_enum(out);
     else if constexpr (std::is_same_v<T, bool>)
-      return boolean(out);
-    else if constexpr (is_one_byte<T>)
-      return one_byte(out);
-    else if constexpr (is_varint<T>)
-      return integer(out);
+      return read_bool(out);
+    else if constexpr (encodes_as_one_byte<T>)
+      return read_one_byte_value(out);
+    else if constexpr (encodes_as_varint<T>)
+      return read_integer(out);
     else if constexpr (has_load_method<T, decoder>)
       return out.load(*this);
     else
@@ -62,7 +62,7 @@ public:
 
   bool value(std::string& x) {
     std::string_view found;
-    if (!bytes(found))
+    if (!read_length_prefixed(found))
       return false;
     x.assign(found);
     return true;
@@ -70,10 +70,10 @@ public:
 
   bool value(shared_bytes& out) {
     std::string_view found;
-    if (!bytes(found))
+    if (!read_length_prefixed(found))
       return false;
-    const auto should_share = shared_ != nullptr && found.size() >= shared_->size() / 2;
-    out = should_share ? shared_->share(found) : shared_bytes::copy_of(found);
+    const auto should_share = shared_input_ != nullptr && found.size() >= shared_input_->size() / 2;
+    out = should_share ? shared_input_->share(found) : shared_bytes::copy_of(found);
     return true;
   }
 
@@ -84,21 +84,21 @@ public:
 
   template <class Tag>
   bool value(strong128<Tag>& x) {
-    return fixed64(x.high) && fixed64(x.low);
+    return read_fixed64(x.high) && read_fixed64(x.low);
   }
 
   template <class T>
   bool value(std::optional<T>& x) {
     bool present = false;
     x.reset();
-    return boolean(present) && (!present || value(x.emplace()));
+    return read_bool(present) && (!present || value(x.emplace()));
   }
 
   template <class T>
   bool value(std::shared_ptr<const T>& out) {
     bool present = false;
     out.reset();
-    if (!boolean(present) || !present)
+    if (!read_bool(present) || !present)
       return !failed();
     auto content = std::make_shared<T>();
     if (!value(*content))
@@ -113,7 +113,7 @@ public:
                   "elements without bytes would make a list as long as it says");
     std::uint64_t count = 0;
     xs.clear();
-    if (!length(count, limits::decoded_elements_max, "elements"))
+    if (!read_length(count, limits::decoded_elements_max, "elements"))
       return false;
     // Don't trust `count`: reserve no more memory than the size of the remaining input.
     xs.reserve(std::min<std::size_t>(count, bytes_left() / sizeof(T) + 1));
@@ -126,16 +126,16 @@ public:
   template <class... Ts>
   bool value(std::variant<Ts...>& out) {
     std::uint8_t index = 0;
-    if (!one_byte(index))
+    if (!read_one_byte_value(index))
       return false;
     if (index >= sizeof...(Ts))
       return fail("there is no alternative " + std::to_string(index));
-    return alternative(out, index, std::index_sequence_for<Ts...>{});
+    return read_variant_alternative(out, index, std::index_sequence_for<Ts...>{});
   }
 
   /// Reads a length-prefixed string without copying it.
-  bool view(std::string_view& x) {
-    return bytes(x);
+  bool read_string_view(std::string_view& x) {
+    return read_length_prefixed(x);
   }
 
   std::size_t bytes_left() const noexcept {
@@ -143,7 +143,7 @@ public:
   }
 
   bool failed() const noexcept {
-    return !problem_.empty();
+    return !first_error_.empty();
   }
 
   /// Returns the first error, if any. Unread input is an error, too.
@@ -169,31 +169,31 @@ public:
   }
 
 private:
-  bool byte(std::uint8_t& out);
-  bool boolean(bool& out);
-  bool varint(std::uint64_t& out);
-  bool fixed64(std::uint64_t& out);
-  bool bytes(std::string_view& x);
+  bool read_byte(std::uint8_t& out);
+  bool read_bool(bool& out);
+  bool read_varint(std::uint64_t& out);
+  bool read_fixed64(std::uint64_t& out);
+  bool read_length_prefixed(std::string_view& x);
 
   // Reads a count of elements or bytes. Each must occupy at least one byte of the remaining input.
-  bool length(std::uint64_t& out, std::uint64_t max, std::string_view unit);
+  bool read_length(std::uint64_t& out, std::uint64_t max, std::string_view unit);
 
   // Prepends the enclosing field's name to the error path. Returns false.
   bool prepend_error_path(std::string_view name);
 
   template <class T>
-  bool one_byte(T& x) {
+  bool read_one_byte_value(T& x) {
     std::uint8_t found = 0;
-    if (!byte(found))
+    if (!read_byte(found))
       return false;
     x = static_cast<T>(found);
     return true;
   }
 
   template <class T>
-  bool integer(T& out) {
+  bool read_integer(T& out) {
     std::uint64_t found = 0;
-    if (!varint(found))
+    if (!read_varint(found))
       return false;
     if constexpr (std::is_unsigned_v<T>) {
       if (found > std::numeric_limits<T>::max())
@@ -209,7 +209,7 @@ private:
   }
 
   template <class T>
-  bool enumeration(T& out) {
+  bool read_enum(T& out) {
     using rep = std::underlying_type_t<T>;
     using bounds = enum_bounds<T>; // Not defined? See messages/enum_bounds.hpp.
     rep number{};
@@ -222,17 +222,17 @@ private:
   }
 
   template <class Variant, std::size_t... Is>
-  bool alternative(Variant& x, std::size_t index, std::index_sequence<Is...>) {
+  bool read_variant_alternative(Variant& x, std::size_t index, std::index_sequence<Is...>) {
     bool done = false;
     ((index == Is ? void(done = value(x.template emplace<Is>())) : void()), ...);
     return done;
   }
 
   std::string_view input_;
-  const shared_bytes* shared_ = nullptr; ///< The buffer of `input_`, if shareable.
+  const shared_bytes* shared_input_ = nullptr; ///< The buffer of `input_`, if shareable.
   std::size_t position_ = 0;
-  std::string problem_;    ///< The first error; empty if none.
-  std::string error_path_; ///< Path of the field that failed to decode.
+  std::string first_error_; ///< The first error; empty if none.
+  std::string error_path_;  ///< Path of the field that failed to decode.
 };
 
 } // namespace quorate::base

@@ -46,28 +46,28 @@ public:
   bool value(const T& item) {
     if constexpr (std::is_enum_v<T>)
       return value(static_cast<std::underlying_type_t<T>>(item));
-    else if constexpr (is_one_byte<T>)
-      return byte(static_cast<std::uint8_t>(item));
-    else if constexpr (is_varint<T> && std::is_unsigned_v<T>)
-      return varint(item);
-    else if constexpr (is_varint<T>)
-      return zigzag(item);
+    else if constexpr (encodes_as_one_byte<T>)
+      return write_byte(static_cast<std::uint8_t>(item));
+    else if constexpr (encodes_as_varint<T> && std::is_unsigned_v<T>)
+      return write_varint(item);
+    else if constexpr (encodes_as_varint<T>)
+      return write_zigzag(item);
     else if constexpr (has_save_method<T, encoder>)
       return item.save(*this), true;
     else
-      return inspect_constant(*this, item);
+      return inspect_read_only(*this, item);
   }
 
   bool value(const std::string& x) {
-    return bytes(x);
+    return write_length_prefixed(x);
   }
 
   bool value(std::string_view x) {
-    return bytes(x);
+    return write_length_prefixed(x);
   }
 
   bool value(const shared_bytes& x) {
-    return bytes(x.view());
+    return write_length_prefixed(x.view());
   }
 
   template <class Tag, class Rep>
@@ -77,24 +77,24 @@ public:
 
   template <class Tag>
   bool value(const strong128<Tag>& x) {
-    return fixed64(x.high) && fixed64(x.low);
+    return write_fixed64(x.high) && write_fixed64(x.low);
   }
 
   template <class T>
   bool value(const std::optional<T>& x) {
-    return byte(x ? 1 : 0) && (!x || value(*x));
+    return write_byte(x ? 1 : 0) && (!x || value(*x));
   }
 
   template <class T>
   bool value(const std::shared_ptr<const T>& x) {
-    return byte(x ? 1 : 0) && (!x || value(*x));
+    return write_byte(x ? 1 : 0) && (!x || value(*x));
   }
 
   template <class T>
   bool value(const std::vector<T>& xs) {
     static_assert(!std::is_same_v<T, bool>, "std::vector<bool> has no references to its elements");
     QUORATE_CHECK(xs.size() <= limits::decoded_elements_max, "size", xs.size());
-    varint(xs.size());
+    write_varint(xs.size());
     for (auto& x : xs)
       value(x);
     return true;
@@ -104,7 +104,7 @@ public:
   bool value(const std::variant<Ts...>& x) {
     static_assert(sizeof...(Ts) <= 255, "the index of an alternative is one byte");
     QUORATE_CHECK(!x.valueless_by_exception(), "index", x.index());
-    byte(static_cast<std::uint8_t>(x.index()));
+    write_byte(static_cast<std::uint8_t>(x.index()));
     return std::visit([this](auto& alternative) { return this->value(alternative); }, x);
   }
 
@@ -129,32 +129,32 @@ public:
   }
 
 private:
-  bool byte(std::uint8_t x) {
+  bool write_byte(std::uint8_t x) {
     out_->push_back(static_cast<char>(x));
     return true;
   }
 
-  bool varint(std::uint64_t x) {
+  bool write_varint(std::uint64_t x) {
     for (; x >= 0x80; x >>= 7)
-      byte(static_cast<std::uint8_t>(x | 0x80));
-    return byte(static_cast<std::uint8_t>(x));
+      write_byte(static_cast<std::uint8_t>(x | 0x80));
+    return write_byte(static_cast<std::uint8_t>(x));
   }
 
   // Maps 0, -1, 1, -2 to 0, 1, 2, 3, so that small numbers of either sign are short.
-  bool zigzag(std::int64_t x) {
+  bool write_zigzag(std::int64_t x) {
     auto bits = static_cast<std::uint64_t>(x);
-    return varint(x < 0 ? ~(bits << 1) : bits << 1);
+    return write_varint(x < 0 ? ~(bits << 1) : bits << 1);
   }
 
-  bool fixed64(std::uint64_t x) {
+  bool write_fixed64(std::uint64_t x) {
     for (int shift = 0; shift < 64; shift += 8)
-      byte(static_cast<std::uint8_t>(x >> shift));
+      write_byte(static_cast<std::uint8_t>(x >> shift));
     return true;
   }
 
-  bool bytes(std::string_view x) {
+  bool write_length_prefixed(std::string_view x) {
     QUORATE_CHECK(x.size() <= limits::decoded_string_bytes_max, "size", x.size());
-    varint(x.size());
+    write_varint(x.size());
     out_->append(x);
     return true;
   }

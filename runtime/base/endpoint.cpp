@@ -13,9 +13,9 @@ namespace {
 
 // DNS limits.
 constexpr std::size_t host_bytes_max = 253;
-constexpr std::size_t label_bytes_max = 63;
+constexpr std::size_t dns_label_bytes_max = 63;
 /// Error messages truncate addresses to this length.
-constexpr std::size_t shown_bytes_max = 80;
+constexpr std::size_t quoted_address_bytes_max = 80;
 
 using ipv4 = std::array<std::uint8_t, 4>;
 using ipv6 = std::array<std::uint16_t, 8>;
@@ -76,7 +76,7 @@ std::optional<ipv4> parse_ipv4(std::string_view text) {
   return out;
 }
 
-std::optional<std::uint16_t> parse_group(std::string_view text) {
+std::optional<std::uint16_t> parse_ipv6_group(std::string_view text) {
   if (text.empty() || text.size() > 4)
     return std::nullopt;
   std::uint32_t value = 0;
@@ -90,7 +90,7 @@ std::optional<std::uint16_t> parse_group(std::string_view text) {
 
 /// Parses the IPv6 groups of an address, or of one side of `::`. An IPv4 address may replace the
 /// last two groups.
-std::optional<std::vector<std::uint16_t>> parse_groups(std::string_view text, bool at_end) {
+std::optional<std::vector<std::uint16_t>> parse_ipv6_groups(std::string_view text, bool at_end) {
   std::vector<std::uint16_t> out;
   if (text.empty())
     return out;
@@ -105,7 +105,7 @@ std::optional<std::vector<std::uint16_t>> parse_groups(std::string_view text, bo
       out.push_back(static_cast<std::uint16_t>((*tail)[2] << 8 | (*tail)[3]));
       return out;
     }
-    const auto group = parse_group(parts[i]);
+    const auto group = parse_ipv6_group(parts[i]);
     if (!group)
       return std::nullopt;
     out.push_back(*group);
@@ -120,15 +120,15 @@ std::optional<ipv6> parse_ipv6(std::string_view text) {
   ipv6 out{};
   const auto gap = text.find("::");
   if (gap == std::string_view::npos) {
-    const auto groups = parse_groups(text, true);
+    const auto groups = parse_ipv6_groups(text, true);
     if (!groups || groups->size() != out.size())
       return std::nullopt;
     std::copy(groups->begin(), groups->end(), out.begin());
     return out;
   }
   // A second `::` yields an empty group, which fails to parse.
-  const auto before = parse_groups(text.substr(0, gap), false);
-  const auto after = parse_groups(text.substr(gap + 2), true);
+  const auto before = parse_ipv6_groups(text.substr(0, gap), false);
+  const auto after = parse_ipv6_groups(text.substr(gap + 2), true);
   if (!before || !after || before->size() + after->size() >= out.size())
     return std::nullopt;
   std::copy(before->begin(), before->end(), out.begin());
@@ -136,33 +136,33 @@ std::optional<ipv6> parse_ipv6(std::string_view text) {
   return out;
 }
 
-bool is_label(std::string_view text) {
+bool is_dns_label(std::string_view text) {
   const auto allowed = [](char c) { return is_letter(c) || is_digit(c) || c == '-' || c == '_'; };
-  return !text.empty() && text.size() <= label_bytes_max && text.front() != '-'
+  return !text.empty() && text.size() <= dns_label_bytes_max && text.front() != '-'
          && text.back() != '-' && std::all_of(text.begin(), text.end(), allowed);
 }
 
 /// A host whose last label is numeric must be an IPv4 address, because such a name is ambiguous.
-bool is_host(std::string_view text) {
+bool is_valid_host(std::string_view text) {
   if (text.size() > host_bytes_max)
     return false;
   const auto labels = split(text, '.');
   const auto last = labels.back();
   if (!last.empty() && std::all_of(last.begin(), last.end(), is_digit))
     return parse_ipv4(text).has_value();
-  return std::all_of(labels.begin(), labels.end(), is_label);
+  return std::all_of(labels.begin(), labels.end(), is_dns_label);
 }
 
 /// Prepares text for an error message: truncates it and replaces unprintable characters with '?'.
-std::string printable(std::string_view text) {
-  std::string out{text.substr(0, shown_bytes_max)};
+std::string sanitize_for_message(std::string_view text) {
+  std::string out{text.substr(0, quoted_address_bytes_max)};
   std::replace_if(
     out.begin(), out.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
-  return text.size() > shown_bytes_max ? out + "..." : out;
+  return text.size() > quoted_address_bytes_max ? out + "..." : out;
 }
 
 error address_error(std::string_view text, const std::string& reason) {
-  return make_error(errc::address_unusable, "'" + printable(text) + "' " + reason);
+  return make_error(errc::address_unusable, "'" + sanitize_for_message(text) + "' " + reason);
 }
 
 /// Parses the host part of an address. `text` is the full address, for error messages.
@@ -179,7 +179,7 @@ result<std::string> parse_host(std::string_view text, std::string_view host) {
   }
   if (host.find(':') != std::string_view::npos)
     return address_error(text, "has more than one colon; an IPv6 address is written [::1]:7400.");
-  if (!is_host(host))
+  if (!is_valid_host(host))
     return address_error(
       text, "has no valid host: expected a name, an IPv4 address, or an IPv6 address in "
             "brackets.");

@@ -9,19 +9,19 @@
 namespace quorate {
 
 std::string_view to_string(errc code) noexcept {
-  return base::row_of(code).name;
+  return base::properties_of(code).name;
 }
 
 std::string_view sentence(errc code) noexcept {
-  return base::row_of(code).message;
+  return base::properties_of(code).message;
 }
 
 error_kind kind_of(errc code) noexcept {
-  return base::row_of(code).kind;
+  return base::properties_of(code).kind;
 }
 
 std::string_view advice_for(errc code) noexcept {
-  return base::row_of(code).advice;
+  return base::properties_of(code).advice;
 }
 
 bool names_revision(errc code) noexcept {

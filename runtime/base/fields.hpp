@@ -55,7 +55,7 @@ public:
 /// Walks a message that is only read. `inspect` takes a mutable reference because the decoder needs
 /// one; encoder and describer never write through it.
 template <class Inspector, class T>
-bool inspect_constant(Inspector& f, const T& x) {
+bool inspect_read_only(Inspector& f, const T& x) {
   return inspect(f, const_cast<T&>(x)); // NOLINT: see above
 }
 
@@ -79,9 +79,9 @@ inline constexpr bool has_load_method<
 
 /// True for integers that get a varint; `bool` and one-byte integers are one byte each.
 template <class T>
-inline constexpr bool is_varint = std::is_integral_v<T> && (sizeof(T) > 1);
+inline constexpr bool encodes_as_varint = std::is_integral_v<T> && (sizeof(T) > 1);
 
 template <class T>
-inline constexpr bool is_one_byte = std::is_integral_v<T> && sizeof(T) == 1;
+inline constexpr bool encodes_as_one_byte = std::is_integral_v<T> && sizeof(T) == 1;
 
 } // namespace quorate::base

@@ -38,7 +38,7 @@ inline constexpr std::uint64_t history_bytes_default = std::uint64_t{64} << 20;
 /// holds at least a few thousand changes. History enlarges snapshots, and thus the log between
 /// them.
 inline constexpr std::uint64_t unwatched_history_divisor = 4;
-inline constexpr std::uint64_t history_bytes_unwatched_min = std::uint64_t{1} << 20;
+inline constexpr std::uint64_t unwatched_history_bytes_min = std::uint64_t{1} << 20;
 
 /// On-disk history may use the file system's size divided by this. The log and snapshots have
 /// priority.
@@ -49,7 +49,7 @@ inline constexpr std::size_t archive_range_reads_max = 256;
 /// Watches per node: ten times the need of a large service.
 inline constexpr std::size_t watches_max = 100'000;
 /// Bytes of event batches in flight to all watches of one connection.
-inline constexpr std::size_t watcher_bytes_max = std::size_t{8} << 20;
+inline constexpr std::size_t watcher_inflight_bytes_max = std::size_t{8} << 20;
 
 // -- leases ---------------------------------------------------------------------------------------
 /// With one lease per service instance, 100,000 leases are common.
@@ -76,7 +76,7 @@ inline constexpr std::size_t calls_in_flight_max = 65'536;
 /// Total size of the keys and inputs of calls in flight. Also limits a caller's unread replies.
 inline constexpr std::size_t calls_in_flight_bytes_max = std::size_t{256} << 20;
 /// Size of one shard call or reply. Fits the store's largest key and value.
-inline constexpr std::size_t call_bytes_max = std::size_t{4} << 20;
+inline constexpr std::size_t shard_call_bytes_max = std::size_t{4} << 20;
 
 // -- durable entities -----------------------------------------------------------------------------
 
@@ -95,7 +95,7 @@ inline constexpr std::size_t job_bytes_max = std::size_t{1} << 20;
 /// A job's name. A schedule appends `@` and up to 20 digits to its own name.
 inline constexpr std::size_t job_name_bytes_max = 255 + 21;
 /// The stored cause of a failure: a long stack trace fits.
-inline constexpr std::size_t job_cause_bytes_max = std::size_t{16} << 10;
+inline constexpr std::size_t job_error_text_bytes_max = std::size_t{16} << 10;
 /// Concurrent jobs of one worker, each on its own thread.
 inline constexpr std::size_t job_concurrency_max = 10'000;
 /// Results in one poll, and claims in one log entry: a few milliseconds on each replica.
@@ -115,9 +115,9 @@ inline constexpr std::uint64_t job_duration_ms_max = 100ULL * 366 * 24 * 3'600 *
 /// Procedures per node. A node sends all their names to the leader every second.
 inline constexpr std::size_t procedures_max = 1'024;
 /// Key reads and writes per procedure run, counting repeats: a few milliseconds.
-inline constexpr std::size_t procedure_steps_max = 10'000;
+inline constexpr std::size_t procedure_key_accesses_max = 10'000;
 /// Keys per range read in a procedure.
-inline constexpr std::size_t procedure_range_max = 1'000;
+inline constexpr std::size_t procedure_range_keys_max = 1'000;
 /// Bytes of keys and values that one run reads. Equals the limit of a transaction's reply.
 inline constexpr std::size_t procedure_read_bytes_max = txn_reply_bytes_max;
 /// Bytes that one run writes: the largest key and value. Writes and reply together fit into a
@@ -139,7 +139,7 @@ inline constexpr std::size_t permissions_per_role_max = 1'024;
 /// Size of either bound of a permission's key range.
 inline constexpr std::size_t permission_key_bytes_max = std::size_t{4} << 10;
 /// Total size of all users and roles.
-inline constexpr std::size_t auth_bytes_max = std::size_t{16} << 20;
+inline constexpr std::size_t auth_state_bytes_max = std::size_t{16} << 20;
 /// Simple tokens. At the limit, the token closest to expiry is evicted, and its client logs in
 /// again.
 inline constexpr std::size_t tokens_max = 65'536;
@@ -157,7 +157,7 @@ inline constexpr std::uint32_t members_max = 9;
 /// maximum-length names and addresses.
 inline constexpr std::size_t nodes_max = 100'000;
 /// Rows per reply: at most 600 KB, so that heartbeats on the same connection aren't delayed.
-inline constexpr std::size_t rows_per_page_max = 1'000;
+inline constexpr std::size_t node_rows_per_page_max = 1'000;
 /// Nodes named in one query. Operators type these names by hand.
 inline constexpr std::size_t nodes_per_query_max = 64;
 /// Registrations batched into one log entry, which typically stays below a few hundred KiB.
@@ -166,14 +166,14 @@ inline constexpr std::size_t registrations_per_entry_max = 1'024;
 /// nodes back off and retry.
 inline constexpr std::size_t registrations_waiting_max = nodes_max;
 /// Queued operator requests for membership changes; operators are few.
-inline constexpr std::size_t intents_waiting_max = 1'024;
+inline constexpr std::size_t queued_operator_intents_max = 1'024;
 /// Callers waiting for one node to join: typically only a service and its tests.
 inline constexpr std::size_t join_waiters_max = 1'024;
 /// Longest pause of automation, so that a forgotten pause blocks replacements for at most a day.
 /// Permanent changes belong in the policy.
-inline constexpr std::uint64_t pause_ms_max = 24ULL * 3'600 * 1'000;
+inline constexpr std::uint64_t automation_pause_ms_max = 24ULL * 3'600 * 1'000;
 /// Transitions that are remembered with their op ids.
-inline constexpr std::size_t history_max = 256;
+inline constexpr std::size_t transition_history_max = 256;
 /// Batches of registrations that are remembered.
 inline constexpr std::size_t registration_history_max = 64;
 /// Recent refusals that a leader retains for queries.
@@ -182,7 +182,7 @@ inline constexpr std::size_t refusals_retained_max = 256;
 /// and would flood the log.
 inline constexpr std::size_t refusals_reported_per_second_max = 10;
 /// Removed nodes whose name and reason are remembered; older ones are known by their ids alone.
-inline constexpr std::size_t tombstones_max = 1'000;
+inline constexpr std::size_t node_tombstones_max = 1'000;
 
 // -- consensus ------------------------------------------------------------------------------------
 /// Appends in flight to one follower before the leader waits for a reply.
@@ -218,11 +218,12 @@ inline constexpr std::uint64_t internal_keys_memory_bytes_min = std::uint64_t{4}
 /// How far data may exceed the memory limit while a transaction may still write as much as it
 /// deletes. The leader checks the applied state, so several in-flight transactions may count the
 /// same deletion. Equals one window of uncommitted writes, since data counts twice.
-inline constexpr std::uint64_t memory_excess_bytes_max = std::uint64_t{2} * uncommitted_bytes_max;
+inline constexpr std::uint64_t memory_overshoot_bytes_max = std::uint64_t{2}
+                                                            * uncommitted_bytes_max;
 /// Linearizable reads waiting for the quorum to confirm leadership.
 inline constexpr std::size_t reads_waiting_max = 65'536;
 /// Messages that wait for a write to become durable; the inflight windows keep it far below.
-inline constexpr std::size_t gated_messages_max = 65'536;
+inline constexpr std::size_t messages_awaiting_sync_max = 65'536;
 
 // -- sessions -------------------------------------------------------------------------------------
 /// Open sessions. At the limit, the longest-idle session is evicted.
@@ -255,13 +256,13 @@ inline constexpr std::size_t link_window_bytes = inflight_bytes_max + frame_payl
 inline constexpr std::size_t reserved_descriptors = 256;
 /// Connection slots reserved for nodes on the cluster port. Members need a handful; the rest are
 /// for non-members, which send occasional heartbeats.
-inline constexpr std::size_t node_slots = 1'024;
+inline constexpr std::size_t node_connection_slots = 1'024;
 /// Connection slots reserved for operators and monitoring scripts.
-inline constexpr std::size_t operator_slots = 64;
+inline constexpr std::size_t operator_connection_slots = 64;
 /// Slots for connections in their handshake. Each has a short timeout and costs a few kilobytes.
 inline constexpr std::size_t handshake_slots = 256;
 /// Client slots guaranteed on the cluster port, regardless of the load on other ports.
-inline constexpr std::size_t client_slots = 64;
+inline constexpr std::size_t client_connection_slots = 64;
 /// Slots guaranteed for short requests on every other port, regardless of long-lived connections.
 inline constexpr std::size_t short_request_slots = 64;
 

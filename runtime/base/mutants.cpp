@@ -6,16 +6,16 @@ namespace quorate::base {
 
 namespace {
 
-mutant active = mutant::none;
+mutant active_mutant = mutant::none;
 
 } // namespace
 
 bool mutated(mutant m) noexcept {
-  return active == m;
+  return active_mutant == m;
 }
 
 void set_mutant(mutant m) noexcept {
-  active = m;
+  active_mutant = m;
 }
 
 } // namespace quorate::base

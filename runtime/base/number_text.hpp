@@ -9,7 +9,7 @@
 namespace quorate::base {
 
 /// Formats `x` with thousands separators, such as `1,200`.
-inline std::string number_text(std::uint64_t x) {
+inline std::string format_with_commas(std::uint64_t x) {
   auto out = std::to_string(x);
   for (auto at = out.size(); at > 3; at -= 3)
     out.insert(at - 3, ",");

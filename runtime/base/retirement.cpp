@@ -6,29 +6,29 @@ namespace quorate::base {
 
 namespace {
 
-constexpr std::string_view suffix_start = " (";
-constexpr std::string_view suffix_end = ": never votes again)";
+constexpr std::string_view retired_suffix_start = " (";
+constexpr std::string_view retired_suffix_end = ": never votes again)";
 
 } // namespace
 
 std::string name_of_retired_storage(std::string_view name, errc reason) {
   std::string out{name};
-  out += suffix_start;
+  out += retired_suffix_start;
   out += to_string(reason);
-  out += suffix_end;
+  out += retired_suffix_end;
   return out;
 }
 
-marker_name read_marker_name(std::string_view stored) {
-  marker_name plain{std::string{stored}, errc::none};
-  if (stored.size() < suffix_end.size()
-      || stored.substr(stored.size() - suffix_end.size()) != suffix_end)
+parsed_marker_name parse_marker_name(std::string_view stored) {
+  parsed_marker_name plain{std::string{stored}, errc::none};
+  if (stored.size() < retired_suffix_end.size()
+      || stored.substr(stored.size() - retired_suffix_end.size()) != retired_suffix_end)
     return plain;
-  const auto content = stored.substr(0, stored.size() - suffix_end.size());
-  const auto offset = content.rfind(suffix_start);
+  const auto content = stored.substr(0, stored.size() - retired_suffix_end.size());
+  const auto offset = content.rfind(retired_suffix_start);
   if (offset == std::string_view::npos)
     return plain;
-  const auto reason = content.substr(offset + suffix_start.size());
+  const auto reason = content.substr(offset + retired_suffix_start.size());
   const auto& codes = all_errcs();
   const auto code = std::find_if(codes.begin(), codes.end(),
                                  [&](errc each) { return to_string(each) == reason; });

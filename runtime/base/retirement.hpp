@@ -17,12 +17,12 @@ namespace quorate::base {
 /// Returns the node name to store in the marker of a retired storage.
 std::string name_of_retired_storage(std::string_view name, errc reason);
 
-struct marker_name {
+struct parsed_marker_name {
   std::string node_name;
   errc retirement_reason = errc::none; ///< `none` unless the storage is retired.
 };
 
 /// Splits a marker's name into the node name and the retirement reason.
-marker_name read_marker_name(std::string_view stored);
+parsed_marker_name parse_marker_name(std::string_view stored);
 
 } // namespace quorate::base

@@ -28,7 +28,7 @@ constexpr std::uint32_t shard_of(std::string_view key, std::uint32_t count) noex
 
 /// The upper 32 bits of FNV-1a after MurmurHash3's finalizer. Under `shard_hash::mixed`, each shard
 /// is one range of positions.
-constexpr std::uint32_t position_of(std::string_view key) noexcept {
+constexpr std::uint32_t hash_position_of(std::string_view key) noexcept {
   auto hash = fnv1a(key);
   hash = (hash ^ (hash >> 33)) * 0xff51afd7ed558ccd;
   hash = (hash ^ (hash >> 33)) * 0xc4ceb9fe1a85ec53;
@@ -43,7 +43,7 @@ struct shard_layout {
   constexpr std::uint32_t shard_of(std::string_view key) const noexcept {
     if (hash == shard_hash::fnv1a)
       return sharding::shard_of(key, count);
-    return static_cast<std::uint32_t>(std::uint64_t{position_of(key)} * count >> 32);
+    return static_cast<std::uint32_t>(std::uint64_t{hash_position_of(key)} * count >> 32);
   }
 };
 

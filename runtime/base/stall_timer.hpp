@@ -12,21 +12,21 @@ namespace quorate::base {
 class stall_timer {
 public:
   /// Records the current position. Work is pending while `reached` is below `target`.
-  void update(std::uint64_t reached, std::uint64_t target, std::uint64_t now) noexcept {
-    if (reached < target && reached == reached_)
+  void record_position(std::uint64_t reached, std::uint64_t target, std::uint64_t now) noexcept {
+    if (reached < target && reached == last_position_)
       return;
-    reached_ = reached;
-    since_ = now;
+    last_position_ = reached;
+    last_progress_time_ = now;
   }
 
   /// Returns the time since the last `update` that saw progress or no pending work.
-  std::uint64_t elapsed(std::uint64_t now) const noexcept {
-    return now - since_;
+  std::uint64_t time_without_progress(std::uint64_t now) const noexcept {
+    return now - last_progress_time_;
   }
 
 private:
-  std::uint64_t reached_ = 0;
-  std::uint64_t since_ = 0;
+  std::uint64_t last_position_ = 0;
+  std::uint64_t last_progress_time_ = 0;
 };
 
 } // namespace quorate::base

@@ -7,11 +7,11 @@ namespace quorate::base {
 namespace {
 
 /// "restore" in ASCII. Distinguishes a restore's op id from the random ids of operator requests.
-constexpr std::uint64_t restoration_mark = 0x00726573'746f7265ULL;
+constexpr std::uint64_t restore_op_id_tag = 0x00726573'746f7265ULL;
 
 } // namespace
 
-fingerprint successor_of(const fingerprint& old, std::uint64_t random_bits) {
+fingerprint successor_fingerprint(const fingerprint& old, std::uint64_t random_bits) {
   hasher sum;
   for (const auto x : {old.high, old.low, random_bits})
     sum.add(x);
@@ -19,20 +19,20 @@ fingerprint successor_of(const fingerprint& old, std::uint64_t random_bits) {
 }
 
 bool is_recovered_from(const fingerprint& current, const fingerprint& old) {
-  return current && old && current == successor_of(old, current.high);
+  return current && old && current == successor_fingerprint(old, current.high);
 }
 
 op_id restore_op_id(std::uint64_t backup) {
-  return {restoration_mark, backup};
+  return {restore_op_id_tag, backup};
 }
 
 std::uint64_t backup_hash_of(const op_id& operation) {
-  return operation.high == restoration_mark ? operation.low : 0;
+  return operation.high == restore_op_id_tag ? operation.low : 0;
 }
 
 fingerprint restored_fingerprint(std::uint64_t backup, std::uint64_t random_bits) {
   hasher sum;
-  for (const auto x : {restoration_mark, backup, random_bits})
+  for (const auto x : {restore_op_id_tag, backup, random_bits})
     sum.add(x);
   return {random_bits, sum.value() | 1}; // Never zero, which means "no cluster".
 }

@@ -16,7 +16,7 @@
 namespace quorate::base {
 
 /// Returns the fingerprint for a cluster recovered from `old`. `random_bits` must be fresh.
-fingerprint successor_of(const fingerprint& old, std::uint64_t random_bits);
+fingerprint successor_fingerprint(const fingerprint& old, std::uint64_t random_bits);
 
 /// Returns true if `current` is a direct successor of `old`. The false positive rate is 2^-63.
 bool is_recovered_from(const fingerprint& current, const fingerprint& old);

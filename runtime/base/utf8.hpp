@@ -9,7 +9,7 @@
 namespace quorate::base {
 
 /// Returns the byte length of the first character, or 0 if it isn't valid UTF-8 (RFC 3629).
-inline std::size_t character_bytes(std::string_view text) noexcept {
+inline std::size_t utf8_character_length(std::string_view text) noexcept {
   const auto byte_at = [&](std::size_t i) {
     return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U;
   };
@@ -31,7 +31,7 @@ inline std::size_t character_bytes(std::string_view text) noexcept {
 
 inline bool is_utf8(std::string_view text) noexcept {
   while (!text.empty()) {
-    const auto size = character_bytes(text);
+    const auto size = utf8_character_length(text);
     if (size == 0)
       return false;
     text.remove_prefix(size);

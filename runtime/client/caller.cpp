@@ -268,7 +268,7 @@ void caller::retry(call_id id, pending_call& pending, std::uint64_t now_ms) {
   pending.retry_ms = now_ms + pending.backoff_ms / 2 + rng_.below(pending.backoff_ms / 2 + 1);
   const auto longest_ms = std::max(options_.backoff_ms_max,
                                    (now_ms - pending.started_ms) / backoff_age_divisor);
-  pending.backoff_ms = base::backoff{0, longest_ms}.next(pending.backoff_ms);
+  pending.backoff_ms = base::backoff{0, longest_ms}.next_delay_ms(pending.backoff_ms);
   schedule(id, pending);
 }
 

@@ -46,7 +46,7 @@ bool forwarding_routes::take_due_probe(const std::string& to, std::uint64_t now_
   if (found == unreachable_.end() || now_ms < found->second.retry_at_ms)
     return false;
   auto& x = found->second;
-  x.backoff_ms = base::backoff{0, backoff_ms_max}.next(x.backoff_ms);
+  x.backoff_ms = base::backoff{0, backoff_ms_max}.next_delay_ms(x.backoff_ms);
   x.retry_at_ms = now_ms + x.backoff_ms;
   return true;
 }

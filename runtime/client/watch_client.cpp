@@ -163,8 +163,8 @@ void watch_client::retry(watch& watched, std::uint64_t now_ms) {
     effects_.notifications.emplace_back(watched.request.id,
                                         watch_availability{false, watched.request.from});
   schedule(watched, now_ms + watched.backoff_ms / 2 + rng_.below(watched.backoff_ms / 2 + 1));
-  watched.backoff_ms = base::backoff{options_.backoff_ms_min, options_.backoff_ms_max}.next(
-    watched.backoff_ms);
+  watched.backoff_ms = base::backoff{options_.backoff_ms_min, options_.backoff_ms_max}
+                         .next_delay_ms(watched.backoff_ms);
 }
 
 /// Sets the watch's timer. Zero cancels it.

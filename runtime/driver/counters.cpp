@@ -160,23 +160,23 @@ void counters::count_sent(const node_message& message) {
 std::vector<ops::counter> counters::table() const {
   using base::metric;
   std::vector<ops::counter> out;
-  add(out, metric::bytes_total, bytes_encoded_, "encoded");
-  add(out, metric::bytes_total, bytes_sent_, "mailed");
-  add(out, metric::bytes_total, bytes_stored_, "stored");
-  add(out, metric::heartbeats_sent_total, heartbeats_sent_);
-  add(out, metric::logs_retired_total, logs_dropped_);
-  add(out, metric::messages_misdirected_total, messages_dropped_);
-  add(out, metric::messages_sent_total, messages_sent_);
+  append_counter(out, metric::bytes_total, bytes_encoded_, "encoded");
+  append_counter(out, metric::bytes_total, bytes_sent_, "mailed");
+  append_counter(out, metric::bytes_total, bytes_stored_, "stored");
+  append_counter(out, metric::heartbeats_sent_total, heartbeats_sent_);
+  append_counter(out, metric::logs_retired_total, logs_dropped_);
+  append_counter(out, metric::messages_misdirected_total, messages_dropped_);
+  append_counter(out, metric::messages_sent_total, messages_sent_);
   for (const auto& [code, value] : refusals_)
-    add(out, metric::refusals_total, value, std::string{to_string(code)});
-  add(out, metric::registrations_sent_total, registrations_sent_);
-  add(out, metric::storage_hangs_ended_total, disk_stalls_ended_);
-  add(out, metric::storage_hangs_total, disk_stalls_);
-  syncs_.add_to(out, metric::storage_sync_us_bucket, metric::storage_sync_us_total);
-  add(out, metric::storage_syncs_total, syncs_.count());
+    append_counter(out, metric::refusals_total, value, std::string{to_string(code)});
+  append_counter(out, metric::registrations_sent_total, registrations_sent_);
+  append_counter(out, metric::storage_hangs_ended_total, disk_stalls_ended_);
+  append_counter(out, metric::storage_hangs_total, disk_stalls_);
+  syncs_.export_counters(out, metric::storage_sync_us_bucket, metric::storage_sync_us_total);
+  append_counter(out, metric::storage_syncs_total, syncs_.count());
   for (const auto& [event, value] : transitions_)
-    add(out, metric::transitions_total, value, std::string{to_string(event)});
-  add(out, metric::views_sent_total, views_sent_);
+    append_counter(out, metric::transitions_total, value, std::string{to_string(event)});
+  append_counter(out, metric::views_sent_total, views_sent_);
   return out;
 }
 

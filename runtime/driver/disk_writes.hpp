@@ -48,8 +48,8 @@ public:
   /// Marks the disk as stalled if a write is `awaited` and there was no progress for `timeout_ms`.
   /// Called on every tick and storage confirmation. Returns whether `is_stalled` changed.
   bool update_stall_state(bool awaited, std::uint64_t now_ms, std::uint64_t timeout_ms) noexcept {
-    progress_.update(durable_.value, awaited ? newest_.value : durable_.value, now_ms);
-    const bool stalled = progress_.elapsed(now_ms) >= timeout_ms;
+    progress_.record_position(durable_.value, awaited ? newest_.value : durable_.value, now_ms);
+    const bool stalled = progress_.time_without_progress(now_ms) >= timeout_ms;
     return std::exchange(is_stalled_, stalled) != stalled;
   }
   bool is_stalled() const noexcept {

@@ -61,8 +61,8 @@ result<std::unique_ptr<driver>> driver::start(options settings, storage::recover
                                               kv::archive_contents archive) {
   if (auto valid = validate(settings); !valid)
     return valid.error();
-  const auto owner = disk.identity ? base::read_marker_name(disk.identity->name)
-                                   : base::marker_name{};
+  const auto owner = disk.identity ? base::parse_marker_name(disk.identity->name)
+                                   : base::parsed_marker_name{};
   if (disk.identity && disk.identity->name != settings.name && owner.node_name != settings.name)
     return make_error(errc::storage_id_differs,
                       "this storage belongs to node " + disk.identity->name + ", not to "
@@ -108,7 +108,7 @@ void driver::restore(storage::recovered disk) {
   if (node_.marker.name != node_.settings.name) {
     outbox_.pending().writes.clear();
     const auto stored_name = std::exchange(node_.marker.name, node_.settings.name);
-    const auto reason = base::read_marker_name(stored_name).retirement_reason;
+    const auto reason = base::parse_marker_name(stored_name).retirement_reason;
     return halt(make_error(
       reason, "before its last restart this node was told: " + std::string{sentence(reason)}
                 + " This storage can never vote again: start the node on empty storage."));

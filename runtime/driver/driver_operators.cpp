@@ -125,32 +125,33 @@ ops::node_status driver::status() const {
   out.keys = state.store().size();
   out.state_hash = state.state_hash();
   using base::metric;
-  add(out.counters, metric::rights_enabled, state.auth_registry().enabled() ? 1U : 0U);
-  add(out.counters, metric::memory_bytes, machine::memory_bytes(state));
-  add(out.counters, metric::kv_bytes, state.store().bytes());
-  add(out.counters, metric::kv_puts_total, state.store().puts());
-  add(out.counters, metric::kv_erasures_total, state.store().erasures());
+  append_counter(out.counters, metric::rights_enabled, state.auth_registry().enabled() ? 1U : 0U);
+  append_counter(out.counters, metric::memory_bytes, machine::memory_bytes(state));
+  append_counter(out.counters, metric::kv_bytes, state.store().bytes());
+  append_counter(out.counters, metric::kv_puts_total, state.store().puts());
+  append_counter(out.counters, metric::kv_erasures_total, state.store().erasures());
   if (state.store().has_history()) {
-    add(out.counters, metric::kv_history_bytes, state.store().history_bytes());
-    add(out.counters, metric::kv_history_disk_bytes, archive_.disk_bytes());
-    add(out.counters, metric::kv_history_events,
-        state.store().events().end() - state.store().events().first());
-    add(out.counters, metric::kv_history_limit_bytes, housekeeper_.history_limit_bytes());
+    append_counter(out.counters, metric::kv_history_bytes, state.store().history_bytes());
+    append_counter(out.counters, metric::kv_history_disk_bytes, archive_.disk_bytes());
+    append_counter(out.counters, metric::kv_history_events,
+                   state.store().events().end() - state.store().events().first());
+    append_counter(out.counters, metric::kv_history_limit_bytes,
+                   housekeeper_.history_limit_bytes());
     const auto readable = std::max<std::uint64_t>(state.store().retained_from().value, 1);
-    add(out.counters, metric::kv_readable_revision, readable);
-    add(out.counters, metric::kv_leases, state.store().leases().size());
-    add(out.counters, metric::kv_watches, watches_.size());
+    append_counter(out.counters, metric::kv_readable_revision, readable);
+    append_counter(out.counters, metric::kv_leases, state.store().leases().size());
+    append_counter(out.counters, metric::kv_watches, watches_.size());
   }
   queues_.add_counters(out.counters);
-  add(out.counters, metric::memory_limit_bytes, node_.settings.memory_limit_bytes);
+  append_counter(out.counters, metric::memory_limit_bytes, node_.settings.memory_limit_bytes);
   const auto& counts = node_.replica->core.counts();
-  add(out.counters, metric::elections_total, counts.elections);
-  add(out.counters, metric::leaderships_total, counts.leaderships);
-  add(out.counters, metric::proposals_total, counts.proposals);
-  add(out.counters, metric::proposals_refused_total, counts.proposals_refused);
-  add(out.counters, metric::messages_dropped_total, counts.messages_dropped);
-  add(out.counters, metric::floor_refusals_total, counts.floor_refusals);
-  add(out.counters, metric::snapshots_installed_total, counts.snapshots_installed);
+  append_counter(out.counters, metric::elections_total, counts.elections);
+  append_counter(out.counters, metric::leaderships_total, counts.leaderships);
+  append_counter(out.counters, metric::proposals_total, counts.proposals);
+  append_counter(out.counters, metric::proposals_refused_total, counts.proposals_refused);
+  append_counter(out.counters, metric::messages_dropped_total, counts.messages_dropped);
+  append_counter(out.counters, metric::floor_refusals_total, counts.floor_refusals);
+  append_counter(out.counters, metric::snapshots_installed_total, counts.snapshots_installed);
   return out;
 }
 

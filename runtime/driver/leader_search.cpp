@@ -33,7 +33,7 @@ std::optional<std::string> leader_search::next_request(std::uint64_t now_ms, boo
     due_ms_ = now_ms + jittered(options_.heartbeat_ms);
   } else {
     due_ms_ = now_ms + jittered(backoff_ms_);
-    backoff_ms_ = base::backoff{0, options_.join_backoff_ms_max}.next(backoff_ms_);
+    backoff_ms_ = base::backoff{0, options_.join_backoff_ms_max}.next_delay_ms(backoff_ms_);
   }
   if (unanswered_ >= unanswered_max)
     abandon_target();

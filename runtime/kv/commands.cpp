@@ -219,7 +219,7 @@ std::string_view key_of(const shared_bytes& command) {
       || !in.value(ack_below) || !in.value(kind))
     return {};
   if (index == session_write_index)
-    return in.view(key) ? key : std::string_view{};
+    return in.read_string_view(key) ? key : std::string_view{};
   // Recognize a transaction that starts with an unconditional put, as etcd clients send.
   std::uint64_t blocks = 0;
   std::uint64_t comparisons = 0;
@@ -228,7 +228,7 @@ std::string_view key_of(const shared_bytes& command) {
   const bool puts = index == session_change_index && kind == txn_index && in.value(blocks)
                     && in.value(comparisons) && comparisons == 0 && in.value(steps) && steps != 0
                     && in.value(step) && step == put_step_index;
-  return puts && in.view(key) ? key : std::string_view{};
+  return puts && in.read_string_view(key) ? key : std::string_view{};
 }
 
 result<command> read_command(const shared_bytes& from) {

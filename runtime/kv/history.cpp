@@ -101,7 +101,8 @@ void history::compute_sums(event_number number, const content& now) {
 void history::prefetch(event_number from, std::size_t count, std::size_t value_bytes_max) const {
   for (auto number = from; count > 0 && contains(number); ++number, --count) {
     const auto value = event_at(number).before.value.view();
-    base::prefetch<base::next_use::write>(value.data(), std::min(value.size(), value_bytes_max));
+    base::prefetch<base::prefetch_access::write>(value.data(),
+                                                 std::min(value.size(), value_bytes_max));
   }
 }
 

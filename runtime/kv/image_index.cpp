@@ -59,14 +59,15 @@ bool image_index::load_value(base::decoder& in, std::string_view key) {
   change x{key};
   if (!in.value(x.rev) || !x.rev)
     return !in.failed();
-  if (in.view(x.value) && in.value(x.created) && in.value(x.version) && in.value(x.lease))
+  if (in.read_string_view(x.value) && in.value(x.created) && in.value(x.version)
+      && in.value(x.lease))
     values_.push_back(x);
   return !in.failed();
 }
 
 bool image_index::load_keys(base::decoder& in) {
   for (std::string_view key; read_tag(in) != image_format::record_tag::end;)
-    if (!in.view(key) || !load_value(in, key))
+    if (!in.read_string_view(key) || !load_value(in, key))
       return false;
   return !in.failed();
 }
@@ -75,7 +76,7 @@ bool image_index::load_events(base::decoder& in) {
   auto newest = events_from_;
   for (auto kind = read_tag(in); kind != image_format::record_tag::end; kind = read_tag(in)) {
     event loaded{{}, {}, kind == image_format::record_tag::erased};
-    if (!in.view(loaded.key) || !in.value(loaded.rev) || !load_value(in, loaded.key))
+    if (!in.read_string_view(loaded.key) || !in.value(loaded.rev) || !load_value(in, loaded.key))
       return false;
     if (loaded.rev < newest)
       return in.fail("an event doesn't fit those before it");

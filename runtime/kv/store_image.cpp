@@ -24,7 +24,7 @@ void write_tag(base::encoder& out, record_tag what) {
 
 bool read_value(base::decoder& in, stored_value& x) {
   std::string_view found;
-  if (!in.view(found))
+  if (!in.read_string_view(found))
     return false;
   x = stored_value::copy_of(found);
   return true;

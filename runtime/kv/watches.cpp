@@ -291,7 +291,7 @@ void watches::add(watch& watched, watch_event next) {
 /// Returns true if the batch, or the watcher's total in flight, has reached its size limit.
 bool watches::is_full(const watch& watched) {
   return watched.batch_bytes >= limits::range_page_bytes
-         || watched.owner->bytes_in_flight >= limits::watcher_bytes_max;
+         || watched.owner->bytes_in_flight >= limits::watcher_inflight_bytes_max;
 }
 
 history_position watches::position_of(const store& at, event_number number) {

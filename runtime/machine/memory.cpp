@@ -121,7 +121,7 @@ bool is_allowed_over_limit(std::uint64_t limit, std::uint64_t excess, const kv::
     transaction, [](const kv::put_step& x) { return !kv::may_use_memory_reserve(x.key); });
   if (is_internal && excess < internal_keys_reserve(limit))
     return true;
-  return excess < limits::memory_excess_bytes_max && !increases_memory(store, transaction);
+  return excess < limits::memory_overshoot_bytes_max && !increases_memory(store, transaction);
 }
 
 /// An empty node needs a third of this, and retains 32 MiB or more of log for lagging followers.
@@ -150,7 +150,7 @@ std::uint64_t history_bytes_to_retain(const machine& state, std::uint64_t limit,
   auto wanted = store.history_limit_bytes();
   if (!watched && !store.has_history_limit())
     wanted = std::min(wanted, std::max(store.bytes() / limits::unwatched_history_divisor,
-                                       limits::history_bytes_unwatched_min));
+                                       limits::unwatched_history_bytes_min));
   if (limit == 0)
     return wanted;
   const auto with_history = store.memory_bytes() + state.sessions().memory_bytes();

@@ -56,7 +56,8 @@ void bootstrapper::tick(std::uint64_t now_ms) {
     return;
   proceed();
   query_all();
-  backoff_ms_ = base::backoff{query_backoff_ms_min, query_backoff_ms_max}.next(backoff_ms_);
+  backoff_ms_ = base::backoff{query_backoff_ms_min, query_backoff_ms_max}.next_delay_ms(
+    backoff_ms_);
   next_query_ms_ = now_ms_ + backoff_ms_;
 }
 

@@ -142,7 +142,7 @@ void controller::on(const nodes_seen& x, outputs&) {
 void controller::on(const intent_received& event, outputs& out) {
   if (!active_)
     return reply_to_intent(event.token, {make_error(errc::not_leader), false, {}}, out);
-  if (intents_.size() >= limits::intents_waiting_max)
+  if (intents_.size() >= limits::queued_operator_intents_max)
     return reply_to_intent(event.token, {make_error(errc::overloaded), false, {}}, out);
   intents_.push_back({event.token, event.request});
   advance(out);

@@ -111,7 +111,7 @@ std::uint16_t feature_level_after(const guard_context& context) {
 bool pause_in_range(const automation_pause& pause) {
   const auto for_ms = pause.until_ms - pause.since_ms; // Unsigned: a pause that ends before it
                                                        // begins has a huge length, and is refused.
-  return for_ms >= 1 && for_ms <= limits::pause_ms_max && pause.until_ms > pause.since_ms
+  return for_ms >= 1 && for_ms <= limits::automation_pause_ms_max && pause.until_ms > pause.since_ms
          && pause.by.size() <= limits::name_bytes_max;
 }
 

@@ -375,7 +375,7 @@ void nodes_config::drop_row(node_id id, const operation& op) {
   rows_digest_ -= base::hash_of(row);
   parked_ -= row.state == node_state::standby ? 1U : 0U;
   if (!is_outsider_expiry(op.event, op.by))
-    push_bounded(tombstones_, tombstone{id, row.name, op.why}, limits::tombstones_max);
+    push_bounded(tombstones_, tombstone{id, row.name, op.why}, limits::node_tombstones_max);
   unindex_name(row);
   put_labels({id});
   storages_.erase(row.storage);
@@ -391,7 +391,7 @@ void nodes_config::add_to_history(const transition& done) {
   if (is_frequent)
     push_bounded(registrations_, done, limits::registration_history_max);
   else
-    push_bounded(history_, done, limits::history_max);
+    push_bounded(history_, done, limits::transition_history_max);
   if (done.event == lifecycle_event::replace && done.by == initiator::policy)
     evictions_.push_back(log_time_ms_);
   while (!evictions_.empty() && evictions_.front() + policy_.eviction_window_ms < log_time_ms_)

@@ -50,7 +50,7 @@ result<void> check_last_row(const nodes_config& config, const operation& op,
     return fits;
   if (config.rows().size() + rows.size() > limits::nodes_max)
     return make_error(errc::too_many_nodes,
-                      "the cluster has " + number_text(limits::nodes_max)
+                      "the cluster has " + format_with_commas(limits::nodes_max)
                         + " nodes, which is the limit; remove nodes that are permanently gone.");
   const std::vector<move> moves{{rows.back().id, position::unknown, position_of(rows.back())}};
   auto context = context_of(config, moves, op);

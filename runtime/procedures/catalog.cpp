@@ -129,9 +129,9 @@ void catalog::add_counters(std::vector<counter>& counters) const {
   };
   for (const auto& [id, value] : columns)
     for (const auto& [name, stats] : stats_)
-      add(counters, id, stats.*value, name);
+      append_counter(counters, id, stats.*value, name);
   for (const auto& [name, faults] : faults_)
-    add(counters, metric::procedure_faults_total, faults.calls, name);
+    append_counter(counters, metric::procedure_faults_total, faults.calls, name);
 }
 
 std::vector<slow_procedure> catalog::slow() const {

@@ -49,9 +49,9 @@ std::optional<shared_bytes> execution_context::get(const std::string& key) {
 
 std::vector<std::pair<std::string, shared_bytes>> execution_context::range(
   const kv::key_range& keys, std::size_t limit) {
-  if (limit == 0 || limit > limits::procedure_range_max)
+  if (limit == 0 || limit > limits::procedure_range_keys_max)
     fail(limit_error(errc::invalid_argument, "asks a range for one key at least, and for",
-                     limits::procedure_range_max, "keys"));
+                     limits::procedure_range_keys_max, "keys"));
   std::vector<std::pair<std::string, shared_bytes>> out;
   if (!require(authorizer_.check_range_access(auth::mode::read, keys))
       || !count_operation(keys.from.size() + keys.to.size()))
@@ -202,8 +202,8 @@ bool execution_context::require(const result<void>& allowed) {
 /// Counts one operation against the limits. Returns false if the run has failed, now or earlier.
 bool execution_context::count_operation(std::size_t read_bytes) {
   read_bytes_ += read_bytes;
-  if (++steps_ > limits::procedure_steps_max)
-    fail(limit_error(errc::too_many_keys, "looks at", limits::procedure_steps_max, "keys"));
+  if (++steps_ > limits::procedure_key_accesses_max)
+    fail(limit_error(errc::too_many_keys, "looks at", limits::procedure_key_accesses_max, "keys"));
   else if (read_bytes_ > limits::procedure_read_bytes_max)
     fail(limit_error(errc::answer_too_long, "reads", limits::procedure_read_bytes_max, "bytes"));
   return failure_.code == errc::none;

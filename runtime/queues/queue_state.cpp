@@ -148,7 +148,7 @@ std::optional<stored_job> queue_state::find_job(const kv::store& store,
 
 write_context queue_state::context(const leader_state& leader, base::random& rng) const {
   if (!leader.is_store_full)
-    return {keys_, rng, leader.wall_ms, limits::job_cause_bytes_max};
+    return {keys_, rng, leader.wall_ms, limits::job_error_text_bytes_max};
   return {keys_, rng, leader.wall_ms, leader.output_budget_bytes != 0 ? cause_bytes_when_full : 0};
 }
 

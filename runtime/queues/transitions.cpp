@@ -18,8 +18,8 @@ constexpr std::size_t summary_bytes_max = 1'100;
 /// Exponential backoff with equal jitter. `failures` is at least 1.
 std::uint64_t backoff_ms(const kv::retry_policy& policy, std::uint32_t failures,
                          base::random& rng) {
-  const auto longest = base::backoff{policy.first_backoff_ms, policy.longest_backoff_ms}.after(
-    failures);
+  const auto longest = base::backoff{policy.first_backoff_ms, policy.longest_backoff_ms}
+                         .delay_after_failures(failures);
   return longest / 2 + rng.below(longest / 2 + 1);
 }
 

@@ -151,7 +151,8 @@ bool core::handle_older_term(const envelope& m) {
 void core::tick() {
   checked_call guard{*this};
   ++now_;
-  disk_stall_.update(persistence_.last_durable().value, persistence_.last_taken().value, now_);
+  disk_stall_.record_position(persistence_.last_durable().value, persistence_.last_taken().value,
+                              now_);
   if (auto* self = std::get_if<leader>(&role_))
     tick_leader(*self);
   else
@@ -217,7 +218,8 @@ void core::peer_down(node_id peer) {
 void core::persisted(storage::write_sequence sequence) {
   checked_call guard{*this};
   auto done = persistence_.persisted(sequence);
-  disk_stall_.update(persistence_.last_durable().value, persistence_.last_taken().value, now_);
+  disk_stall_.record_position(persistence_.last_durable().value, persistence_.last_taken().value,
+                              now_);
   if (done.received)
     finish_install(std::move(done.received));
   else if (done.taken)

@@ -155,7 +155,7 @@ bool persistence::send_after(storage::write_sequence after, envelope message) {
     outbox_.push_back(std::move(message));
     return true;
   }
-  if (held_messages_.size() >= limits::gated_messages_max)
+  if (held_messages_.size() >= limits::messages_awaiting_sync_max)
     return false;
   held_messages_.push_back({after, std::move(message)});
   return true;

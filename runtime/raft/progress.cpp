@@ -38,7 +38,7 @@ progress::progress(replica peer, const initial_state& from)
     window_(from.inflight),
     round_end_(from.last),
     round_start_(from.now) {
-  stall_.update(0, 0, from.now);
+  stall_.record_position(0, 0, from.now);
   QUORATE_CHECK(next_.value > 0);
 }
 

@@ -175,12 +175,12 @@ public:
   void measure_round(log_index last, std::uint64_t now) noexcept;
   /// Updates the stall timer on each tick; `last` is the leader's last index.
   void observe_log(log_index last, std::uint64_t now) noexcept {
-    stall_.update(match_.value, last.value, now);
+    stall_.record_position(match_.value, last.value, now);
   }
   /// Returns whether the peer lags and has stored no entry for an election timeout, even if it
   /// still replies.
   bool is_stalled(std::uint64_t now, std::uint64_t election_ticks) const noexcept {
-    return stall_.elapsed(now) >= election_ticks;
+    return stall_.time_without_progress(now) >= election_ticks;
   }
   bool caught_up(log_index last, std::uint64_t now, std::uint64_t election_ticks,
                  std::uint64_t lag_max) const noexcept;

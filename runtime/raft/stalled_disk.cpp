@@ -16,7 +16,7 @@
 namespace quorate::raft {
 
 bool core::is_disk_stuck() const noexcept {
-  return disk_stall_.elapsed(now_) >= disk_stuck_timeouts * options_.election_ticks
+  return disk_stall_.time_without_progress(now_) >= disk_stuck_timeouts * options_.election_ticks
          && !mutated(mutant::hung_disk_leads);
 }
 
@@ -29,7 +29,8 @@ bool core::step_down_if_disk_stalls(leader& self) {
   if (!stalls_commits())
     return true;
   // The leadership transfer has had a full election timeout to succeed.
-  if (disk_stall_.elapsed(now_) > (disk_stuck_timeouts + 1) * options_.election_ticks) {
+  if (disk_stall_.time_without_progress(now_)
+      > (disk_stuck_timeouts + 1) * options_.election_ticks) {
     become_follower(hard_state_.current_term, replica{});
     return false;
   }

@@ -108,7 +108,7 @@ membership::nodes_table table_after_recovery(const examined_disk& from, const fi
   table.log_time_ms = std::max(table.log_time_ms, done.log_time_ms);
   for (const auto& each : nodes_to_remove(from))
     push_bounded(table.tombstones, membership::tombstone{each.id, each.name, done.why},
-                 limits::tombstones_max);
+                 limits::node_tombstones_max);
   std::vector<node_record> rows;
   table.labels.clear();
   for (auto& row : table.rows) {
@@ -126,7 +126,7 @@ membership::nodes_table table_after_recovery(const examined_disk& from, const fi
     rows.push_back(std::move(row));
   }
   table.rows = std::move(rows);
-  push_bounded(table.history, std::move(done), limits::history_max);
+  push_bounded(table.history, std::move(done), limits::transition_history_max);
   return table;
 }
 

@@ -153,7 +153,7 @@ examined_disk examine(std::string directory, const storage::recovered& disk) {
   errc retirement_reason = errc::none;
   about.directory = std::move(directory);
   if (disk.identity) {
-    const auto marked = base::read_marker_name(disk.identity->name);
+    const auto marked = base::parse_marker_name(disk.identity->name);
     out.identity = *disk.identity;
     out.identity.name = marked.node_name;
     retirement_reason = marked.retirement_reason;

@@ -25,7 +25,7 @@ public:
   std::uint64_t next_backoff_ms() noexcept {
     constexpr std::uint64_t longest_ms = 5'000;
     const auto out = backoff_ms_;
-    backoff_ms_ = base::backoff{0, longest_ms}.next(backoff_ms_);
+    backoff_ms_ = base::backoff{0, longest_ms}.next_delay_ms(backoff_ms_);
     return out;
   }
 

@@ -9,8 +9,10 @@ namespace quorate::wire {
 
 namespace {
 
-constexpr std::size_t cluster_port_slots = limits::node_slots + limits::operator_slots
-                                           + limits::handshake_slots + limits::client_slots;
+constexpr std::size_t cluster_port_slots = limits::node_connection_slots
+                                           + limits::operator_connection_slots
+                                           + limits::handshake_slots
+                                           + limits::client_connection_slots;
 
 /// A port reserves 1/`divisor` of all slots, but at most `limit`.
 struct slot_reservation {

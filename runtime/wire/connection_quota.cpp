@@ -13,12 +13,12 @@ connection_limits connection_limits_for(std::size_t clients, std::size_t reserve
   };
   connection_limits out;
   out.clients = clients;
-  out.operators = part(1, limits::operator_slots);
+  out.operators = part(1, limits::operator_connection_slots);
   out.handshakes = part(3, limits::handshake_slots);
-  out.clients_reserved = std::min(clients, part(2, limits::client_slots));
+  out.clients_reserved = std::min(clients, part(2, limits::client_connection_slots));
   const auto others = out.operators + out.handshakes + out.clients_reserved;
   out.nodes = std::clamp<std::size_t>(reserved_slots - std::min(reserved_slots, others), 1,
-                                      limits::node_slots);
+                                      limits::node_connection_slots);
   return out;
 }
 

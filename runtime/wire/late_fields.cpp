@@ -8,7 +8,7 @@ result<late_field_reader> late_field_reader::open(base::decoder& from) {
   while (!from.failed() && from.bytes_left() > 0) {
     std::uint8_t number = 0;
     std::string_view bytes;
-    if (!from.value(number) || !from.view(bytes))
+    if (!from.value(number) || !from.read_string_view(bytes))
       break;
     if (number <= last)
       from.fail("the late field " + std::to_string(number) + " stands behind "

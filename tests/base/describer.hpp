@@ -56,7 +56,7 @@ public:
     else if constexpr (std::is_integral_v<T>)
       return text(std::to_string(x));
     else
-      return inspect_constant(*this, x);
+      return inspect_read_only(*this, x);
   }
 
   bool value(const std::string& x) {

@@ -142,7 +142,7 @@ TEST(encoding, names_the_field_and_element_that_is_wrong) {
 
 TEST(encoding, shares_byte_strings_with_bytes_that_can_be_shared) {
   const shared_bytes whole{encode(kv::put{"k", "value", {}})};
-  const auto shared = decode_sharing<kv::put>(whole);
+  const auto shared = decode_zero_copy<kv::put>(whole);
   ASSERT_TRUE(shared);
   EXPECT_EQ(shared->value, "value");
   EXPECT_EQ(shared->value.view().data(), whole.view().data() + whole.view().find("value"));
@@ -152,7 +152,7 @@ TEST(encoding, shares_byte_strings_with_bytes_that_can_be_shared) {
   // Of what came in one message with others, one value would keep all of them in memory.
   const std::vector<kv::put> puts{{"a", "one value", {}}, {"b", "another value", {}}};
   const shared_bytes message{encode(puts)};
-  const auto several = decode_sharing<std::vector<kv::put>>(message);
+  const auto several = decode_zero_copy<std::vector<kv::put>>(message);
   ASSERT_TRUE(several);
   EXPECT_EQ(several->back().value, "another value");
   EXPECT_NE(several->back().value.view().data(),

@@ -9,7 +9,7 @@ namespace {
 constexpr fingerprint first{1, 2};
 
 TEST(a_successors_fingerprint, says_whose_it_is) {
-  const auto second = successor_of(first, 7);
+  const auto second = successor_fingerprint(first, 7);
   EXPECT_TRUE(is_recovered_from(second, first));
   EXPECT_FALSE(is_recovered_from(first, second)) << "and not the other way round";
   EXPECT_FALSE(is_recovered_from(first, first));
@@ -19,8 +19,8 @@ TEST(a_successors_fingerprint, says_whose_it_is) {
 }
 
 TEST(a_successors_fingerprint, differs_from_that_of_another_one) {
-  const auto one = successor_of(first, 7);
-  const auto other = successor_of(first, 8);
+  const auto one = successor_fingerprint(first, 7);
+  const auto other = successor_fingerprint(first, 8);
   EXPECT_NE(one, other);
   EXPECT_FALSE(is_recovered_from(one, other));
   EXPECT_FALSE(is_recovered_from(other, one));
@@ -28,7 +28,7 @@ TEST(a_successors_fingerprint, differs_from_that_of_another_one) {
 
 /// Clusters of different releases have to agree on it.
 TEST(a_successors_fingerprint, is_the_same_in_every_release) {
-  EXPECT_EQ(to_string(successor_of(first, 7)), "00000000000000073838cc8e898f011d");
+  EXPECT_EQ(to_string(successor_fingerprint(first, 7)), "00000000000000073838cc8e898f011d");
 }
 
 TEST(a_restored_cluster, is_known_by_those_who_have_the_same_backup) {

@@ -53,7 +53,7 @@ TEST(a_rolled_back_disk, is_marked_durably_before_the_halt_is_reported) {
   const auto f = roll_back_a_follower(c);
   const auto& kept = c.world.at(f).disk.durable().identity();
   ASSERT_TRUE(kept);
-  EXPECT_EQ(base::read_marker_name(kept->name).retirement_reason, errc::storage_in_use);
+  EXPECT_EQ(base::parse_marker_name(kept->name).retirement_reason, errc::storage_in_use);
 }
 
 TEST(a_removed_node, stays_halted_after_a_restart) {
@@ -97,12 +97,12 @@ TEST(a_node, joins_after_a_wrong_cluster_name_is_corrected) {
 TEST(a_marker, encodes_the_node_name_and_the_retirement_reason) {
   const auto kept = base::name_of_retired_storage("n3", errc::storage_in_use);
   EXPECT_EQ(kept, "n3 (storage_in_use: never votes again)") << "older builds show it as it is";
-  EXPECT_EQ(base::read_marker_name(kept).node_name, "n3");
-  EXPECT_EQ(base::read_marker_name(kept).retirement_reason, errc::storage_in_use);
+  EXPECT_EQ(base::parse_marker_name(kept).node_name, "n3");
+  EXPECT_EQ(base::parse_marker_name(kept).retirement_reason, errc::storage_in_use);
   for (const auto* name : {"n3", "", "n3 (blue)", ": never votes again)",
                            "n3 (: never votes again)", "n3 (none: never votes again)"}) {
-    EXPECT_EQ(base::read_marker_name(name).node_name, name);
-    EXPECT_EQ(base::read_marker_name(name).retirement_reason, errc::none) << name;
+    EXPECT_EQ(base::parse_marker_name(name).node_name, name);
+    EXPECT_EQ(base::parse_marker_name(name).retirement_reason, errc::none) << name;
   }
 }
 

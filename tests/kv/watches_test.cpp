@@ -179,7 +179,7 @@ TEST_F(watched_store, splits_a_large_revision_without_gaps_or_duplicates) {
 }
 
 TEST_F(watched_store, releases_the_in_flight_bytes_of_a_cancelled_watch) {
-  constexpr std::uint64_t count = limits::watcher_bytes_max / limits::value_bytes_max;
+  constexpr std::uint64_t count = limits::watcher_inflight_bytes_max / limits::value_bytes_max;
   for (std::uint64_t id = 1; id <= count + 1; ++id)
     registry.start(test_watcher, watch_of(id, single_key("a"), 2), kv_store);
   write("a", std::string(limits::value_bytes_max, 'x'));

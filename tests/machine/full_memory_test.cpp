@@ -249,7 +249,7 @@ TEST_F(full_memory, refuses_every_growing_put_far_above_the_limit) {
   const auto limit = used_bytes();
   int last = 0;
   const auto swap = [] { return txn_of({erase("k0"), put("new", 1'000)}); };
-  while (used_bytes() < limit + limits::memory_excess_bytes_max) {
+  while (used_bytes() < limit + limits::memory_overshoot_bytes_max) {
     if (last > 0) {
       ASSERT_TRUE(accepts(swap(), limit));
     }

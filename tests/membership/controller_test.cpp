@@ -131,7 +131,7 @@ TEST(controller, answers_all_that_waits_with_the_new_leader_when_it_loses) {
 TEST(controller, refuses_what_does_not_fit_into_its_queue) {
   auto driver = quiet_leader(at_rest());
   driver.ask(park_intent{node_id{5}, false}); // In flight, so the others wait.
-  for (std::size_t i = 0; i < limits::intents_waiting_max; ++i)
+  for (std::size_t i = 0; i < limits::queued_operator_intents_max; ++i)
     driver.ask(park_intent{node_id{6}, false});
   expect_refused(driver.answer_to(driver.ask(park_intent{node_id{6}, false})), errc::overloaded);
   driver.apply();

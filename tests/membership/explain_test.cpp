@@ -372,10 +372,10 @@ TEST(words, never_say_of_a_duration_that_it_is_over_before_it_is) {
 }
 
 TEST(words, group_digits_and_count) {
-  EXPECT_EQ(number_text(0), "0");
-  EXPECT_EQ(number_text(999), "999");
-  EXPECT_EQ(number_text(1'200), "1,200");
-  EXPECT_EQ(number_text(12'345'678), "12,345,678");
+  EXPECT_EQ(format_with_commas(0), "0");
+  EXPECT_EQ(format_with_commas(999), "999");
+  EXPECT_EQ(format_with_commas(1'200), "1,200");
+  EXPECT_EQ(format_with_commas(12'345'678), "12,345,678");
   EXPECT_EQ(count_text(1, "voter"), "1 voter");
   EXPECT_EQ(list_text(ids({2, 3, 5})), "n2, n3 and n5");
 }

@@ -202,10 +202,10 @@ TEST(nodes_config, keeps_registrations_in_a_ring_of_their_own) {
 
 TEST(nodes_config, remembers_the_last_transitions_with_their_op_ids) {
   auto config = founded();
-  const auto count = limits::history_max + 10;
+  const auto count = limits::transition_history_max + 10;
   for (std::uint64_t i = 1; i <= count; ++i)
     apply_whole(config, planned(config, retargeting(config, i % 2 == 0 ? 3 : 5, op_id{1, i})));
-  ASSERT_EQ(config.history().size(), limits::history_max);
+  ASSERT_EQ(config.history().size(), limits::transition_history_max);
   EXPECT_EQ(config.find_op(op_id{1, 10}), nullptr);
   ASSERT_NE(config.find_op(op_id{1, 11}), nullptr);
   EXPECT_EQ(config.find_op(op_id{1, 11})->version, config_version{12});
@@ -227,13 +227,13 @@ TEST(nodes_config, says_in_its_history_from_where_to_where_who_and_why) {
 
 TEST(nodes_config, remembers_the_last_removed_nodes_only) {
   auto config = founded();
-  const auto count = static_cast<std::uint32_t>(limits::tombstones_max) + 5;
+  const auto count = static_cast<std::uint32_t>(limits::node_tombstones_max) + 5;
   for (std::uint32_t node = 2; node < 2 + count; node += 201)
     apply_whole(config, planned(config, registration(node, 201)));
   for (std::uint32_t node = 2; node < 2 + count; ++node)
     apply_whole(config,
                 planned(config, wanted(lifecycle_event::remove, initiator::operator_, {node})));
-  ASSERT_EQ(config.tombstones().size(), limits::tombstones_max);
+  ASSERT_EQ(config.tombstones().size(), limits::node_tombstones_max);
   EXPECT_EQ(config.tombstones().front().id, node_id{7});
   EXPECT_EQ(config.tombstones().back().name, "node-" + std::to_string(1 + count));
   EXPECT_EQ(config.position_of(node_id{2}), position::removed); // Known by its id alone.

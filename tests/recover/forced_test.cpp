@@ -172,7 +172,7 @@ TEST(a_forced_cluster, keeps_its_rings_bounded) {
   written_cluster cluster;
   cluster.members({1, 2, 3});
   auto disk = left_disk{cluster};
-  for (std::size_t i = 0; i < limits::history_max; ++i) {
+  for (std::size_t i = 0; i < limits::transition_history_max; ++i) {
     membership::proposal want;
     want.event = lifecycle_event::set_target;
     want.initiated_by = initiator::operator_;
@@ -180,7 +180,7 @@ TEST(a_forced_cluster, keeps_its_rings_bounded) {
     want.policy->target_members = i % 2 == 0 ? 5 : 3;
     disk.change(membership::make_plan(disk.now.nodes(), want, {}).value().change);
   }
-  EXPECT_EQ(state_of(written(disk)).nodes().history().size(), limits::history_max);
+  EXPECT_EQ(state_of(written(disk)).nodes().history().size(), limits::transition_history_max);
 }
 
 // -- the plan -------------------------------------------------------------------------------------

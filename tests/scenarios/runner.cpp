@@ -22,10 +22,10 @@ void say_where(const std::string&) {
 
 struct reporting {
   reporting() {
-    base::set_check_hook(say_where);
+    base::set_check_failure_hook(say_where);
   }
   ~reporting() {
-    base::set_check_hook(nullptr);
+    base::set_check_failure_hook(nullptr);
   }
 };
 

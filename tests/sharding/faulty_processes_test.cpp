@@ -133,7 +133,7 @@ TEST(the_mixed_hash, spreads_keys_with_repeated_parts_and_never_changes) {
     ++sizes.at(layout.shard_of("tenant/" + std::to_string(i) + "/db/" + std::to_string(i)));
   EXPECT_LT(*std::max_element(sizes.begin(), sizes.end()), keys / 64 * 5 / 4);
   EXPECT_GT(*std::min_element(sizes.begin(), sizes.end()), keys / 64 * 3 / 4);
-  EXPECT_EQ(position_of("ann"), 0x6ef4c3abU);
+  EXPECT_EQ(hash_position_of("ann"), 0x6ef4c3abU);
   EXPECT_EQ(to_text(layout), "64 mixed");
   EXPECT_FALSE(read_layout("64 unknown"));
 }

@@ -90,7 +90,7 @@ TEST(a_link, carries_only_mail_between_a_cluster_and_the_one_that_was_recovered_
   auto old = node_named("a");
   old.cluster = {1, 2};
   auto recovered = node_named("b");
-  recovered.cluster = base::successor_of(old.cluster, 3);
+  recovered.cluster = base::successor_fingerprint(old.cluster, 3);
   for (const bool old_dials : {true, false}) {
     connection x{old_dials ? old : recovered, old_dials ? recovered : old};
     x.settle();

@@ -116,19 +116,19 @@ void add_counters(std::vector<counter>& counters, const call_host& from) {
       each->add_counters(counters);
   const auto outcomes = from.counts().outcomes();
   if (const auto hanging = from.stuck_calls().size(); hanging > 0 || !outcomes.empty())
-    base::add(counters, metric::calls_hanging, hanging);
+    base::append_counter(counters, metric::calls_hanging, hanging);
   if (outcomes.empty()) // Most processes make no shard calls.
     return;
   for (const auto& [code, count] : outcomes)
-    base::add(counters, metric::calls_total, count,
-              code == errc::none ? "ok" : std::string{to_string(code)});
+    base::append_counter(counters, metric::calls_total, count,
+                         code == errc::none ? "ok" : std::string{to_string(code)});
   const auto times = from.counts().latency_buckets();
   for (std::size_t i = 0; i < times.size(); ++i) {
     const auto bound = call_counts::bounds_us[i];
-    base::add(counters, metric::calls_us_bucket, times[i],
-              bound == UINT64_MAX ? "inf" : std::to_string(bound));
+    base::append_counter(counters, metric::calls_us_bucket, times[i],
+                         bound == UINT64_MAX ? "inf" : std::to_string(bound));
   }
-  base::add(counters, metric::calls_us_total, from.counts().us_total());
+  base::append_counter(counters, metric::calls_us_total, from.counts().us_total());
 }
 
 std::shared_ptr<shard_set_calls> call_host::set_of(wire::call_id id) const {

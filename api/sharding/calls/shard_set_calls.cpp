@@ -165,7 +165,7 @@ void shard_set_calls::start(std::string key, std::string input, std::chrono::mil
                             reply_callback done) {
   const auto since = std::chrono::steady_clock::now();
   const bool is_too_long = key.size() > limits::key_bytes_max
-                           || input.size() + key.size() > limits::call_bytes_max;
+                           || input.size() + key.size() > limits::shard_call_bytes_max;
   if (is_too_long)
     return deliver_reply(
       done, make_error(errc::value_too_large,
@@ -262,7 +262,7 @@ void shard_set_calls::run_handlers() {
 }
 
 void shard_set_calls::complete_call(calls::run_id id, result<std::string> reply) {
-  if (reply && reply->size() > limits::call_bytes_max)
+  if (reply && reply->size() > limits::shard_call_bytes_max)
     reply = make_error(errc::answer_too_long, "The call was handled, but its reply has "
                                                 + std::to_string(reply->size())
                                                 + " bytes; the limit is 4 MiB.");
@@ -310,7 +310,7 @@ void shard_set_calls::add_counters(std::vector<counter>& counters) {
     counter_source_(counters);
   using base::metric;
   const auto add = [&](metric name, std::uint64_t value) {
-    base::add(counters, name, value, options().shards);
+    base::append_counter(counters, name, value, options().shards);
   };
   update([&](auto& state, std::uint64_t) {
     const auto inbound = state.inbound().counts();

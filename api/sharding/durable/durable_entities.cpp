@@ -96,7 +96,7 @@ private:
       return std::exchange(done_, nullptr)(handler_reply_in(reply));
     const auto code = reply.error().code;
     is_in_doubt_ = is_in_doubt_ || code == errc::outcome_unknown;
-    backoff_ms_ = sharding::request_backoff.next(backoff_ms_);
+    backoff_ms_ = sharding::request_backoff.next_delay_ms(backoff_ms_);
     const bool is_transient = code == errc::outcome_unknown || code == errc::unreachable
                               || code == errc::deadline_exceeded;
     if (!is_transient || actors::boottime_ms() + backoff_ms_ >= deadline_ms_)

@@ -228,7 +228,7 @@ void durable_host::add_counters(std::vector<counter>& counters) {
   const auto counts = engine_.counts();
   lock.unlock();
   const auto add = [&](metric name, std::uint64_t value) {
-    base::add(counters, name, value, handlers_.set());
+    base::append_counter(counters, name, value, handlers_.set());
   };
   add(metric::durable_changes_total, counts.changes_total);
   add(metric::durable_commits_total, counts.commits_total);

@@ -109,13 +109,13 @@ enum class reply_kind : std::uint64_t { message = 0, error = 1 };
 
 error too_large_error() {
   return make_error(errc::value_too_large, "An entity message and its reply are limited to "
-                                             + std::to_string(limits::call_bytes_max >> 20)
+                                             + std::to_string(limits::shard_call_bytes_max >> 20)
                                              + " MiB each.");
 }
 
 result<void> write_content(const entity_messages::state& known, const mail_content& content,
                            std::string& out) {
-  writer f{out, limits::call_bytes_max};
+  writer f{out, limits::shard_call_bytes_max};
   std::uint64_t count = content.size();
   if (count > values_max)
     return make_error(errc::invalid_argument, "An entity message is limited to 32 values.");
@@ -131,7 +131,7 @@ result<void> write_content(const entity_messages::state& known, const mail_conte
     value.clear();
     std::uint64_t number = version;
     if (!known.by_name.at(id->second)
-           .write(actors::value_at(content, i), value, limits::call_bytes_max)
+           .write(actors::value_at(content, i), value, limits::shard_call_bytes_max)
         || !f.text(name) || !f.number(number) || !f.text(value))
       return too_large_error();
   }
@@ -226,7 +226,7 @@ caf::error error_in(const mail_content& content) {
 result<std::string> encode_message(const entity_messages::state& known, const mail_content& content,
                                    bool wants_reply) {
   std::string out;
-  writer f{out, limits::call_bytes_max};
+  writer f{out, limits::shard_call_bytes_max};
   std::uint64_t head[]{format_version, wants_reply ? 1U : 0U};
   f.number(head[0]);
   f.number(head[1]);
@@ -253,7 +253,7 @@ result<entity_envelope> decode_message(const entity_messages::state& known,
 
 result<std::string> encode_reply(const entity_messages::state& known, const mail_content& content) {
   std::string out;
-  writer f{out, limits::call_bytes_max};
+  writer f{out, limits::shard_call_bytes_max};
   const auto failure = error_in(content);
   auto kind = static_cast<std::uint64_t>(failure ? reply_kind::error : reply_kind::message);
   f.number(kind);

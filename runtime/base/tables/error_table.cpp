@@ -9,7 +9,7 @@ namespace {
 
 using kind = error_kind;
 
-constexpr std::string_view wait_and_retry = "Retry after a short delay.";
+constexpr std::string_view wait_and_retry_advice = "Retry after a short delay.";
 constexpr std::string_view check_address_advice =
   "Check the address and that the node is running, or use another --address.";
 constexpr std::string_view
@@ -17,7 +17,7 @@ constexpr std::string_view
 constexpr std::string_view empty_storage_advice =
   "Start the node on an empty data directory: it rejoins under its old name.";
 
-constexpr error_row rows[] = {
+constexpr error_properties error_table[] = {
   {errc::none, "none", kind::success, no_trait, "Nothing went wrong.", ""},
   {errc::not_leader, "not_leader", kind::unreachable, never_executed | retryable,
    "This node isn't the leader.", "Retry, or give the leader's address with --address."},
@@ -34,13 +34,13 @@ constexpr error_row rows[] = {
   {errc::shutting_down, "shutting_down", kind::unreachable, retryable,
    "The node or client is shutting down.", check_address_advice},
   {errc::overloaded, "overloaded", kind::unreachable, never_executed | retryable | from_leader,
-   "A bounded queue is full, and nothing was proposed.", wait_and_retry},
+   "A bounded queue is full, and nothing was proposed.", wait_and_retry_advice},
   {errc::unprovisioned, "unprovisioned", kind::unreachable, never_executed | retryable,
    "This node isn't part of a cluster yet.",
    "Bootstrap a cluster with 'quorate provision ADDRESS', or give the address of a cluster node "
    "with --address."},
   {errc::transfer_in_progress, "transfer_in_progress", kind::unreachable,
-   never_executed | retryable, "A leadership transfer is in progress.", wait_and_retry},
+   never_executed | retryable, "A leadership transfer is in progress.", wait_and_retry_advice},
   {errc::storage_failed, "storage_failed", kind::unreachable, retryable,
    "A disk write or sync failed, and the node has halted.",
    "Check that node's disk, then restart the node."},
@@ -233,7 +233,8 @@ constexpr error_row rows[] = {
   {errc::not_stable, "not_stable", kind::refusal, no_trait,
    "The node hasn't been healthy for long enough yet.", explain_node_advice},
   {errc::stale_record, "stale_record", kind::refusal, no_trait,
-   "The node's view of its own record is stale; it was sent the current record.", wait_and_retry},
+   "The node's view of its own record is stale; it was sent the current record.",
+   wait_and_retry_advice},
   {errc::feature_level_too_low, "feature_level_too_low", kind::refusal,
    never_executed | same_on_all_nodes,
    "The node's build or the cluster's feature level is too old for this.",
@@ -247,7 +248,7 @@ constexpr error_row rows[] = {
    "Too few of the resulting voters are live to form a quorum.",
    "Bring dead members back first. If they are permanently lost, see 'quorate recover'."},
   {errc::still_progressing, "still_progressing", kind::refusal, no_trait,
-   "The learner is reachable and making progress.", wait_and_retry},
+   "The learner is reachable and making progress.", wait_and_retry_advice},
   {errc::not_dead, "not_dead", kind::refusal, no_trait,
    "The node is live, or hasn't been unresponsive for long enough.", explain_node_advice},
   {errc::leader_not_settled, "leader_not_settled", kind::refusal, no_trait,
@@ -280,7 +281,7 @@ constexpr error_row rows[] = {
   {errc::controller_paused, "controller_paused", kind::refusal, no_trait, "Automation is paused.",
    "Resume it with 'quorate controller resume'."},
   {errc::base_differs, "base_differs", kind::refusal, no_trait,
-   "The transition was computed from an outdated config.", wait_and_retry},
+   "The transition was computed from an outdated config.", wait_and_retry_advice},
   {errc::op_superseded, "op_superseded", kind::refusal, no_trait,
    "This op id has already taken effect, and a later transition has undone it.",
    "Check 'quorate history'. To repeat the change, use a new op id."},
@@ -308,9 +309,9 @@ constexpr error_row rows[] = {
 
 /// Checks that the rows are sorted for binary search, and that no row's columns contradict each
 /// other.
-constexpr bool rows_are_valid() {
-  const error_row* before = nullptr;
-  for (const auto& row : rows) {
+constexpr bool is_error_table_valid() {
+  const error_properties* before = nullptr;
+  for (const auto& row : error_table) {
     if (before != nullptr && before->code >= row.code)
       return false;
     const bool lasts = (row.traits & (same_on_all_nodes | permanent)) != 0;
@@ -322,22 +323,22 @@ constexpr bool rows_are_valid() {
   }
   return true;
 }
-static_assert(rows_are_valid());
+static_assert(is_error_table_valid());
 
-constexpr error_row unknown_error_row{errc::none,
-                                      "unknown",
-                                      kind::refusal,
-                                      no_trait,
-                                      "An error from a newer version of quorate.",
-                                      "Use a command as new as the cluster."};
+constexpr error_properties unknown_error_properties{errc::none,
+                                                    "unknown",
+                                                    kind::refusal,
+                                                    no_trait,
+                                                    "An error from a newer version of quorate.",
+                                                    "Use a command as new as the cluster."};
 
 } // namespace
 
-const error_row& row_of(errc code) noexcept {
+const error_properties& properties_of(errc code) noexcept {
   const auto* found = std::lower_bound(
-    std::begin(rows), std::end(rows), code,
-    [](const error_row& each, errc wanted) { return each.code < wanted; });
-  return found != std::end(rows) && found->code == code ? *found : unknown_error_row;
+    std::begin(error_table), std::end(error_table), code,
+    [](const error_properties& each, errc wanted) { return each.code < wanted; });
+  return found != std::end(error_table) && found->code == code ? *found : unknown_error_properties;
 }
 
 } // namespace quorate::base
@@ -347,7 +348,7 @@ namespace quorate {
 const std::vector<errc>& all_errcs() {
   static const auto codes = [] {
     std::vector<errc> result;
-    for (const auto& each : base::rows)
+    for (const auto& each : base::error_table)
       result.push_back(each.code);
     return result;
   }();

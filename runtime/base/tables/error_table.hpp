@@ -25,7 +25,7 @@ enum error_trait : std::uint8_t {
   has_revision = 32,     ///< The error's `at` is a revision to continue from.
 };
 
-struct error_row {
+struct error_properties {
   errc code;
   std::string_view name;
   error_kind kind;
@@ -35,11 +35,11 @@ struct error_row {
 };
 
 /// Returns the row for `code`. A code from a newer release has the name `unknown` and no traits.
-const error_row& row_of(errc code) noexcept;
+const error_properties& properties_of(errc code) noexcept;
 
 /// Returns true if `code` has any of `traits`.
 inline bool has_trait(errc code, unsigned traits) noexcept {
-  return (row_of(code).traits & traits) != 0;
+  return (properties_of(code).traits & traits) != 0;
 }
 
 } // namespace quorate::base

@@ -11,14 +11,14 @@ namespace base {
 
 namespace {
 
-struct metric_row {
+struct metric_definition {
   metric id{};
   counter_info info;
 };
 
 using type = counter_type;
 
-constexpr metric_row metric_rows[] = {
+constexpr metric_definition metric_definitions[] = {
   {metric::auth_denied_total,
    {"auth_denied_total", type::total, "",
     "Requests and logins that this node denied for lack of credentials or permissions."}},
@@ -240,15 +240,15 @@ constexpr metric_row metric_rows[] = {
 };
 
 /// Checks that the rows can be indexed by enumerator and binary-searched by name.
-constexpr bool rows_are_sorted() {
-  for (std::size_t i = 0; i < std::size(metric_rows); ++i)
-    if (static_cast<std::size_t>(metric_rows[i].id) != i
-        || (i > 0 && metric_rows[i].info.name <= metric_rows[i - 1].info.name))
+constexpr bool is_metric_table_sorted() {
+  for (std::size_t i = 0; i < std::size(metric_definitions); ++i)
+    if (static_cast<std::size_t>(metric_definitions[i].id) != i
+        || (i > 0 && metric_definitions[i].info.name <= metric_definitions[i - 1].info.name))
       return false;
   return true;
 }
-static_assert(rows_are_sorted());
-static_assert(std::size(metric_rows) == static_cast<std::size_t>(metric::waits_for) + 1);
+static_assert(is_metric_table_sorted());
+static_assert(std::size(metric_definitions) == static_cast<std::size_t>(metric::waits_for) + 1);
 
 bool ends_with(std::string_view text, std::string_view suffix) noexcept {
   return text.size() >= suffix.size() && text.substr(text.size() - suffix.size()) == suffix;
@@ -257,10 +257,10 @@ bool ends_with(std::string_view text, std::string_view suffix) noexcept {
 } // namespace
 
 std::string_view name_of(metric id) noexcept {
-  return metric_rows[static_cast<std::size_t>(id)].info.name;
+  return metric_definitions[static_cast<std::size_t>(id)].info.name;
 }
 
-void add(std::vector<counter>& to, metric id, std::uint64_t value, std::string label) {
+void append_counter(std::vector<counter>& to, metric id, std::uint64_t value, std::string label) {
   to.push_back({std::string{name_of(id)}, std::move(label), value});
 }
 
@@ -269,7 +269,7 @@ void add(std::vector<counter>& to, metric id, std::uint64_t value, std::string l
 const std::vector<counter_info>& all_counters() {
   static const auto infos = [] {
     std::vector<counter_info> out;
-    for (const auto& row : base::metric_rows)
+    for (const auto& row : base::metric_definitions)
       out.push_back(row.info);
     return out;
   }();
@@ -277,10 +277,12 @@ const std::vector<counter_info>& all_counters() {
 }
 
 counter_info info_of_counter(std::string_view name) noexcept {
-  const auto* end = std::end(base::metric_rows);
+  const auto* end = std::end(base::metric_definitions);
   const auto* found = std::lower_bound(
-    std::begin(base::metric_rows), end, name,
-    [](const base::metric_row& row, std::string_view wanted) { return row.info.name < wanted; });
+    std::begin(base::metric_definitions), end, name,
+    [](const base::metric_definition& row, std::string_view wanted) {
+      return row.info.name < wanted;
+    });
   if (found != end && found->info.name == name)
     return found->info;
   const auto type = base::ends_with(name, "_bucket")  ? counter_type::histogram

@@ -113,6 +113,7 @@ enum class metric : std::uint8_t {
 
 std::string_view name_of(metric id) noexcept;
 
-void add(std::vector<counter>& to, metric id, std::uint64_t value, std::string label = {});
+void append_counter(std::vector<counter>& to, metric id, std::uint64_t value,
+                    std::string label = {});
 
 } // namespace quorate::base

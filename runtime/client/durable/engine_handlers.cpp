@@ -122,7 +122,8 @@ void engine::finished(activation_id id, handler_result outcome) {
   auto& handled = entity->mailbox.front();
   auto applied = apply(*entity, outcome);
   auto failure = applied ? error{} : applied.error();
-  failure.message.resize(queues::truncated(failure.message, limits::job_cause_bytes_max).size());
+  failure.message.resize(
+    queues::truncated(failure.message, limits::job_error_text_bytes_max).size());
   auto changes = std::move(applied).value_or(change_set{});
   if (handled.origin != task::source::request) {
     if (failure.code == errc::none)

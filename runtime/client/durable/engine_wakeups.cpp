@@ -178,7 +178,7 @@ void engine::stage_failed_attempt(activation& entity, error reason) {
   change_set changes;
   auto retry = failed.content;
   const bool is_dead = ++retry.attempts >= options_.attempts_max;
-  retry.due_ms = now_.wall_ms + options_.retry_backoff.after(retry.attempts);
+  retry.due_ms = now_.wall_ms + options_.retry_backoff.delay_after_failures(retry.attempts);
   if (is_dead)
     changes.writes.push_back(
       {keys_.key(folder::dead, key, writer_.next_message_id()),

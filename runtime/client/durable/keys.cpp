@@ -38,7 +38,7 @@ std::string set_keys::prefix(folder kind) const {
 std::string set_keys::key(folder kind, std::string_view entity) const {
   auto out = prefix(kind);
   if (has_position(kind))
-    out += fixed_hex(sharding::position_of(entity), position_digits) + '/';
+    out += fixed_hex(sharding::hash_position_of(entity), position_digits) + '/';
   out += kv::escaped(entity);
   return out;
 }

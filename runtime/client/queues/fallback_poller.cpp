@@ -131,7 +131,7 @@ fallback_poller::step fallback_poller::record() {
       return request(phase::read_failed, read_jobs({first.claim}));
     const auto job = extract_job(*poll_.failed_job, 0, first.claim.name);
     const write_context context{keys_, rng_, poll_.wall_ms,
-                                poll_.is_store_full ? 0 : limits::job_cause_bytes_max};
+                                poll_.is_store_full ? 0 : limits::job_error_text_bytes_max};
     batch.add(job ? fail_job(context, *job, first, poll_.poll.worker, poll_.poll.policy)
                   : release_job(keys_, first.claim));
     return request(phase::record, kv::change{std::move(batch).take()});

@@ -65,7 +65,7 @@ public:
   }
   void failed(std::uint64_t now_ms, error reason = {}) {
     failure_ = std::move(reason);
-    backoff_ms_ = request_backoff.next(backoff_ms_);
+    backoff_ms_ = request_backoff.next_delay_ms(backoff_ms_);
     delay(now_ms, backoff_ms_);
   }
   void delay(std::uint64_t now_ms, std::uint64_t for_ms) noexcept {

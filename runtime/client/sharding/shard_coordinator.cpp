@@ -268,7 +268,7 @@ bool shard_coordinator::may_rebalance(std::uint64_t now_ms) {
 /// backoff, possibly under an earlier coordinator.
 bool shard_coordinator::is_in_crash_backoff(const process& x, std::uint64_t now_ms) {
   return x.deaths > 0 && x.shards == 0
-         && !is_due(x.changed_ms + crash_backoff.after(x.deaths), now_ms);
+         && !is_due(x.changed_ms + crash_backoff.delay_after_failures(x.deaths), now_ms);
 }
 
 /// Reserves shards for a successor only after the first death. Otherwise a crash-looping process

@@ -24,7 +24,7 @@ public:
     last_failed_ = shard;
     if (!opens || trial_ms_ != never)
       return;
-    backoff_ms_ = trials.next(backoff_ms_);
+    backoff_ms_ = trials.next_delay_ms(backoff_ms_);
     trial_ms_ = now_ms + backoff_ms_;
   }
   void succeeded() noexcept {

@@ -28,14 +28,15 @@ result<void> authorize_poll(const auth::authorizer& authorizer, const kv::poll_r
 
 void add_queue_counters(std::vector<counter>& counters, const kv::queue_summary& queue) {
   using base::metric;
-  add(counters, metric::queue_delayed_jobs, queue.delayed, queue.name);
-  add(counters, metric::queue_failed_jobs, queue.failed, queue.name);
-  add(counters, metric::queue_oldest_ready_ms, queue.oldest_ready_ms, queue.name);
-  add(counters, metric::queue_paused, queue.is_paused ? 1U : 0U, queue.name);
-  add(counters, metric::queue_ready_jobs, queue.ready, queue.name);
-  add(counters, metric::queue_running_jobs, queue.running, queue.name);
-  add(counters, metric::queue_schedule_problem, queue.problem.empty() ? 0U : 1U, queue.name);
-  add(counters, metric::queue_workers, queue.workers, queue.name);
+  append_counter(counters, metric::queue_delayed_jobs, queue.delayed, queue.name);
+  append_counter(counters, metric::queue_failed_jobs, queue.failed, queue.name);
+  append_counter(counters, metric::queue_oldest_ready_ms, queue.oldest_ready_ms, queue.name);
+  append_counter(counters, metric::queue_paused, queue.is_paused ? 1U : 0U, queue.name);
+  append_counter(counters, metric::queue_ready_jobs, queue.ready, queue.name);
+  append_counter(counters, metric::queue_running_jobs, queue.running, queue.name);
+  append_counter(counters, metric::queue_schedule_problem, queue.problem.empty() ? 0U : 1U,
+                 queue.name);
+  append_counter(counters, metric::queue_workers, queue.workers, queue.name);
 }
 
 } // namespace
@@ -148,8 +149,8 @@ void queue_service::add_counters(std::vector<counter>& out) const {
   const auto page = dispatcher_->list({}, dispatcher_view(), [](const auto&) { return true; });
   if (!page || page->queues.empty())
     return;
-  add(out, base::metric::queue_index_build_ms, dispatcher_->index_build_ms());
-  add(out, base::metric::queue_index_bytes, dispatcher_->index_bytes());
+  append_counter(out, base::metric::queue_index_build_ms, dispatcher_->index_build_ms());
+  append_counter(out, base::metric::queue_index_bytes, dispatcher_->index_bytes());
   for (const auto& queue : page->queues)
     add_queue_counters(out, queue);
 }

@@ -26,7 +26,8 @@ std::string checksum_of(std::string_view bytes) {
 bool read_archived_content(base::decoder& in, archived_content& x) {
   if (!in.value(x.modified) || !x)
     return !in.failed();
-  return in.view(x.value) && in.value(x.created) && in.value(x.version) && in.value(x.lease);
+  return in.read_string_view(x.value) && in.value(x.created) && in.value(x.version)
+         && in.value(x.lease);
 }
 
 /// Numbers the events within each revision. Returns false if they are inconsistent or outside the
@@ -62,7 +63,7 @@ result<chunk> chunk::read(shared_bytes content) {
   base::decoder in{body};
   if (std::uint16_t format = 0; in.value(format) && format != chunk_format)
     in.fail("a chunk of the unknown format " + std::to_string(format));
-  for (archived_event next; in.view(next.key) && !next.key.empty(); next = {})
+  for (archived_event next; in.read_string_view(next.key) && !next.key.empty(); next = {})
     if (in.value(next.position.at_revision) && read_archived_content(in, next.before)
         && read_archived_content(in, next.after))
       out.events_.push_back(next);

@@ -67,7 +67,7 @@ std::uint64_t count_waiting(const nodes_config& config, const observations& seen
 /// Adds the row if the page has room for it; else the row begins the next page.
 bool add_row(nodes_page& to, node_row row) {
   auto& rows = to.nodes.rows;
-  if (rows.size() == limits::rows_per_page_max) {
+  if (rows.size() == limits::node_rows_per_page_max) {
     to.next = rows.back().record.id;
     return false;
   }

@@ -27,9 +27,9 @@ std::string progress_text(const observations& seen, node_id id) {
   if (!seen.live(id) || node == nullptr)
     return contact_text(seen, id);
   if (node->snapshot_bytes != 0)
-    return number_text(node->snapshot_bytes) + " bytes of a snapshot received, log "
-           + number_text(seen.entries_behind(id)) + " entries behind";
-  return "log " + number_text(seen.entries_behind(id)) + " entries behind";
+    return format_with_commas(node->snapshot_bytes) + " bytes of a snapshot received, log "
+           + format_with_commas(seen.entries_behind(id)) + " entries behind";
+  return "log " + format_with_commas(seen.entries_behind(id)) + " entries behind";
 }
 
 std::string quorum_text(const std::set<node_id>& voters, const guard_context& context,

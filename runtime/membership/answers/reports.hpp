@@ -39,7 +39,7 @@ std::string duration_text(std::uint64_t ms);
 /// automation isn't paused.
 std::string pause_text(const nodes_config& config, const observations& seen);
 
-using base::number_text;
+using base::format_with_commas;
 
 /// Formats ids as `n2, n3 and n5`.
 std::string list_text(const std::vector<node_id>& ids);

@@ -100,7 +100,7 @@ void child::start(base::mutant planted, const std::function<void(blackboard&)>& 
   if (planted != base::mutant::none && std::freopen("/dev/null", "w", stderr) == nullptr)
     _exit(2);
   own_board = board_;
-  base::set_check_hook(on_failed_check);
+  base::set_check_failure_hook(on_failed_check);
   if (cpu_seconds_max > 0)
     limit_cpu(cpu_seconds_max);
 #ifdef QUORATE_CHECKED

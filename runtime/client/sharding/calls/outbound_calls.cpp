@@ -116,7 +116,7 @@ void outbound_calls::on_closed(const std::string& address, const error& reason,
 
 void outbound_calls::connect_failed(const std::string& address, connection& failed,
                                     std::uint64_t now_ms) {
-  failed.backoff_ms = connect_backoff.next(failed.backoff_ms);
+  failed.backoff_ms = connect_backoff.next_delay_ms(failed.backoff_ms);
   failed.not_before_ms = now_ms + failed.backoff_ms;
   if (failed.process.empty())
     return;
@@ -171,7 +171,7 @@ void outbound_calls::on_refused(wire::call_id id, error reason, std::uint64_t no
     ++queue.round;
     queue.refused_first = id;
     if (queue.owner && queue.owner->token == queue.sent_token) {
-      queue.backoff_ms = refusal_backoff.next(queue.backoff_ms);
+      queue.backoff_ms = refusal_backoff.next_delay_ms(queue.backoff_ms);
       back_off_until(number, queue, now_ms + queue.backoff_ms);
     }
   }
