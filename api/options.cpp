@@ -48,7 +48,7 @@ std::uint64_t memory_for_data() {
 }
 
 void suit_network(client_side::caller_options& x) {
-  x.attempt_ms_max = attempt_ms_max;
+  x.attempt_timeout_ms = attempt_ms_max;
   x.reliable_transport = true;
   x.backoff_ms_max = backoff_ms_max;
 }
@@ -96,7 +96,7 @@ template <class Options>
 client_side::caller_options caller_options(const Options& from) {
   client_side::caller_options to;
   to.deadline_ms = in_ms(from.deadline);
-  to.attempt_ms_max = std::max<std::uint64_t>(5 * election_timeout_ms(from), 100);
+  to.attempt_timeout_ms = std::max<std::uint64_t>(5 * election_timeout_ms(from), 100);
   if constexpr (std::is_same_v<Options, node_options>)
     suit_network(to);
   return to;

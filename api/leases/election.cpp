@@ -18,7 +18,8 @@ const key_value* oldest_of(const Entries& all, const std::string& prefix, Entry 
   const key_value* out = nullptr;
   for (const auto& each : all) {
     const key_value& x = entry(each);
-    if (client_side::is_queue_entry(x.key, prefix) && (out == nullptr || x.created < out->created))
+    if (client_side::is_lock_queue_key(x.key, prefix)
+        && (out == nullptr || x.created < out->created))
       out = &x;
   }
   return out;
@@ -155,7 +156,7 @@ lock election::campaign(std::string value, lock_options options, on_lock_held he
 /// Reads only the oldest key first. Reads all keys if that one belongs to an election with a nested
 /// name.
 result<std::optional<elected>> election::leader() {
-  const auto prefix = client_side::queue_prefix(name_);
+  const auto prefix = client_side::lock_queue_prefix(name_);
   range_options options;
   options.order = sort_by::created;
   for (const auto limit : {1U, 0U}) {
@@ -172,8 +173,8 @@ result<std::optional<elected>> election::leader() {
 }
 
 result<election_watch> election::observe(on_leader_change callback) {
-  auto made = std::make_shared<election_watch::state>(client_, client_side::queue_prefix(name_),
-                                                      std::move(callback));
+  auto made = std::make_shared<election_watch::state>(
+    client_, client_side::lock_queue_prefix(name_), std::move(callback));
   if (auto begun = made->start(client_); !begun)
     return begun.error();
   return election_watch{std::move(made)};

@@ -83,11 +83,11 @@ void lock::state::enqueue_or_query() {
     const std::lock_guard guard{mutex_};
     if (is_closed_)
       return;
-    if (entry_->created())
+    if (entry_->create_revision())
       call = kv::store_request{
         kv::range_request{entry_->predecessor_query(), kv::consistency::linearizable}};
     else
-      call = kv::change{entry_->enqueue(shared_bytes{options_.value})};
+      call = kv::change{entry_->make_enqueue_txn(shared_bytes{options_.value})};
   }
   client_->handle().submit(
     std::move(call), [self = shared_from_this()](client_side::client_reply x) {
@@ -121,10 +121,10 @@ void lock::state::handle(client_side::client_reply answer) {
 void lock::state::run_step(const client_side::lock_queue_entry::next_step& step) {
   using entry = client_side::lock_queue_entry;
   if (const auto* grant = std::get_if<entry::lock_grant>(&step))
-    return on_acquired(grant->from);
+    return on_acquired(grant->watch_from_revision);
   if (const auto* before = std::get_if<entry::predecessor>(&step)) {
     if (!is_try_lock_)
-      return watch_key(before->key, before->from);
+      return watch_key(before->key, before->watch_from_revision);
     is_occupied_ = true;
     return fail(make_error(errc::deadline_exceeded, "Another client holds the lock."));
   }
@@ -143,7 +143,7 @@ void lock::state::on_acquired(revision from) {
     if (is_closed_)
       return;
     key = entry_->key();
-    token = token_ = fencing_token{entry_->created().value};
+    token = token_ = fencing_token{entry_->create_revision().value};
     held = std::exchange(resources_.held, nullptr);
   }
   watch_key(key, from);
@@ -250,11 +250,11 @@ void lock::state::erase_key(client::callback<void> done) {
   txn change;
   {
     const std::lock_guard guard{mutex_};
-    if (options_.lease && !is_detached_ && entry_ && entry_->created()) {
+    if (options_.lease && !is_detached_ && entry_ && entry_->create_revision()) {
       change.when = {{only(entry_->key()),
                       compared_field::created,
                       relation::equal,
-                      entry_->created().value,
+                      entry_->create_revision().value,
                       {}}};
       change.then = {erase_request{only(entry_->key())}};
     }
@@ -352,8 +352,8 @@ void lock::detach() {
 }
 
 bool is_key_of_lock(std::string_view key, std::string_view name) {
-  const auto prefix = client_side::queue_prefix(name);
-  return key.substr(0, prefix.size()) == prefix && client_side::is_queue_entry(key, prefix);
+  const auto prefix = client_side::lock_queue_prefix(name);
+  return key.substr(0, prefix.size()) == prefix && client_side::is_lock_queue_key(key, prefix);
 }
 
 // -- client methods -------------------------------------------------------------------------------

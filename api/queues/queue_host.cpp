@@ -18,7 +18,7 @@ void queue_host::join(join_queue request) {
   }
   const auto number = ++last_number_;
   constexpr int sequence_bits = 40; // Gives each worker enough sequence numbers for decades.
-  request.options.first_sequence = number << sequence_bits;
+  request.options.first_poll_sequence = number << sequence_bits;
   workers_[number] = {
     queue, std::move(request.user),
     std::make_unique<queues::queue_worker>(std::move(request.options), rng_.fork(number))};
@@ -59,7 +59,7 @@ void queue_host::run_effects(lease_id lease, const error& lease_refusal, const s
     auto effects = worker.take_effects(actors::boottime_ms(), actors::unix_time_ms());
     for (auto& [id, request] : std::exchange(effects.requests, {}))
       send(number, id, std::move(request));
-    const auto& refusal = lease ? worker.failure() : lease_refusal;
+    const auto& refusal = lease ? worker.last_poll_error() : lease_refusal;
     const bool is_refused = refusal.code != errc::none && !sharding::is_transient(refusal.code);
     if ((worker.has_joined() || is_refused) && !std::exchange(hosted.has_reported_join, true))
       hosted.user->on_joined(worker.has_joined() ? result<void>{} : refusal);

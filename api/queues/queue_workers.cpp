@@ -78,11 +78,11 @@ public:
   }
 
   void apply(queues::queue_worker::effects effects) override {
-    if (!effects.started.empty())
-      update_counts([&](auto& counts) { counts.running += effects.started.size(); });
-    for (auto& started : effects.started)
+    if (!effects.jobs_to_start.empty())
+      update_counts([&](auto& counts) { counts.running += effects.jobs_to_start.size(); });
+    for (auto& started : effects.jobs_to_start)
       start(std::move(started));
-    for (const auto id : effects.lost) {
+    for (const auto id : effects.lost_attempts) {
       const std::lock_guard guard{mutex_};
       if (const auto found = lost_flags_.find(id); found != lost_flags_.end())
         *found->second = true;
@@ -194,9 +194,9 @@ result<queue_workers> queue::work(std::size_t concurrency,
   worker.process = owner->sharding().options().name;
   worker.concurrency = concurrency;
   worker.policy = api::policy_of(options);
-  worker.timeout_ms = api::job_duration_ms(options.timeout);
-  worker.wait_ms = api::poll_wait_ms(owner->sharding().options().deadline);
-  worker.zones = api::find_zone;
+  worker.default_job_timeout_ms = api::job_duration_ms(options.timeout);
+  worker.long_poll_wait_ms = api::poll_wait_ms(owner->sharding().options().deadline);
+  worker.time_zones = api::find_zone;
   auto started = std::make_shared<queue_workers::state>(owner, name_, concurrency,
                                                         std::move(handler), options.on_problem);
   const auto joined = started->join(std::move(worker));

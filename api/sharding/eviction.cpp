@@ -20,7 +20,7 @@ bool has_other_owner(const shard_set& set, const std::string& process) {
 result<void> evict_process(client store, const std::string& name, const std::string& process,
                            bool force) {
   const sharding::shard_keys keys{name};
-  const auto member = store.range(only(keys.member(process)));
+  const auto member = store.range(only(keys.member_key(process)));
   if (!member)
     return member.error();
   if (member->entries.empty())
@@ -30,7 +30,7 @@ result<void> evict_process(client store, const std::string& name, const std::str
     return sets.error();
   if (!force && (sets->empty() || !has_other_owner(sets->front(), process)))
     return make_error(errc::precondition_failed, "No other process could take over the shards.");
-  if (const auto written = store.put(keys.evicted(process), ""); !written)
+  if (const auto written = store.put(keys.eviction_key(process), ""); !written)
     return written.error();
   if (!force)
     return {};
@@ -39,7 +39,8 @@ result<void> evict_process(client store, const std::string& name, const std::str
 }
 
 result<void> readmit_process(client store, const std::string& name, const std::string& process) {
-  const auto erased = store.erase(erase_request{only(sharding::shard_keys{name}.evicted(process))});
+  const auto erased = store.erase(
+    erase_request{only(sharding::shard_keys{name}.eviction_key(process))});
   if (!erased)
     return erased.error();
   if (erased->count == 0)

@@ -21,8 +21,9 @@ client_side::client_request to_client_request(sharding::request request) {
 
 } // namespace
 
-participant_actor::participant_actor(caf::actor_config& config, sharding::entry_options options,
-                                     std::uint64_t seed, std::shared_ptr<client_handle> handle,
+participant_actor::participant_actor(caf::actor_config& config,
+                                     sharding::process_entry_options options, std::uint64_t seed,
+                                     std::shared_ptr<client_handle> handle,
                                      std::function<void()> on_end)
   : actors::event_actor(config),
     participant_(std::move(options), base::random{seed}),
@@ -85,7 +86,7 @@ caf::message_handler participant_actor::user_handlers() {
       flush_soon();
     },
     [this](end_presence x) {
-      participant_.withdraw(x.id);
+      participant_.withdraw_announcement(x.id);
       flush_soon();
     },
     [this](shut_down_participant& x) {
@@ -158,15 +159,15 @@ void participant_actor::run_effects() {
   if (!on_present_.empty())
     complete(on_present_, participant_.announce_result(actors::boottime_ms()));
   complete(on_handed_off_, participant_.hand_off_result());
-  if (participant_.entry().has_left())
+  if (participant_.own_process_entry().has_left())
     complete(on_left_, result<void>{});
   set_alarm();
 }
 
 void participant_actor::run_queue_workers() {
-  const auto& entry = participant_.entry();
+  const auto& entry = participant_.own_process_entry();
   queues_.run_effects(
-    entry.lease(actors::boottime_ms()), entry.failure(),
+    entry.lease(actors::boottime_ms()), entry.last_error(),
     [this](std::uint64_t worker, auto id, sharding::request request) {
       client_->submit(
         to_client_request(std::move(request)),
@@ -206,10 +207,10 @@ void participant_actor::watch(kv::watch_begin request) {
 }
 
 /// Returns the id of the user's shard set, or 0 if the set no longer exists.
-sharding::set_id participant_actor::set_of(const shard_user* user) const {
+sharding::shard_set_id participant_actor::set_of(const shard_user* user) const {
   const auto found = std::find_if(sets_.begin(), sets_.end(),
                                   [user](const auto& x) { return x.second.get() == user; });
-  return found != sets_.end() ? found->first : sharding::set_id{};
+  return found != sets_.end() ? found->first : sharding::shard_set_id{};
 }
 
 /// Lost shards go first: the expiry of a new lease must not apply to them.
@@ -218,29 +219,30 @@ void participant_actor::notify_users(const sharding::participant::effects& effec
     if (each.event.is_lost())
       call_user(each);
   for (const auto& [id, user] : sets_)
-    user->set_valid_until(participant_.entry().valid_until_ms());
+    user->set_valid_until(participant_.own_process_entry().lease_valid_until_ms());
   for (const auto& each : effects.callbacks)
     if (!each.event.is_lost())
       call_user(each);
   for (const auto& [id, moved] : effects.owner_changes)
     report_owners(id, moved);
-  for (const auto& [id, address] : effects.departed)
+  for (const auto& [id, address] : effects.departed_addresses)
     sets_.at(id)->on_departed(address);
-  for (const auto& [id, status] : effects.statuses)
+  for (const auto& [id, status] : effects.changed_statuses)
     sets_.at(id)->set_status(status);
   for (auto next = sets_.begin(); next != sets_.end();)
-    next = participant_.find(next->first) == nullptr ? sets_.erase(next) : std::next(next);
+    next = participant_.find_shard_owner(next->first) == nullptr ? sets_.erase(next)
+                                                                 : std::next(next);
 }
 
 void participant_actor::call_user(const sharding::participant::user_callback& x) {
   sets_.at(x.set)->run_callback(x.event, [self = caf::actor_cast<caf::actor_addr>(this),
-                                          set = x.set, number = x.event.number](bool failed) {
+                                          set = x.set, number = x.event.shard_number](bool failed) {
     if (const auto alive = caf::actor_cast<caf::actor>(self))
       actors::anon_send(alive, shard_callback_returned{set, number, failed});
   });
 }
 
-void participant_actor::report_owners(sharding::set_id id,
+void participant_actor::report_owners(sharding::shard_set_id id,
                                       const std::vector<std::uint32_t>& moved) {
   const auto found = sets_.find(id);
   const auto* holders = participant_.owners(id);

@@ -39,7 +39,7 @@ public:
                             std::function<void(bool)> returned) = 0;
   /// The earliest expiry of the process's lease, as an `boottime`; zero: there is no lease.
   virtual void set_valid_until(std::uint64_t ms) = 0;
-  virtual void set_status(const sharding::set_status& status) = 0;
+  virtual void set_status(const sharding::shard_set_status& status) = 0;
   /// Reports the shards whose owner changed. After the first call, all owners are known.
   virtual void update_owners(
     std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>>) = 0;
@@ -66,7 +66,7 @@ struct subscribe_to_owners {
 
 struct report_reachability {
   const shard_user* user = nullptr;
-  calls::reachability owner;
+  calls::reachability_change owner;
 };
 
 /// Lists the process until `end_presence`. `done` is called when other processes can see the value,
@@ -103,7 +103,7 @@ struct participant_watch_update {
 };
 
 struct shard_callback_returned {
-  sharding::set_id set{};
+  sharding::shard_set_id set{};
   std::uint32_t number = 0;
   bool failed = false;
 };
@@ -113,8 +113,9 @@ struct shard_callback_returned {
 class participant_actor final : public actors::event_actor {
 public:
   /// `on_end` is called when the actor terminates.
-  participant_actor(caf::actor_config& config, sharding::entry_options options, std::uint64_t seed,
-                    std::shared_ptr<client_handle> handle, std::function<void()> on_end);
+  participant_actor(caf::actor_config& config, sharding::process_entry_options options,
+                    std::uint64_t seed, std::shared_ptr<client_handle> handle,
+                    std::function<void()> on_end);
 
   const char* name() const override;
 
@@ -132,10 +133,10 @@ private:
   void send(sharding::request_id id, sharding::request request);
   void run_queue_workers();
   void watch(kv::watch_begin request);
-  sharding::set_id set_of(const shard_user* user) const;
+  sharding::shard_set_id set_of(const shard_user* user) const;
   void notify_users(const sharding::participant::effects& effects);
   void call_user(const sharding::participant::user_callback& x);
-  void report_owners(sharding::set_id id, const std::vector<std::uint32_t>& moved);
+  void report_owners(sharding::shard_set_id id, const std::vector<std::uint32_t>& moved);
   static void complete(waiters& waiting, const std::optional<result<void>>& outcome);
   void set_alarm();
 
@@ -143,7 +144,7 @@ private:
   queue_host queues_;
   const std::shared_ptr<client_handle> client_;
   std::function<void()> on_end_;
-  std::map<sharding::set_id, std::shared_ptr<shard_user>> sets_;
+  std::map<sharding::shard_set_id, std::shared_ptr<shard_user>> sets_;
   /// Maps the participant's watch ids to process-wide ids.
   std::unordered_map<kv::watch_id, kv::watch_id> watches_;
   waiters on_present_;

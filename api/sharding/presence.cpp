@@ -24,7 +24,7 @@ std::vector<present_process> processes_in(const watched_map& all, const std::str
       continue;
     const auto flag = entries.find(sharding::key_of_announcement(*name));
     if (flag == entries.end() || flag->second.lease != entry.lease
-        || flag->second.value != sharding::announced_no)
+        || flag->second.value != sharding::not_announced_value)
       out.push_back({std::move(*name), entry.value});
   }
   return out;

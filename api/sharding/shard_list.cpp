@@ -16,8 +16,8 @@ class shard_set_builder {
 public:
   void add(const sharding::shard_key& key, const key_value& entry) {
     using kind = sharding::shard_key_kind;
-    const auto number = sharding::read_number(entry.value);
-    if (key.kind == kind::count)
+    const auto number = sharding::parse_decimal(entry.value);
+    if (key.kind == kind::layout)
       add_layout(entry);
     else if (key.kind == kind::quota)
       failing_.insert(key.process);
@@ -25,14 +25,14 @@ public:
       reporters_[key.process].push_back(key.reporter);
     else if (key.kind == kind::evicted)
       set_.evicted.push_back(key.process);
-    else if (key.kind == kind::deaths && number)
+    else if (key.kind == kind::death_count && number)
       deaths_[key.process] = *number;
     else if (key.kind == kind::member)
       add_member(key.process, entry);
-    else if (key.kind == kind::held)
-      set_owner(placements_[key.number], entry);
-    else if (key.kind == kind::assigned)
-      placements_[key.number].assigned = key.process;
+    else if (key.kind == kind::ownership)
+      set_owner(placements_[key.shard_number], entry);
+    else if (key.kind == kind::assignment)
+      placements_[key.shard_number].assigned = key.process;
   }
 
   shard_set finish(std::string name) {
@@ -51,7 +51,7 @@ public:
 
 private:
   void add_layout(const key_value& entry) {
-    if (const auto layout = sharding::read_layout(entry.value)) {
+    if (const auto layout = sharding::parse_layout(entry.value)) {
       set_.shards.resize(layout->count);
       set_.hash = layout->hash;
     }
@@ -63,8 +63,9 @@ private:
   }
 
   void add_member(const std::string& process, const key_value& x) {
-    if (auto value = sharding::read_member_value(x.value))
-      members_.emplace(x.created, shard_member{process, std::move(value->value), value->weight, 0});
+    if (auto value = sharding::parse_member_value(x.value))
+      members_.emplace(x.created,
+                       shard_member{process, std::move(value->user_data), value->weight, 0});
   }
 
   shard_set set_;

@@ -32,10 +32,10 @@ sharding::shard_options to_shard_options(const std::string& name, const shards_o
                                          std::string address) {
   sharding::shard_options out;
   out.name = name;
-  out.count = options.count;
+  out.shard_count = options.count;
   out.hash = options.hash;
   out.weight = options.weight;
-  out.value = options.value;
+  out.user_data = options.value;
   out.address = std::move(address);
   out.callback_timeout_ms = static_cast<std::uint64_t>(clamp_timeout(options.patience).count());
   return out;
@@ -54,7 +54,7 @@ bool run_shard_callback(api::callback_queue& queue,
 }
 
 auto reachability_reporter(std::weak_ptr<client::state> store, const api::shard_user* user) {
-  return [store = std::move(store), user](calls::reachability owner) {
+  return [store = std::move(store), user](calls::reachability_change owner) {
     if (const auto alive = store.lock())
       alive->sharding().send_if_started(api::report_reachability{user, std::move(owner)});
   };
@@ -112,11 +112,11 @@ result<void> shards::state::join() {
 /// `mine` lists a shard from before `on_begin` until its hand-off starts.
 void shards::state::run_callback(const sharding::shard_event& event,
                                  std::function<void(bool)> returned) {
-  auto owned = api::make_shard(options_.name, event.number, event.token);
+  auto owned = api::make_shard(options_.name, event.shard_number, event.token);
   std::shared_ptr<api::callback_queue> queue;
   {
     const std::lock_guard guard{mutex_};
-    auto& known = queues_[event.number];
+    auto& known = queues_[event.shard_number];
     if (known == nullptr) {
       known = client_->handle().make_callback_queue();
       if (are_queues_closed_)
@@ -124,9 +124,9 @@ void shards::state::run_callback(const sharding::shard_event& event,
     }
     queue = known;
     if (event.is_start)
-      owned_.insert_or_assign(event.number, owned);
+      owned_.insert_or_assign(event.shard_number, owned);
     else
-      owned_.erase(event.number);
+      owned_.erase(event.shard_number);
   }
   client_->sharding().update_shard_counts(
     options_.name, [&](api::sharding_host::shard_counts& counts) {
@@ -134,15 +134,16 @@ void shards::state::run_callback(const sharding::shard_event& event,
       counts.held = event.is_start ? counts.held + 1 : counts.held - 1;
     });
   if (!event.is_start)
-    return calls_->drain(event.number, event.reason,
+    return calls_->drain(event.shard_number, event.reason,
                          [self = shared_from_this(), queue, owned, returned](bool is_graceful) {
                            queue->add([=] {
                              returned(!run_shard_callback(*queue, self->callbacks_.on_end, owned)
                                       || !is_graceful);
                            });
                          });
-  calls_->update(
-    [&](auto& all, std::uint64_t) { all.inbound().prepare(event.number, event.token); });
+  calls_->update([&](auto& all, std::uint64_t) {
+    all.inbound().prepare_shard(event.shard_number, event.token);
+  });
   queue->add(
     [self = shared_from_this(), queue, owned = std::move(owned), returned = std::move(returned)] {
       const bool has_begun = run_shard_callback(*queue, self->callbacks_.on_begin, owned);
@@ -157,16 +158,16 @@ void shards::state::run_callback(const sharding::shard_event& event,
 
 void shards::state::set_valid_until(std::uint64_t ms) {
   if (valid_until_ms_.exchange(ms) != ms)
-    calls_->update([ms](auto& all, std::uint64_t) { all.inbound().set_valid_until(ms); });
+    calls_->update([ms](auto& all, std::uint64_t) { all.inbound().set_lease_valid_until(ms); });
 }
 
-void shards::state::set_status(const sharding::set_status& status) {
+void shards::state::set_status(const sharding::shard_set_status& status) {
   auto& process = client_->sharding();
   if (status.is_registered && !status.is_drained)
     process.calls()->route_to(calls_);
   calls_->update([&](auto& all, std::uint64_t) {
     for (const auto number : status.stuck_shards)
-      all.inbound().lose(number);
+      all.inbound().on_shard_lost(number);
   });
   const std::lock_guard guard{mutex_};
   if (status.is_registered && !status_.is_drained)
@@ -193,7 +194,7 @@ void shards::state::update_owners(
   knows_owners_ = true;
   for (auto& [number, owner] : moved)
     if (owner)
-      owners_[number] = {std::move(owner->process), std::move(owner->value),
+      owners_[number] = {std::move(owner->process), std::move(owner->user_data),
                          fencing_token{owner->token.value}};
     else
       owners_.erase(number);

@@ -54,7 +54,7 @@ public:
   void run_callback(const sharding::shard_event& event,
                     std::function<void(bool)> returned) override;
   void set_valid_until(std::uint64_t ms) override;
-  void set_status(const sharding::set_status& status) override;
+  void set_status(const sharding::shard_set_status& status) override;
   void update_owners(
     std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>> moved) override;
   void on_departed(const std::string& address) override;
@@ -72,7 +72,7 @@ private:
 
   mutable std::mutex mutex_; ///< Guards what follows: the actor's state, copied for other threads.
   std::condition_variable changed_;
-  sharding::set_status status_{false, make_error(errc::unreachable), {}, false};
+  sharding::shard_set_status status_{false, make_error(errc::unreachable), {}, false};
   std::map<std::uint32_t, shard> owned_;
   std::map<std::uint32_t, std::shared_ptr<api::callback_queue>> queues_; ///< For each shard's
                                                                          ///< callbacks.

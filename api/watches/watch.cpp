@@ -82,14 +82,14 @@ revision watch::state::start_revision() const {
 
 void watch::state::handle(client_side::watch_notification event) {
   if (const auto* started = std::get_if<client_side::watch_started>(&event)) {
-    report_started(started->from);
+    report_started(started->start_revision);
   } else if (auto* batch = std::get_if<kv::watch_batch>(&event)) {
     handle(std::move(*batch));
   } else if (const auto* progress = std::get_if<client_side::watch_progress>(&event)) {
-    add({{revision{progress->next.value - 1}, {}, true}}, false);
+    add({{revision{progress->next_revision.value - 1}, {}, true}}, false);
   } else if (const auto* service = std::get_if<client_side::watch_availability>(&event)) {
     if (wants_interruptions_)
-      add({{revision{std::max<std::uint64_t>(service->next.value, 1) - 1},
+      add({{revision{std::max<std::uint64_t>(service->next_revision.value, 1) - 1},
             {},
             true,
             !service->is_available}},

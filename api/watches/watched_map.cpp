@@ -130,13 +130,13 @@ private:
       auto page = api::call_and_wait<kv::range_reply>(
         [this](client::callback<kv::range_reply> done) {
           handle().submit(
-            cache_.next_read(),
+            cache_.next_read_request(),
             api::make_reply_callback(std::move(done), api::extract_reply<kv::range_reply>));
         });
       succeeded = static_cast<bool>(page);
       update([&] {
-        return cache_.on_read(page ? result<kv::store_reply>{kv::store_reply{std::move(*page)}}
-                                   : page.error());
+        return cache_.on_read_reply(
+          page ? result<kv::store_reply>{kv::store_reply{std::move(*page)}} : page.error());
       });
     }
   }

@@ -63,11 +63,11 @@ using request_content = std::variant<
 /// One request to one node. The reply is matched by its attempt number.
 struct outgoing_request {
   std::string address;
-  std::uint64_t attempt = 0;
+  std::uint64_t attempt_id = 0;
   request_content content;
   std::uint64_t deadline_ms = 0; ///< The reply is no longer needed after this time.
   std::string forward_to; ///< The final destination, if the receiver should forward the request.
-  std::uint64_t connect_until_ms = 0; ///< The deadline for connecting, or 0 for none.
+  std::uint64_t connect_deadline_ms = 0; ///< The deadline for connecting, or 0 for none.
   principal requester{};
 };
 
@@ -84,7 +84,7 @@ struct submit_options {
   /// Applies if shorter than `caller_options::deadline_ms`.
   std::uint64_t timeout_ms = std::numeric_limits<std::uint64_t>::max();
   principal requester{};
-  cancellation_flag abandoned{};
+  cancellation_flag cancelled{};
 };
 
 struct finished_call {
@@ -94,7 +94,7 @@ struct finished_call {
 
 struct caller_effects {
   std::vector<outgoing_request> requests;
-  std::vector<finished_call> finished;
+  std::vector<finished_call> finished_calls;
 };
 
 struct caller_options {
@@ -102,7 +102,7 @@ struct caller_options {
   std::string local_node; ///< This process's node, for local reads. If empty, any node serves them.
   std::uint64_t deadline_ms = 10'000; ///< The timeout of each call.
   /// The timeout of one attempt, after which it is retried unless `reliable_transport` is set.
-  std::uint64_t attempt_ms_max = 1'000;
+  std::uint64_t attempt_timeout_ms = 1'000;
   /// Whether every request gets either a reply or `on_disconnect`. If so, a slow attempt triggers a
   /// leader probe, and is retried only if the leader has changed.
   bool reliable_transport = false;
@@ -111,9 +111,9 @@ struct caller_options {
   std::uint64_t backoff_ms_min = 5;
   std::uint64_t backoff_ms_max = 250;
   std::size_t writes_in_flight_max = 128; ///< Fewer than the replies that a session retains.
-  std::size_t calls_waiting_max = 65'536; ///< More are refused as `overloaded`.
+  std::size_t pending_calls_max = 65'536; ///< More are refused as `overloaded`.
   /// The connect timeout when another node could forward the request instead.
-  std::uint64_t connect_ms_max = 1'000;
+  std::uint64_t connect_timeout_ms = 1'000;
 };
 
 class caller {
@@ -122,12 +122,13 @@ public:
 
   // -- events -------------------------------------------------------------------------------------
 
-  void submit(call_id id, client_request request, std::uint64_t now_ms, submit_options terms = {});
-  void received(std::uint64_t attempt, reply_content reply, std::uint64_t now_ms);
+  void submit(call_id id, client_request request, std::uint64_t now_ms,
+              submit_options call_options = {});
+  void on_reply(std::uint64_t attempt, reply_content reply, std::uint64_t now_ms);
   /// Retries the requests that were in flight to a disconnected node.
   void on_disconnect(const std::string& address, std::uint64_t now_ms);
   /// Replaces the list of node addresses.
-  void nodes_changed(std::vector<std::string> addresses, std::string local_node = {});
+  void set_node_addresses(std::vector<std::string> addresses, std::string local_node = {});
   void tick(std::uint64_t now_ms);
   /// Fails all calls with `reason`, or with `outcome_unknown` if they may have been proposed.
   void stop(errc reason);
@@ -145,20 +146,20 @@ private:
   struct pending_call {
     client_request request;
     principal requester;
-    cancellation_flag abandoned;
+    cancellation_flag cancelled;
     std::uint64_t started_ms = 0;
     std::uint64_t deadline_ms = 0;
-    std::uint64_t sequence = 0;         ///< A write's sequence number; 0 until assigned.
-    std::uint64_t attempt = 0;          ///< The attempt in flight, or 0.
-    std::uint64_t attempt_until_ms = 0; ///< The attempt's timeout; 0 waits indefinitely.
-    std::uint64_t retry_ms = 0;         ///< The earliest time of the next attempt.
+    std::uint64_t sequence = 0;            ///< A write's sequence number; 0 until assigned.
+    std::uint64_t attempt_id = 0;          ///< The attempt in flight, or 0.
+    std::uint64_t attempt_deadline_ms = 0; ///< The attempt's timeout; 0 waits indefinitely.
+    std::uint64_t retry_at_ms = 0;         ///< The earliest time of the next attempt.
     std::uint64_t backoff_ms = 0;
-    std::uint64_t due_ms = 0;   ///< The call's entry in `due_`.
-    std::uint32_t attempts = 0; ///< Requests that may have been proposed.
-    std::string target;         ///< The node that should handle the request.
-    std::string forwarder;      ///< The forwarding node; empty if sent directly.
+    std::uint64_t due_ms = 0;            ///< The call's entry in `due_`.
+    std::uint32_t attempts_in_doubt = 0; ///< Requests that may have been proposed.
+    std::string target;                  ///< The node that should handle the request.
+    std::string forwarder;               ///< The forwarding node; empty if sent directly.
     /// Attempts that failed because a node's version lacks forwarding.
-    std::uint32_t unsupported_forwards = 0;
+    std::uint32_t outdated_forwarder_count = 0;
     bool allows_follower = false; ///< The target needn't be the leader.
     std::string last_error;       ///< Why the last attempt was refused, if one was.
 
@@ -168,24 +169,24 @@ private:
   };
 
   /// Ids reserved for the caller's internal requests.
-  static constexpr call_id session_call{0};
-  static constexpr call_id probe_call{~std::uint64_t{0}};
-  static constexpr call_id direct_probe_call{~std::uint64_t{1}};
+  static constexpr call_id open_session_call_id{0};
+  static constexpr call_id leader_probe_call_id{~std::uint64_t{0}};
+  static constexpr call_id direct_probe_call_id{~std::uint64_t{1}};
 
-  void start(call_id id, pending_call& pending, std::uint64_t now_ms);
-  request_content write_request(const pending_call& pending) const;
-  void start_writes(std::uint64_t now_ms);
+  void start_attempt(call_id id, pending_call& pending, std::uint64_t now_ms);
+  request_content make_write_request(const pending_call& pending) const;
+  void start_waiting_writes(std::uint64_t now_ms);
   void open_session(std::uint64_t now_ms);
-  void retry(call_id id, pending_call& pending, std::uint64_t now_ms);
-  void schedule(call_id id, pending_call& pending);
+  void schedule_retry(call_id id, pending_call& pending, std::uint64_t now_ms);
+  void update_timer(call_id id, pending_call& pending);
   void on_timer(call_id id, pending_call& pending, std::uint64_t now_ms);
   void on_expired_session(call_id id, pending_call& pending, std::uint64_t now_ms);
-  void resubmit(call_id id, pending_call& pending, std::uint64_t now_ms);
+  void requeue_write(call_id id, pending_call& pending, std::uint64_t now_ms);
   void apply_leader_hint(const error& reason, const std::string& address);
   void clear_attempt(call_id id, pending_call& pending);
-  pending_call& find(call_id id);
-  void finish(call_id id, client_reply content);
-  void expire(call_id id, const pending_call& pending);
+  pending_call& find_pending_call(call_id id);
+  void finish_call(call_id id, client_reply content);
+  void expire_call(call_id id, const pending_call& pending);
   void on_session_reply(const reply_content& reply, std::uint64_t now_ms);
   void fail_waiting_writes(const error& reason);
   bool is_retryable(errc code, const pending_call& pending) const;
@@ -193,40 +194,40 @@ private:
 
   // -- routing (caller_routing.cpp) ---------------------------------------------------------------
   std::string leader_or_next_node(std::uint64_t now_ms);
-  std::string target_of(pending_call& pending, std::uint64_t now_ms);
+  std::string choose_target_node(pending_call& pending, std::uint64_t now_ms);
   void choose_route(outgoing_request& out, pending_call& pending, std::uint64_t now_ms);
   void send_direct_probe(const std::string& address, std::uint64_t now_ms);
   void on_direct_probe_reply(const reply_content& reply);
   void update_routes(pending_call& pending, const reply_content& reply, std::uint64_t now_ms);
-  bool will_be_forwarded(const pending_call& pending) const;
+  bool retry_needs_forwarder(const pending_call& pending) const;
 
   // -- detecting a new leader (leader_probe.cpp) --------------------------------------------------
   void mark_stalled(call_id id, pending_call& pending, std::uint64_t now_ms);
   void probe_if_stalled(std::uint64_t now_ms);
   void probe_leader(std::uint64_t now_ms);
-  void send_probe(const std::string& address, std::uint64_t now_ms);
+  void send_leader_probe(const std::string& address, std::uint64_t now_ms);
   std::uint64_t next_probe_ms(std::uint64_t now_ms) const;
-  void on_probe_reply(const reply_content& reply, std::uint64_t now_ms);
+  void on_leader_probe_reply(const reply_content& reply, std::uint64_t now_ms);
   void redirect_to_leader(const std::string& leader, std::uint64_t now_ms);
 
   caller_options options_;
   base::random rng_;
-  std::string leader_;
+  std::string leader_address_;
   forwarding_routes routes_;
   std::uint64_t direct_probe_attempt_ = 0; ///< The attempt that tests a direct connection, or 0.
   std::string direct_probe_address_;       ///< The target of that attempt.
-  std::size_t next_node_ = 0;
+  std::size_t next_node_index_ = 0;
   kv::session_id session_{};
   pending_call session_request_;    ///< Its `attempt` is 0 unless a session is being opened.
   std::set<call_id> stalled_calls_; ///< Calls whose target is slow and may no longer lead.
-  pending_call probe_;              ///< The leader probe, active while calls are stalled.
+  pending_call leader_probe_;       ///< The leader probe, active while calls are stalled.
   std::uint64_t next_sequence_ = 1;
-  std::uint64_t next_attempt_ = 1;
+  std::uint64_t next_attempt_id_ = 1;
   std::map<call_id, pending_call> calls_;
-  std::map<std::uint64_t, call_id> attempts_;
-  std::map<std::uint64_t, call_id> sequences_; ///< Unfinished writes by sequence number.
+  std::map<std::uint64_t, call_id> calls_by_attempt_;
+  std::map<std::uint64_t, call_id> writes_by_sequence_; ///< Unfinished writes by sequence number.
   std::deque<call_id> waiting_writes_; ///< Writes that await a session or an in-flight slot.
-  std::set<std::pair<std::uint64_t, call_id>> due_; ///< Timers of user and internal calls.
+  std::set<std::pair<std::uint64_t, call_id>> timers_; ///< Timers of user and internal calls.
   caller_effects effects_;
 };
 

@@ -11,12 +11,12 @@ namespace quorate::client_side {
 
 /// Sends a local read to this process's node, or else to a random node. After a refusal, it goes to
 /// the leader like other calls.
-std::string caller::target_of(pending_call& pending, std::uint64_t now_ms) {
+std::string caller::choose_target_node(pending_call& pending, std::uint64_t now_ms) {
   if (const auto& only = required_node_of(pending.request); !only.empty()) {
     pending.allows_follower = true;
     return only;
   }
-  pending.allows_follower = is_local(pending.request) && pending.last_error.empty();
+  pending.allows_follower = may_any_replica_serve(pending.request) && pending.last_error.empty();
   if (!pending.allows_follower)
     return leader_or_next_node(now_ms);
   if (!options_.local_node.empty() || options_.nodes.empty())
@@ -25,15 +25,15 @@ std::string caller::target_of(pending_call& pending, std::uint64_t now_ms) {
 }
 
 std::string caller::leader_or_next_node(std::uint64_t now_ms) {
-  if (!leader_.empty())
-    return leader_;
+  if (!leader_address_.empty())
+    return leader_address_;
   if (options_.nodes.empty())
     return {};
   for (std::size_t i = 1; i < options_.nodes.size(); ++i)
-    if (const auto& next = options_.nodes[next_node_++ % options_.nodes.size()];
+    if (const auto& next = options_.nodes[next_node_index_++ % options_.nodes.size()];
         routes_.should_try_directly(next, now_ms))
       return next;
-  return options_.nodes[next_node_++ % options_.nodes.size()];
+  return options_.nodes[next_node_index_++ % options_.nodes.size()];
 }
 
 /// Routes the request. If a forwarder is available, a direct connection gets only a short timeout.
@@ -42,32 +42,32 @@ void caller::choose_route(outgoing_request& out, pending_call& pending, std::uin
   if (pending.forwarder.empty()) {
     out.address = pending.target;
     if (routes_.can_forward_to(pending.target))
-      out.connect_until_ms = now_ms + options_.connect_ms_max;
+      out.connect_deadline_ms = now_ms + options_.connect_timeout_ms;
     return;
   }
   out.address = pending.forwarder;
   out.forward_to = pending.target;
-  if (routes_.take_due_probe(pending.target, now_ms))
+  if (routes_.start_probe_if_due(pending.target, now_ms))
     send_direct_probe(pending.target, now_ms);
 }
 
 /// Tests the direct connection with a separate request, so that user calls don't wait for the
 /// result.
 void caller::send_direct_probe(const std::string& address, std::uint64_t now_ms) {
-  attempts_.erase(direct_probe_attempt_);
-  direct_probe_attempt_ = next_attempt_++;
+  calls_by_attempt_.erase(direct_probe_attempt_);
+  direct_probe_attempt_ = next_attempt_id_++;
   direct_probe_address_ = address;
-  attempts_.emplace(direct_probe_attempt_, direct_probe_call);
+  calls_by_attempt_.emplace(direct_probe_attempt_, direct_probe_call_id);
   outgoing_request out;
   out.address = address;
-  out.attempt = direct_probe_attempt_;
+  out.attempt_id = direct_probe_attempt_;
   out.content = kv::request{kv::read_request{"?", kv::consistency::linearizable}};
   out.deadline_ms = now_ms + options_.deadline_ms;
   effects_.requests.push_back(std::move(out));
 }
 
 void caller::on_direct_probe_reply(const reply_content& reply) {
-  attempts_.erase(direct_probe_attempt_);
+  calls_by_attempt_.erase(direct_probe_attempt_);
   if (!std::holds_alternative<error>(reply))
     routes_.on_direct_reply(direct_probe_address_);
 }
@@ -87,11 +87,11 @@ void caller::update_routes(pending_call& pending, const reply_content& reply,
     routes_.on_connect_failed(pending.target, now_ms);
   else if (!pending.forwarder.empty() && (too_old || failed->code == errc::unreachable))
     routes_.drop_forwarder(pending.forwarder);
-  pending.unsupported_forwards += !pending.forwarder.empty() && too_old ? 1 : 0;
+  pending.outdated_forwarder_count += !pending.forwarder.empty() && too_old ? 1 : 0;
 }
 
 /// Returns whether the call was sent directly, but its target now needs a forwarder.
-bool caller::will_be_forwarded(const pending_call& pending) const {
+bool caller::retry_needs_forwarder(const pending_call& pending) const {
   return pending.forwarder.empty() && !routes_.forwarder_for(pending.target).empty();
 }
 

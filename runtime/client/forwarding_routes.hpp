@@ -22,7 +22,7 @@ namespace quorate::client_side {
 class forwarding_routes {
 public:
   /// The most unreachable nodes that are tracked. An evicted node is tried directly again.
-  static constexpr std::size_t unreachable_max = 64;
+  static constexpr std::size_t unreachable_nodes_max = 64;
   /// Exponential backoff before a direct connection is retried.
   static constexpr std::uint64_t backoff_ms_min = 1'000;
   static constexpr std::uint64_t backoff_ms_max = 60'000;
@@ -42,19 +42,19 @@ public:
   }
   /// Returns whether a direct probe of an unreachable node is due, and if so schedules the next
   /// one.
-  bool take_due_probe(const std::string& to, std::uint64_t now_ms);
+  bool start_probe_if_due(const std::string& to, std::uint64_t now_ms);
   /// Returns whether a leader search should contact `to` directly: it needs no forwarder, or its
   /// backoff has expired. The forwarder may not know the leader.
   bool should_try_directly(const std::string& to, std::uint64_t now_ms);
 
 private:
-  struct failure {
+  struct reconnect_backoff {
     std::uint64_t retry_at_ms = 0;
     std::uint64_t backoff_ms = 0;
   };
 
   std::string forwarder_; ///< The node that last replied directly, if any.
-  std::map<std::string, failure> unreachable_;
+  std::map<std::string, reconnect_backoff> unreachable_nodes_;
 };
 
 } // namespace quorate::client_side

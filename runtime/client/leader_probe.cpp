@@ -15,61 +15,62 @@ constexpr std::uint64_t probe_interval_divisor = 8;
 } // namespace
 
 void caller::mark_stalled(call_id id, pending_call& pending, std::uint64_t now_ms) {
-  pending.attempt_until_ms = 0;
+  pending.attempt_deadline_ms = 0;
   stalled_calls_.insert(id);
-  schedule(id, pending);
+  update_timer(id, pending);
   probe_if_stalled(now_ms);
 }
 
 void caller::probe_if_stalled(std::uint64_t now_ms) {
-  if (stalled_calls_.empty() || probe_.due_ms != 0)
+  if (stalled_calls_.empty() || leader_probe_.due_ms != 0)
     return;
-  probe_.started_ms = now_ms - std::min(now_ms, options_.attempt_ms_max);
+  leader_probe_.started_ms = now_ms - std::min(now_ms, options_.attempt_timeout_ms);
   probe_leader(now_ms);
 }
 
 /// Sends a linearizable read to the next other node. Only the leader serves it. A follower names
 /// the leader instead, but stops within an election timeout of losing contact.
 void caller::probe_leader(std::uint64_t now_ms) {
-  clear_attempt(probe_call, probe_);
-  probe_.retry_ms = 0;
+  clear_attempt(leader_probe_call_id, leader_probe_);
+  leader_probe_.retry_at_ms = 0;
   if (!stalled_calls_.empty() && !calls_.empty()) {
-    probe_.retry_ms = next_probe_ms(now_ms);
-    const auto suspect = find(*stalled_calls_.begin()).target;
-    for (std::size_t i = 0; i < options_.nodes.size() && probe_.attempt == 0; ++i)
-      if (const auto& to = options_.nodes[next_node_++ % options_.nodes.size()];
+    leader_probe_.retry_at_ms = next_probe_ms(now_ms);
+    const auto suspect = find_pending_call(*stalled_calls_.begin()).target;
+    for (std::size_t i = 0; i < options_.nodes.size() && leader_probe_.attempt_id == 0; ++i)
+      if (const auto& to = options_.nodes[next_node_index_++ % options_.nodes.size()];
           to != suspect && routes_.should_try_directly(to, now_ms))
-        send_probe(to, now_ms);
+        send_leader_probe(to, now_ms);
   }
-  schedule(probe_call, probe_);
+  update_timer(leader_probe_call_id, leader_probe_);
 }
 
-void caller::send_probe(const std::string& address, std::uint64_t now_ms) {
-  probe_.target = address;
-  probe_.attempt = next_attempt_++;
-  probe_.attempt_until_ms = now_ms + options_.attempt_ms_max;
-  attempts_.emplace(probe_.attempt, probe_call);
+void caller::send_leader_probe(const std::string& address, std::uint64_t now_ms) {
+  leader_probe_.target = address;
+  leader_probe_.attempt_id = next_attempt_id_++;
+  leader_probe_.attempt_deadline_ms = now_ms + options_.attempt_timeout_ms;
+  calls_by_attempt_.emplace(leader_probe_.attempt_id, leader_probe_call_id);
   outgoing_request out;
   out.address = address;
-  out.attempt = probe_.attempt;
+  out.attempt_id = leader_probe_.attempt_id;
   out.content = kv::request{kv::read_request{"?", kv::consistency::linearizable}};
-  out.deadline_ms = probe_.attempt_until_ms;
+  out.deadline_ms = leader_probe_.attempt_deadline_ms;
   effects_.requests.push_back(std::move(out));
 }
 
 std::uint64_t caller::next_probe_ms(std::uint64_t now_ms) const {
   return now_ms
-         + std::max(options_.backoff_ms_max, (now_ms - probe_.started_ms) / probe_interval_divisor);
+         + std::max(options_.backoff_ms_max,
+                    (now_ms - leader_probe_.started_ms) / probe_interval_divisor);
 }
 
-void caller::on_probe_reply(const reply_content& reply, std::uint64_t now_ms) {
-  clear_attempt(probe_call, probe_);
-  const auto* err = error_in(reply);
-  const auto leads = err == nullptr ? probe_.target : err->leader_address;
+void caller::on_leader_probe_reply(const reply_content& reply, std::uint64_t now_ms) {
+  clear_attempt(leader_probe_call_id, leader_probe_);
+  const auto* err = find_reply_error(reply);
+  const auto leads = err == nullptr ? leader_probe_.target : err->leader_address;
   if (!leads.empty())
     redirect_to_leader(leads, now_ms);
-  probe_.retry_ms = next_probe_ms(now_ms);
-  schedule(probe_call, probe_);
+  leader_probe_.retry_at_ms = next_probe_ms(now_ms);
+  update_timer(leader_probe_call_id, leader_probe_);
 }
 
 /// Resends to `leader` the requests that are stalled at other nodes. Requests at the leader itself
@@ -77,16 +78,16 @@ void caller::on_probe_reply(const reply_content& reply, std::uint64_t now_ms) {
 void caller::redirect_to_leader(const std::string& leader, std::uint64_t now_ms) {
   std::set<std::string> deposed;
   for (const auto id : stalled_calls_)
-    if (const auto& asked = find(id).target; asked != leader)
+    if (const auto& asked = find_pending_call(id).target; asked != leader)
       deposed.insert(asked);
   if (deposed.empty())
     return;
-  leader_ = leader;
+  leader_address_ = leader;
   for (auto& [id, pending] : calls_)
-    if (pending.attempt != 0 && deposed.count(pending.target) != 0)
-      retry(id, pending, now_ms);
-  if (session_request_.attempt != 0 && deposed.count(session_request_.target) != 0)
-    retry(session_call, session_request_, now_ms);
+    if (pending.attempt_id != 0 && deposed.count(pending.target) != 0)
+      schedule_retry(id, pending, now_ms);
+  if (session_request_.attempt_id != 0 && deposed.count(session_request_.target) != 0)
+    schedule_retry(open_session_call_id, session_request_, now_ms);
 }
 
 } // namespace quorate::client_side

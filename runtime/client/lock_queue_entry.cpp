@@ -12,35 +12,35 @@ namespace quorate::client_side {
 namespace {
 
 /// The most hexadecimal digits of an id.
-constexpr std::size_t digits_max = 16;
+constexpr std::size_t lease_id_hex_digits_max = 16;
 /// Keys that each query returns. More than two are needed only if names are nested: `a` and `a/b`.
 constexpr std::uint64_t keys_per_query = 8;
 
 std::string to_hex_id(lease_id id) {
-  std::array<char, digits_max> text{};
+  std::array<char, lease_id_hex_digits_max> text{};
   const auto end = std::to_chars(text.data(), text.data() + text.size(), id.value, 16).ptr;
   return {text.data(), end};
 }
 
 } // namespace
 
-std::string queue_prefix(std::string_view name) {
+std::string lock_queue_prefix(std::string_view name) {
   return std::string{name} + '/';
 }
 
-bool is_queue_entry(std::string_view key, std::string_view prefix) {
+bool is_lock_queue_key(std::string_view key, std::string_view prefix) {
   const auto rest = key.substr(std::min(prefix.size(), key.size()));
-  return !rest.empty() && rest.size() <= digits_max
+  return !rest.empty() && rest.size() <= lease_id_hex_digits_max
          && rest.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
 lock_queue_entry::lock_queue_entry(std::string_view name, lease_id lease)
-  : prefix_(queue_prefix(name)),
+  : prefix_(lock_queue_prefix(name)),
     key_(prefix_ + to_hex_id(lease)) {
   // nop
 }
 
-kv::txn lock_queue_entry::enqueue(shared_bytes value) const {
+kv::txn lock_queue_entry::make_enqueue_txn(shared_bytes value) const {
   kv::txn_block block;
   kv::comparison absent;
   absent.keys = kv::single_key(key_);
@@ -71,23 +71,23 @@ kv::range_query lock_queue_entry::predecessor_query() const {
   out.descending = true;
   out.limit = keys_per_query;
   out.keys_only = true;
-  out.created_max = page_cursor_ ? revision{page_cursor_.value - 1} : created_;
+  out.created_max = page_cursor_ ? revision{page_cursor_.value - 1} : create_revision_;
   return out;
 }
 
 lock_queue_entry::next_step lock_queue_entry::on_reply(const kv::txn_result& reply,
                                                        revision store_revision) {
   if (reply.blocks.empty() || reply.blocks.front().steps.empty())
-    return lost{};
+    return entry_lost{};
   const auto& block = reply.blocks.front();
   const auto* found = std::get_if<kv::range_result>(&block.steps.back());
   if (found == nullptr)
-    return lost{};
+    return entry_lost{};
   if (block.succeeded)
     return on_reply(*found, store_revision);
   if (found->records.empty())
-    return lost{};
-  created_ = found->records.front().created; // An earlier attempt has created the key.
+    return entry_lost{};
+  create_revision_ = found->records.front().created; // An earlier attempt has created the key.
   return query_again{};
 }
 
@@ -99,20 +99,21 @@ lock_queue_entry::next_step lock_queue_entry::on_reply(const kv::range_result& r
     entry = std::find_if(records.begin(), records.end(),
                          [&](const kv::record& x) { return x.key == key_; });
     if (entry == records.end())
-      return lost{};
-    created_ = entry->created;
-    last_seen_at_ = store_revision;
+      return entry_lost{};
+    create_revision_ = entry->created;
+    last_seen_revision_ = store_revision;
     ++entry;
   }
   entry = std::find_if(entry, records.end(),
-                       [&](const kv::record& x) { return is_queue_entry(x.key, prefix_); });
+                       [&](const kv::record& x) { return is_lock_queue_key(x.key, prefix_); });
   if (entry != records.end()) {
     page_cursor_ = {};
     return predecessor{entry->key, revision{store_revision.value + 1}};
   }
   page_cursor_ = reply.more && !records.empty() ? records.back().created : revision{};
-  return page_cursor_ ? lock_queue_entry::next_step{query_again{}}
-                      : lock_queue_entry::next_step{lock_grant{revision{last_seen_at_.value + 1}}};
+  return page_cursor_
+           ? lock_queue_entry::next_step{query_again{}}
+           : lock_queue_entry::next_step{lock_grant{revision{last_seen_revision_.value + 1}}};
 }
 
 } // namespace quorate::client_side

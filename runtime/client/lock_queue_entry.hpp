@@ -18,10 +18,10 @@
 namespace quorate::client_side {
 
 /// The prefix of all keys of the queue.
-std::string queue_prefix(std::string_view name);
+std::string lock_queue_prefix(std::string_view name);
 /// Returns whether a key under `prefix` is a direct entry: `a/b/1f` belongs to `a/b`, but not to
 /// `a`.
-bool is_queue_entry(std::string_view key, std::string_view prefix);
+bool is_lock_queue_key(std::string_view key, std::string_view prefix);
 
 class lock_queue_entry {
 public:
@@ -31,29 +31,29 @@ public:
     return key_;
   }
   /// The revision that created the key, which orders the queue. Zero: not known yet.
-  revision created() const noexcept {
-    return created_;
+  revision create_revision() const noexcept {
+    return create_revision_;
   }
 
   /// Creates the key. Idempotent.
-  kv::txn enqueue(shared_bytes value) const;
+  kv::txn make_enqueue_txn(shared_bytes value) const;
   /// Finds the entry before this one.
   kv::range_query predecessor_query() const;
 
   /// The key is the oldest one: its owner holds the lock.
   struct lock_grant {
-    revision from{}; ///< The revision from which to watch this entry's key.
+    revision watch_from_revision{}; ///< The revision from which to watch this entry's key.
   };
   /// Another entry is before this one.
   struct predecessor {
-    std::string key; ///< Query again when this key is deleted.
-    revision from{}; ///< The revision from which to watch `key`.
+    std::string key;                ///< Query again when this key is deleted.
+    revision watch_from_revision{}; ///< The revision from which to watch `key`.
   };
   /// Send `predecessor_query` now.
   struct query_again {};
   /// The entry's key was deleted, or its lease expired.
-  struct lost {};
-  using next_step = std::variant<lock_grant, predecessor, query_again, lost>;
+  struct entry_lost {};
+  using next_step = std::variant<lock_grant, predecessor, query_again, entry_lost>;
 
   next_step on_reply(const kv::txn_result& reply, revision store_revision);
   next_step on_reply(const kv::range_result& reply, revision store_revision);
@@ -61,8 +61,8 @@ public:
 private:
   std::string prefix_;
   std::string key_;
-  revision created_{};
-  revision last_seen_at_{}; ///< The store's revision when this entry's key was last seen.
+  revision create_revision_{};
+  revision last_seen_revision_{}; ///< The store's revision when this entry's key was last seen.
   /// Paging cursor: only older entries remain to be examined. Zero on the first page.
   revision page_cursor_{};
 };

@@ -10,40 +10,41 @@
 namespace quorate::client_side {
 
 /// Reads all pages at the first page's revision.
-kv::store_request range_cache::next_read() {
+kv::store_request range_cache::next_read_request() {
   state_ = state::reading;
   kv::range_request out;
   out.query.keys = keys_;
-  if (!pages_.empty()) {
-    out.query.keys.from = pages_.back().key + '\0';
-    out.query.at_revision = read_at_;
+  if (!partial_read_records_.empty()) {
+    out.query.keys.from = partial_read_records_.back().key + '\0';
+    out.query.at_revision = read_revision_;
   }
   return out;
 }
 
-std::vector<range_cache::change> range_cache::on_read(result<kv::store_reply> found) {
-  state_ = state::empty;
+std::vector<range_cache::change> range_cache::on_read_reply(result<kv::store_reply> found) {
+  state_ = state::needs_read;
   auto* reply = found ? std::get_if<kv::range_reply>(&*found) : nullptr;
   if (reply == nullptr) {
-    pages_.clear(); // Perhaps that revision is compacted.
+    partial_read_records_.clear(); // Perhaps that revision is compacted.
     failure_ = found ? make_error(errc::malformed) : found.error();
     return {};
   }
-  if (pages_.empty())
-    read_at_ = reply->store_revision;
+  if (partial_read_records_.empty())
+    read_revision_ = reply->store_revision;
   auto& records = reply->found.records;
-  pages_.insert(pages_.end(), std::make_move_iterator(records.begin()),
-                std::make_move_iterator(records.end()));
+  partial_read_records_.insert(partial_read_records_.end(),
+                               std::make_move_iterator(records.begin()),
+                               std::make_move_iterator(records.end()));
   if (reply->found.more && !records.empty())
     return {};
   state_ = state::watching;
   failure_ = {};
   ++watch_generation_;
-  revision_ = read_at_;
-  return replace(std::exchange(pages_, {}));
+  revision_ = read_revision_;
+  return replace_records(std::exchange(partial_read_records_, {}));
 }
 
-std::vector<range_cache::change> range_cache::replace(std::vector<kv::record> fresh) {
+std::vector<range_cache::change> range_cache::replace_records(std::vector<kv::record> fresh) {
   std::vector<change> out;
   partial_events_.clear(); // The read includes the partially received write.
   auto before = std::exchange(records_, {});
@@ -71,13 +72,13 @@ std::vector<range_cache::change> range_cache::on_watch_event(watch_notification 
   if (auto* batch = std::get_if<kv::watch_batch>(&update))
     return apply(std::move(*batch));
   if (const auto* progress = std::get_if<watch_progress>(&update))
-    revision_ = std::max(revision_, revision{progress->next.value - 1});
+    revision_ = std::max(revision_, revision{progress->next_revision.value - 1});
   if (const auto* service = std::get_if<watch_availability>(&update))
     failure_ = service->is_available
                  ? error{}
                  : make_error(errc::unreachable, "No node currently serves the watch.");
   if (auto* failed = std::get_if<error>(&update)) {
-    state_ = state::empty;
+    state_ = state::needs_read;
     failure_ = std::move(*failed);
   }
   return {};

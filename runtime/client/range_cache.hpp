@@ -31,11 +31,11 @@ public:
 
   /// Returns whether the owner should send the request from `next_read`.
   bool needs_read() const noexcept {
-    return state_ == state::empty;
+    return state_ == state::needs_read;
   }
-  kv::store_request next_read();
+  kv::store_request next_read_request();
   /// Applies the reply to `next_read`, and returns the changes. An error restarts the read.
-  std::vector<change> on_read(result<kv::store_reply> found);
+  std::vector<change> on_read_reply(result<kv::store_reply> found);
 
   /// Returns the generation of the watch that should be open, or 0 for none. The owner must replace
   /// the watch whenever the generation changes.
@@ -62,20 +62,20 @@ public:
   bool has_failed_permanently() const noexcept;
 
 private:
-  enum class state { empty, reading, watching };
+  enum class state { needs_read, reading, watching };
 
-  std::vector<change> replace(std::vector<kv::record> fresh);
+  std::vector<change> replace_records(std::vector<kv::record> fresh);
   std::vector<change> apply(kv::watch_batch batch);
 
   kv::key_range keys_;
   std::uint64_t watch_generation_ = 0;
-  state state_ = state::empty;
+  state state_ = state::needs_read;
   revision revision_{};
   error failure_;
   std::map<std::string, kv::record> records_;
-  std::vector<kv::record> pages_;               ///< The records of an unfinished paged read.
-  revision read_at_{};                          ///< The revision of `pages_`.
-  std::vector<kv::watch_event> partial_events_; ///< The events of a partially received write.
+  std::vector<kv::record> partial_read_records_; ///< The records of an unfinished paged read.
+  revision read_revision_{};                     ///< The revision of `pages_`.
+  std::vector<kv::watch_event> partial_events_;  ///< The events of a partially received write.
 };
 
 /// Splits a batch into one batch per revision, for an owner that wants to see each write.

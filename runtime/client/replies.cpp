@@ -6,7 +6,7 @@
 
 namespace quorate::client_side {
 
-const error* error_in(const reply_content& reply) {
+const error* find_reply_error(const reply_content& reply) {
   if (const auto* err = std::get_if<error>(&reply))
     return err;
   if (const auto* kv = std::get_if<kv::reply>(&reply))
@@ -29,7 +29,7 @@ const error* error_in(const reply_content& reply) {
   return nullptr;
 }
 
-errc outcome_in(const reply_content& reply) {
+errc write_outcome_of(const reply_content& reply) {
   if (const auto* kv = std::get_if<kv::reply>(&reply)) {
     const auto* written = std::get_if<kv::write_result>(kv);
     return written != nullptr ? written->outcome : errc::none;

@@ -8,11 +8,11 @@
 namespace quorate::client_side {
 
 /// Returns the node's or the operation's error in a reply, or null.
-const error* error_in(const reply_content& reply);
+const error* find_reply_error(const reply_content& reply);
 
 /// Returns the outcome of a write that was applied or rejected by its session, and `none` for other
 /// replies.
-errc outcome_in(const reply_content& reply);
+errc write_outcome_of(const reply_content& reply);
 
 /// Returns whether the reply is for a retried transaction that wrote nothing, and whose read
 /// results the session no longer has.

@@ -8,7 +8,7 @@
 
 namespace quorate::client_side {
 
-result<void> check_call(const client_request& request) {
+result<void> validate_client_request(const client_request& request) {
   if (const auto* put = std::get_if<kv::put>(&request))
     return kv::check_write(kv::write{*put});
   if (const auto* erase = std::get_if<kv::erase>(&request))
@@ -33,7 +33,7 @@ bool is_write(const client_request& request) {
          || std::holds_alternative<auth::change>(request);
 }
 
-bool is_local(const client_request& request) {
+bool may_any_replica_serve(const client_request& request) {
   if (const auto* read = std::get_if<kv::read_request>(&request))
     return read->level == kv::consistency::local;
   const auto* store = std::get_if<kv::store_request>(&request);
@@ -51,23 +51,24 @@ const std::string& required_node_of(const client_request& request) {
   return image != nullptr ? image->node : none;
 }
 
-request_content write_request_of(const client_request& request, const session_position& position) {
+request_content to_wire_write_request(const client_request& request,
+                                      const session_position& position) {
   if (const auto* change = std::get_if<kv::change>(&request))
-    return kv::store_request{kv::make_change_request(
-      kv::session_change{position.session, position.sequence, position.ack_below, *change})};
+    return kv::store_request{kv::make_change_request(kv::session_change{
+      position.session, position.sequence, position.first_unacked_sequence, *change})};
   if (const auto* run = std::get_if<kv::invocation>(&request))
-    return kv::store_request{
-      kv::procedure_request{position.session, position.sequence, position.ack_below, *run}};
+    return kv::store_request{kv::procedure_request{position.session, position.sequence,
+                                                   position.first_unacked_sequence, *run}};
   if (const auto* auth_change = std::get_if<auth::change>(&request))
-    return kv::store_request{
-      auth::session_change{position.session, position.sequence, position.ack_below, *auth_change}};
+    return kv::store_request{auth::session_change{position.session, position.sequence,
+                                                  position.first_unacked_sequence, *auth_change}};
   const auto* put = std::get_if<kv::put>(&request);
   auto content = put != nullptr ? kv::write{*put} : kv::write{std::get<kv::erase>(request)};
   return kv::request{kv::make_write_request(kv::session_write{
-    position.session, position.sequence, position.ack_below, std::move(content)})};
+    position.session, position.sequence, position.first_unacked_sequence, std::move(content)})};
 }
 
-request_content read_request_of(const client_request& request) {
+request_content to_wire_read_request(const client_request& request) {
   if (const auto* read = std::get_if<kv::read_request>(&request))
     return kv::request{*read};
   if (const auto* store = std::get_if<kv::store_request>(&request))

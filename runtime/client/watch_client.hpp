@@ -28,18 +28,18 @@ namespace quorate::client_side {
 
 /// The watch has started, and reports all changes since revision `from`.
 struct watch_started {
-  revision from{};
+  revision start_revision{};
 };
 
 /// All changes before revision `next` have been reported.
 struct watch_progress {
-  revision next{};
+  revision next_revision{};
 };
 
 /// The watch was interrupted because no node serves it, or has resumed.
 struct watch_availability {
   bool is_available = false;
-  revision next{}; ///< All earlier changes were reported. Zero if the watch never started.
+  revision next_revision{}; ///< All earlier changes were reported. Zero if the watch never started.
 };
 
 /// A notification for a watch's user. An error is final; for `compacted`, `error::at` is the
@@ -48,10 +48,10 @@ using watch_notification = std::variant<watch_started, kv::watch_batch, watch_pr
                                         watch_availability, error>;
 
 struct watch_client_options {
-  std::vector<std::string> nodes;     ///< Addresses where the cluster may be found.
-  std::string local_node;             ///< This process's node, if any. Tried first.
-  std::uint64_t deadline_ms = 10'000; ///< The timeout for starting a watch.
-  std::uint64_t attempt_ms_max = 3'000;
+  std::vector<std::string> nodes;          ///< Addresses where the cluster may be found.
+  std::string local_node;                  ///< This process's node, if any. Tried first.
+  std::uint64_t start_timeout_ms = 10'000; ///< The timeout for starting a watch.
+  std::uint64_t attempt_timeout_ms = 3'000;
   std::uint64_t backoff_ms_min = 20;
   std::uint64_t backoff_ms_max = 1'000;
 };
@@ -74,18 +74,19 @@ public:
 
   // -- nodes and time: messages name watches by the ids in `effects::calls` -----------------------
 
-  void received(const std::string& from, kv::watch_notification message, std::uint64_t now_ms);
+  void on_node_message(const std::string& from, kv::watch_notification message,
+                       std::uint64_t now_ms);
   void on_disconnect(const std::string& address, std::uint64_t now_ms);
   /// Replaces the node addresses. Watches that were waiting for a first address start immediately.
-  void nodes_changed(std::vector<std::string> addresses, std::string local_node,
-                     std::uint64_t now_ms);
+  void set_node_addresses(std::vector<std::string> addresses, std::string local_node,
+                          std::uint64_t now_ms);
   void tick(std::uint64_t now_ms);
   std::optional<std::uint64_t> next_due_ms() const;
 
   // -- effects ------------------------------------------------------------------------------------
 
   struct effects {
-    std::map<std::string, kv::watch_calls> calls; ///< By the node's address.
+    std::map<std::string, kv::watch_calls> requests_by_node; ///< By the node's address.
     std::vector<std::pair<kv::watch_id, watch_notification>> notifications; ///< By the ids that
                                                                             ///< users chose.
   };
@@ -95,48 +96,51 @@ private:
   struct watch {
     kv::watch_begin request; ///< `from` is the revision to resume at; zero if not known yet.
     std::string node;        ///< The node of the current attempt, if any.
-    kv::watch_id attempt;    ///< The watch's id at that node.
-    std::uint64_t attempts = 0;
-    bool is_confirmed = false;   ///< The node has confirmed the attempt.
-    bool ack_pending = false;    ///< The node awaits the acknowledgement of a batch.
-    bool start_reported = false; ///< The user has got `watch_started`.
-    bool interrupted = false;    ///< The user has received `watch_availability{false}`.
+    kv::watch_id attempt_id; ///< The watch's id at that node.
+    std::uint64_t attempt_count = 0;
+    bool is_confirmed = false;    ///< The node has confirmed the attempt.
+    bool node_awaits_ack = false; ///< The node awaits the acknowledgement of a batch.
+    bool start_reported = false;  ///< The user has got `watch_started`.
+    bool interrupted = false;     ///< The user has received `watch_availability{false}`.
     bool wants_progress = false;
-    revision progress_target{}; ///< Report progress once this revision is reached.
-    bool user_is_busy = false;  ///< The user hasn't acknowledged its last batch.
+    revision progress_target{};   ///< Report progress once this revision is reached.
+    bool awaits_user_ack = false; ///< The user hasn't acknowledged its last batch.
     /// Received from a new node while the user was busy.
-    std::optional<kv::watch_batch> next_batch;
-    std::size_t events_reported = 0; ///< Events of revision `request.from` already received.
-    std::size_t events_to_skip = 0;  ///< Duplicate events that the current node will still send.
+    std::optional<kv::watch_batch> buffered_batch;
+    std::size_t partial_revision_events = 0; ///< Events of revision `request.from` already
+                                             ///< received.
+    std::size_t events_to_skip = 0; ///< Duplicate events that the current node will still send.
     std::uint64_t start_deadline_ms = 0; ///< The deadline for starting; zero once started.
     std::uint64_t due_ms = 0;
     std::uint64_t backoff_ms = 0;
-    std::string leader; ///< The leader hint from the last refusal, if any.
+    std::string leader_hint; ///< The leader hint from the last refusal, if any.
   };
-  using map = std::map<kv::watch_id, watch>;
+  using watch_map = std::map<kv::watch_id, watch>;
 
   void start_attempt(watch& watched, std::uint64_t now_ms);
-  void retry(watch& watched, std::uint64_t now_ms);
-  void schedule(watch& watched, std::uint64_t due_ms);
+  void schedule_retry(watch& watched, std::uint64_t now_ms);
+  void set_timer(watch& watched, std::uint64_t due_ms);
   void send(const std::string& to, kv::watch_request message);
-  void remove(map::iterator entry);
+  void remove(watch_map::iterator entry);
 
-  void on(const std::string& from, const kv::watch_begun& begun);
-  void on(const std::string& from, kv::watch_batch batch);
-  void on(const std::string& from, const kv::watch_mark& mark);
-  void on(const std::string& from, const kv::watch_ended& cancelled, std::uint64_t now_ms);
+  void on_watch_started(const std::string& from, const kv::watch_begun& begun);
+  void on_batch(const std::string& from, kv::watch_batch batch);
+  void on_progress_mark(const std::string& from, const kv::watch_mark& mark);
+  void on_watch_cancelled(const std::string& from, const kv::watch_ended& cancelled,
+                          std::uint64_t now_ms);
   void deliver(watch& watched, kv::watch_batch batch);
-  bool report_progress(watch& watched);
+  bool report_progress_if_reached(watch& watched);
   watch* find_attempt(const std::string& at, kv::watch_id attempt);
   watch* find_or_cancel_attempt(const std::string& from, kv::watch_id attempt);
   void acknowledge_to_node(watch& watched);
 
   watch_client_options options_;
   base::random rng_;
-  map watches_;
-  std::set<std::pair<std::uint64_t, kv::watch_id>> due_;
+  watch_map watches_;
+  std::set<std::pair<std::uint64_t, kv::watch_id>> timers_;
   std::map<std::string, std::set<kv::watch_id>> watches_by_node_;
-  std::string last_server_; ///< The node that last started a watch, unless it has failed since.
+  std::string last_serving_node_; ///< The node that last started a watch, unless it has failed
+                                  ///< since.
   effects effects_;
 };
 

@@ -44,18 +44,18 @@ protected:
   outgoing_request only_request() {
     auto effects = subject_.take_effects();
     EXPECT_EQ(effects.requests.size(), 1U);
-    EXPECT_TRUE(effects.finished.empty());
+    EXPECT_TRUE(effects.finished_calls.empty());
     return effects.requests.empty() ? outgoing_request{} : effects.requests.front();
   }
 
   finished_call only_answer() {
     auto effects = subject_.take_effects();
-    EXPECT_EQ(effects.finished.size(), 1U);
-    return effects.finished.empty() ? finished_call{} : effects.finished.front();
+    EXPECT_EQ(effects.finished_calls.size(), 1U);
+    return effects.finished_calls.empty() ? finished_call{} : effects.finished_calls.front();
   }
 
   void reply(const outgoing_request& to, reply_content content) {
-    subject_.received(to.attempt, std::move(content), now_ms_);
+    subject_.on_reply(to.attempt_id, std::move(content), now_ms_);
   }
 
   /// Lets time pass until the caller has something to do.
@@ -97,7 +97,7 @@ TEST_F(caller_of_three_nodes, opens_a_session_before_its_first_write_and_numbers
 TEST_F(caller_of_three_nodes, repeats_nothing_that_its_user_has_abandoned) {
   const auto abandoned = std::make_shared<std::atomic<bool>>(false);
   submit_options terms;
-  terms.abandoned = abandoned;
+  terms.cancelled = abandoned;
   subject_.submit(call_id{1}, put_of("x"), now_ms_, terms);
   open_session();
   reply(only_request(), kv::reply{hint("b")});
@@ -105,8 +105,8 @@ TEST_F(caller_of_three_nodes, repeats_nothing_that_its_user_has_abandoned) {
   wait();
   const auto effects = subject_.take_effects();
   EXPECT_TRUE(effects.requests.empty());
-  ASSERT_EQ(effects.finished.size(), 1U);
-  EXPECT_EQ(std::get<error>(effects.finished[0].content).code, errc::deadline_exceeded);
+  ASSERT_EQ(effects.finished_calls.size(), 1U);
+  EXPECT_EQ(std::get<error>(effects.finished_calls[0].content).code, errc::deadline_exceeded);
 }
 
 TEST_F(caller_of_three_nodes, repeats_a_write_with_the_same_number_after_an_unknown_outcome) {
@@ -229,8 +229,8 @@ TEST_F(caller_of_three_nodes, refuses_what_waits_for_a_session_that_finds_no_roo
   subject_.submit(call_id{2}, put_of("y"), now_ms_);
   reply(only_request(), kv::reply{make_error(errc::storage_full)});
   const auto effects = subject_.take_effects();
-  ASSERT_EQ(effects.finished.size(), 2U);
-  for (const auto& x : effects.finished)
+  ASSERT_EQ(effects.finished_calls.size(), 2U);
+  for (const auto& x : effects.finished_calls)
     EXPECT_EQ(std::get<error>(x.content).code, errc::storage_full);
   EXPECT_FALSE(subject_.next_due_ms()) << "nobody waits for a session";
   now_ms_ += 10'000;
@@ -288,7 +288,7 @@ TEST_F(caller_of_three_nodes, ignores_the_answer_to_an_attempt_that_it_gave_up) 
   auto first = only_request();
   wait();
   reply(first, kv::reply{kv::read_result{"old", revision{1}, revision{1}}});
-  EXPECT_TRUE(subject_.take_effects().finished.empty());
+  EXPECT_TRUE(subject_.take_effects().finished_calls.empty());
 }
 
 TEST_F(caller_of_three_nodes, starts_a_write_anew_if_its_session_ended_before_its_only_attempt) {
@@ -367,8 +367,8 @@ TEST_F(caller_of_three_nodes, answers_everything_when_it_stops) {
   subject_.take_effects();
   subject_.stop(errc::shutting_down);
   auto effects = subject_.take_effects();
-  ASSERT_EQ(effects.finished.size(), 2U);
-  for (const auto& x : effects.finished)
+  ASSERT_EQ(effects.finished_calls.size(), 2U);
+  for (const auto& x : effects.finished_calls)
     EXPECT_EQ(std::get<error>(x.content).code, errc::shutting_down);
 }
 

@@ -45,7 +45,7 @@ protected:
       auto effects = subject_.take_effects();
       for (auto& x : effects.requests)
         requests_.push_back(std::move(x));
-      for (auto& x : effects.finished)
+      for (auto& x : effects.finished_calls)
         finished_.push_back(std::move(x));
       if (!requests_.empty()) {
         auto out = std::move(requests_.front());
@@ -63,7 +63,7 @@ protected:
   }
 
   void reply(const outgoing_request& to, reply_content content) {
-    subject_.received(to.attempt, std::move(content), now_ms_);
+    subject_.on_reply(to.attempt_id, std::move(content), now_ms_);
   }
 
   /// Redirects the caller to an unreachable leader, and returns its next request.
@@ -74,7 +74,7 @@ protected:
     auto second = next_request();
     EXPECT_EQ(second.address, "db1");
     EXPECT_EQ(second.forward_to, "");
-    EXPECT_NE(second.connect_until_ms, 0U) << "another node could forward it";
+    EXPECT_NE(second.connect_deadline_ms, 0U) << "another node could forward it";
     reply(second, no_connection);
     return next_request();
   }
@@ -91,7 +91,7 @@ TEST_F(caller_with_one_reachable_node, forwards_requests_to_an_unreachable_leade
   EXPECT_EQ(third.address, "port");
   EXPECT_EQ(third.forward_to, "db1");
   reply(third, kv::reply{kv::read_result{}});
-  EXPECT_EQ(subject_.take_effects().finished.size(), 1U);
+  EXPECT_EQ(subject_.take_effects().finished_calls.size(), 1U);
   read(2);
   const auto next = next_request();
   EXPECT_EQ(next.address, "port") << "it remembers that";
@@ -163,7 +163,7 @@ TEST_F(caller_with_one_reachable_node, forwards_snapshot_requests_to_the_require
 TEST_F(caller_with_one_reachable_node, fails_immediately_if_a_node_is_too_old_for_forwarding) {
   read(1);
   reply(find_the_leader(), make_error(errc::feature_level_too_low, "The node db1 runs 0.2.0."));
-  const auto done = subject_.take_effects().finished;
+  const auto done = subject_.take_effects().finished_calls;
   ASSERT_EQ(done.size(), 1U);
   const auto& failure = std::get<error>(done[0].content);
   EXPECT_EQ(failure.code, errc::feature_level_too_low);

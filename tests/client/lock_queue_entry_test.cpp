@@ -29,7 +29,7 @@ protected:
   }
 
   lock_queue_entry::next_step enter(lock_queue_entry& entry, const char* value = "") {
-    const auto done = store_.execute(entry.enqueue(value));
+    const auto done = store_.execute(entry.make_enqueue_txn(value));
     EXPECT_EQ(done.outcome, errc::none);
     return query_until_decided(entry, entry.on_reply(done.results, done.at_revision));
   }
@@ -44,7 +44,7 @@ protected:
       const auto found = store_.range(entry.predecessor_query());
       if (!found) {
         ADD_FAILURE() << to_string(found.error());
-        return lock_queue_entry::lost{};
+        return lock_queue_entry::entry_lost{};
       }
       next = entry.on_reply(*found, store_.current());
     }
@@ -68,8 +68,9 @@ TEST_F(a_lock_queue, grants_the_lock_to_the_first_entry) {
   const auto next = enter(first);
   ASSERT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(next));
   EXPECT_EQ(first.key(), "job/1f");
-  EXPECT_EQ(first.created(), store_.current());
-  EXPECT_EQ(std::get<lock_queue_entry::lock_grant>(next).from.value, store_.current().value + 1);
+  EXPECT_EQ(first.create_revision(), store_.current());
+  EXPECT_EQ(std::get<lock_queue_entry::lock_grant>(next).watch_from_revision.value,
+            store_.current().value + 1);
 }
 
 TEST_F(a_lock_queue, makes_each_entry_wait_for_its_predecessor) {
@@ -83,19 +84,19 @@ TEST_F(a_lock_queue, makes_each_entry_wait_for_its_predecessor) {
   EXPECT_EQ(predecessor_key(query(third)), first.key());
   revoke(9);
   EXPECT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(query(third)));
-  EXPECT_GT(third.created(), first.created());
+  EXPECT_GT(third.create_revision(), first.create_revision());
 }
 
 TEST_F(a_lock_queue, enqueues_idempotently) {
   auto first = make_entry(1);
   auto second = make_entry(2);
   enter(first);
-  static_cast<void>(store_.execute(second.enqueue(""))); // The reply is lost.
+  static_cast<void>(store_.execute(second.make_enqueue_txn(""))); // The reply is lost.
   const auto since = store_.current();
   auto third = make_entry(3);
   enter(third);
   EXPECT_EQ(predecessor_key(enter(second)), first.key());
-  EXPECT_EQ(second.created(), since);
+  EXPECT_EQ(second.create_revision(), since);
 }
 
 TEST_F(a_lock_queue, keeps_the_position_when_the_value_changes) {
@@ -103,10 +104,10 @@ TEST_F(a_lock_queue, keeps_the_position_when_the_value_changes) {
   enter(first, "one");
   auto second = make_entry(2);
   enter(second);
-  const auto created = first.created();
+  const auto created = first.create_revision();
   lock_queue_entry again{"job", lease_id{1}};
   EXPECT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(enter(again, "other")));
-  EXPECT_EQ(again.created(), created);
+  EXPECT_EQ(again.create_revision(), created);
   EXPECT_EQ(store_.get(again.key()).value, shared_bytes{"other"});
 }
 
@@ -116,7 +117,7 @@ TEST_F(a_lock_queue, reports_a_deleted_entry_as_lost) {
   enter(first);
   enter(second);
   revoke(2);
-  EXPECT_TRUE(std::holds_alternative<lock_queue_entry::lost>(query(second)));
+  EXPECT_TRUE(std::holds_alternative<lock_queue_entry::entry_lost>(query(second)));
 }
 
 TEST_F(a_lock_queue, ignores_locks_with_nested_names) {
@@ -152,9 +153,9 @@ TEST_F(a_lock_queue, grants_the_lock_exclusively_and_in_order) {
       if (std::holds_alternative<lock_queue_entry::lock_grant>(query(entry))) {
         ++holders;
         EXPECT_EQ(id, entries.begin()->first) << "whoever came first";
-        EXPECT_GE(entry.created(), highest);
-        grants += entry.created() > highest ? 1 : 0;
-        highest = entry.created();
+        EXPECT_GE(entry.create_revision(), highest);
+        grants += entry.create_revision() > highest ? 1 : 0;
+        highest = entry.create_revision();
       }
     ASSERT_EQ(holders, 1);
     auto leaves = entries.begin();

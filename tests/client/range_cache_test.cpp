@@ -29,12 +29,13 @@ protected:
 
   /// Reads one page of one or two records.
   std::vector<range_cache::change> read() {
-    const auto request = std::get<kv::range_request>(cache_.next_read());
+    const auto request = std::get<kv::range_request>(cache_.next_read_request());
     constexpr std::size_t two_records = 8;
     auto found = store_.range(request.query, two_records);
     if (!found)
-      return cache_.on_read(found.error());
-    return cache_.on_read(kv::store_reply{kv::range_reply{std::move(*found), store_.current()}});
+      return cache_.on_read_reply(found.error());
+    return cache_.on_read_reply(
+      kv::store_reply{kv::range_reply{std::move(*found), store_.current()}});
   }
   std::size_t read_all() {
     std::size_t answers = 0;

@@ -18,64 +18,64 @@ constexpr lease_id b{2};
 constexpr lease_id c{3};
 
 TEST(a_lease, is_renewed_after_a_third_of_its_ttl) {
-  renewals subject;
-  subject.renewed(a, 9'000, 100);
+  keep_alive_scheduler subject;
+  subject.on_renewed(a, 9'000, 100);
   EXPECT_EQ(subject.next_due_ms(), 3'100u);
-  EXPECT_EQ(subject.take_due(3'099), ids{});
-  EXPECT_EQ(subject.take_due(3'100), ids{a});
-  EXPECT_EQ(subject.take_due(3'100), ids{}) << "a request for it is under way";
-  subject.renewed(a, 9'000, 3'100);
+  EXPECT_EQ(subject.take_leases_to_renew(3'099), ids{});
+  EXPECT_EQ(subject.take_leases_to_renew(3'100), ids{a});
+  EXPECT_EQ(subject.take_leases_to_renew(3'100), ids{}) << "a request for it is under way";
+  subject.on_renewed(a, 9'000, 3'100);
   EXPECT_EQ(subject.next_due_ms(), 6'100u);
 }
 
 TEST(a_lease, expires_one_ttl_after_the_last_successful_renewal_was_sent) {
-  renewals subject;
-  subject.renewed(a, 9'000, 100);
-  EXPECT_EQ(subject.take_due(3'100), ids{a});
-  subject.renewed(a, 9'000, 3'100);
-  EXPECT_EQ(subject.take_due(6'100), ids{a}); // No reply arrives.
+  keep_alive_scheduler subject;
+  subject.on_renewed(a, 9'000, 100);
+  EXPECT_EQ(subject.take_leases_to_renew(3'100), ids{a});
+  subject.on_renewed(a, 9'000, 3'100);
+  EXPECT_EQ(subject.take_leases_to_renew(6'100), ids{a}); // No reply arrives.
   EXPECT_EQ(subject.next_due_ms(), 12'100u);
-  EXPECT_EQ(subject.take_expired(12'099), ids{});
-  EXPECT_EQ(subject.take_expired(12'100), ids{a});
+  EXPECT_EQ(subject.take_expired_leases(12'099), ids{});
+  EXPECT_EQ(subject.take_expired_leases(12'100), ids{a});
   EXPECT_EQ(subject.next_due_ms(), std::nullopt);
 }
 
 TEST(a_lease, is_retried_soon_after_a_failed_renewal) {
-  renewals subject;
-  subject.renewed(a, 9'000, 0);
-  EXPECT_EQ(subject.take_due(3'000), ids{a});
-  subject.renewal_failed({a, b}, 3'010);
+  keep_alive_scheduler subject;
+  subject.on_renewed(a, 9'000, 0);
+  EXPECT_EQ(subject.take_leases_to_renew(3'000), ids{a});
+  subject.on_renewal_failed({a, b}, 3'010);
   ASSERT_TRUE(subject.next_due_ms());
   EXPECT_GT(*subject.next_due_ms(), 3'010u);
   EXPECT_LT(*subject.next_due_ms(), 4'000u);
-  EXPECT_EQ(subject.take_due(4'000), ids{a});
+  EXPECT_EQ(subject.take_leases_to_renew(4'000), ids{a});
 }
 
 TEST(a_lease, keeps_its_expiry_after_a_stale_reply) {
-  renewals subject;
-  subject.renewed(a, 9'000, 0);
-  subject.renewed(a, 9'000, 5'000);
-  subject.renewed(a, 9'000, 3'000); // A late reply to an earlier request.
-  EXPECT_EQ(subject.take_expired(13'999), ids{});
-  EXPECT_EQ(subject.take_expired(14'000), ids{a});
+  keep_alive_scheduler subject;
+  subject.on_renewed(a, 9'000, 0);
+  subject.on_renewed(a, 9'000, 5'000);
+  subject.on_renewed(a, 9'000, 3'000); // A late reply to an earlier request.
+  EXPECT_EQ(subject.take_expired_leases(13'999), ids{});
+  EXPECT_EQ(subject.take_expired_leases(14'000), ids{a});
 }
 
 TEST(a_lease, neither_renews_nor_expires_after_removal) {
-  renewals subject;
-  subject.renewed(a, 9'000, 0);
+  keep_alive_scheduler subject;
+  subject.on_renewed(a, 9'000, 0);
   subject.remove(a);
   subject.remove(b);
-  EXPECT_EQ(subject.take_due(100'000), ids{});
-  EXPECT_EQ(subject.take_expired(100'000), ids{});
+  EXPECT_EQ(subject.take_leases_to_renew(100'000), ids{});
+  EXPECT_EQ(subject.take_expired_leases(100'000), ids{});
 }
 
 TEST(leases, that_are_due_soon_are_kept_alive_together) {
-  renewals subject;
-  subject.renewed(a, 9'000, 0);
-  subject.renewed(b, 9'000, 900);
-  subject.renewed(c, 9'000, 2'000);
-  EXPECT_EQ(subject.take_due(3'000), (ids{a, b}));
-  EXPECT_EQ(subject.take_due(5'000), ids{c});
+  keep_alive_scheduler subject;
+  subject.on_renewed(a, 9'000, 0);
+  subject.on_renewed(b, 9'000, 900);
+  subject.on_renewed(c, 9'000, 2'000);
+  EXPECT_EQ(subject.take_leases_to_renew(3'000), (ids{a, b}));
+  EXPECT_EQ(subject.take_leases_to_renew(5'000), ids{c});
 }
 
 TEST(random_lease_ids, lie_between_2_pow_53_and_2_pow_63) {

@@ -26,7 +26,7 @@ protected:
     caller_options config;
     config.nodes = {"a", "b", "c"};
     config.deadline_ms = 60'000;
-    config.attempt_ms_max = 500;
+    config.attempt_timeout_ms = 500;
     config.reliable_transport = true;
     config.backoff_ms_max = 100;
     return config;
@@ -63,7 +63,7 @@ protected:
   }
 
   void reply(const outgoing_request& to, reply_content content) {
-    subject_.received(to.attempt, std::move(content), now_ms_);
+    subject_.on_reply(to.attempt_id, std::move(content), now_ms_);
   }
 
   static error leader_is(const std::string& address) {
@@ -101,7 +101,7 @@ TEST_F(a_networked_caller, sends_a_write_once_to_a_leader_that_is_slow) {
   EXPECT_GT(probes, 5u);
   EXPECT_LT(probes, 50u) << "in half a minute";
   reply(request, kv::reply{kv::write_result{errc::none, revision{5}, {}}});
-  const auto done = subject_.take_effects().finished;
+  const auto done = subject_.take_effects().finished_calls;
   ASSERT_EQ(done.size(), 1u);
   EXPECT_EQ(std::get<kv::write_result>(done.front().content).at, revision{5});
   EXPECT_TRUE(sent_until(now_ms_ + 60'000).empty()) << "and nobody is asked any more";
@@ -112,7 +112,7 @@ TEST_F(a_networked_caller, fails_a_call_at_its_own_timeout) {
   sent_until(now_ms_ + 299);
   EXPECT_EQ(subject_.next_due_ms(), now_ms_ + 1);
   subject_.tick(now_ms_ + 1);
-  const auto ended = subject_.take_effects().finished;
+  const auto ended = subject_.take_effects().finished_calls;
   ASSERT_EQ(ended.size(), 1u);
   EXPECT_EQ(std::get<error>(ended.front().content).code, errc::deadline_exceeded);
 }
@@ -121,8 +121,8 @@ TEST_F(a_networked_caller, sends_nothing_with_a_zero_timeout) {
   subject_.submit(call_id{1}, kv::put{"k", "v", {}}, now_ms_, {0});
   const auto effects = subject_.take_effects();
   EXPECT_TRUE(effects.requests.empty());
-  ASSERT_EQ(effects.finished.size(), 1u);
-  EXPECT_EQ(std::get<error>(effects.finished.front().content).code, errc::deadline_exceeded);
+  ASSERT_EQ(effects.finished_calls.size(), 1u);
+  EXPECT_EQ(std::get<error>(effects.finished_calls.front().content).code, errc::deadline_exceeded);
 }
 
 TEST_F(a_networked_caller, resends_a_write_to_the_new_leader) {
@@ -198,7 +198,7 @@ TEST_F(a_networked_caller, names_the_unresponsive_node_in_the_error) {
   write();
   sent_until(2'000);
   subject_.tick(now_ms_ = 61'000);
-  const auto done = subject_.take_effects().finished;
+  const auto done = subject_.take_effects().finished_calls;
   ASSERT_EQ(done.size(), 1u);
   const auto& failure = std::get<error>(done.front().content);
   EXPECT_EQ(failure.code, errc::outcome_unknown);

@@ -50,17 +50,17 @@ public:
     const auto effects = subject.take_effects();
     notifications.insert(notifications.end(), effects.notifications.begin(),
                          effects.notifications.end());
-    EXPECT_EQ(effects.calls.size(), 1u);
-    if (effects.calls.empty())
+    EXPECT_EQ(effects.requests_by_node.size(), 1u);
+    if (effects.requests_by_node.empty())
       return {};
-    const auto& [to, calls] = *effects.calls.begin();
+    const auto& [to, calls] = *effects.requests_by_node.begin();
     const auto* call = std::get_if<Call>(&calls.requests.at(0));
     EXPECT_TRUE(calls.requests.size() == 1 && call != nullptr);
     return call != nullptr ? std::pair{to, *call} : std::pair<std::string, Call>{};
   }
 
   void on(kv::watch_notification x) {
-    subject.received(current_node, std::move(x), now);
+    subject.on_node_message(current_node, std::move(x), now);
   }
   void receive_batch(std::vector<kv::watch_event> events, std::uint64_t next, bool whole = true) {
     on(kv::watch_batch{attempt, std::move(events), revision{next}, whole});
@@ -146,13 +146,13 @@ TEST_F(a_watching_client, resumes_at_the_progress_mark_unless_lagging) {
 TEST_F(a_watching_client, reports_progress_on_request) {
   start_watch(5);
   subject.request_progress(first, revision{9});
-  EXPECT_EQ(subject.take_effects().calls.size(), 0u) << "it hasn't begun";
+  EXPECT_EQ(subject.take_effects().requests_by_node.size(), 0u) << "it hasn't begun";
   on(kv::watch_begun{attempt, revision{5}});
   EXPECT_EQ(only_call<kv::watch_request_progress>().second.reached, revision{9});
   receive_batch({event_at(7, "k1")}, 10);
   const auto all = subject.take_effects().notifications;
   ASSERT_EQ(all.size(), 2u) << "the batch, and what it means";
-  EXPECT_EQ(std::get<watch_progress>(all.at(1).second).next, revision{10});
+  EXPECT_EQ(std::get<watch_progress>(all.at(1).second).next_revision, revision{10});
 }
 
 TEST_F(a_watching_client, repeats_a_progress_request_after_failover) {
@@ -193,7 +193,8 @@ TEST_F(a_watching_client, keeps_one_batch_at_most_for_a_slow_user) {
   for (int i = 0; i < 10; ++i) {
     now += 1'000;
     subject.tick(now);
-    EXPECT_TRUE(subject.take_effects().calls.empty()) << "no node is asked for a third one";
+    EXPECT_TRUE(subject.take_effects().requests_by_node.empty())
+      << "no node is asked for a third one";
   }
   subject.acknowledge(first);
   EXPECT_EQ(delivered_keys(), keys{"k2"});
@@ -215,10 +216,10 @@ TEST_F(a_watching_client, times_out_if_no_node_starts_the_watch) {
   for (int i = 0; i < 1'000 && subject.next_due_ms(); ++i) {
     now = *subject.next_due_ms();
     subject.tick(now);
-    for (const auto& [to, calls] : subject.take_effects().calls)
+    for (const auto& [to, calls] : subject.take_effects().requests_by_node)
       for (const auto& call : calls.requests)
         if (std::holds_alternative<kv::watch_begin>(call))
-          subject.received(
+          subject.on_node_message(
             to,
             kv::watch_ended{std::get<kv::watch_begin>(call).id, make_error(errc::no_leader), {}},
             now);
@@ -241,7 +242,7 @@ TEST_F(a_watching_client, ignores_messages_for_an_earlier_attempt) {
   while (attempt == given_up || current_node != "n1") { // Until the client retries the same node.
     now = *subject.next_due_ms();
     subject.tick(now);
-    for (const auto& [to, calls] : subject.take_effects().calls)
+    for (const auto& [to, calls] : subject.take_effects().requests_by_node)
       for (const auto& call : calls.requests)
         if (const auto* again = std::get_if<kv::watch_begin>(&call)) {
           current_node = to;
@@ -249,10 +250,11 @@ TEST_F(a_watching_client, ignores_messages_for_an_earlier_attempt) {
         }
     ASSERT_LT(now, 11'000u);
   }
-  subject.received("n1", kv::watch_ended{given_up, make_error(errc::compacted), revision{40}}, now);
+  subject.on_node_message(
+    "n1", kv::watch_ended{given_up, make_error(errc::compacted), revision{40}}, now);
   EXPECT_TRUE(subject.take_effects().notifications.empty());
   notifications.clear();
-  subject.received("n1", kv::watch_begun{given_up, revision{5}}, now);
+  subject.on_node_message("n1", kv::watch_begun{given_up, revision{5}}, now);
   EXPECT_EQ(only_call<kv::watch_end>().second.id, given_up);
   EXPECT_TRUE(notifications.empty());
   on(kv::watch_begun{attempt, revision{5}});
@@ -293,7 +295,7 @@ TEST_F(a_watching_client, falls_back_to_the_last_working_node_without_a_leader_h
   on(kv::watch_begun{attempt, revision{5}});
   subject.cancel(first);
   subject.take_effects();
-  subject.nodes_changed({"n2", "n3"}, {}, now);
+  subject.set_node_addresses({"n2", "n3"}, {}, now);
   start_watch();
   for (int attempts = 0; attempts < 5 && current_node != "n1"; ++attempts) {
     on(kv::watch_ended{attempt, make_error(errc::unprovisioned), {}});
@@ -310,10 +312,10 @@ TEST_F(a_watching_client, starts_as_soon_as_it_has_a_node_address) {
   kv::watch_begin request;
   request.id = first;
   subject.start(request, false, now);
-  EXPECT_TRUE(subject.take_effects().calls.empty());
-  subject.nodes_changed({}, {}, now);
-  EXPECT_TRUE(subject.take_effects().calls.empty());
-  subject.nodes_changed({"n3"}, {}, now);
+  EXPECT_TRUE(subject.take_effects().requests_by_node.empty());
+  subject.set_node_addresses({}, {}, now);
+  EXPECT_TRUE(subject.take_effects().requests_by_node.empty());
+  subject.set_node_addresses({"n3"}, {}, now);
   EXPECT_EQ(only_call<kv::watch_begin>().first, "n3");
 }
 
@@ -345,7 +347,7 @@ TEST_F(a_watching_client, does_not_acknowledge_an_old_batch_to_the_new_node) {
   receive_batch({event_at(5, "k1")}, 6);
   EXPECT_EQ(resumed_from(), 6u);
   subject.acknowledge(first);
-  EXPECT_TRUE(subject.take_effects().calls.empty());
+  EXPECT_TRUE(subject.take_effects().requests_by_node.empty());
   receive_batch({event_at(6, "k2")}, 7);
   EXPECT_EQ(delivered_keys(), keys{"k2"});
   subject.acknowledge(first);

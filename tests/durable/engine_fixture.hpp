@@ -36,7 +36,7 @@ protected:
     run();
   }
   revision change_owner(std::uint32_t shard) {
-    const auto key = sharding::shard_keys{options.set}.held(shard);
+    const auto key = sharding::shard_keys{options.set}.ownership_key(shard);
     store.execute(kv::change{txns::in_one_block({{}, {txns::erase(key)}, {}})});
     return put(key, "owner");
   }

@@ -25,9 +25,9 @@ protected:
   void run_for(std::uint64_t ms) {
     for (std::uint64_t passed = 0; passed < ms; passed += 10) {
       auto effects = worker->take_effects(leader.now_ms, leader.wall_ms);
-      for (auto& each : effects.started)
+      for (auto& each : effects.jobs_to_start)
         started[each.job.claim.name] = each.id;
-      lost.insert(effects.lost.begin(), effects.lost.end());
+      lost.insert(effects.lost_attempts.begin(), effects.lost_attempts.end());
       problems.insert(problems.end(), effects.problems.begin(), effects.problems.end());
       for (auto& [id, request] : effects.requests)
         send(id, std::move(request));

@@ -84,10 +84,10 @@ TEST(reports_of_unreachable_owners, exclude_at_most_half_and_ignore_an_isolated_
 TEST_F(a_shard_set, gives_an_evicted_process_nothing_until_it_is_readmitted) {
   const auto& evicted = add("evicted");
   const auto& other = add("other");
-  world_.write(txns::put(keys_.evicted("evicted"), {}));
+  world_.write(txns::put(keys_.eviction_key("evicted"), {}));
   EXPECT_TRUE(reaches_shard_count(other, 16, 100));
   EXPECT_FALSE(reaches_shard_count(evicted, 1, 600'000));
-  world_.write(txns::erase(keys_.evicted("evicted")));
+  world_.write(txns::erase(keys_.eviction_key("evicted")));
   EXPECT_TRUE(reaches_shard_count(evicted, 8, 100));
 }
 
@@ -96,8 +96,8 @@ TEST_F(a_shard_set, replaces_fencing_tokens_only_if_a_restored_store_disagrees) 
   const auto before = owner.running_shards().at(3);
   owner.lose_history();
   EXPECT_FALSE(reaches_shard_count(owner, 15, 1'000));
-  world_.write(txns::erase(keys_.held(3)));
-  world_.write(txns::put(keys_.held(3), "owner", before.lease));
+  world_.write(txns::erase(keys_.ownership_key(3)));
+  world_.write(txns::put(keys_.ownership_key(3), "owner", before.lease));
   owner.lose_history();
   world_.run_for(1'000);
   ASSERT_EQ(owner.running_shards().size(), 16U);
@@ -109,14 +109,14 @@ TEST_F(a_shard_set, refuses_another_layout_while_the_process_waits_for_its_name)
   const auto refusal_for = [this](shard_layout layout) {
     shard_options options;
     options.name = "jobs";
-    options.count = layout.count;
+    options.shard_count = layout.count;
     options.hash = layout.hash;
     shard_owner successor{options, "restarted"};
     world_.store().execute(kv::lease_grant{lease_id{5}, 9'000});
-    successor.on_lease(lease_id{5}, name_state::taken, 0);
+    successor.set_lease(lease_id{5}, name_registration_state::taken, 0);
     auto change = std::get<kv::change>(successor.next_request(0).value().content);
     successor.on_reply(kv::store_reply{world_.store().execute(std::move(change))}, 0);
-    return successor.refusal().code;
+    return successor.layout_mismatch_error().code;
   };
   EXPECT_EQ(refusal_for({12}), errc::none) << "the only member may change the layout";
   add("other");
@@ -135,7 +135,7 @@ TEST(the_mixed_hash, spreads_keys_with_repeated_parts_and_never_changes) {
   EXPECT_GT(*std::min_element(sizes.begin(), sizes.end()), keys / 64 * 3 / 4);
   EXPECT_EQ(hash_position_of("ann"), 0x6ef4c3abU);
   EXPECT_EQ(to_text(layout), "64 mixed");
-  EXPECT_FALSE(read_layout("64 unknown"));
+  EXPECT_FALSE(parse_layout("64 unknown"));
 }
 
 } // namespace

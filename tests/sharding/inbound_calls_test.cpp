@@ -21,9 +21,9 @@ protected:
   static constexpr std::uint64_t lease_end_ms = 10'000;
 
   a_call_receiver() {
-    calls_.set_valid_until(lease_end_ms);
-    calls_.prepare(0, revision{70});
-    calls_.begin(0, revision{70});
+    calls_.set_lease_valid_until(lease_end_ms);
+    calls_.prepare_shard(0, revision{70});
+    calls_.activate_shard(0, revision{70});
   }
 
   /// Returns a call to the only shard, with a timeout of one second.
@@ -38,7 +38,7 @@ protected:
     return out;
   }
   void receive(caller_id by, std::uint64_t id, request what, std::uint64_t now_ms = 0) {
-    calls_.received(by, wire::call_id{id}, std::move(what), now_ms);
+    calls_.on_request(by, wire::call_id{id}, std::move(what), now_ms);
   }
 
   /// Starts all ready calls, and stores the effects for the accessors below.
@@ -68,12 +68,12 @@ protected:
     const auto* why = std::get_if<error>(&last_.replies.front().message.content.content);
     return why != nullptr ? why->code : errc::none;
   }
-  run_id only_started_call() const {
-    return started_.size() == 1 ? started_.front().id : run_id{};
+  started_call_id only_started_call() const {
+    return started_.size() == 1 ? started_.front().id : started_call_id{};
   }
 
   bool is_drained() const {
-    return !last_.drained.empty();
+    return !last_.drained_shards.empty();
   }
 
   static constexpr std::uint64_t callback_timeout_ms = 50;
@@ -98,7 +98,7 @@ TEST_F(a_call_receiver, runs_calls_for_one_key_sequentially) {
   step();
   const auto first = only_started_call();
   ASSERT_TRUE(first);
-  calls_.handled(first, {shared_bytes{"done"}}, 5);
+  calls_.complete_call(first, {shared_bytes{"done"}}, 5);
   step();
   EXPECT_EQ(reply_code(), errc::none);
   ASSERT_TRUE(only_started_call());
@@ -116,10 +116,10 @@ TEST_F(a_call_receiver, starts_the_next_call_early_when_the_key_is_unblocked) {
   step();
   const auto second = only_started_call();
   ASSERT_TRUE(second);
-  calls_.handled(first, {}, 2);
+  calls_.complete_call(first, {}, 2);
   step();
   EXPECT_FALSE(only_started_call()) << "the third one waits for the second";
-  calls_.handled(second, {}, 3);
+  calls_.complete_call(second, {}, 3);
   step();
   EXPECT_TRUE(only_started_call());
 }
@@ -139,13 +139,13 @@ TEST_F(a_call_receiver, refuses_calls_for_shards_it_does_not_own) {
 
 /// The shard is given up, or the lease expires, while `on_begin` is still running.
 TEST_F(a_call_receiver, refuses_calls_for_a_shard_lost_during_on_begin) {
-  calls_.prepare(8, revision{80});
-  calls_.lose(8);
-  calls_.begin(8, revision{80});
-  calls_.prepare(9, revision{90});
-  calls_.set_valid_until(0);
-  calls_.set_valid_until(lease_end_ms);
-  calls_.begin(9, revision{90});
+  calls_.prepare_shard(8, revision{80});
+  calls_.on_shard_lost(8);
+  calls_.activate_shard(8, revision{80});
+  calls_.prepare_shard(9, revision{90});
+  calls_.set_lease_valid_until(0);
+  calls_.set_lease_valid_until(lease_end_ms);
+  calls_.activate_shard(9, revision{90});
   for (const std::uint32_t number : {8U, 9U}) {
     auto late = call_for("a");
     late.number = number;
@@ -158,7 +158,7 @@ TEST_F(a_call_receiver, refuses_calls_for_a_shard_lost_during_on_begin) {
 
 TEST_F(a_call_receiver, refuses_the_rest_of_a_round_so_that_it_stays_in_order) {
   receive(ann, 1, call_for("a", 1), lease_end_ms);
-  calls_.set_valid_until(2 * lease_end_ms); // The lease was renewed after all.
+  calls_.set_lease_valid_until(2 * lease_end_ms); // The lease was renewed after all.
   receive(ann, 2, call_for("a", 1), lease_end_ms);
   receive(bob, 1, call_for("b", 1));
   step();
@@ -179,7 +179,7 @@ TEST_F(a_call_receiver, lets_running_calls_finish_before_a_hand_off) {
   step();
   EXPECT_EQ(refusals(), ids{2}) << "it finds the next holder";
   EXPECT_FALSE(is_drained());
-  calls_.handled(running, {shared_bytes{"done"}}, 6);
+  calls_.complete_call(running, {shared_bytes{"done"}}, 6);
   step();
   EXPECT_EQ(reply_code(), errc::none);
   EXPECT_TRUE(is_drained());
@@ -192,7 +192,7 @@ TEST_F(a_call_receiver, fails_running_calls_when_the_shard_is_lost) {
   calls_.drain(0, stop_reason::shard_lost, 5);
   step();
   EXPECT_EQ(reply_code(), errc::outcome_unknown);
-  calls_.handled(running, {shared_bytes{"done"}}, 6);
+  calls_.complete_call(running, {shared_bytes{"done"}}, 6);
   step();
   EXPECT_TRUE(last_.replies.empty());
 }
@@ -200,7 +200,7 @@ TEST_F(a_call_receiver, fails_running_calls_when_the_shard_is_lost) {
 TEST_F(a_call_receiver, withholds_the_reply_after_its_lease_expires) {
   receive(ann, 1, call_for("a"));
   step();
-  calls_.handled(only_started_call(), {shared_bytes{"done"}}, lease_end_ms);
+  calls_.complete_call(only_started_call(), {shared_bytes{"done"}}, lease_end_ms);
   step();
   EXPECT_EQ(reply_code(), errc::outcome_unknown);
 }
@@ -211,11 +211,11 @@ TEST_F(a_call_receiver, withholds_the_reply_to_a_call_from_an_earlier_lease) {
   step();
   const auto running = only_started_call();
   calls_.drain(0, stop_reason::rebalance, 5); // The hand-off waits for the call.
-  calls_.set_valid_until(0);                  // The lease expires meanwhile.
-  calls_.set_valid_until(2 * lease_end_ms);
+  calls_.set_lease_valid_until(0);            // The lease expires meanwhile.
+  calls_.set_lease_valid_until(2 * lease_end_ms);
   step();
   EXPECT_EQ(reply_code(), errc::outcome_unknown);
-  calls_.handled(running, {shared_bytes{"done"}}, 6);
+  calls_.complete_call(running, {shared_bytes{"done"}}, 6);
   step();
   EXPECT_TRUE(last_.replies.empty());
 }
@@ -227,15 +227,15 @@ TEST_F(a_call_receiver, drops_the_calls_of_a_disconnected_caller) {
   step();
   const auto running = only_started_call();
   calls_.on_disconnect(bob);
-  calls_.handled(running, {}, 1);
+  calls_.complete_call(running, {}, 1);
   step();
   EXPECT_TRUE(last_.replies.empty());
   ASSERT_TRUE(only_started_call());
   EXPECT_EQ(started_.front().caller, ann);
-  calls_.handled(only_started_call(), {}, 2);
+  calls_.complete_call(only_started_call(), {}, 2);
   step();
   EXPECT_TRUE(started_keys().empty());
-  EXPECT_EQ(calls_.in_flight(), 0U);
+  EXPECT_EQ(calls_.in_flight_count(), 0U);
 }
 
 TEST_F(a_call_receiver, does_not_start_an_expired_call) {
@@ -245,7 +245,7 @@ TEST_F(a_call_receiver, does_not_start_an_expired_call) {
   patient.timeout_ms = 5'000;
   receive(ann, 3, patient);
   step();
-  calls_.handled(only_started_call(), {}, 1'000);
+  calls_.complete_call(only_started_call(), {}, 1'000);
   step(1'000);
   ASSERT_EQ(last_.replies.size(), 2U);
   EXPECT_EQ(std::get<error>(last_.replies.back().message.content.content).code,
@@ -268,8 +268,8 @@ TEST_F(a_call_receiver, rejects_calls_beyond_the_memory_budget) {
 TEST_F(a_call_receiver, reports_the_keys_of_stuck_calls) {
   receive(ann, 1, call_for("a"), 100);
   step(100);
-  EXPECT_TRUE(calls_.stuck_keys(149).empty());
-  EXPECT_EQ(calls_.stuck_keys(150), texts{"a"});
+  EXPECT_TRUE(calls_.keys_of_stuck_calls(149).empty());
+  EXPECT_EQ(calls_.keys_of_stuck_calls(150), texts{"a"});
 }
 
 TEST_F(a_call_receiver, bounds_each_mailbox_and_still_serves_other_keys) {
@@ -290,8 +290,8 @@ TEST_F(a_call_receiver, rejects_a_call_with_another_count_or_in_the_wrong_shard)
   receive(ann, 1, other_count);
   step();
   EXPECT_EQ(reply_code(), errc::invalid_argument);
-  calls_.prepare(1, revision{70});
-  calls_.begin(1, revision{70});
+  calls_.prepare_shard(1, revision{70});
+  calls_.activate_shard(1, revision{70});
   auto without_count = call_for("a");
   without_count.number = 1;
   receive(ann, 2, without_count);
@@ -305,14 +305,14 @@ TEST_F(a_call_receiver, abandons_unanswered_calls_but_waits_for_executing_handle
   receive(ann, 2, call_for("blocking"));
   step();
   const auto blocking = started_.at(1).id;
-  calls_.handler_returned(started_.at(0).id);
+  calls_.on_handler_returned(started_.at(0).id);
   calls_.drain(0, stop_reason::rebalance, 0);
   EXPECT_EQ(calls_.due_ms(), callback_timeout_ms / 2);
   calls_.tick(callback_timeout_ms / 2);
   step();
   EXPECT_EQ(reply_code(), errc::outcome_unknown);
   EXPECT_FALSE(is_drained());
-  calls_.handler_returned(blocking);
+  calls_.on_handler_returned(blocking);
   step();
   EXPECT_TRUE(is_drained());
 }

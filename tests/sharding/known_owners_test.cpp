@@ -25,7 +25,7 @@ protected:
     return {std::move(key), std::move(now)};
   }
   change member(const std::string& process, std::string address) const {
-    return put(keys_.member(process), to_text({1, std::move(address), "hello"}), 5);
+    return put(keys_.member_key(process), to_text({1, std::move(address), "hello"}), 5);
   }
 
   shard_keys keys_{"jobs"};
@@ -33,38 +33,40 @@ protected:
 };
 
 TEST_F(an_owner_table, has_the_owners_address_value_and_token) {
-  EXPECT_EQ(owners_.on_change({put(keys_.held(3), "n/1", 7), member("n/1", "host1:1")}),
+  EXPECT_EQ(owners_.on_change({put(keys_.ownership_key(3), "n/1", 7), member("n/1", "host1:1")}),
             numbers{3});
   const auto found = owners_.find(3);
   ASSERT_TRUE(found);
   EXPECT_EQ(found->process, "n/1");
   EXPECT_EQ(found->address, "host1:1");
-  EXPECT_EQ(found->value, "hello");
+  EXPECT_EQ(found->user_data, "hello");
   EXPECT_EQ(found->token, revision{7});
   EXPECT_FALSE(owners_.find(4));
 }
 
 TEST_F(an_owner_table, removes_the_owner_of_a_released_shard) {
-  owners_.on_change({put(keys_.held(3), "n1", 7)});
-  EXPECT_EQ(owners_.on_change({{keys_.held(3), std::nullopt}}), numbers{3});
+  owners_.on_change({put(keys_.ownership_key(3), "n1", 7)});
+  EXPECT_EQ(owners_.on_change({{keys_.ownership_key(3), std::nullopt}}), numbers{3});
   EXPECT_FALSE(owners_.find(3));
 }
 
 TEST_F(an_owner_table, reports_all_shards_of_a_member_whose_address_changes) {
-  owners_.on_change({member("n1", "host1:1"), put(keys_.held(1), "n1", 7),
-                     put(keys_.held(2), "n2", 8), put(keys_.held(5), "n1", 9)});
+  owners_.on_change({member("n1", "host1:1"), put(keys_.ownership_key(1), "n1", 7),
+                     put(keys_.ownership_key(2), "n2", 8), put(keys_.ownership_key(5), "n1", 9)});
   EXPECT_EQ(owners_.on_change({member("n1", "host1:2")}), (numbers{1, 5}));
   EXPECT_EQ(owners_.find(5)->address, "host1:2");
 }
 
 TEST_F(an_owner_table, has_no_address_for_an_invalid_member_value) {
-  owners_.on_change({put(keys_.held(1), "n1", 7), put(keys_.member("n1"), "nonsense", 7)});
+  owners_.on_change(
+    {put(keys_.ownership_key(1), "n1", 7), put(keys_.member_key("n1"), "nonsense", 7)});
   ASSERT_TRUE(owners_.find(1));
   EXPECT_EQ(owners_.find(1)->address, "");
 }
 
 TEST_F(an_owner_table, ignores_out_of_range_shards_and_unrelated_keys) {
-  EXPECT_TRUE(owners_.on_change({put(keys_.held(8), "n1", 7), put("other", "n1", 7)}).empty());
+  EXPECT_TRUE(
+    owners_.on_change({put(keys_.ownership_key(8), "n1", 7), put("other", "n1", 7)}).empty());
   EXPECT_FALSE(owners_.find(8));
 }
 

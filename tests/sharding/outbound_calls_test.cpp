@@ -23,26 +23,26 @@ protected:
 
   /// Starts a call to shard 7.
   wire::call_id start(std::uint64_t until_ms = 1'000, std::uint64_t now_ms = 0,
-                      std::optional<origin> from = {}) {
+                      std::optional<calling_shard> from = {}) {
     const auto out = calls_.start({7, "key", "input", until_ms, std::move(from)}, now_ms);
     collect_effects();
     return out ? *out : wire::call_id{};
   }
   void connect(const owner_endpoint& to, std::uint64_t now_ms = 0) {
     calls_.set_owner(7, to, now_ms);
-    calls_.on_open(to.address, now_ms);
+    calls_.on_connection_opened(to.address, now_ms);
     collect_effects();
   }
 
   void collect_effects() {
     last_ = calls_.take_effects();
-    for (const auto& each : last_.completed)
+    for (const auto& each : last_.completed_calls)
       outcomes_.emplace(each.id, each.outcome ? errc::none : each.outcome.error().code);
   }
   using ids = std::vector<wire::call_id>;
   ids sent() const {
     ids out;
-    for (const auto& each : last_.sent)
+    for (const auto& each : last_.calls_to_send)
       out.push_back(each.message.id);
     return out;
   }
@@ -60,14 +60,14 @@ TEST_F(a_caller, connects_to_the_owner_and_sends_queued_calls_in_order) {
   const auto second = start();
   calls_.set_owner(7, n2_, 1);
   collect_effects();
-  ASSERT_EQ(last_.connect.size(), 1U);
-  EXPECT_EQ(last_.connect.front().address, n2_.address);
+  ASSERT_EQ(last_.connections_to_open.size(), 1U);
+  EXPECT_EQ(last_.connections_to_open.front().address, n2_.address);
   EXPECT_TRUE(sent().empty());
-  calls_.on_open(n2_.address, 2);
+  calls_.on_connection_opened(n2_.address, 2);
   collect_effects();
   EXPECT_EQ(sent(), (ids{first, second}));
-  EXPECT_EQ(last_.sent.front().message.content.token, n2_.token);
-  EXPECT_EQ(last_.sent.front().message.content.timeout_ms, 998U);
+  EXPECT_EQ(last_.calls_to_send.front().message.content.token, n2_.token);
+  EXPECT_EQ(last_.calls_to_send.front().message.content.timeout_ms, 998U);
 }
 
 TEST_F(a_caller, ignores_a_duplicate_reply) {
@@ -76,18 +76,18 @@ TEST_F(a_caller, ignores_a_duplicate_reply) {
   calls_.on_reply(call, {shared_bytes{"done"}}, 5);
   calls_.on_reply(call, {shared_bytes{"again"}}, 6);
   collect_effects();
-  ASSERT_EQ(last_.completed.size(), 1U);
-  EXPECT_EQ(last_.completed.front().outcome->view(), "done");
-  EXPECT_EQ(calls_.in_flight(), 0U);
+  ASSERT_EQ(last_.completed_calls.size(), 1U);
+  EXPECT_EQ(last_.completed_calls.front().outcome->view(), "done");
+  EXPECT_EQ(calls_.in_flight_count(), 0U);
 }
 
 TEST_F(a_caller, does_not_resend_a_call_after_a_disconnect) {
   connect(n2_);
   const auto call = start();
-  calls_.on_closed(n2_.address, closed_error_, 5);
+  calls_.on_connection_closed(n2_.address, closed_error_, 5);
   collect_effects();
   EXPECT_EQ(outcomes_.at(call), errc::outcome_unknown);
-  calls_.on_open(n2_.address, 6);
+  calls_.on_connection_opened(n2_.address, 6);
   collect_effects();
   EXPECT_TRUE(sent().empty());
 }
@@ -95,14 +95,14 @@ TEST_F(a_caller, does_not_resend_a_call_after_a_disconnect) {
 TEST_F(a_caller, retries_an_unreachable_owner_until_the_deadline) {
   calls_.set_owner(7, n2_, 0);
   const auto call = start();
-  calls_.on_closed(n2_.address, closed_error_, 1);
+  calls_.on_connection_closed(n2_.address, closed_error_, 1);
   collect_effects();
-  EXPECT_TRUE(last_.connect.empty()) << "not at once";
+  EXPECT_TRUE(last_.connections_to_open.empty()) << "not at once";
   const auto next_ms = calls_.due_ms();
   ASSERT_LT(next_ms, 1'000U);
   calls_.tick(next_ms);
   collect_effects();
-  EXPECT_EQ(last_.connect.size(), 1U);
+  EXPECT_EQ(last_.connections_to_open.size(), 1U);
   calls_.tick(1'000);
   collect_effects();
   EXPECT_EQ(outcomes_.at(call), errc::deadline_exceeded);
@@ -117,7 +117,7 @@ TEST_F(a_caller, resends_to_the_new_owner_after_a_move) {
   EXPECT_TRUE(sent().empty());
   connect(n3_, 2);
   EXPECT_EQ(sent(), ids{call});
-  EXPECT_EQ(last_.sent.front().address, n3_.address);
+  EXPECT_EQ(last_.calls_to_send.front().address, n3_.address);
 }
 
 TEST_F(a_caller, sends_a_refused_round_again_in_order) {
@@ -131,7 +131,7 @@ TEST_F(a_caller, sends_a_refused_round_again_in_order) {
   calls_.tick(calls_.due_ms());
   collect_effects();
   EXPECT_EQ(sent(), (ids{first, second, third}));
-  for (const auto& each : last_.sent)
+  for (const auto& each : last_.calls_to_send)
     EXPECT_EQ(each.message.content.round, 2U);
 }
 
@@ -188,17 +188,17 @@ TEST_F(a_caller, fails_immediately_if_the_owner_accepts_no_calls) {
 }
 
 TEST_F(a_caller, shortens_the_deadlines_of_a_draining_shard) {
-  const origin shard{"carts", 3};
+  const calling_shard shard{"carts", 3};
   const auto early = start(60'000, 0, shard);
-  const auto other = start(60'000, 0, origin{"carts", 4});
-  calls_.shorten_deadlines_from(shard, 100);
+  const auto other = start(60'000, 0, calling_shard{"carts", 4});
+  calls_.shorten_deadlines_for_drain(shard, 100);
   const auto late = start(60'000, 600, shard);
   calls_.tick(1'100);
   collect_effects();
   EXPECT_TRUE(is_complete(early));
   EXPECT_TRUE(is_complete(late)) << "the moment counts from when the shard was to end";
   EXPECT_FALSE(is_complete(other));
-  calls_.remove_origin(shard);
+  calls_.clear_drain_deadline(shard);
   const auto next_time = start(60'000, 2'000, shard);
   calls_.tick(3'100);
   collect_effects();
@@ -230,8 +230,8 @@ TEST_F(a_caller, limits_the_bytes_in_flight) {
 
 TEST_F(a_caller, keeps_a_reserve_for_other_keys_when_a_hot_key_reaches_the_limit) {
   while (calls_.start({7, "hot", {}, 1'000, {}}, 0))
-    ASSERT_LE(calls_.in_flight(), limits::calls_in_flight_max + 64);
-  EXPECT_GE(calls_.in_flight(), limits::calls_in_flight_max);
+    ASSERT_LE(calls_.in_flight_count(), limits::calls_in_flight_max + 64);
+  EXPECT_GE(calls_.in_flight_count(), limits::calls_in_flight_max);
   EXPECT_TRUE(calls_.start({7, "cold", {}, 1'000, {}}, 0));
 }
 
@@ -240,23 +240,23 @@ TEST_F(a_caller, reports_an_unreachable_owner_and_probes_it_until_it_is_back) {
   start();
   std::uint64_t now_ms = 0;
   const auto fail_and_retry = [&] {
-    if (!last_.connect.empty())
-      calls_.on_closed(n2_.address, closed_error_, now_ms);
+    if (!last_.connections_to_open.empty())
+      calls_.on_connection_closed(n2_.address, closed_error_, now_ms);
     calls_.tick(now_ms = calls_.due_ms());
     collect_effects();
   };
-  while (last_.reachable.empty() && now_ms < 20'000)
+  while (last_.reachability_changes.empty() && now_ms < 20'000)
     fail_and_retry();
-  ASSERT_EQ(last_.reachable.size(), 1U);
-  EXPECT_FALSE(last_.reachable.front().is_reachable);
-  EXPECT_GT(now_ms, outbound_options{}.lease_ms) << "a crashed process leaves by itself";
+  ASSERT_EQ(last_.reachability_changes.size(), 1U);
+  EXPECT_FALSE(last_.reachability_changes.front().is_reachable);
+  EXPECT_GT(now_ms, outbound_options{}.lease_ttl_ms) << "a crashed process leaves by itself";
   calls_.set_owner(7, n3_, now_ms);
   fail_and_retry();
-  EXPECT_EQ(last_.connect.size(), 1U);
-  calls_.on_open(n2_.address, now_ms);
+  EXPECT_EQ(last_.connections_to_open.size(), 1U);
+  calls_.on_connection_opened(n2_.address, now_ms);
   collect_effects();
-  ASSERT_EQ(last_.reachable.size(), 1U);
-  EXPECT_TRUE(last_.reachable.front().is_reachable);
+  ASSERT_EQ(last_.reachability_changes.size(), 1U);
+  EXPECT_TRUE(last_.reachability_changes.front().is_reachable);
 }
 
 } // namespace

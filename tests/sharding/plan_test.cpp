@@ -38,12 +38,12 @@ public:
     for (auto changes = plan_shards(input_, true); !changes.empty();
          changes = plan_shards(input_, true))
       for (const auto& change : changes) {
-        auto& shard = input_.shards[change.number];
+        auto& shard = input_.shards[change.shard_number];
         shard.assigned_to = change.new_owner;
         if (change.new_owner == no_member)
           continue;
-        shard.moved_at = ++now_;
-        ++moves_[change.number];
+        shard.last_move_revision = ++now_;
+        ++moves_[change.shard_number];
         ++out;
       }
     return out;
@@ -133,9 +133,9 @@ TEST(a_plan, moves_each_shard_twice_at_most_in_a_rolling_restart) {
 TEST(a_plan, does_not_assign_a_shard_until_it_is_released) {
   shard_set_model model{1};
   const auto first = model.join();
-  model.input().shards[0].held = true;
+  model.input().shards[0].is_owned = true;
   EXPECT_EQ(model.settle(), 0U);
-  model.input().shards[0].held = false;
+  model.input().shards[0].is_owned = false;
   EXPECT_EQ(model.settle(), 1U);
   EXPECT_EQ(model.shard_count(first), 1U);
 }

@@ -21,7 +21,7 @@ protected:
   a_shard_owner() {
     store_.begin_history();
     store_.execute(kv::change{kv::lease_grant{lease_id{5}, 100'000}});
-    owner_.on_lease(lease_id{5}, name_state::registered, 0);
+    owner_.set_lease(lease_id{5}, name_registration_state::registered, 0);
     serve_requests(0); // Joins the set.
   }
 
@@ -45,15 +45,15 @@ protected:
   }
 
   void assign(std::uint32_t number, std::uint64_t now_ms) {
-    const auto key = keys_.assigned("p1", number);
+    const auto key = keys_.assignment_key("p1", number);
     store_.apply(kv::put{key, {}, {}});
     kv::record added;
     added.key = key;
     added.created = added.modified = store_.current();
-    owner_.on_assigned({{key, added}}, store_.current(), now_ms);
+    owner_.on_assignments_changed({{key, added}}, store_.current(), now_ms);
   }
   bool is_held(std::uint32_t number) const {
-    return store_.get(keys_.held(number)).value.has_value();
+    return store_.get(keys_.ownership_key(number)).value.has_value();
   }
 
   kv::store store_;

@@ -131,16 +131,16 @@ TEST_F(some_processes, refuse_a_process_with_a_different_shard_count) {
   world other{2, {}};
   shard_options options;
   options.name = "jobs";
-  options.count = 8;
+  options.shard_count = 8;
   shard_owner wrong{options, "p9"};
-  wrong.on_lease(lease_id{5}, name_state::registered, 0);
+  wrong.set_lease(lease_id{5}, name_registration_state::registered, 0);
   const auto join_request = wrong.next_request(0);
   ASSERT_TRUE(join_request);
   world_.store().execute(kv::lease_grant{lease_id{5}, 9'000});
   wrong.on_reply(kv::store_reply{world_.store().execute(
                    kv::change{std::get<kv::change>(join_request->content)})},
                  0);
-  EXPECT_EQ(to_string(wrong.refusal()),
+  EXPECT_EQ(to_string(wrong.layout_mismatch_error()),
             "invalid_argument: The processes of 'jobs' share 16 shards, but this process "
             "requests 8. All processes need the same count; to change it, stop all of them first.");
 }
@@ -187,41 +187,41 @@ TEST(a_plan, is_not_recomputed_when_a_shard_is_claimed) {
     return change{key, out};
   };
   shard_coordinator coordinator{"jobs", 1, "p1", revision{1}};
-  coordinator.on_change({record(keys.member("p1"), "1 - ", revision{1})}, revision{1}, 10);
+  coordinator.on_change({record(keys.member_key("p1"), "1 - ", revision{1})}, revision{1}, 10);
   ASSERT_TRUE(coordinator.next_request(10));
   kv::change_result done;
   done.at_revision = revision{2};
   done.results.blocks.resize(1);
   done.results.blocks.front().succeeded = true;
   coordinator.on_reply(kv::store_reply{done}, 11);
-  coordinator.on_change(
-    {record(keys.step(), "1", revision{2}), record(keys.assigned("p1", 0), "", revision{2})},
-    revision{2}, 12);
+  coordinator.on_change({record(keys.plan_version_key(), "1", revision{2}),
+                         record(keys.assignment_key("p1", 0), "", revision{2})},
+                        revision{2}, 12);
   EXPECT_FALSE(coordinator.next_request(12));
-  coordinator.on_change({record(keys.held(0), "p1", revision{3})}, revision{3}, 13);
+  coordinator.on_change({record(keys.ownership_key(0), "p1", revision{3})}, revision{3}, 13);
   EXPECT_GT(coordinator.due_ms(), 13U);
-  coordinator.on_change({change{keys.held(0), std::nullopt}}, revision{4}, 14);
+  coordinator.on_change({change{keys.ownership_key(0), std::nullopt}}, revision{4}, 14);
   EXPECT_LE(coordinator.due_ms(), 14U);
 }
 
 TEST(a_process, says_why_the_cluster_refuses_it) {
   process_entry late{{"p1"}, base::random{1}};
   late.on_reply(refuse_next_request(late, errc::deadline_exceeded), 0);
-  EXPECT_TRUE(is_transient(late.failure().code));
+  EXPECT_TRUE(is_transient(late.last_error().code));
   process_entry refused{{"p1"}, base::random{1}};
   refused.on_reply(refuse_next_request(refused, errc::feature_level_too_low), 0);
-  EXPECT_EQ(refused.failure().code, errc::feature_level_too_low);
-  EXPECT_FALSE(is_transient(refused.failure().code));
+  EXPECT_EQ(refused.last_error().code, errc::feature_level_too_low);
+  EXPECT_FALSE(is_transient(refused.last_error().code));
   refused.leave();
   EXPECT_TRUE(refused.has_left()) << "there is no lease that it could end";
 }
 
 TEST(a_process_without_a_lease, has_no_timer_left_after_a_failed_request) {
   shard_owner holder{{}, "p1"};
-  holder.on_lease(lease_id{5}, name_state::registered, 0);
+  holder.set_lease(lease_id{5}, name_registration_state::registered, 0);
   ASSERT_TRUE(holder.next_request(0));
   holder.on_reply(make_error(errc::outcome_unknown), 0);
-  holder.on_lease({}, name_state::unknown, 10);
+  holder.set_lease({}, name_registration_state::unknown, 10);
   const auto due = holder.due_ms();
   EXPECT_FALSE(holder.next_request(due));
   EXPECT_EQ(holder.due_ms(), never);

@@ -18,7 +18,7 @@ constexpr std::uint64_t callback_timeout_ms = 2'000;
 shard_options options_for(const world_options& options, std::uint32_t weight) {
   shard_options out;
   out.name = "jobs";
-  out.count = options.shards;
+  out.shard_count = options.shards;
   out.weight = weight;
   out.callback_timeout_ms = callback_timeout_ms;
   return out;
@@ -44,7 +44,7 @@ void process::drain() {
 }
 
 bool process::is_drained() const {
-  return participant_.find(set_)->is_drained();
+  return participant_.find_shard_owner(set_)->is_drained();
 }
 
 void process::freeze(std::uint64_t for_ms) {
@@ -125,10 +125,10 @@ void process::call_user(const participant::user_callback& callback) {
   const auto& habits = world_.options_.users;
   const bool fails = world_.rng_.chance(habits.fail_percent) || is_broken_;
   const bool hangs = world_.rng_.chance(habits.hang_percent);
-  const auto number = callback.event.number;
+  const auto number = callback.event.shard_number;
   if (callback.event.is_start) {
     world_.check_begin(*this, number, callback.event.token);
-    const auto lease = participant_.entry().lease(world_.now_ms());
+    const auto lease = participant_.own_process_entry().lease(world_.now_ms());
     EXPECT_TRUE(running_.emplace(number, running_shard{callback.event.token, lease}).second)
       << "begins and ends alternate";
   } else {
@@ -141,8 +141,8 @@ void process::call_user(const participant::user_callback& callback) {
 
 void process::finish_callback(const participant::user_callback& x, bool failed) {
   if (!x.event.is_start || failed)
-    running_.erase(x.event.number);
-  participant_.on_callback_returned(x.set, x.event.number, failed, world_.now_ms());
+    running_.erase(x.event.shard_number);
+  participant_.on_callback_returned(x.set, x.event.shard_number, failed, world_.now_ms());
   run_effects();
 }
 
@@ -336,7 +336,7 @@ void world::check_begin(const process& owner, std::uint32_t number, revision tok
     const auto had = x->running_shards().find(number);
     if (x.get() == &owner || had == x->running_shards().end())
       continue;
-    const auto hanging = x->state().find(x->set())->stuck_shards();
+    const auto hanging = x->state().find_shard_owner(x->set())->stuck_shards();
     const bool hangs = std::count(hanging.begin(), hanging.end(), number) != 0;
     EXPECT_TRUE(hangs || leases_.count(had->second.lease) == 0)
       << "shard " << number << " begins at " << owner.name() << ", and " << name << " still has it";

@@ -80,7 +80,7 @@ public:
   std::size_t requests() const noexcept {
     return requests_;
   }
-  set_id set() const noexcept {
+  shard_set_id set() const noexcept {
     return set_;
   }
 
@@ -97,7 +97,7 @@ private:
   world& world_;
   std::string name_;
   participant participant_;
-  set_id set_;
+  shard_set_id set_;
   kv::watcher_id watcher_;
   bool is_alive_ = true;
   bool is_draining_ = false;

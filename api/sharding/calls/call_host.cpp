@@ -69,7 +69,7 @@ std::shared_ptr<shard_set_calls> call_host::join(shard_set_calls::settings confi
 
 void call_host::route_to(const std::shared_ptr<shard_set_calls>& set) {
   const std::lock_guard guard{mutex_};
-  by_name_[set->options().shards] = set;
+  by_name_[set->options().shard_set_name] = set;
 }
 
 void call_host::leave(const shard_set_calls& set) {
@@ -103,8 +103,8 @@ std::vector<std::string> call_host::stuck_calls() const {
   std::vector<std::string> out;
   for (const auto& each : joined_sets())
     each->update([&](auto& state, std::uint64_t now) {
-      for (const auto& key : state.inbound().stuck_keys(now))
-        out.push_back(each->options().shards + '/' + key);
+      for (const auto& key : state.inbound().keys_of_stuck_calls(now))
+        out.push_back(each->options().shard_set_name + '/' + key);
     });
   return out;
 }
@@ -112,7 +112,7 @@ std::vector<std::string> call_host::stuck_calls() const {
 void add_counters(std::vector<counter>& counters, const call_host& from) {
   using base::metric;
   for (const auto& each : from.joined_sets())
-    if (each == from.set_of(each->options().shards))
+    if (each == from.set_of(each->options().shard_set_name))
       each->add_counters(counters);
   const auto outcomes = from.counts().outcomes();
   if (const auto hanging = from.stuck_calls().size(); hanging > 0 || !outcomes.empty())
@@ -148,12 +148,14 @@ call_host::caller call_host::find(calls::caller_id id) const {
 // -- connection events ----------------------------------------------------------------------------
 
 void call_host::on_open(const std::string& address) {
-  update_all([&](auto& state, std::uint64_t now) { state.outbound().on_open(address, now); });
+  update_all(
+    [&](auto& state, std::uint64_t now) { state.outbound().on_connection_opened(address, now); });
 }
 
 void call_host::on_closed(const std::string& address, const error& reason) {
-  update_all(
-    [&](auto& state, std::uint64_t now) { state.outbound().on_closed(address, reason, now); });
+  update_all([&](auto& state, std::uint64_t now) {
+    state.outbound().on_connection_closed(address, reason, now);
+  });
 }
 
 /// Handles consecutive replies for the same shard set as one batch.
@@ -221,7 +223,7 @@ void call_host::dispatch_requests(calls::caller_id sender, call_permits::request
   if (set != nullptr && permitted)
     return set->update([&](auto& state, std::uint64_t now) {
       for (auto& each : batch)
-        state.inbound().received(sender, each.id, std::move(each.content), now);
+        state.inbound().on_request(sender, each.id, std::move(each.content), now);
     });
   const auto connection = find(sender).connection;
   if (connection == nullptr)

@@ -44,7 +44,7 @@ public:
 
 private:
   const std::shared_ptr<api::shard_set_calls> set_;
-  const calls::run_id id_;
+  const calls::started_call_id id_;
   const std::uint64_t deadline_ms_;
   const calls::request request_;
   const std::string caller_;

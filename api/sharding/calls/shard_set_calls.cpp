@@ -17,7 +17,7 @@ namespace {
 constexpr std::size_t batching_threshold = 4;
 
 /// The shard whose call this thread is handling, or null.
-thread_local const calls::origin* current_origin = nullptr;
+thread_local const calls::calling_shard* current_origin = nullptr;
 
 /// Passes the reply to the caller's callback, which must not block this shared thread.
 void deliver_reply(shard_set_calls::reply_callback& done, result<shared_bytes> answer) {
@@ -31,7 +31,7 @@ void deliver_reply(shard_set_calls::reply_callback& done, result<shared_bytes> a
 
 } // namespace
 
-origin_scope::origin_scope(const calls::origin& now) noexcept
+origin_scope::origin_scope(const calls::calling_shard& now) noexcept
   : previous_(std::exchange(current_origin, &now)) {
   // nop
 }
@@ -41,7 +41,7 @@ origin_scope::~origin_scope() {
 }
 
 shard make_shard(const std::string& set_name, std::uint32_t number, revision token) {
-  const auto key = sharding::shard_keys{set_name}.held(number);
+  const auto key = sharding::shard_keys{set_name}.ownership_key(number);
   return {number,
           fencing_token{token.value},
           {only(key), compared_field::created, relation::equal, token.value, {}}};
@@ -52,7 +52,8 @@ shard_set_calls::shard_set_calls(settings options, std::shared_ptr<call_host> ho
   : settings_(std::move(options)),
     host_(std::move(host)),
     callbacks_(std::move(callbacks)),
-    calls_({settings_.inbound.shards, first_id, settings_.inbound.layout.count, settings_.lease_ms},
+    calls_({settings_.inbound.shard_set_name, first_id, settings_.inbound.layout.count,
+            settings_.lease_ms},
            settings_.inbound, host_->process()) {
   // nop
 }
@@ -71,7 +72,7 @@ void shard_set_calls::perform_effects(std::unique_lock<std::mutex>& lock, std::u
                                : inbound.has_ready_calls()
                                    && handler_threads_ < settings_.handler_threads_max;
   deferred.wakes_handler = needs_handler && !std::exchange(is_handler_waking_, true);
-  deferred.more_follows = std::max(pending_calls_.size(), inbound.in_flight())
+  deferred.more_follows = std::max(pending_calls_.size(), inbound.in_flight_count())
                           >= batching_threshold;
   lock.unlock();
   run_deferred(std::move(deferred));
@@ -81,30 +82,30 @@ void shard_set_calls::perform_effects(std::unique_lock<std::mutex>& lock, std::u
 /// produced more effects.
 bool shard_set_calls::apply_effects(calls::shard_calls::effects todo, deferred_effects& deferred,
                                     std::uint64_t now_ms) {
-  for (const auto& each : todo.connect)
+  for (const auto& each : todo.connections_to_open)
     host_->transport().connect(each.address, each.process);
-  for (auto& each : todo.sent)
+  for (auto& each : todo.calls_to_send)
     send(each, deferred, now_ms);
   for (const auto& each : todo.replies)
     send_reply(each.caller, each.message, deferred);
   for (const auto& each : todo.refusals)
     send_reply(each.caller, each.message, deferred);
-  for (auto& each : todo.completed)
+  for (auto& each : todo.completed_calls)
     if (const auto found = pending_calls_.find(each.id.value); found != pending_calls_.end()) {
       deferred.completed.emplace_back(std::move(found->second), std::move(each.outcome));
       pending_calls_.erase(found);
     }
-  for (const auto& each : todo.drained)
+  for (const auto& each : todo.drained_shards)
     deferred.notifications.emplace_back(
       [then = std::move(on_drained_.extract(each.number).mapped()), each] {
         then(each.is_graceful);
       });
-  for (const auto& each : todo.reachable)
+  for (const auto& each : todo.reachability_changes)
     deferred.notifications.emplace_back([this, each] { settings_.on_reachability(each); });
-  return !todo.sent.empty();
+  return !todo.calls_to_send.empty();
 }
 
-void shard_set_calls::send(calls::outbound_calls::outgoing& x, deferred_effects& deferred,
+void shard_set_calls::send(calls::outbound_calls::outgoing_call& x, deferred_effects& deferred,
                            std::uint64_t now_ms) {
   auto to = host_->transport().find(x.address);
   if (to == nullptr || !to->send(x.message))
@@ -179,13 +180,13 @@ void shard_set_calls::start(std::string key, std::string input, std::chrono::mil
       return;
     }
     calls::call_to_shard request;
-    request.number = number;
+    request.shard_number = number;
     request.key = std::move(key);
     request.input = std::move(input);
     request.deadline_ms = now
                           + static_cast<std::uint64_t>(std::max<std::int64_t>(timeout.count(), 0));
     if (current_origin != nullptr)
-      request.from = *current_origin;
+      request.origin_shard = *current_origin;
     const auto id = state.outbound().start(std::move(request), now);
     if (id)
       pending_calls_.emplace(id->value, pending_call{std::exchange(done, nullptr), since});
@@ -205,7 +206,7 @@ void shard_set_calls::activate_shard(shard owned) {
     return;
   update([&](auto& state, std::uint64_t) {
     const auto number = owned.number;
-    state.inbound().begin(number, revision{owned.token.value});
+    state.inbound().activate_shard(number, revision{owned.token.value});
     shards_.insert_or_assign(number, std::move(owned));
   });
 }
@@ -213,15 +214,17 @@ void shard_set_calls::activate_shard(shard owned) {
 /// The shard's handlers may wait for calls to any set of the process.
 void shard_set_calls::drain(std::uint32_t number, stop_reason reason,
                             std::function<void(bool)> then) {
-  const calls::origin from{options().shards, number};
+  const calls::calling_shard from{options().shard_set_name, number};
   bool has_handlers = false;
   update([&](auto& state, std::uint64_t) { has_handlers = state.inbound().prepare_drain(number); });
   if (has_handlers)
-    host_->update_all(
-      [&](auto& state, std::uint64_t now) { state.outbound().shorten_deadlines_from(from, now); });
+    host_->update_all([&](auto& state, std::uint64_t now) {
+      state.outbound().shorten_deadlines_for_drain(from, now);
+    });
   update([&](auto& state, std::uint64_t now) {
     on_drained_[number] = [this, from, then = std::move(then)](bool is_graceful) {
-      host_->update_all([&](auto& each, std::uint64_t) { each.outbound().remove_origin(from); });
+      host_->update_all(
+        [&](auto& each, std::uint64_t) { each.outbound().clear_drain_deadline(from); });
       then(is_graceful);
     };
     state.inbound().drain(number, reason, now);
@@ -231,12 +234,12 @@ void shard_set_calls::drain(std::uint32_t number, stop_reason reason,
 /// A thread that takes a call while more calls are ready requests one more thread. So short calls
 /// share a thread, and a long call delays no other key.
 void shard_set_calls::run_handlers() {
-  for (calls::run_id previous{};;) {
+  for (calls::started_call_id previous{};;) {
     std::optional<calls::started_call> next;
     shard owned;
     update([&](auto& state, std::uint64_t now) {
       if (previous) {
-        state.inbound().handler_returned(previous);
+        state.inbound().on_handler_returned(previous);
       } else {
         is_handler_waking_ = false;
         ++handler_threads_;
@@ -250,7 +253,7 @@ void shard_set_calls::run_handlers() {
     if (!next)
       return;
     previous = next->id;
-    const calls::origin from{options().shards, owned.number};
+    const calls::calling_shard from{options().shard_set_name, owned.number};
     auto caller = host_->find(next->caller).name;
     incoming_call call{std::make_shared<incoming_call::state>(shared_from_this(), std::move(*next),
                                                               std::move(caller), std::move(owned))};
@@ -261,18 +264,19 @@ void shard_set_calls::run_handlers() {
   }
 }
 
-void shard_set_calls::complete_call(calls::run_id id, result<std::string> reply) {
+void shard_set_calls::complete_call(calls::started_call_id id, result<std::string> reply) {
   if (reply && reply->size() > limits::shard_call_bytes_max)
     reply = make_error(errc::answer_too_long, "The call was handled, but its reply has "
                                                 + std::to_string(reply->size())
                                                 + " bytes; the limit is 4 MiB.");
   auto content = reply ? calls::reply{shared_bytes{std::move(*reply)}}
                        : calls::reply{reply.error()};
-  update(
-    [&](auto& state, std::uint64_t now) { state.inbound().handled(id, std::move(content), now); });
+  update([&](auto& state, std::uint64_t now) {
+    state.inbound().complete_call(id, std::move(content), now);
+  });
 }
 
-void shard_set_calls::unblock_key(calls::run_id id) {
+void shard_set_calls::unblock_key(calls::started_call_id id) {
   update([id](auto& state, std::uint64_t) { state.inbound().unblock_key(id); });
 }
 
@@ -292,7 +296,7 @@ void shard_set_calls::apply(calls::entity_output output, const sharding::entity_
     is_handler_waking_ = false;
     entities_await_replies_ = table.awaits_replies();
     entity_counts_ = table.counts();
-    state.inbound().apply(std::move(output), now);
+    state.inbound().apply_entity_output(std::move(output), now);
   });
 }
 
@@ -310,7 +314,7 @@ void shard_set_calls::add_counters(std::vector<counter>& counters) {
     counter_source_(counters);
   using base::metric;
   const auto add = [&](metric name, std::uint64_t value) {
-    base::append_counter(counters, name, value, options().shards);
+    base::append_counter(counters, name, value, options().shard_set_name);
   };
   update([&](auto& state, std::uint64_t) {
     const auto inbound = state.inbound().counts();

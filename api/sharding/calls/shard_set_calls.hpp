@@ -32,13 +32,13 @@ class call_host;
 /// their deadlines can be shortened when that shard moves.
 class origin_scope {
 public:
-  explicit origin_scope(const calls::origin& now) noexcept;
+  explicit origin_scope(const calls::calling_shard& now) noexcept;
   origin_scope(const origin_scope&) = delete;
   origin_scope& operator=(const origin_scope&) = delete;
   ~origin_scope();
 
 private:
-  const calls::origin* const previous_;
+  const calls::calling_shard* const previous_;
 };
 
 /// Returns a shard as the public API shows it.
@@ -55,7 +55,7 @@ public:
     std::size_t handler_threads_max = 1;
     std::function<void(incoming_call)> on_call; ///< Null: the set has entities, or handles no
                                                 ///< calls.
-    std::function<void(calls::reachability)> on_reachability;
+    std::function<void(calls::reachability_change)> on_reachability;
   };
 
   /// Call ids start at `first_id`. `callbacks` provides the threads for `on_call`.
@@ -73,8 +73,8 @@ public:
 
   void start(std::string key, std::string input, std::chrono::milliseconds timeout,
              reply_callback done);
-  void complete_call(calls::run_id id, result<std::string> reply);
-  void unblock_key(calls::run_id id);
+  void complete_call(calls::started_call_id id, result<std::string> reply);
+  void unblock_key(calls::started_call_id id);
 
   /// Starts accepting calls for a shard, after its `on_begin` has returned.
   void activate_shard(shard owned);
@@ -136,7 +136,8 @@ private:
   void perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms);
   bool apply_effects(calls::shard_calls::effects todo, deferred_effects& deferred,
                      std::uint64_t now_ms);
-  void send(calls::outbound_calls::outgoing& x, deferred_effects& deferred, std::uint64_t now_ms);
+  void send(calls::outbound_calls::outgoing_call& x, deferred_effects& deferred,
+            std::uint64_t now_ms);
   template <class Answer>
   void send_reply(calls::caller_id to, const Answer& x, deferred_effects& deferred);
   void run_deferred(deferred_effects deferred);

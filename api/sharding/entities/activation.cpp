@@ -32,7 +32,7 @@ thread_local bool* is_rejected_by_mailbox = nullptr;
 class reply_actor final : public actors::light_actor {
 public:
   reply_actor(caf::actor_config& config, std::shared_ptr<const entity::context> context,
-              const caf::strong_actor_ptr& receiver, calls::run_id call, bool wants_reply)
+              const caf::strong_actor_ptr& receiver, calls::started_call_id call, bool wants_reply)
     : actors::light_actor(config),
       context_(std::move(context)),
       receiver_(receiver.get()),
@@ -86,7 +86,7 @@ private:
 
   const std::shared_ptr<const entity::context> context_;
   const caf::weak_actor_ptr receiver_;
-  const calls::run_id call_;
+  const calls::started_call_id call_;
   const bool wants_reply_;
   std::atomic<bool> has_response_{false};
 };
@@ -97,7 +97,7 @@ private:
 class probe_actor final : public actors::light_actor {
 public:
   probe_actor(caf::actor_config& config, std::shared_ptr<shard_set_calls> transport,
-              const caf::strong_actor_ptr& receiver, calls::run_id call)
+              const caf::strong_actor_ptr& receiver, calls::started_call_id call)
     : actors::light_actor(config),
       transport_(std::move(transport)),
       receiver_(receiver.get()),
@@ -121,7 +121,7 @@ protected:
 private:
   const std::shared_ptr<shard_set_calls> transport_;
   const caf::weak_actor_ptr receiver_;
-  const calls::run_id call_;
+  const calls::started_call_id call_;
 };
 
 /// Uses its destructor, because CAF 1.x calls `actor_exited` before it runs the actor's `on_exit`.
@@ -173,7 +173,7 @@ activation::~activation() {
   set_entity_of(actor_, nullptr);
 }
 
-void activation::deliver(calls::run_id call, std::string_view message,
+void activation::deliver(calls::started_call_id call, std::string_view message,
                          actors::execution_context* worker) {
   const auto& common = *context_->common;
   auto decoded = actor_ != nullptr ? decode_message(*common.messages, message) : *spawn_failure_;
@@ -191,7 +191,7 @@ void activation::deliver(calls::run_id call, std::string_view message,
     bounced_.push_back({context_->id, call, {}});
 }
 
-void activation::probe(calls::run_id call, actors::execution_context* worker) {
+void activation::probe(calls::started_call_id call, actors::execution_context* worker) {
   const auto& transport = context_->common->transport;
   if (as_scheduled(actor_) == nullptr)
     return transport->unblock_key(call);
@@ -215,8 +215,8 @@ void activation::kill() {
     caf::anon_send_exit(handle, caf::exit_reason::kill);
 }
 
-std::vector<calls::run_id> activation::take_unhandled(std::thread::id thread) {
-  std::vector<calls::run_id> out;
+std::vector<calls::started_call_id> activation::take_unhandled(std::thread::id thread) {
+  std::vector<calls::started_call_id> out;
   for (const auto& each : std::exchange(bounced_, {}))
     if (each.thread == thread || each.thread == std::thread::id{})
       out.push_back(each.call);

@@ -28,8 +28,9 @@ public:
   activation& operator=(const activation&) = delete;
   ~activation();
 
-  void deliver(calls::run_id call, std::string_view message, actors::execution_context* worker);
-  void probe(calls::run_id call, actors::execution_context* worker);
+  void deliver(calls::started_call_id call, std::string_view message,
+               actors::execution_context* worker);
+  void probe(calls::started_call_id call, actors::execution_context* worker);
   void stop(stop_reason reason);
   void kill();
 
@@ -37,7 +38,7 @@ public:
     bounced_.push_back(bounce);
   }
   /// Returns the calls that no handler saw before the actor terminated on `thread`.
-  std::vector<calls::run_id> take_unhandled(std::thread::id thread);
+  std::vector<calls::started_call_id> take_unhandled(std::thread::id thread);
 
 private:
   const std::shared_ptr<entity::context> context_;

@@ -20,7 +20,7 @@ namespace api {
 /// The immutable state that the entities of one shard have in common.
 struct shard_context {
   shard held;
-  calls::origin origin;
+  calls::calling_shard origin;
   std::weak_ptr<entities::state> set;
   std::shared_ptr<shard_set_calls> transport;
   std::shared_ptr<const entity_messages::state> messages;

@@ -41,7 +41,7 @@ caf::behavior entity_host_actor::make_behavior() {
     },
     [this](const entity_terminated& x) {
       if (const auto found = activations_.extract(x.id))
-        table_.terminated(x.id, found.mapped().take_unhandled(x.thread));
+        table_.on_terminated(x.id, found.mapped().take_unhandled(x.thread));
       step_soon();
     },
     [this](actors::alarm x) {
@@ -83,7 +83,7 @@ void entity_host_actor::step() {
 }
 
 void entity_host_actor::perform(sharding::activation_id id,
-                                sharding::entity_commands::any& command) {
+                                sharding::entity_commands::any_command& command) {
   namespace commands = sharding::entity_commands;
   if (auto* start = std::get_if<commands::spawn>(&command)) {
     activations_.try_emplace(
@@ -96,7 +96,7 @@ void entity_host_actor::perform(sharding::activation_id id,
     return;
   if (const auto* message = std::get_if<commands::deliver>(&command))
     found->second.deliver(message->call, message->message.view(), context());
-  else if (const auto* probe = std::get_if<commands::probe>(&command))
+  else if (const auto* probe = std::get_if<commands::probe_mailbox>(&command))
     found->second.probe(probe->call, context());
   else if (const auto* stop = std::get_if<commands::stop>(&command))
     found->second.stop(stop->reason);
@@ -110,7 +110,7 @@ std::shared_ptr<const shard_context> entity_host_actor::context_of(std::uint32_t
                                                                    revision token) {
   auto& known = shards_[shard];
   if (known == nullptr || known->held.token.value != token.value) {
-    const auto& set_name = set_->transport()->options().shards;
+    const auto& set_name = set_->transport()->options().shard_set_name;
     known = std::make_shared<const shard_context>(shard_context{make_shard(set_name, shard, token),
                                                                 {set_name, shard},
                                                                 set_,

@@ -28,7 +28,7 @@ protected:
 private:
   void step_soon();
   void step();
-  void perform(sharding::activation_id id, sharding::entity_commands::any& command);
+  void perform(sharding::activation_id id, sharding::entity_commands::any_command& command);
   std::shared_ptr<const shard_context> context_of(std::uint32_t shard, revision token);
 
   sharding::entity_table table_;

@@ -17,7 +17,7 @@ struct passivate_entity {
 /// same thread then reports `entity_terminated`; otherwise the entity has delegated the message.
 struct message_bounced {
   sharding::activation_id id{};
-  calls::run_id call{};
+  calls::started_call_id call{};
   std::thread::id thread;
 };
 

@@ -183,7 +183,7 @@ kv::txn_block group_commit::fenced_block(const char* marker_value) const {
   out.then.push_back(txns::put(marker, marker_value));
   out.otherwise.emplace_back(txns::read_values(kv::single_key(marker)));
   for (const auto& [shard, token] : batch_shards_) {
-    const auto owner_key = shard_keys_.held(shard);
+    const auto owner_key = shard_keys_.ownership_key(shard);
     if (!mutated(mutant::durable_former_owner_writes))
       out.conditions.push_back(txns::created_at(owner_key, token));
     out.otherwise.emplace_back(txns::read_keys(kv::single_key(owner_key)));
@@ -198,7 +198,7 @@ commit_result group_commit::on_reply(store_response reply, std::uint64_t now_ms)
   const auto changed = sharding::to_change_result(std::move(reply));
   if (!changed)
     return on_error(changed.error(), now_ms);
-  backoff_.succeeded();
+  backoff_.record_success();
   observe(changed->at_revision);
   if (phase_ == phase::granting)
     lease_.usable_until_ms = now_ms + retention_ms_ / 8;
@@ -218,8 +218,8 @@ commit_result group_commit::on_error(const error& reason, std::uint64_t now_ms) 
     lease_ = {};
   // Nothing else may be written while a batch is in doubt, so even a refusal is retried then.
   if (is_transient || phase_ == phase::resolving) {
-    const bool is_reported = !is_transient && reason.code != backoff_.failure().code;
-    backoff_.failed(now_ms, reason);
+    const bool is_reported = !is_transient && reason.code != backoff_.last_error().code;
+    backoff_.record_failure(now_ms, reason);
     if (phase_ == phase::granting)
       end_batch();
     else

@@ -56,7 +56,7 @@ void shard_scanner::on_reply(const store_response& reply, instant now) {
     scans_.push_back(std::move(*scanned));
     return back_off(reply ? make_error(errc::malformed) : reply.error(), now.steady_ms);
   }
-  backoff_.succeeded();
+  backoff_.record_success();
   if (!std::exchange(scanned->has_started, true) && scanned->kind == folder::inbox) {
     auto& watch = effects_.opened_watches.emplace_back();
     watch.id = kv::watch_id{++last_watch_};
@@ -105,10 +105,10 @@ void shard_scanner::add_to_agenda(std::uint32_t shard, folder kind, const kv::re
 /// Also retries after a refusal, because an operator may grant the missing permission.
 void shard_scanner::back_off(const error& reason, std::uint64_t now_ms) {
   if (!sharding::is_transient(reason.code) && reason.code != errc::compacted
-      && reason.code != backoff_.failure().code)
+      && reason.code != backoff_.last_error().code)
     effects_.problems.push_back(
       {{}, make_error(reason.code, "Reminders and inboxes can't be read: " + reason.message)});
-  backoff_.failed(now_ms, reason);
+  backoff_.record_failure(now_ms, reason);
 }
 
 } // namespace quorate::durable

@@ -22,59 +22,68 @@ namespace quorate::queues {
 class fallback_poller {
 public:
   /// The next request to the store, or the end of the poll.
-  using step = std::variant<sharding::request, result<kv::poll_reply>>;
+  using request_or_result = std::variant<sharding::request, result<kv::poll_reply>>;
 
   fallback_poller(std::string_view queue, zone_source zones, std::uint64_t done_retention_ms,
                   base::random rng);
 
   /// Starts a poll. No other poll may be in progress.
-  step start(kv::poll_request poll, std::uint64_t now_ms, std::uint64_t wall_ms);
+  request_or_result start(kv::poll_request poll, std::uint64_t now_ms, std::uint64_t wall_ms);
   /// Continues the poll with the reply to the last request.
-  step resume(sharding::store_response response);
+  request_or_result on_store_reply(sharding::store_response response);
 
   /// How long to wait after a poll that brought no job.
   std::uint64_t idle_delay_ms() const noexcept;
 
 private:
-  enum class phase { grant, read_failed, record, read_claims, read_page, fire, claim, fetch };
+  enum class phase {
+    grant_completed_jobs_lease,
+    read_failed_job,
+    record_results,
+    read_claims,
+    read_job_page,
+    fire_schedules,
+    claim_jobs,
+    fetch_jobs
+  };
 
-  step request(phase next, std::variant<kv::change, kv::store_request> content);
-  step record();
-  step on_recorded(const kv::change_result& written);
-  step read_claims(std::string from);
-  step on_claims(const kv::range_result& page);
-  step on_page(const kv::range_result& page);
-  step claim();
-  step fetch();
-  step on_fetched(const kv::txn_result& found);
-  step on_error(const error& failure);
-  step finish();
-  kv::store_request read_jobs(const std::vector<kv::job_claim>& claims) const;
+  request_or_result start_phase(phase next, std::variant<kv::change, kv::store_request> content);
+  request_or_result record_results();
+  request_or_result on_results_recorded(const kv::change_result& written);
+  request_or_result read_claims(std::string from);
+  request_or_result on_claims_read(const kv::range_result& page);
+  request_or_result on_job_page_read(const kv::range_result& page);
+  request_or_result claim_jobs();
+  request_or_result fetch_claimed_jobs();
+  request_or_result on_jobs_fetched(const kv::txn_result& found);
+  request_or_result on_error(const error& failure);
+  request_or_result finish_poll();
+  kv::store_request make_job_read_request(const std::vector<kv::job_claim>& claims) const;
 
   const queue_keys keys_;
-  const std::uint64_t done_retention_ms_;
+  const std::uint64_t done_job_retention_ms_;
   base::random rng_;
-  schedule_firing firing_;
-  lease_id done_lease_{};
-  std::uint64_t done_lease_until_ms_ = 0;
-  std::string cursor_; ///< Where the next page starts; empty: at the first job.
+  schedule_firing schedule_firing_;
+  lease_id completed_jobs_lease_{};
+  std::uint64_t done_lease_rotation_ms_ = 0;
+  std::string page_cursor_; ///< Where the next page starts; empty: at the first job.
 
   /// The state of the poll in progress.
-  struct progress {
+  struct poll_progress {
     kv::poll_request poll;
     std::uint64_t now_ms = 0;
     std::uint64_t wall_ms = 0;
     kv::poll_reply reply;
-    phase awaited = phase::record;
+    phase current_phase = phase::record_results;
     bool is_store_full = false;
     bool has_read_page = false;
     /// The stored job of the first result, if that is a failure.
     std::optional<kv::txn_result> failed_job;
     std::set<std::string> claimed_names; ///< Jobs claimed by any worker.
     std::vector<kv::job_claim> new_claims;
-    txn_builder claims;
+    txn_builder claim_txn;
   };
-  progress poll_;
+  poll_progress poll_;
 };
 
 } // namespace quorate::queues

@@ -15,10 +15,10 @@ namespace {
 /// How long a worker uses the fallback before it checks whether the cluster was upgraded.
 constexpr std::uint64_t fallback_period_ms = 5'000;
 /// The backoff after a refusal that only an operator can end, such as a missing permission.
-constexpr std::uint64_t operator_backoff_ms = 5'000;
+constexpr std::uint64_t permanent_error_backoff_ms = 5'000;
 /// Short jobs that start together finish together. A poll for the first result would make all
 /// other results wait for a round of consensus, so a busy worker waits this long for them.
-constexpr std::uint64_t gather_results_ms = 3;
+constexpr std::uint64_t result_batching_delay_ms = 3;
 
 } // namespace
 
@@ -45,8 +45,8 @@ bool is_invalid_request(errc code) noexcept {
 
 queue_worker::queue_worker(worker_options options, base::random rng)
   : options_(std::move(options)),
-    next_sequence_(options_.first_sequence),
-    fallback_(options_.queue, options_.zones, options_.done_retention_ms, rng) {
+    next_sequence_(options_.first_poll_sequence),
+    fallback_poller_(options_.queue, options_.time_zones, options_.done_job_retention_ms, rng) {
   // nop
 }
 
@@ -55,136 +55,145 @@ queue_worker::queue_worker(worker_options options, base::random rng)
 void queue_worker::set_lease(lease_id lease) {
   if (lease == std::exchange(lease_, lease))
     return;
-  while (!running_.empty())
-    abandon_attempt(running_.begin());
-  results_.clear();
-  polls_.clear(); // Their claims expire with the old lease, so their replies don't matter.
-  fallback_poll_.reset();
-  received_ = {};
+  while (!running_attempts_.empty())
+    abandon_attempt(running_attempts_.begin());
+  unsent_results_.clear();
+  polls_in_flight_.clear(); // Their claims expire with the old lease, so their replies don't
+                            // matter.
+  fallback_poll_id_.reset();
+  newest_claim_token_ = {};
 }
 
-void queue_worker::start(kv::assigned_job job, std::uint64_t now_ms) {
-  if (is_draining_ || handlers_ >= options_.concurrency)
-    return release(std::move(job.claim));
-  const attempt_id id{++last_attempt_};
+void queue_worker::start_attempt(kv::assigned_job job, std::uint64_t now_ms) {
+  if (is_draining_ || running_handler_count_ >= options_.concurrency)
+    return release_claim(std::move(job.claim));
+  const attempt_id id{++last_attempt_id_};
   if (job.timeout_ms == 0)
-    job.timeout_ms = options_.timeout_ms;
+    job.timeout_ms = options_.default_job_timeout_ms;
   job.timeout_ms = std::min(job.timeout_ms, limits::job_duration_ms_max);
   const attempt started{job.claim, job.timeout_ms, now_ms + job.timeout_ms};
   if (job.timeout_ms != 0)
-    deadlines_.emplace(started.deadline_ms, id);
-  running_.emplace_hint(running_.end(), id, started);
-  ++handlers_;
-  effects_.started.push_back({id, std::move(job)});
+    attempt_deadlines_.emplace(started.deadline_ms, id);
+  running_attempts_.emplace_hint(running_attempts_.end(), id, started);
+  ++running_handler_count_;
+  effects_.jobs_to_start.push_back({id, std::move(job)});
 }
 
-void queue_worker::release(kv::job_claim claim) {
-  results_.push_back({{std::move(claim), kv::attempt_outcome::released, {}}, false});
+void queue_worker::release_claim(kv::job_claim claim) {
+  unsent_results_.push_back({{std::move(claim), kv::attempt_outcome::released, {}}, false});
 }
 
 queue_worker::attempt queue_worker::take_attempt(attempt_map::iterator running) {
-  deadlines_.erase({running->second.deadline_ms, running->first});
-  return std::move(running_.extract(running).mapped());
+  attempt_deadlines_.erase({running->second.deadline_ms, running->first});
+  return std::move(running_attempts_.extract(running).mapped());
 }
 
 /// The slot stays occupied until the handler returns.
 void queue_worker::abandon_attempt(attempt_map::iterator running) {
-  effects_.lost.push_back(running->first);
+  effects_.lost_attempts.push_back(running->first);
   take_attempt(running);
 }
 
 void queue_worker::on_handler_returned(attempt_id id, result<std::string> returned) {
-  QUORATE_CHECK(handlers_ > 0, "attempt", id.value);
-  --handlers_;
-  if (const auto found = running_.find(id); found != running_.end())
-    results_.push_back({to_attempt_result(take_attempt(found).claim, std::move(returned)), false});
+  QUORATE_CHECK(running_handler_count_ > 0, "attempt", id.value);
+  --running_handler_count_;
+  if (const auto found = running_attempts_.find(id); found != running_attempts_.end())
+    unsent_results_.push_back(
+      {to_attempt_result(take_attempt(found).claim, std::move(returned)), false});
 }
 
 void queue_worker::expire_attempts(std::uint64_t now_ms) {
-  while (!deadlines_.empty() && deadlines_.begin()->first <= now_ms) {
-    const auto id = deadlines_.begin()->second;
-    auto expired = take_attempt(running_.find(id));
-    effects_.lost.push_back(id);
+  while (!attempt_deadlines_.empty() && attempt_deadlines_.begin()->first <= now_ms) {
+    const auto id = attempt_deadlines_.begin()->second;
+    auto expired = take_attempt(running_attempts_.find(id));
+    effects_.lost_attempts.push_back(id);
     const auto cause = "The job timed out after " + std::to_string(expired.timeout_ms) + " ms.";
-    results_.push_back({{std::move(expired.claim), kv::attempt_outcome::failed, cause}, false});
+    unsent_results_.push_back(
+      {{std::move(expired.claim), kv::attempt_outcome::failed, cause}, false});
   }
 }
 
 // -- polls ----------------------------------------------------------------------------------------
 
 std::size_t queue_worker::free_slots() const noexcept {
-  return is_draining_ ? 0 : options_.concurrency - std::min(options_.concurrency, handlers_);
+  return is_draining_
+           ? 0
+           : options_.concurrency - std::min(options_.concurrency, running_handler_count_);
 }
 
 bool queue_worker::is_drained() const noexcept {
-  const bool is_refused = backoff_.has_failed() && !sharding::is_transient(failure().code);
-  return is_draining_ && handlers_ == 0 && results_.empty() && polls_.empty()
-         && (is_drain_confirmed_ || !lease_ || is_refused);
+  const bool is_refused = backoff_.has_failed() && !sharding::is_transient(last_poll_error().code);
+  return is_draining_ && running_handler_count_ == 0 && unsent_results_.empty()
+         && polls_in_flight_.empty() && (is_drain_confirmed_ || !lease_ || is_refused);
 }
 
 bool queue_worker::should_poll() const {
-  if (!lease_ || fallback_poll_)
+  if (!lease_ || fallback_poll_id_)
     return false;
-  const auto latest = polls_.find(request_id{next_sequence_ - 1});
-  if (latest == polls_.end())
-    return !results_.empty() || !running_.empty() || !is_drain_confirmed_;
+  const auto latest = polls_in_flight_.find(request_id{next_sequence_ - 1});
+  if (latest == polls_in_flight_.end())
+    return !unsent_results_.empty() || !running_attempts_.empty() || !is_drain_confirmed_;
   // A poll with results returns promptly. Wait for its reply, or the next poll's count of held
   // claims would be ambiguous.
   const auto& last = latest->second;
   if (!last.results.empty())
     return false;
-  return !results_.empty() || last.received != received_ || free_slots() > last.free_slots
-         || is_draining_ != last.is_draining;
+  return !unsent_results_.empty() || last.newest_claim_token != newest_claim_token_
+         || free_slots() > last.free_slots || is_draining_ != last.is_draining;
 }
 
 queue_worker::effects queue_worker::take_effects(std::uint64_t now_ms, std::uint64_t wall_ms) {
   expire_attempts(now_ms);
-  if (now_ms >= idle_until_ms_ || !results_.empty() || (is_draining_ && !is_drain_confirmed_))
-    idle_until_ms_ = 0;
-  if (now_ms >= gather_until_ms_ || running_.empty())
-    gather_until_ms_ = 0;
-  if (backoff_.may_send(now_ms) && idle_until_ms_ == 0 && gather_until_ms_ == 0 && should_poll())
+  if (now_ms >= next_fallback_poll_ms_ || !unsent_results_.empty()
+      || (is_draining_ && !is_drain_confirmed_))
+    next_fallback_poll_ms_ = 0;
+  if (now_ms >= batch_results_until_ms_ || running_attempts_.empty())
+    batch_results_until_ms_ = 0;
+  if (backoff_.may_send(now_ms) && next_fallback_poll_ms_ == 0 && batch_results_until_ms_ == 0
+      && should_poll())
     send_poll(now_ms, wall_ms);
   return std::exchange(effects_, {});
 }
 
 void queue_worker::send_poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
-  sent_poll sent{received_, 0, is_draining_, {}};
+  sent_poll sent{newest_claim_token_, 0, is_draining_, {}};
   kv::poll_request poll;
-  for (std::size_t bytes = 0; !results_.empty() && bytes < limits::job_batch_bytes
+  for (std::size_t bytes = 0; !unsent_results_.empty() && bytes < limits::job_batch_bytes
                               && poll.results.size() < limits::jobs_per_batch_max;) {
-    const bool is_suspect = results_.front().must_send_alone;
+    const bool is_suspect = unsent_results_.front().must_send_alone;
     if (is_suspect && !poll.results.empty())
       break;
-    bytes += is_suspect ? limits::job_batch_bytes : results_.front().content.text.size();
-    poll.results.push_back(results_.front().content);
-    sent.results.push_back(std::move(results_.front()));
-    results_.pop_front();
+    bytes += is_suspect ? limits::job_batch_bytes : unsent_results_.front().content.text.size();
+    poll.results.push_back(unsent_results_.front().content);
+    sent.results.push_back(std::move(unsent_results_.front()));
+    unsent_results_.pop_front();
   }
   // Unsent results occupy slots, which bounds their number.
   sent.free_slots = static_cast<std::uint32_t>(free_slots()
-                                               - std::min(free_slots(), results_.size()));
+                                               - std::min(free_slots(), unsent_results_.size()));
   poll.queue = options_.queue;
   poll.worker = options_.process;
   poll.lease = lease_;
   poll.sequence = next_sequence_++;
-  poll.received = received_;
-  poll.held = static_cast<std::uint32_t>(running_.size() + results_.size());
+  poll.received = newest_claim_token_;
+  poll.held = static_cast<std::uint32_t>(running_attempts_.size() + unsent_results_.size());
   poll.free_slots = sent.free_slots;
-  poll.wait_ms = !has_joined_ || (is_draining_ && !is_drain_confirmed_) ? 0 : options_.wait_ms;
+  poll.wait_ms = !has_joined_ || (is_draining_ && !is_drain_confirmed_)
+                   ? 0
+                   : options_.long_poll_wait_ms;
   poll.is_draining = is_draining_;
   poll.policy = options_.policy;
   const request_id id{poll.sequence};
-  polls_.emplace(id, std::move(sent));
+  polls_in_flight_.emplace(id, std::move(sent));
   if (now_ms < fallback_until_ms_) {
-    fallback_poll_ = id;
-    return run_fallback_step(id, fallback_.start(std::move(poll), now_ms, wall_ms), now_ms);
+    fallback_poll_id_ = id;
+    return run_fallback_step(id, fallback_poller_.start(std::move(poll), now_ms, wall_ms), now_ms);
   }
   effects_.requests.emplace_back(
     id, sharding::request{kv::store_request{std::move(poll)}, sharding::never});
 }
 
-void queue_worker::run_fallback_step(request_id id, fallback_poller::step step,
+void queue_worker::run_fallback_step(request_id id, fallback_poller::request_or_result step,
                                      std::uint64_t now_ms) {
   if (auto* request = std::get_if<sharding::request>(&step)) {
     effects_.requests.emplace_back(id, std::move(*request));
@@ -192,15 +201,15 @@ void queue_worker::run_fallback_step(request_id id, fallback_poller::step step,
   }
   auto& reply = std::get<result<kv::poll_reply>>(step);
   if (reply && reply->jobs.empty())
-    idle_until_ms_ = now_ms + fallback_.idle_delay_ms();
+    next_fallback_poll_ms_ = now_ms + fallback_poller_.idle_delay_ms();
   on_poll_completed(id, std::move(reply), now_ms);
-  fallback_poll_.reset();
+  fallback_poll_id_.reset();
 }
 
 void queue_worker::on_store_reply(request_id id, sharding::store_response response,
                                   std::uint64_t now_ms) {
-  if (id == fallback_poll_)
-    return run_fallback_step(id, fallback_.resume(std::move(response)), now_ms);
+  if (id == fallback_poll_id_)
+    return run_fallback_step(id, fallback_poller_.on_store_reply(std::move(response)), now_ms);
   if (!response)
     return on_poll_completed(id, response.error(), now_ms);
   if (auto* reply = std::get_if<kv::poll_reply>(&*response))
@@ -211,7 +220,7 @@ void queue_worker::on_store_reply(request_id id, sharding::store_response respon
 
 void queue_worker::on_poll_completed(request_id id, result<kv::poll_reply> reply,
                                      std::uint64_t now_ms) {
-  auto entry = polls_.extract(id);
+  auto entry = polls_in_flight_.extract(id);
   if (!entry)
     return;
   auto& poll = entry.mapped();
@@ -226,14 +235,14 @@ void queue_worker::on_poll_completed(request_id id, result<kv::poll_reply> reply
   } else if (is_latest) {
     on_refusal(poll, reply.error(), now_ms);
   }
-  results_.insert(results_.begin(), std::make_move_iterator(poll.results.begin()),
-                  std::make_move_iterator(poll.results.end()));
+  unsent_results_.insert(unsent_results_.begin(), std::make_move_iterator(poll.results.begin()),
+                         std::make_move_iterator(poll.results.end()));
 }
 
 /// Leaves the results that must be sent again in `poll`.
 void queue_worker::on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t now_ms) {
   has_joined_ = true;
-  backoff_.succeeded();
+  backoff_.record_success();
   auto sent = std::exchange(poll.results, {});
   for (std::size_t i = 0; i < sent.size(); ++i)
     if (reply.results[i] == kv::result_status::postponed)
@@ -243,59 +252,62 @@ void queue_worker::on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t
         make_error(errc::memory_full, "The job '" + sent[i].content.claim.name
                                         + "' is done, but the full store has dropped its result."));
   if (reply.lists_claims)
-    compare_claims(poll, reply.claims);
+    reconcile_claims(poll, reply.claims);
   for (auto& job : reply.jobs)
-    if (job.claim.token > received_) // Otherwise another reply has delivered the job.
-      start(std::move(job), now_ms);
-  received_ = std::max(received_, reply.received);
+    if (job.claim.token > newest_claim_token_) // Otherwise another reply has delivered the job.
+      start_attempt(std::move(job), now_ms);
+  newest_claim_token_ = std::max(newest_claim_token_, reply.received);
   if (reply.jobs.size() > 1 && reply.jobs.size() >= poll.free_slots) // The queue has a backlog.
-    gather_until_ms_ = now_ms + gather_results_ms;
-  if (!reply.problem.empty() && reply.problem != std::exchange(reported_problem_, reply.problem))
+    batch_results_until_ms_ = now_ms + result_batching_delay_ms;
+  if (!reply.problem.empty()
+      && reply.problem != std::exchange(last_reported_problem_, reply.problem))
     effects_.problems.push_back(make_error(errc::invalid_argument, reply.problem));
 }
 
 /// Gives up the attempts whose claim is gone, and releases the claims that have no attempt.
-void queue_worker::compare_claims(const sent_poll& poll, const std::vector<kv::job_claim>& listed) {
+void queue_worker::reconcile_claims(const sent_poll& poll,
+                                    const std::vector<kv::job_claim>& listed) {
   std::set<std::pair<revision, std::string_view>> unknown;
   for (const auto& claim : listed)
     unknown.emplace(claim.token, claim.name);
-  for (auto next = running_.begin(); next != running_.end();) {
+  for (auto next = running_attempts_.begin(); next != running_attempts_.end();) {
     const auto current = next++;
     const auto& claim = current->second.claim;
-    if (unknown.erase({claim.token, claim.name}) == 0 && claim.token <= poll.received)
+    if (unknown.erase({claim.token, claim.name}) == 0 && claim.token <= poll.newest_claim_token)
       abandon_attempt(current);
   }
   const auto remove_known = [&unknown](const auto& results) {
     for (const auto& each : results)
       unknown.erase({each.content.claim.token, each.content.claim.name});
   };
-  remove_known(results_);
+  remove_known(unsent_results_);
   remove_known(poll.results);
-  for (const auto& [id, other] : polls_)
+  for (const auto& [id, other] : polls_in_flight_)
     remove_known(other.results);
   for (const auto& [token, name] : unknown)
-    release({std::string{name}, token});
+    release_claim({std::string{name}, token});
 }
 
 void queue_worker::on_refusal(sent_poll& poll, const error& reason, std::uint64_t now_ms) {
-  if (reason.code == errc::feature_level_too_low && !fallback_poll_) {
+  if (reason.code == errc::feature_level_too_low && !fallback_poll_id_) {
     fallback_until_ms_ = now_ms + fallback_period_ms;
     return;
   }
   if (is_invalid_request(reason.code) && !poll.results.empty())
-    return replace_refused(poll.results, reason);
-  if (reason.code != backoff_.failure().code && reason.code != errc::lease_unknown)
+    return handle_refused_results(poll.results, reason);
+  if (reason.code != backoff_.last_error().code && reason.code != errc::lease_unknown)
     effects_.problems.push_back(reason);
-  backoff_.failed(now_ms, reason);
+  backoff_.record_failure(now_ms, reason);
   if (sharding::is_transient(reason.code))
     return;
-  backoff_.delay(now_ms,
-                 is_invalid_request(reason.code) ? sharding::never - now_ms : operator_backoff_ms);
+  backoff_.delay_next_request(now_ms, is_invalid_request(reason.code) ? sharding::never - now_ms
+                                                                      : permanent_error_backoff_ms);
 }
 
 /// A refused batch is split. A result that is refused alone fails its job; if that failure is
 /// refused too, the claim is released; and a refused release leaves the claim to the lease.
-void queue_worker::replace_refused(std::vector<pending_result>& results, const error& reason) {
+void queue_worker::handle_refused_results(std::vector<pending_result>& results,
+                                          const error& reason) {
   if (mutated(mutant::refused_results_repeated))
     return;
   for (auto& each : results)
@@ -315,8 +327,9 @@ void queue_worker::replace_refused(std::vector<pending_result>& results, const e
 }
 
 std::uint64_t queue_worker::due_ms() const {
-  auto out = deadlines_.empty() ? sharding::never : deadlines_.begin()->first;
-  for (const auto wait_ms : {backoff_.not_before_ms(), idle_until_ms_, gather_until_ms_})
+  auto out = attempt_deadlines_.empty() ? sharding::never : attempt_deadlines_.begin()->first;
+  for (const auto wait_ms :
+       {backoff_.not_before_ms(), next_fallback_poll_ms_, batch_results_until_ms_})
     if (wait_ms != 0)
       out = std::min(out, wait_ms);
   return out;

@@ -26,13 +26,15 @@ struct worker_options {
   std::string process;
   std::size_t concurrency = 1;
   kv::retry_policy policy;
-  std::uint64_t timeout_ms = 0; ///< For jobs without a timeout of their own; zero: none.
-  std::uint32_t wait_ms = 750;  ///< The poll timeout; must be shorter than the client's deadline.
+  std::uint64_t default_job_timeout_ms = 0; ///< For jobs without a timeout of their own; zero:
+                                            ///< none.
+  std::uint32_t long_poll_wait_ms = 750;    ///< The poll timeout; must be shorter than the client's
+                                            ///< deadline.
   /// Polls of an earlier worker with the same queue and lease had lower sequence numbers.
-  std::uint64_t first_sequence = 1;
+  std::uint64_t first_poll_sequence = 1;
   /// For `fallback_poller`.
-  zone_source zones;
-  std::uint64_t done_retention_ms = 600'000;
+  zone_source time_zones;
+  std::uint64_t done_job_retention_ms = 600'000;
 };
 
 /// Identifies a started attempt within its worker.
@@ -70,9 +72,9 @@ public:
   };
   struct effects {
     std::vector<std::pair<request_id, sharding::request>> requests;
-    std::vector<started_job> started;
-    std::vector<attempt_id> lost; ///< Cancelled, timed out, or gone with the lease.
-    std::vector<error> problems;  ///< For the operator. A lasting problem is reported once.
+    std::vector<started_job> jobs_to_start;
+    std::vector<attempt_id> lost_attempts; ///< Cancelled, timed out, or gone with the lease.
+    std::vector<error> problems; ///< For the operator. A lasting problem is reported once.
   };
   effects take_effects(std::uint64_t now_ms, std::uint64_t wall_ms);
   /// When to call `take_effects` again if no event comes.
@@ -85,8 +87,8 @@ public:
     return has_joined_;
   }
   /// Why the last poll failed; `none` after a success.
-  const error& failure() const noexcept {
-    return backoff_.failure();
+  const error& last_poll_error() const noexcept {
+    return backoff_.last_error();
   }
   std::size_t free_slots() const noexcept;
   /// No handler is running, and the worker has no claim left.
@@ -103,7 +105,7 @@ private:
     bool must_send_alone = false; ///< Part of a refused batch, so retried alone.
   };
   struct sent_poll {
-    revision received{};
+    revision newest_claim_token{};
     std::uint32_t free_slots = 0;
     bool is_draining = false;
     std::vector<pending_result> results;
@@ -115,38 +117,41 @@ private:
   void expire_attempts(std::uint64_t now_ms);
   bool should_poll() const;
   void send_poll(std::uint64_t now_ms, std::uint64_t wall_ms);
-  void run_fallback_step(request_id id, fallback_poller::step step, std::uint64_t now_ms);
+  void run_fallback_step(request_id id, fallback_poller::request_or_result step,
+                         std::uint64_t now_ms);
   void on_poll_completed(request_id id, result<kv::poll_reply> reply, std::uint64_t now_ms);
   void on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t now_ms);
   void on_refusal(sent_poll& poll, const error& reason, std::uint64_t now_ms);
-  void replace_refused(std::vector<pending_result>& results, const error& reason);
-  void compare_claims(const sent_poll& poll, const std::vector<kv::job_claim>& listed);
-  void start(kv::assigned_job job, std::uint64_t now_ms);
-  void release(kv::job_claim claim);
+  void handle_refused_results(std::vector<pending_result>& results, const error& reason);
+  void reconcile_claims(const sent_poll& poll, const std::vector<kv::job_claim>& listed);
+  void start_attempt(kv::assigned_job job, std::uint64_t now_ms);
+  void release_claim(kv::job_claim claim);
 
   const worker_options options_;
   lease_id lease_{};
-  revision received_{};
+  revision newest_claim_token_{};
   std::uint64_t next_sequence_;
-  std::uint64_t last_attempt_ = 0;
+  std::uint64_t last_attempt_id_ = 0;
   bool has_joined_ = false;
   bool is_draining_ = false;
   bool is_drain_confirmed_ = false; ///< The leader assigns no more jobs to this worker.
 
-  attempt_map running_;      ///< Attempts whose claim the worker holds.
-  std::size_t handlers_ = 0; ///< Handlers that haven't returned, including lost attempts.
-  std::set<std::pair<std::uint64_t, attempt_id>> deadlines_;
-  std::deque<pending_result> results_;
-  std::map<request_id, sent_poll> polls_; ///< The last poll supersedes the others.
+  attempt_map running_attempts_;          ///< Attempts whose claim the worker holds.
+  std::size_t running_handler_count_ = 0; ///< Handlers that haven't returned, including lost
+                                          ///< attempts.
+  std::set<std::pair<std::uint64_t, attempt_id>> attempt_deadlines_;
+  std::deque<pending_result> unsent_results_;
+  std::map<request_id, sent_poll> polls_in_flight_; ///< The last poll supersedes the others.
   sharding::retry_backoff backoff_;
-  std::uint64_t gather_until_ms_ = 0; ///< No poll is sent before then, unless all jobs finish.
+  std::uint64_t batch_results_until_ms_ = 0; ///< No poll is sent before then, unless all jobs
+                                             ///< finish.
 
-  fallback_poller fallback_;
-  std::optional<request_id> fallback_poll_;
-  std::uint64_t fallback_until_ms_ = 0; ///< When to try the leader's dispatcher again.
-  std::uint64_t idle_until_ms_ = 0;     ///< The fallback can't wait for jobs, so it pauses.
+  fallback_poller fallback_poller_;
+  std::optional<request_id> fallback_poll_id_;
+  std::uint64_t fallback_until_ms_ = 0;     ///< When to try the leader's dispatcher again.
+  std::uint64_t next_fallback_poll_ms_ = 0; ///< The fallback can't wait for jobs, so it pauses.
 
-  std::string reported_problem_;
+  std::string last_reported_problem_;
   effects effects_;
 };
 

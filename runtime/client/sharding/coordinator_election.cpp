@@ -8,62 +8,63 @@
 
 namespace quorate::sharding {
 
-void coordinator_election::on_joined(revision joined) {
-  if (joined == joined_)
+void coordinator_election::set_join_revision(revision joined) {
+  if (joined == join_revision_)
     return;
-  joined_ = joined;
+  join_revision_ = joined;
   is_standby_ = false;
-  state_ = joined ? state::unknown : state::not_member;
+  state_ = joined ? state::role_unknown : state::not_member;
 }
 
 /// Reads the nearest older members. If most of them have weight 0, the set may get an extra
 /// standby.
 std::optional<request> coordinator_election::next_request(std::uint64_t now_ms) {
-  if (state_ != state::unknown || in_flight_for_ || !backoff_.may_send(now_ms))
+  if (state_ != state::role_unknown || queried_join_revision_ || !backoff_.may_send(now_ms))
     return std::nullopt;
-  in_flight_for_ = joined_;
+  queried_join_revision_ = join_revision_;
   kv::range_request out;
   out.query.keys = kv::prefix_range(members_prefix_);
   out.query.sort_by = kv::ordering::created;
   out.query.descending = true;
-  out.query.limit = can_own_shards_ ? 4 * watched_max : 1;
-  out.query.created_max = revision{joined_.value - 1};
+  out.query.limit = can_own_shards_ ? 4 * watched_predecessors_max : 1;
+  out.query.created_max = revision{join_revision_.value - 1};
   return request{kv::store_request{std::move(out)}, never};
 }
 
 void coordinator_election::on_reply(store_response response, std::uint64_t now_ms) {
-  const auto asked_for = std::exchange(in_flight_for_, revision{});
+  const auto asked_for = std::exchange(queried_join_revision_, revision{});
   const auto* reply = response ? std::get_if<kv::range_reply>(&*response) : nullptr;
   if (reply == nullptr)
-    return backoff_.failed(now_ms);
-  backoff_.succeeded();
-  if (asked_for != joined_)
+    return backoff_.record_failure(now_ms);
+  backoff_.record_success();
+  if (asked_for != join_revision_)
     return;
   if (reply->found.records.empty()) {
     state_ = state::elected;
     is_standby_ = false;
     return;
   }
-  state_ = state::waiting;
+  state_ = state::watching_predecessors;
   const revision from{reply->store_revision.value + 1};
-  watched_.clear();
+  watched_predecessors_.clear();
   for (const auto& older : reply->found.records)
-    if (const auto value = read_member_value(older.value.view());
-        value && value->weight > 0 && watched_.size() < watched_max)
-      watched_.push_back({older.key, from, ++last_generation_});
-  is_standby_ = can_own_shards_ && watched_.size() < watched_max;
-  if (watched_.size() < watched_max)
-    watched_ = {{reply->found.records.front().key, from, ++last_generation_}};
+    if (const auto value = parse_member_value(older.value.view());
+        value && value->weight > 0 && watched_predecessors_.size() < watched_predecessors_max)
+      watched_predecessors_.push_back({older.key, from, ++last_watch_generation_});
+  is_standby_ = can_own_shards_ && watched_predecessors_.size() < watched_predecessors_max;
+  if (watched_predecessors_.size() < watched_predecessors_max)
+    watched_predecessors_ = {{reply->found.records.front().key, from, ++last_watch_generation_}};
 }
 
 std::uint64_t coordinator_election::due_ms() const {
-  return state_ == state::unknown && !in_flight_for_ ? backoff_.not_before_ms() : never;
+  return state_ == state::role_unknown && !queried_join_revision_ ? backoff_.not_before_ms()
+                                                                  : never;
 }
 
 kv::watch_begin coordinator_election::predecessor::watch_request() const {
   kv::watch_begin out;
   out.keys = kv::single_key(key);
-  out.from = from;
+  out.from = watch_from_revision;
   out.puts = false;
   return out;
 }
@@ -71,8 +72,8 @@ kv::watch_begin coordinator_election::predecessor::watch_request() const {
 void coordinator_election::on_watch_event(const client_side::watch_notification& event) {
   const auto* batch = std::get_if<kv::watch_batch>(&event);
   const bool has_left = batch != nullptr && !batch->events.empty();
-  if (state_ == state::waiting && (has_left || std::holds_alternative<error>(event)))
-    state_ = state::unknown;
+  if (state_ == state::watching_predecessors && (has_left || std::holds_alternative<error>(event)))
+    state_ = state::role_unknown;
 }
 
 } // namespace quorate::sharding

@@ -27,7 +27,7 @@ public:
   }
 
   /// Sets the revision at which this process joined, or zero if it isn't a member.
-  void on_joined(revision joined);
+  void set_join_revision(revision joined);
 
   std::optional<request> next_request(std::uint64_t now_ms);
   void on_reply(store_response response, std::uint64_t now_ms);
@@ -36,7 +36,7 @@ public:
   /// An older member whose departure may change this member's role. Watched like a `range_cache`.
   struct predecessor {
     std::string key;
-    revision from{};
+    revision watch_from_revision{};
     std::uint64_t generation = 0;
 
     std::uint64_t watch_generation() const noexcept {
@@ -44,10 +44,12 @@ public:
     }
     kv::watch_begin watch_request() const;
   };
-  static constexpr std::size_t watched_max = 2;
+  static constexpr std::size_t watched_predecessors_max = 2;
   /// Returns the watched predecessor at `index`, or null if there is none.
-  const predecessor* watched(std::size_t index) const noexcept {
-    return state_ == state::waiting && index < watched_.size() ? &watched_[index] : nullptr;
+  const predecessor* watched_predecessor(std::size_t index) const noexcept {
+    return state_ == state::watching_predecessors && index < watched_predecessors_.size()
+             ? &watched_predecessors_[index]
+             : nullptr;
   }
   void on_watch_event(const client_side::watch_notification& event);
 
@@ -59,17 +61,17 @@ public:
   }
 
 private:
-  enum class state { not_member, unknown, waiting, elected };
+  enum class state { not_member, role_unknown, watching_predecessors, elected };
 
   std::string members_prefix_;
   bool can_own_shards_;
   bool is_standby_ = false;
   retry_backoff backoff_;
   state state_ = state::not_member;
-  revision joined_{};
-  revision in_flight_for_{}; ///< The value of `joined_` for the in-flight request, or zero.
-  std::vector<predecessor> watched_;
-  std::uint64_t last_generation_ = 0;
+  revision join_revision_{};
+  revision queried_join_revision_{}; ///< The value of `joined_` for the in-flight request, or zero.
+  std::vector<predecessor> watched_predecessors_;
+  std::uint64_t last_watch_generation_ = 0;
 };
 
 } // namespace quorate::sharding

@@ -14,15 +14,15 @@ namespace quorate::sharding {
 namespace {
 
 /// Shard numbers are zero-padded, so that keys sort numerically.
-constexpr std::size_t number_digits = 4;
+constexpr std::size_t shard_number_digits = 4;
 
 std::string padded_number(std::uint32_t number) {
   auto text = std::to_string(number);
-  return std::string(number_digits - std::min(number_digits, text.size()), '0') + text;
+  return std::string(shard_number_digits - std::min(shard_number_digits, text.size()), '0') + text;
 }
 
 std::optional<std::uint32_t> read_shard_number(std::string_view text) {
-  const auto number = text.size() == number_digits ? read_number(text) : std::nullopt;
+  const auto number = text.size() == shard_number_digits ? parse_decimal(text) : std::nullopt;
   return number ? std::optional{static_cast<std::uint32_t>(*number)} : std::nullopt;
 }
 
@@ -39,7 +39,7 @@ std::optional<shard_key> parse_process_key(shard_key_kind kind, std::string_view
 }
 
 /// Parses `REPORTER/PROCESS`.
-std::optional<shard_key> read_report(std::string_view part) {
+std::optional<shard_key> parse_unreachable_report_key(std::string_view part) {
   const auto slash = part.find('/');
   if (slash == std::string_view::npos)
     return std::nullopt;
@@ -73,16 +73,16 @@ shard_keys::shard_keys(std::string_view name)
   // nop
 }
 
-std::string shard_keys::assigned(std::string_view process, std::uint32_t number) const {
-  return assigned(process) + padded_number(number);
+std::string shard_keys::assignment_key(std::string_view process, std::uint32_t number) const {
+  return assignments_prefix(process) + padded_number(number);
 }
 
-std::string shard_keys::held(std::uint32_t number) const {
-  return held() + padded_number(number);
+std::string shard_keys::ownership_key(std::uint32_t number) const {
+  return ownership_prefix() + padded_number(number);
 }
 
-kv::key_range shard_keys::held_and_members() const {
-  return {held(), kv::prefix_range(members()).to};
+kv::key_range shard_keys::ownership_and_member_range() const {
+  return {ownership_prefix(), kv::prefix_range(members_prefix()).to};
 }
 
 std::optional<shard_key> shard_keys::parse(std::string_view key) const {
@@ -90,30 +90,30 @@ std::optional<shard_key> shard_keys::parse(std::string_view key) const {
   if (!rest)
     return std::nullopt;
   if (*rest == "count")
-    return shard_key{shard_key_kind::count, {}, 0};
+    return shard_key{shard_key_kind::layout, {}, 0};
   if (*rest == "step")
-    return shard_key{shard_key_kind::step, {}, 0};
+    return shard_key{shard_key_kind::plan_version, {}, 0};
   if (const auto number = without_prefix(*rest, "held/")) {
     const auto held = read_shard_number(*number);
-    return held ? std::optional{shard_key{shard_key_kind::held, {}, *held}} : std::nullopt;
+    return held ? std::optional{shard_key{shard_key_kind::ownership, {}, *held}} : std::nullopt;
   }
   if (const auto part = without_prefix(*rest, "assigned/")) {
     const auto slash = part->find('/');
     if (slash == std::string_view::npos)
       return std::nullopt;
-    auto out = parse_process_key(shard_key_kind::assigned, part->substr(0, slash));
+    auto out = parse_process_key(shard_key_kind::assignment, part->substr(0, slash));
     const auto number = read_shard_number(part->substr(slash + 1));
     if (!out || !number)
       return std::nullopt;
-    out->number = *number;
+    out->shard_number = *number;
     return out;
   }
   if (const auto part = without_prefix(*rest, "unreachable/"))
-    return read_report(*part);
+    return parse_unreachable_report_key(*part);
   constexpr std::array kinds{
     std::pair{"quota/", shard_key_kind::quota}, std::pair{"evicted/", shard_key_kind::evicted},
     std::pair{"member/", shard_key_kind::member}, std::pair{"heir/", shard_key_kind::successor},
-    std::pair{"deaths/", shard_key_kind::deaths}};
+    std::pair{"deaths/", shard_key_kind::death_count}};
   for (const auto& [folder, kind] : kinds)
     if (const auto part = without_prefix(*rest, folder))
       return parse_process_key(kind, *part);
@@ -122,7 +122,7 @@ std::optional<shard_key> shard_keys::parse(std::string_view key) const {
 
 // -- values ---------------------------------------------------------------------------------------
 
-std::optional<std::uint64_t> read_number(std::string_view text) {
+std::optional<std::uint64_t> parse_decimal(std::string_view text) {
   std::uint64_t out = 0;
   const auto* end = text.data() + text.size();
   const auto read = std::from_chars(text.data(), end, out);
@@ -133,9 +133,9 @@ std::string to_text(const shard_layout& layout) {
   return std::to_string(layout.count) + (layout.hash == shard_hash::mixed ? " mixed" : "");
 }
 
-std::optional<shard_layout> read_layout(std::string_view text) {
+std::optional<shard_layout> parse_layout(std::string_view text) {
   const auto space = text.find(' ');
-  const auto count = read_number(text.substr(0, space));
+  const auto count = parse_decimal(text.substr(0, space));
   if (!count || *count == 0 || *count > limits::shards_max)
     return std::nullopt;
   const shard_layout out{static_cast<std::uint32_t>(*count),
@@ -144,13 +144,13 @@ std::optional<shard_layout> read_layout(std::string_view text) {
 }
 
 std::string to_text(const member_value& x) {
-  return std::to_string(x.weight) + ' ' + (x.address.empty() ? "-" : x.address) + ' ' + x.value;
+  return std::to_string(x.weight) + ' ' + (x.address.empty() ? "-" : x.address) + ' ' + x.user_data;
 }
 
-std::optional<member_value> read_member_value(std::string_view text) {
+std::optional<member_value> parse_member_value(std::string_view text) {
   const auto space = text.find(' ');
   const auto next = space != std::string_view::npos ? text.find(' ', space + 1) : space;
-  const auto weight = read_number(text.substr(0, space));
+  const auto weight = parse_decimal(text.substr(0, space));
   if (next == std::string_view::npos || next == space + 1 || !weight || *weight > UINT32_MAX)
     return std::nullopt;
   const auto address = text.substr(space + 1, next - space - 1);

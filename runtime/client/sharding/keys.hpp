@@ -23,27 +23,27 @@ std::string key_of_process(std::string_view name);
 /// Returns the key whose value is `announced_no` while the process has no `presence`. Release 0.3.0
 /// doesn't write this key.
 std::string key_of_announcement(std::string_view name);
-inline constexpr std::string_view announced_no = "no";
+inline constexpr std::string_view not_announced_value = "no";
 
 /// The kinds of keys in a shard set.
 enum class shard_key_kind : std::uint8_t {
-  count,       ///< The `shard_layout`.
-  step,        ///< A counter of the coordinator's writes.
-  member,      ///< A member of the set. Attached to its lease.
-  successor,   ///< A restarted process that waits for its name. Attached to its lease.
-  deaths,      ///< How often a process has died without releasing its shards.
-  assigned,    ///< The coordinator has assigned a shard to a process.
-  held,        ///< A process owns a shard. Attached to the owner's lease.
-  quota,       ///< The most shards that a failing process accepts. Attached to its lease.
-  unreachable, ///< A caller can't connect to a process. Attached to the caller's lease.
-  evicted,     ///< An operator has evicted a process.
+  layout,       ///< The `shard_layout`.
+  plan_version, ///< A counter of the coordinator's writes.
+  member,       ///< A member of the set. Attached to its lease.
+  successor,    ///< A restarted process that waits for its name. Attached to its lease.
+  death_count,  ///< How often a process has died without releasing its shards.
+  assignment,   ///< The coordinator has assigned a shard to a process.
+  ownership,    ///< A process owns a shard. Attached to the owner's lease.
+  quota,        ///< The most shards that a failing process accepts. Attached to its lease.
+  unreachable,  ///< A caller can't connect to a process. Attached to the caller's lease.
+  evicted,      ///< An operator has evicted a process.
 };
 
 struct shard_key {
   shard_key_kind kind{};
-  std::string process;      ///< Empty for `count`, `step` and `held`.
-  std::uint32_t number = 0; ///< The shard, for `assigned` and `held`.
-  std::string reporter{};   ///< The caller that wrote an `unreachable` key.
+  std::string process;            ///< Empty for `count`, `step` and `held`.
+  std::uint32_t shard_number = 0; ///< The shard, for `assigned` and `held`.
+  std::string reporter{};         ///< The caller that wrote an `unreachable` key.
 };
 
 /// Builds and parses the keys of one shard set.
@@ -54,44 +54,45 @@ public:
   const std::string& prefix() const noexcept {
     return prefix_;
   }
-  std::string count() const {
+  std::string layout_key() const {
     return prefix_ + "count";
   }
-  std::string step() const {
+  std::string plan_version_key() const {
     return prefix_ + "step";
   }
-  std::string members() const {
+  std::string members_prefix() const {
     return prefix_ + "member/";
   }
-  std::string member(std::string_view process) const {
-    return members() + escaped(process);
+  std::string member_key(std::string_view process) const {
+    return members_prefix() + escaped(process);
   }
-  std::string successor(std::string_view process) const {
+  std::string successor_key(std::string_view process) const {
     return prefix_ + "heir/" + escaped(process);
   }
-  std::string deaths(std::string_view process) const {
+  std::string death_count_key(std::string_view process) const {
     return prefix_ + "deaths/" + escaped(process);
   }
-  std::string assigned(std::string_view process) const {
+  std::string assignments_prefix(std::string_view process) const {
     return prefix_ + "assigned/" + escaped(process) + '/';
   }
-  std::string assigned(std::string_view process, std::uint32_t number) const;
-  std::string quota(std::string_view process) const {
+  std::string assignment_key(std::string_view process, std::uint32_t number) const;
+  std::string quota_key(std::string_view process) const {
     return prefix_ + "quota/" + escaped(process);
   }
-  std::string evicted(std::string_view process) const {
+  std::string eviction_key(std::string_view process) const {
     return prefix_ + "evicted/" + escaped(process);
   }
   /// Without `process`, the prefix of all reports of `reporter`.
-  std::string unreachable(std::string_view reporter, std::string_view process = {}) const {
+  std::string unreachable_report_key(std::string_view reporter,
+                                     std::string_view process = {}) const {
     return prefix_ + "unreachable/" + escaped(reporter) + '/' + escaped(process);
   }
-  std::string held() const {
+  std::string ownership_prefix() const {
     return prefix_ + "held/";
   }
-  std::string held(std::uint32_t number) const;
+  std::string ownership_key(std::uint32_t number) const;
   /// Returns the range of ownership and member keys, which suffices for routing calls.
-  kv::key_range held_and_members() const;
+  kv::key_range ownership_and_member_range() const;
 
   /// Returns nullopt if `key` isn't a valid key of this set.
   std::optional<shard_key> parse(std::string_view key) const;
@@ -105,18 +106,18 @@ private:
 struct member_value {
   std::uint32_t weight = 0;
   std::string address;
-  std::string value;
+  std::string user_data;
 };
 
 std::string to_text(const member_value& x);
-std::optional<member_value> read_member_value(std::string_view text);
+std::optional<member_value> parse_member_value(std::string_view text);
 
 /// Formats a layout as `64` or `64 mixed`. Release 0.3.0 compares this text, so it can't join a set
 /// with another hash.
 std::string to_text(const shard_layout& layout);
-std::optional<shard_layout> read_layout(std::string_view text);
+std::optional<shard_layout> parse_layout(std::string_view text);
 
 /// Parses a decimal number. Returns nullopt if `text` contains anything else.
-std::optional<std::uint64_t> read_number(std::string_view text);
+std::optional<std::uint64_t> parse_decimal(std::string_view text);
 
 } // namespace quorate::sharding

@@ -11,17 +11,17 @@ std::vector<std::uint32_t> known_owners::on_change(
   std::set<std::string> members;
   for (const auto& [text, current] : updates) {
     const auto key = keys_.parse(text);
-    if (!key || key->number >= count_)
+    if (!key || key->shard_number >= shard_count_)
       continue;
-    if (key->kind == shard_key_kind::held) {
-      changed.insert(key->number);
+    if (key->kind == shard_key_kind::ownership) {
+      changed.insert(key->shard_number);
       if (current)
-        owners_[key->number] = {std::string{current->value.view()}, current->created};
+        owners_[key->shard_number] = {std::string{current->value.view()}, current->created};
       else
-        owners_.erase(key->number);
+        owners_.erase(key->shard_number);
     } else if (key->kind == shard_key_kind::member) {
       members.insert(key->process);
-      auto value = current ? read_member_value(current->value.view()) : std::nullopt;
+      auto value = current ? parse_member_value(current->value.view()) : std::nullopt;
       members_.erase(key->process);
       if (value)
         members_.emplace(key->process, std::move(*value));
@@ -40,7 +40,7 @@ std::optional<known_owner> known_owners::find(std::uint32_t number) const {
     return std::nullopt;
   const auto member = members_.find(held->second.process);
   const auto said = member != members_.end() ? member->second : member_value{};
-  return known_owner{held->second.process, said.address, said.value, held->second.token};
+  return known_owner{held->second.process, said.address, said.user_data, held->second.token};
 }
 
 } // namespace quorate::sharding

@@ -20,13 +20,13 @@ namespace quorate::sharding {
 struct known_owner {
   std::string process;
   std::string address; ///< Empty if the owner accepts no calls.
-  std::string value;
+  std::string user_data;
   revision token{};
 };
 
 class known_owners {
 public:
-  known_owners(std::string_view shards, std::uint32_t count) : keys_(shards), count_(count) {
+  known_owners(std::string_view shards, std::uint32_t count) : keys_(shards), shard_count_(count) {
     // nop
   }
 
@@ -48,7 +48,7 @@ private:
   };
 
   shard_keys keys_;
-  std::uint32_t count_;
+  std::uint32_t shard_count_;
   std::map<std::uint32_t, ownership> owners_;
   std::map<std::string, member_value> members_;
 };

@@ -19,46 +19,47 @@ class member_reports {
 public:
   /// Sets a key, or deletes it.
   void set(const std::string& key, const std::optional<std::string>& value) {
-    const auto found = values_.find(key);
-    if (found != values_.end() ? value == found->second : !value)
+    const auto found = report_values_.find(key);
+    if (found != report_values_.end() ? value == found->second : !value)
       return;
-    unwritten_.insert(key);
+    dirty_keys_.insert(key);
     if (value)
-      values_[key] = *value;
+      report_values_[key] = *value;
     else
-      values_.erase(found);
+      report_values_.erase(found);
   }
 
   /// Marks all keys for writing, after the store has lost them.
-  void rewrite_all() {
-    for (const auto& [key, value] : values_)
-      unwritten_.insert(key);
+  void mark_all_dirty() {
+    for (const auto& [key, value] : report_values_)
+      dirty_keys_.insert(key);
   }
 
   bool needs_write() const noexcept {
-    return !unwritten_.empty();
+    return !dirty_keys_.empty();
   }
 
-  kv::txn next_write(lease_id lease) {
+  kv::txn make_write_txn(lease_id lease) {
     txns::txn_builder out;
     while (needs_write() && out.has_room_for(1)) {
-      const auto& key = *in_flight_.insert(unwritten_.extract(unwritten_.begin())).position;
-      const auto found = values_.find(key);
-      out.add(found != values_.end() ? txns::put(key, found->second, lease) : txns::erase(key));
+      const auto& key = *keys_in_flight_.insert(dirty_keys_.extract(dirty_keys_.begin())).position;
+      const auto found = report_values_.find(key);
+      out.add(found != report_values_.end() ? txns::put(key, found->second, lease)
+                                            : txns::erase(key));
     }
     return std::move(out).take();
   }
 
   void on_write_completed(bool succeeded) {
     if (!succeeded)
-      unwritten_.merge(in_flight_);
-    in_flight_.clear();
+      dirty_keys_.merge(keys_in_flight_);
+    keys_in_flight_.clear();
   }
 
 private:
-  std::map<std::string, std::string> values_;
-  std::set<std::string> unwritten_;
-  std::set<std::string> in_flight_;
+  std::map<std::string, std::string> report_values_;
+  std::set<std::string> dirty_keys_;
+  std::set<std::string> keys_in_flight_;
 };
 
 } // namespace quorate::sharding

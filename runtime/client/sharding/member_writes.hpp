@@ -12,9 +12,9 @@
 
 namespace quorate::sharding {
 
-class member_writes {
+class member_txn_factory {
 public:
-  member_writes(const shard_keys& keys, const std::string& process, lease_id lease) noexcept
+  member_txn_factory(const shard_keys& keys, const std::string& process, lease_id lease) noexcept
     : keys_(keys),
       process_(process),
       lease_(lease) {
@@ -23,27 +23,27 @@ public:
 
   /// Joins if the layout matches the stored one, or replaces the layout if the set has no members.
   /// The last executed step reads this member's key on success, and the stored layout otherwise.
-  kv::txn join(const shard_layout& layout, const member_value& member) const;
+  kv::txn make_join_txn(const shard_layout& layout, const member_value& member) const;
   /// Publishes that this process waits for its name. The first steps read the layout and up to two
   /// members.
-  kv::txn wait_for_name() const;
+  kv::txn make_register_successor_txn() const;
   /// Publishes that the member accepts no more shards. `member` must have weight 0.
-  kv::txn_block drain(revision joined, const member_value& member) const;
-  kv::txn leave() const;
+  kv::txn_block make_drain_block(revision joined, const member_value& member) const;
+  kv::txn make_leave_txn() const;
   /// Reads the member's key and all ownership keys. Deletes the member's `member_reports`, which
   /// may be outdated.
-  kv::txn verify() const;
+  kv::txn make_verify_ownership_txn() const;
 
   /// Claims a shard if it is free and assigned to this member. Otherwise reads its owner and its
   /// assignment.
-  kv::txn_block claim(std::uint32_t number) const;
+  kv::txn_block make_claim_block(std::uint32_t number) const;
   /// Releases a shard. With a zero `token`, deletes the key if it is attached to this lease, which
   /// covers a claim whose reply was lost.
-  kv::txn_block release(std::uint32_t number, revision token) const;
+  kv::txn_block make_release_block(std::uint32_t number, revision token) const;
 
 private:
-  kv::txn_step put_member(const member_value& member) const;
-  void erase_reports(kv::txn_block& block) const;
+  kv::txn_step make_member_put_step(const member_value& member) const;
+  void append_report_deletions(kv::txn_block& block) const;
 
   const shard_keys& keys_;
   const std::string& process_;

@@ -32,10 +32,10 @@ namespace quorate::sharding {
 /// Matches a reply to its request.
 using request_id = strong<struct work_request_tag, std::uint64_t>;
 /// Names a set of shards that this process has joined.
-using set_id = strong<struct shard_set_tag, std::uint64_t>;
+using shard_set_id = strong<struct shard_set_tag, std::uint64_t>;
 
 /// The state of a set, as its user sees it.
-struct set_status {
+struct shard_set_status {
   /// The process has accepted the join: calls for the set's name belong to this set.
   bool is_registered = false;
   /// Why the process isn't a member, or `none` if it is. `unreachable` until the cluster responds.
@@ -46,22 +46,22 @@ struct set_status {
 
 class participant {
 public:
-  participant(entry_options options, base::random rng);
+  participant(process_entry_options options, base::random rng);
 
   // -- user requests ------------------------------------------------------------------------------
 
   /// Lists the process until `withdraw`. The announcement with the highest id provides the value.
   void announce(std::uint64_t id, std::string value);
-  void withdraw(std::uint64_t id);
+  void withdraw_announcement(std::uint64_t id);
   /// Returns the outcome of `announce`, or nullopt while it is pending.
   std::optional<result<void>> announce_result(std::uint64_t now_ms) const;
 
   /// A second join of one name waits while the first set drains, and is refused otherwise.
-  set_id join(const shard_options& options);
+  shard_set_id join(const shard_options& options);
   /// Hands off the set's shards. The set keeps tracking the owners, so that calls still work.
-  void drain(set_id id, std::uint64_t now_ms);
+  void drain(shard_set_id id, std::uint64_t now_ms);
   /// Drains the set, and then removes it.
-  void close(set_id id, std::uint64_t now_ms);
+  void close(shard_set_id id, std::uint64_t now_ms);
   /// Starts a graceful shutdown: drains all sets, and withdraws all announcements.
   void shut_down(std::uint64_t now_ms);
   /// Whether the shard callbacks since `shut_down` have succeeded; none: some are still running.
@@ -71,21 +71,22 @@ public:
     has_queue_workers_ = has;
   }
   /// Records whether shard calls can reach the process at `address`.
-  void set_reachable(set_id id, const std::string& process, const std::string& address,
+  void set_reachable(shard_set_id id, const std::string& process, const std::string& address,
                      bool is_reachable);
   /// Starts tracking the owners of the set's shards.
-  void subscribe_to_owners(set_id id);
+  void subscribe_to_owners(shard_set_id id);
   /// Returns the set's owners, or null until `subscribe_to_owners` was called and they have been
   /// read.
-  const known_owners* owners(set_id id) const;
+  const known_owners* owners(shard_set_id id) const;
   /// Reports that a callback from `effects::callbacks` has returned.
-  void on_callback_returned(set_id id, std::uint32_t number, bool failed, std::uint64_t now_ms);
+  void on_callback_returned(shard_set_id id, std::uint32_t number, bool failed,
+                            std::uint64_t now_ms);
 
-  const process_entry& entry() const noexcept {
-    return entry_;
+  const process_entry& own_process_entry() const noexcept {
+    return process_entry_;
   }
   /// Returns null if there is no such set.
-  const shard_owner* find(set_id id) const;
+  const shard_owner* find_shard_owner(shard_set_id id) const;
 
   // -- events from the cluster --------------------------------------------------------------------
 
@@ -95,7 +96,7 @@ public:
   // -- effects ------------------------------------------------------------------------------------
 
   struct user_callback {
-    set_id set{};
+    shard_set_id set{};
     shard_event event;
   };
   struct effects {
@@ -105,10 +106,11 @@ public:
     std::vector<kv::watch_id> watches_to_cancel;
     std::vector<user_callback> callbacks;
     /// Shards whose owner changed. Even an empty list signals that the set's owners are known.
-    std::vector<std::pair<set_id, std::vector<std::uint32_t>>> owner_changes;
-    std::vector<std::pair<set_id, set_status>> statuses; ///< Only those that have changed.
+    std::vector<std::pair<shard_set_id, std::vector<std::uint32_t>>> owner_changes;
+    std::vector<std::pair<shard_set_id, shard_set_status>> changed_statuses; ///< Only those that
+                                                                             ///< have changed.
     /// Unreachable addresses whose process has left the set, and which need no more probes.
-    std::vector<std::pair<set_id, std::string>> departed;
+    std::vector<std::pair<shard_set_id, std::string>> departed_addresses;
   };
   /// Processes expired timers, and returns the pending effects.
   effects take_effects(std::uint64_t now_ms);
@@ -116,12 +118,20 @@ public:
   std::uint64_t due_ms() const;
 
 private:
-  enum class component { entry, owner, election, coordinator, assigned, plan, owners };
-  struct component_id {
-    set_id set{};
-    component kind = component::entry;
+  enum class component {
+    process_registration,
+    owner,
+    election,
+    coordinator,
+    assignment_cache,
+    coordinator_cache,
+    owner_cache
   };
-  struct watch {
+  struct component_id {
+    shard_set_id set{};
+    component kind = component::process_registration;
+  };
+  struct component_watch {
     std::uint64_t generation = 0; ///< The component's watch generation; 0 if no watch is open.
     kv::watch_id id{};
   };
@@ -138,45 +148,47 @@ private:
     coordinator_election election;
     std::optional<shard_coordinator> coordinator;
     std::optional<client_side::range_cache> coordinator_cache;
-    watch assignment_watch;
-    std::array<watch, coordinator_election::watched_max> election_watches;
-    watch coordinator_watch;
+    component_watch assignment_watch;
+    std::array<component_watch, coordinator_election::watched_predecessors_max> election_watches;
+    component_watch coordinator_watch;
     std::optional<known_owners> owners;
     std::optional<client_side::range_cache> owner_cache;
-    watch owner_watch;
+    component_watch owner_watch;
     retry_backoff read_backoff;
-    registration registered = registration::pending;
+    registration registration_state = registration::pending;
     bool is_closed = false;
     bool is_in_shutdown = false; ///< The set's callbacks count for `hand_off_result`.
-    std::optional<set_status> reported;
-    std::map<std::string, std::string> unreachable; ///< The names of processes, by address.
+    std::optional<shard_set_status> last_reported_status;
+    std::map<std::string, std::string> unreachable_processes; ///< The names of processes, by
+                                                              ///< address.
   };
 
   // -- participant_sets.cpp
-  void register_set(shard_set& joining, std::uint64_t now_ms);
-  void report_status(set_id id, shard_set& set, effects& out) const;
-  static void report_departures(set_id id, shard_set& set, effects& out);
-  error membership_error_for(const error& failure) const;
+  void accept_or_refuse_join(shard_set& joining, std::uint64_t now_ms);
+  void report_status(shard_set_id id, shard_set& set, effects& out) const;
+  static void report_departed_processes(shard_set_id id, shard_set& set, effects& out);
+  error make_membership_error(const error& failure) const;
   void publish_announcement();
   bool needs_lease() const;
 
-  shard_owner& refreshed_owner(shard_set& set, std::uint64_t now_ms);
-  void step_set(set_id id, shard_set& set, effects& out, std::uint64_t now_ms);
-  void update_role(set_id id, shard_set& set);
-  void request_cache_reads(set_id id, shard_set& set, effects& out, std::uint64_t now_ms);
+  shard_owner& owner_with_current_lease(shard_set& set, std::uint64_t now_ms);
+  void collect_set_effects(shard_set_id id, shard_set& set, effects& out, std::uint64_t now_ms);
+  void update_coordinator_role(shard_set_id id, shard_set& set);
+  void request_cache_reads(shard_set_id id, shard_set& set, effects& out, std::uint64_t now_ms);
   template <class Part>
-  void reconcile_watch(component_id source, watch& present, const Part* wanted, effects& out);
+  void reconcile_watch(component_id source, component_watch& present, const Part* wanted,
+                       effects& out);
   void send_request(component_id source, std::optional<request> next, effects& out);
-  void on_read(set_id id, shard_set& set, component kind, store_response reply,
-               std::uint64_t now_ms);
-  void update_owners(set_id id, shard_set& x,
+  void on_cache_read_reply(shard_set_id id, shard_set& set, component kind, store_response reply,
+                           std::uint64_t now_ms);
+  void update_owners(shard_set_id id, shard_set& x,
                      const std::vector<client_side::range_cache::change>& updates);
 
-  process_entry entry_;
-  std::map<set_id, shard_set> sets_;
-  std::map<request_id, component_id> requests_;
-  std::map<kv::watch_id, component_id> watches_;
-  std::vector<std::pair<set_id, std::vector<std::uint32_t>>> owner_changes_;
+  process_entry process_entry_;
+  std::map<shard_set_id, shard_set> shard_sets_;
+  std::map<request_id, component_id> request_senders_;
+  std::map<kv::watch_id, component_id> watch_subscribers_;
+  std::vector<std::pair<shard_set_id, std::vector<std::uint32_t>>> owner_changes_;
   std::map<std::uint64_t, std::string> announcements_;
   bool has_queue_workers_ = false;
   std::uint64_t last_id_ = 0;

@@ -19,96 +19,99 @@ bool has_stable_assignment(const plan_input& in, const shard_in_plan& x) {
 }
 
 /// Processes whose quota is below their share get their quota. The others share the rest by weight.
-struct share_split {
+struct shard_distribution {
   std::vector<bool> is_capped;
-  std::uint64_t shards = 0;  ///< The shards left for uncapped processes.
-  std::uint64_t weights = 0; ///< The total weight of uncapped processes.
+  std::uint64_t uncapped_shard_count = 0;  ///< The shards left for uncapped processes.
+  std::uint64_t uncapped_total_weight = 0; ///< The total weight of uncapped processes.
   bool ignores_quotas = false;
 };
 
-share_split split_shares(const plan_input& input) {
+shard_distribution compute_shard_distribution(const plan_input& input) {
   const auto& members = input.members;
-  share_split by_weight{std::vector<bool>(members.size()), input.shards.size(), 0, false};
+  shard_distribution by_weight{std::vector<bool>(members.size()), input.shards.size(), 0, false};
   for (const auto& each : members)
-    by_weight.weights += each.weight;
+    by_weight.uncapped_total_weight += each.weight;
   auto out = by_weight;
   for (bool changed = true; std::exchange(changed, false);)
     for (member_index i = 0; i < members.size(); ++i) {
       const auto& member = members[i];
-      if (out.is_capped[i] || member.quota >= out.shards
-          || member.quota * out.weights >= out.shards * member.weight)
+      if (out.is_capped[i] || member.shard_quota >= out.uncapped_shard_count
+          || member.shard_quota * out.uncapped_total_weight
+               >= out.uncapped_shard_count * member.weight)
         continue;
       out.is_capped[i] = changed = true;
-      out.shards -= member.quota;
-      out.weights -= member.weight;
+      out.uncapped_shard_count -= member.shard_quota;
+      out.uncapped_total_weight -= member.weight;
     }
   by_weight.ignores_quotas = true;
-  return out.weights > 0 ? out : by_weight;
+  return out.uncapped_total_weight > 0 ? out : by_weight;
 }
 
 /// Tracks how far each process is below its share. Deficits are scaled by the total weight to avoid
 /// rounding.
-class balance {
+class shard_balance {
 public:
-  explicit balance(const plan_input& input)
+  explicit shard_balance(const plan_input& input)
     : members_(input.members),
-      shares_(split_shares(input)),
-      weights_(static_cast<std::int64_t>(shares_.weights)),
-      deficits_(input.members.size(), 0) {
+      distribution_(compute_shard_distribution(input)),
+      total_weight_(static_cast<std::int64_t>(distribution_.uncapped_total_weight)),
+      shard_deficits_(input.members.size(), 0) {
     for (member_index i = 0; i < members_.size(); ++i)
-      deficits_[i] = static_cast<std::int64_t>(shares_.is_capped[i]
-                                                 ? members_[i].quota * shares_.weights
-                                                 : shares_.shards * members_[i].weight);
+      shard_deficits_[i] = static_cast<std::int64_t>(
+        distribution_.is_capped[i] ? members_[i].shard_quota * distribution_.uncapped_total_weight
+                                   : distribution_.uncapped_shard_count * members_[i].weight);
     for (const auto& each : input.shards)
       if (has_stable_assignment(input, each))
-        deficits_[each.assigned_to] -= weights_;
+        shard_deficits_[each.assigned_to] -= total_weight_;
     for (member_index i = 0; i < members_.size(); ++i)
       if (members_[i].weight > 0)
-        order_.insert(sort_key_of(i));
+        members_by_deficit_.insert(sort_key_of(i));
   }
 
-  bool is_empty() const noexcept {
-    return order_.empty();
+  bool has_no_eligible_members() const noexcept {
+    return members_by_deficit_.empty();
   }
 
   bool ignores_quotas() const noexcept {
-    return shares_.ignores_quotas;
+    return distribution_.ignores_quotas;
   }
 
   /// Gives a shard to the process with the largest deficit, skipping `avoids` if possible. Returns
   /// that process.
-  member_index add(member_index avoids) {
-    auto first = order_.begin();
-    if (std::get<2>(*first) == avoids) {
-      const auto other = std::find_if(std::next(first), order_.end(), [this](const sort_key& x) {
-        return !shares_.is_capped[std::get<2>(x)] || deficits_[std::get<2>(x)] > 0;
-      });
-      first = other != order_.end() ? other : first;
+  member_index add_shard_to_least_loaded(member_index avoided) {
+    auto first = members_by_deficit_.begin();
+    if (std::get<2>(*first) == avoided) {
+      const auto other = std::find_if(
+        std::next(first), members_by_deficit_.end(), [this](const sort_key& x) {
+          return !distribution_.is_capped[std::get<2>(x)] || shard_deficits_[std::get<2>(x)] > 0;
+        });
+      first = other != members_by_deficit_.end() ? other : first;
     }
     const auto to = std::get<2>(*first);
-    adjust_deficit(to, -weights_);
+    adjust_deficit(to, -total_weight_);
     return to;
   }
-  void remove(member_index from) {
-    adjust_deficit(from, weights_);
+  void remove_shard_from_member(member_index from) {
+    adjust_deficit(from, total_weight_);
   }
 
   /// Returns whether every process is within one shard of its share.
   bool is_balanced() const {
-    return deficits_[least_loaded()] < weights_ && !has_one_too_many(most_loaded());
+    return shard_deficits_[least_loaded()] < total_weight_
+           && !exceeds_share_by_full_shard(most_loaded());
   }
   /// Returns the process with the largest deficit.
   member_index least_loaded() const {
-    return std::get<2>(*order_.begin());
+    return std::get<2>(*members_by_deficit_.begin());
   }
   member_index most_loaded() const {
-    return std::get<2>(*order_.rbegin());
+    return std::get<2>(*members_by_deficit_.rbegin());
   }
-  bool has_one_too_many(member_index which) const {
-    return deficits_[which] <= -weights_;
+  bool exceeds_share_by_full_shard(member_index member) const {
+    return shard_deficits_[member] <= -total_weight_;
   }
-  bool exceeds_share(member_index which) const {
-    return deficits_[which] < 0;
+  bool exceeds_share(member_index member) const {
+    return shard_deficits_[member] < 0;
   }
 
 private:
@@ -116,27 +119,27 @@ private:
   using sort_key = std::tuple<std::int64_t, std::uint64_t, member_index>;
 
   sort_key sort_key_of(member_index i) const {
-    return {-deficits_[i], UINT64_MAX - members_[i].joined_at, i};
+    return {-shard_deficits_[i], UINT64_MAX - members_[i].join_revision, i};
   }
   void adjust_deficit(member_index member, std::int64_t amount) {
-    order_.erase(sort_key_of(member));
-    deficits_[member] += amount;
-    order_.insert(sort_key_of(member));
+    members_by_deficit_.erase(sort_key_of(member));
+    shard_deficits_[member] += amount;
+    members_by_deficit_.insert(sort_key_of(member));
   }
 
   const std::vector<member_in_plan>& members_;
-  const share_split shares_;
-  const std::int64_t weights_;
-  std::vector<std::int64_t> deficits_; ///< Scaled by `weights_`.
-  std::set<sort_key> order_;           ///< The members with a positive weight.
+  const shard_distribution distribution_;
+  const std::int64_t total_weight_;
+  std::vector<std::int64_t> shard_deficits_; ///< Scaled by `weights_`.
+  std::set<sort_key> members_by_deficit_;    ///< The members with a positive weight.
 };
 
 /// Returns all shard numbers, most recently moved first.
-std::vector<std::uint32_t> latest_first(const std::vector<shard_in_plan>& shards) {
+std::vector<std::uint32_t> shards_by_latest_move(const std::vector<shard_in_plan>& shards) {
   std::vector<std::uint32_t> out(shards.size());
   std::iota(out.begin(), out.end(), 0U);
   std::sort(out.begin(), out.end(), [&shards](std::uint32_t a, std::uint32_t b) {
-    return std::pair{shards[a].moved_at, a} > std::pair{shards[b].moved_at, b};
+    return std::pair{shards[a].last_move_revision, a} > std::pair{shards[b].last_move_revision, b};
   });
   return out;
 }
@@ -144,7 +147,8 @@ std::vector<std::uint32_t> latest_first(const std::vector<shard_in_plan>& shards
 /// Each member's shards, as indexes into the result of `latest_first`.
 using shards_of_members = std::vector<std::set<std::size_t>>;
 
-shards_of_members settled_shards(const plan_input& input, const std::vector<std::uint32_t>& order) {
+shards_of_members stable_shards_by_member(const plan_input& input,
+                                          const std::vector<std::uint32_t>& order) {
   shards_of_members out(input.members.size());
   for (std::size_t index = 0; index < order.size(); ++index)
     if (const auto& shard = input.shards[order[index]]; has_stable_assignment(input, shard))
@@ -155,9 +159,9 @@ shards_of_members settled_shards(const plan_input& input, const std::vector<std:
 /// Unassigns the most recently moved shards from members above their share, until the plan is
 /// balanced. In a rolling restart, these are the shards that the restarted process owned before.
 /// Skips a shard that avoids the least loaded member, because it would only return.
-void unassign_excess(const plan_input& input, const std::vector<std::uint32_t>& order,
-                     balance& shares, std::vector<shard_change>& out) {
-  auto settled = settled_shards(input, order);
+void unassign_excess_shards(const plan_input& input, const std::vector<std::uint32_t>& order,
+                            shard_balance& shares, std::vector<shard_change>& out) {
+  auto settled = stable_shards_by_member(input, order);
   const auto latest_of = [&](member_index owner) {
     const auto& all = settled[owner];
     const auto found = std::find_if(all.begin(), all.end(), [&](std::size_t place) {
@@ -169,7 +173,7 @@ void unassign_excess(const plan_input& input, const std::vector<std::uint32_t>& 
   while (!shares.is_balanced()) {
     const auto richest = shares.most_loaded();
     auto latest = order.size();
-    if (shares.has_one_too_many(richest))
+    if (shares.exceeds_share_by_full_shard(richest))
       latest = latest_of(richest);
     else
       for (member_index i = 0; i < settled.size(); ++i)
@@ -181,8 +185,8 @@ void unassign_excess(const plan_input& input, const std::vector<std::uint32_t>& 
     const auto owner = input.shards[number].assigned_to;
     settled[owner].erase(latest);
     out.push_back({number, no_member});
-    shares.remove(owner);
-    shares.add(no_member);
+    shares.remove_shard_from_member(owner);
+    shares.add_shard_to_least_loaded(no_member);
   }
   for (member_index i = 0; takes_more && i < settled.size(); ++i)
     if (!settled[i].empty())
@@ -193,21 +197,21 @@ void unassign_excess(const plan_input& input, const std::vector<std::uint32_t>& 
 
 std::vector<shard_change> plan_shards(const plan_input& input, bool rebalances) {
   std::vector<shard_change> out;
-  balance shares{input};
-  if (shares.is_empty())
+  shard_balance shares{input};
+  if (shares.has_no_eligible_members())
     return out;
-  const auto order = latest_first(input.shards);
+  const auto order = shards_by_latest_move(input.shards);
   for (const auto number : order) {
     const auto& shard = input.shards[number];
     if (has_stable_assignment(input, shard))
       continue;
     // A shard being released counts for its future owner.
-    const auto to = shares.add(shard.avoided_member);
-    if (!shard.held)
+    const auto to = shares.add_shard_to_least_loaded(shard.avoided_member);
+    if (!shard.is_owned)
       out.push_back({number, to});
   }
   if (rebalances && !shares.ignores_quotas())
-    unassign_excess(input, order, shares, out);
+    unassign_excess_shards(input, order, shares, out);
   return out;
 }
 

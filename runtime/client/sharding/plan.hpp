@@ -18,16 +18,16 @@ inline constexpr member_index no_member = SIZE_MAX;
 inline constexpr std::uint64_t no_quota = UINT64_MAX;
 
 struct member_in_plan {
-  std::uint64_t weight = 1;    ///< With weight 0, a member gets no shards and releases its own.
-  std::uint64_t joined_at = 0; ///< Larger for members that joined later.
+  std::uint64_t weight = 1;        ///< With weight 0, a member gets no shards and releases its own.
+  std::uint64_t join_revision = 0; ///< Larger for members that joined later.
   /// The most shards that the process accepts. Ignored if the quotas leave shards without an owner.
-  std::uint64_t quota = no_quota;
+  std::uint64_t shard_quota = no_quota;
 };
 
 struct shard_in_plan {
   member_index assigned_to = no_member;
-  bool held = false;          ///< A process owns the shard, or is still releasing it.
-  std::uint64_t moved_at = 0; ///< Larger for a shard that moved later.
+  bool is_owned = false;                ///< A process owns the shard, or is still releasing it.
+  std::uint64_t last_move_revision = 0; ///< Larger for a shard that moved later.
   /// A member that recently failed this shard; others are preferred.
   member_index avoided_member = no_member;
 };
@@ -38,7 +38,7 @@ struct plan_input {
 };
 
 struct shard_change {
-  std::uint32_t number = 0;
+  std::uint32_t shard_number = 0;
   member_index new_owner = no_member; ///< `no_member` tells the current owner to release the shard.
 };
 

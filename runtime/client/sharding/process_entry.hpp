@@ -21,13 +21,13 @@
 namespace quorate::sharding {
 
 /// Whether this process has registered its name.
-enum class name_state : std::uint8_t {
+enum class name_registration_state : std::uint8_t {
   unknown,
   registered,
   taken, ///< Registered under another lease, which hasn't expired yet.
 };
 
-struct entry_options {
+struct process_entry_options {
   std::string name;
   /// The lease's TTL: how long a dead process keeps its name and shards.
   std::uint64_t ttl_ms = 10'000;
@@ -35,13 +35,14 @@ struct entry_options {
 
 class process_entry {
 public:
-  process_entry(entry_options options, base::random rng);
+  process_entry(process_entry_options options, base::random rng);
 
   /// Sets the value that `presence` shows to other processes. None: the process isn't listed.
   void announce(std::optional<std::string> value);
   /// Whether the store has the last announcement.
-  bool is_published(std::uint64_t now_ms) const noexcept {
-    return is_registered(now_ms) && !has_new_value_ && in_flight_ != step::register_name;
+  bool is_announcement_published(std::uint64_t now_ms) const noexcept {
+    return is_registered(now_ms) && !needs_entry_write_
+           && request_in_flight_ != request_kind::register_name;
   }
   /// Revokes the lease. Unless the process leaves, it then requests a new lease.
   void abandon_lease();
@@ -57,71 +58,72 @@ public:
   }
   /// Returns the lease, or zero if there is none or it has expired by the local clock.
   lease_id lease(std::uint64_t now_ms) const noexcept {
-    return now_ms < expires_ms_ ? lease_ : lease_id{};
+    return now_ms < lease_expiry_ms_ ? lease_ : lease_id{};
   }
   /// Returns the earliest time at which the lease can expire, or 0 without a lease.
-  std::uint64_t valid_until_ms() const noexcept {
-    return expires_ms_;
+  std::uint64_t lease_valid_until_ms() const noexcept {
+    return lease_expiry_ms_;
   }
   /// Returns whether this process holds its name under a valid lease.
   bool is_registered(std::uint64_t now_ms) const noexcept {
     return is_registered_ && lease(now_ms);
   }
-  bool waits_for_name() const noexcept {
-    return waits_for_name_;
+  bool is_name_taken() const noexcept {
+    return is_name_taken_;
   }
-  name_state current_name_state(std::uint64_t now_ms) const noexcept {
-    return is_registered(now_ms) ? name_state::registered
-           : waits_for_name_     ? name_state::taken
-                                 : name_state::unknown;
+  name_registration_state current_name_state(std::uint64_t now_ms) const noexcept {
+    return is_registered(now_ms) ? name_registration_state::registered
+           : is_name_taken_      ? name_registration_state::taken
+                                 : name_registration_state::unknown;
   }
 
   /// Returns the error of the last request, or `errc::none` after a success.
-  const error& failure() const noexcept {
-    return backoff_.failure();
+  const error& last_error() const noexcept {
+    return backoff_.last_error();
   }
 
   /// Revokes the lease, which deletes all attached keys.
   void leave();
   /// Undoes `leave`, so that the process requests a lease again.
-  void rejoin() noexcept {
+  void cancel_leave() noexcept {
     is_leaving_ = false;
   }
   bool has_left() const noexcept {
-    return is_leaving_ && old_leases_.empty() && in_flight_ == step::none;
+    return is_leaving_ && leases_to_revoke_.empty() && request_in_flight_ == request_kind::none;
   }
 
 private:
-  enum class step { none, grant, keep_alive, register_name, check_entry, revoke };
+  enum class request_kind { none, grant, keep_alive, register_name, check_entry, revoke };
 
-  request start_request(step kind, std::variant<kv::change, kv::store_request> content,
+  request start_request(request_kind kind, std::variant<kv::change, kv::store_request> content,
                         std::uint64_t now_ms, std::uint64_t until_ms);
   std::uint64_t request_timeout_ms() const;
   kv::txn registration_txn() const;
-  std::uint64_t expiry_for(std::uint64_t ttl_ms) const;
+  std::uint64_t lease_expiry_for_ttl(std::uint64_t ttl_ms) const;
   void on_grant(store_response reply, std::uint64_t now_ms);
   void on_keep_alive(const store_response& response, std::uint64_t now_ms);
   void on_registration(store_response reply, std::uint64_t now_ms);
   void on_entry_checked(const store_response& reply, std::uint64_t now_ms);
   void on_revocation(store_response reply, std::uint64_t now_ms);
 
-  entry_options options_;
+  process_entry_options options_;
   base::random rng_;
   retry_backoff backoff_;
-  step in_flight_ = step::none;
-  std::uint64_t sent_ms_ = 0; ///< When the in-flight request was sent.
-  lease_id request_lease_{};  ///< The lease of the in-flight request.
+  request_kind request_in_flight_ = request_kind::none;
+  std::uint64_t request_sent_ms_ = 0; ///< When the in-flight request was sent.
+  lease_id request_lease_{};          ///< The lease of the in-flight request.
   lease_id lease_{};
-  std::uint64_t expires_ms_ = 0;
-  std::uint64_t renew_ms_ = 0;
-  std::vector<lease_id> old_leases_; ///< Leases to revoke, because they may still hold the name.
-  std::optional<std::string> value_;
+  std::uint64_t lease_expiry_ms_ = 0;
+  std::uint64_t next_renewal_ms_ = 0;
+  std::vector<lease_id> leases_to_revoke_; ///< Leases to revoke, because they may still hold the
+                                           ///< name.
+  std::optional<std::string> announced_value_;
   bool is_registered_ = false;
-  revision created_{}; ///< The entry's create revision, while registered.
-  bool has_new_value_ = false;
-  std::uint64_t renewals_ = 0;
-  bool is_check_due_ = false; ///< The entry is read once per TTL, after a renewal.
-  bool waits_for_name_ = false;
+  revision entry_create_revision_{}; ///< The entry's create revision, while registered.
+  bool needs_entry_write_ = false;
+  std::uint64_t renewal_count_ = 0;
+  bool is_entry_check_due_ = false; ///< The entry is read once per TTL, after a renewal.
+  bool is_name_taken_ = false;
   bool is_leaving_ = false;
 };
 

@@ -59,16 +59,16 @@ public:
     not_before_ms_ = 0;
     return true;
   }
-  void succeeded() noexcept {
+  void record_success() noexcept {
     backoff_ms_ = not_before_ms_ = 0;
-    failure_ = {};
+    last_error_ = {};
   }
-  void failed(std::uint64_t now_ms, error reason = {}) {
-    failure_ = std::move(reason);
+  void record_failure(std::uint64_t now_ms, error reason = {}) {
+    last_error_ = std::move(reason);
     backoff_ms_ = request_backoff.next_delay_ms(backoff_ms_);
-    delay(now_ms, backoff_ms_);
+    delay_next_request(now_ms, backoff_ms_);
   }
-  void delay(std::uint64_t now_ms, std::uint64_t for_ms) noexcept {
+  void delay_next_request(std::uint64_t now_ms, std::uint64_t for_ms) noexcept {
     not_before_ms_ = now_ms + for_ms;
   }
   /// Returns the end of the current delay, or 0 if there is none.
@@ -79,12 +79,12 @@ public:
     return backoff_ms_ != 0;
   }
   /// Returns the error of the last request, or `errc::none` after a success.
-  const error& failure() const noexcept {
-    return failure_;
+  const error& last_error() const noexcept {
+    return last_error_;
   }
 
 private:
-  error failure_;
+  error last_error_;
   std::uint64_t backoff_ms_ = 0;
   std::uint64_t not_before_ms_ = 0;
 };

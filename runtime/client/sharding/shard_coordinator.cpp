@@ -23,29 +23,29 @@ constexpr std::uint64_t successor_grace_ms = 1'000;
 /// A process that has died gets no shards during this backoff, which doubles with each death.
 constexpr base::backoff crash_backoff{2'000, 300'000};
 /// A process's death count is reset after this long without a join or departure.
-constexpr std::uint64_t death_retention_ms = 600'000;
+constexpr std::uint64_t death_count_retention_ms = 600'000;
 
 /// A shard that isn't claimed within this timeout is reassigned, and avoids that process for a
 /// while.
 constexpr std::uint64_t claim_timeout_ms = 3'000;
-constexpr std::uint64_t avoid_duration_ms = 60'000;
+constexpr std::uint64_t failed_owner_avoidance_ms = 60'000;
 
 /// How long a standby waits for the coordinator to assign a shard that has no owner.
-constexpr std::uint64_t takeover_delay_ms = 2'000;
+constexpr std::uint64_t standby_takeover_delay_ms = 2'000;
 
 } // namespace
 
 shard_coordinator::shard_coordinator(const std::string& name, std::uint32_t count, std::string self,
                                      revision joined, bool is_standby)
   : keys_(name),
-    self_(std::move(self)),
-    joined_(joined),
+    own_process_name_(std::move(self)),
+    join_revision_(joined),
     is_standby_(is_standby),
     shards_(count) {
   // nop
 }
 
-kv::key_range shard_coordinator::keys() const {
+kv::key_range shard_coordinator::watched_key_range() const {
   return kv::prefix_range(keys_.prefix());
 }
 
@@ -53,7 +53,7 @@ kv::key_range shard_coordinator::keys() const {
 
 void shard_coordinator::on_change(const std::vector<client_side::range_cache::change>& updates,
                                   revision as_of, std::uint64_t now_ms) {
-  const bool is_first = !revision_;
+  const bool is_first = !observed_revision_;
   bool may_change_plan = is_first;
   std::vector<std::pair<shard_key, const std::optional<kv::record>*>> known_keys;
   for (const auto& each : updates)
@@ -63,250 +63,262 @@ void shard_coordinator::on_change(const std::vector<client_side::range_cache::ch
   // shards.
   for (const auto& [key, current] : known_keys)
     if (key.kind == shard_key_kind::member)
-      if (const auto value = *current ? read_member_value((*current)->value.view()) : std::nullopt)
+      if (const auto value = *current ? parse_member_value((*current)->value.view()) : std::nullopt)
         find_or_add_process(key.process, now_ms).weight = value->weight;
   for (const auto& [key, current] : known_keys) {
-    apply(key, *current, now_ms);
-    may_change_plan = may_change_plan || !is_expected_change(key, *current);
+    apply_key_change(key, *current, now_ms);
+    may_change_plan = may_change_plan || !needs_no_replanning(key, *current);
   }
   if (is_first)
-    first_join_ms_ = 0; // Members found by the initial read aren't new joins.
-  revision_ = as_of;
+    first_pending_join_ms_ = 0; // Members found by the initial read aren't new joins.
+  observed_revision_ = as_of;
   if (may_change_plan)
-    due_ms_ = std::min(due_ms_, now_ms);
+    next_plan_ms_ = std::min(next_plan_ms_, now_ms);
 }
 
 /// Returns whether a change needs no new plan. Most changes are claims of assigned shards.
-bool shard_coordinator::is_expected_change(const shard_key& key,
-                                           const std::optional<kv::record>& current) {
-  return key.kind == shard_key_kind::step || (key.kind == shard_key_kind::held && current);
+bool shard_coordinator::needs_no_replanning(const shard_key& key,
+                                            const std::optional<kv::record>& current) {
+  return key.kind == shard_key_kind::plan_version
+         || (key.kind == shard_key_kind::ownership && current);
 }
 
 shard_coordinator::process& shard_coordinator::find_or_add_process(const std::string& name,
                                                                    std::uint64_t now_ms) {
   const auto [entry, is_new] = processes_.try_emplace(name);
   if (is_new)
-    entry->second.changed_ms = now_ms;
+    entry->second.membership_changed_ms = now_ms;
   return entry->second;
 }
 
-void shard_coordinator::apply(const shard_key& key, const std::optional<kv::record>& current,
-                              std::uint64_t now_ms) {
+void shard_coordinator::apply_key_change(const shard_key& key,
+                                         const std::optional<kv::record>& current,
+                                         std::uint64_t now_ms) {
   const auto number = [&current] {
-    return current ? read_number(current->value.view()).value_or(0) : 0;
+    return current ? parse_decimal(current->value.view()).value_or(0) : 0;
   };
   switch (key.kind) {
-  case shard_key_kind::count:
+  case shard_key_kind::layout:
     return;
-  case shard_key_kind::step:
-    step_ = number();
-    if (step_ != own_step_)
-      takeover_ms_ = never;
+  case shard_key_kind::plan_version:
+    plan_version_ = number();
+    if (plan_version_ != written_plan_version_)
+      standby_takeover_ms_ = never;
     return;
   case shard_key_kind::quota:
-    find_or_add_process(key.process, now_ms).quota = current ? number() : no_quota;
+    find_or_add_process(key.process, now_ms).shard_quota = current ? number() : no_quota;
     return;
   case shard_key_kind::evicted:
     find_or_add_process(key.process, now_ms).is_evicted = current.has_value();
     return;
   case shard_key_kind::unreachable:
     if (current)
-      unreachable_[key.reporter].insert(key.process);
-    else if (unreachable_[key.reporter].erase(key.process); unreachable_[key.reporter].empty())
-      unreachable_.erase(key.reporter);
+      unreachable_reports_[key.reporter].insert(key.process);
+    else if (unreachable_reports_[key.reporter].erase(key.process);
+             unreachable_reports_[key.reporter].empty())
+      unreachable_reports_.erase(key.reporter);
     return;
-  case shard_key_kind::held:
-    if (key.number < shards_.size())
-      shards_[key.number].held = current.has_value();
+  case shard_key_kind::ownership:
+    if (key.shard_number < shards_.size())
+      shards_[key.shard_number].is_owned = current.has_value();
     return;
-  case shard_key_kind::assigned:
-    if (key.number < shards_.size())
-      on_assigned(key, current, now_ms);
+  case shard_key_kind::assignment:
+    if (key.shard_number < shards_.size())
+      on_assignment_key_changed(key, current, now_ms);
     return;
   case shard_key_kind::member:
-    return on_member(find_or_add_process(key.process, now_ms), current, now_ms);
+    return on_member_key_changed(find_or_add_process(key.process, now_ms), current, now_ms);
   case shard_key_kind::successor:
     find_or_add_process(key.process, now_ms).has_successor = current.has_value();
     return;
-  case shard_key_kind::deaths:
-    find_or_add_process(key.process, now_ms).deaths = number();
-    find_or_add_process(key.process, now_ms).has_died = false;
+  case shard_key_kind::death_count:
+    find_or_add_process(key.process, now_ms).death_count = number();
+    find_or_add_process(key.process, now_ms).has_unrecorded_death = false;
     return;
   }
 }
 
-void shard_coordinator::on_member(process& member, const std::optional<kv::record>& current,
-                                  std::uint64_t now_ms) {
-  const auto value = current ? read_member_value(current->value.view()) : std::nullopt;
+void shard_coordinator::on_member_key_changed(process& member,
+                                              const std::optional<kv::record>& current,
+                                              std::uint64_t now_ms) {
+  const auto value = current ? parse_member_value(current->value.view()) : std::nullopt;
   const bool has_drained = member.weight == 0;
   member.weight = value ? value->weight : 0;
   const auto joined = current ? current->created : revision{};
-  if (joined == member.joined)
+  if (joined == member.join_revision)
     return;
-  member.joined = joined;
-  member.changed_ms = now_ms;
+  member.join_revision = joined;
+  member.membership_changed_ms = now_ms;
   if (!joined) {
     // A drained member may have late assignments.
-    member.has_died = member.shards > 0 && !has_drained;
+    member.has_unrecorded_death = member.assigned_shard_count > 0 && !has_drained;
     return;
   }
   last_join_ms_ = now_ms;
-  first_join_ms_ = first_join_ms_ != 0 ? first_join_ms_ : now_ms;
+  first_pending_join_ms_ = first_pending_join_ms_ != 0 ? first_pending_join_ms_ : now_ms;
 }
 
-void shard_coordinator::on_assigned(const shard_key& key, const std::optional<kv::record>& current,
-                                    std::uint64_t now_ms) {
-  auto& entry = shards_[key.number];
+void shard_coordinator::on_assignment_key_changed(const shard_key& key,
+                                                  const std::optional<kv::record>& current,
+                                                  std::uint64_t now_ms) {
+  auto& entry = shards_[key.shard_number];
   if (!current) {
-    --find_or_add_process(key.process, now_ms).shards;
-    if (key.process != entry.owner) {
+    --find_or_add_process(key.process, now_ms).assigned_shard_count;
+    if (key.process != entry.assignee) {
       entry.duplicate_assignee.clear();
       return;
     }
-    if (!std::exchange(entry.moved_by_plan, false)
-        && find_or_add_process(entry.owner, now_ms).weight > 0) {
-      entry.avoided_process = entry.owner;
-      entry.avoids_until_ms = now_ms + avoid_duration_ms;
+    if (!std::exchange(entry.moved_by_coordinator, false)
+        && find_or_add_process(entry.assignee, now_ms).weight > 0) {
+      entry.avoided_process = entry.assignee;
+      entry.avoid_process_until_ms = now_ms + failed_owner_avoidance_ms;
     }
-    entry.owner.clear();
+    entry.assignee.clear();
     return;
   }
-  if (entry.owner != key.process) {
-    ++find_or_add_process(key.process, now_ms).shards;
-    entry.duplicate_assignee = std::exchange(entry.owner, key.process);
+  if (entry.assignee != key.process) {
+    ++find_or_add_process(key.process, now_ms).assigned_shard_count;
+    entry.duplicate_assignee = std::exchange(entry.assignee, key.process);
   }
-  entry.moved_by_plan = false;
-  entry.assigned_at = current->modified;
-  entry.assigned_ms = now_ms;
+  entry.moved_by_coordinator = false;
+  entry.assignment_revision = current->modified;
+  entry.assignment_seen_ms = now_ms;
 }
 
 // -- planning -------------------------------------------------------------------------------------
 
 std::optional<request> shard_coordinator::next_request(std::uint64_t now_ms) {
-  if (request_in_flight_ || !revision_ || revision_ < last_write_revision_ || now_ms < due_ms_
-      || !backoff_.may_send(now_ms))
+  if (request_in_flight_ || !observed_revision_ || observed_revision_ < last_write_revision_
+      || now_ms < next_plan_ms_ || !backoff_.may_send(now_ms))
     return std::nullopt;
-  due_ms_ = never;
+  next_plan_ms_ = never;
   plan_input input;
-  const auto members = add_members(input, now_ms);
+  const auto members = add_members_to_plan(input, now_ms);
   for (auto& each : shards_)
     input.shards.push_back(to_plan_entry(each, members, now_ms));
-  remove_departed();
-  const auto changes = is_standby_ ? standby_changes(std::move(input), now_ms)
-                                   : coordinator_changes(input, now_ms);
+  remove_departed_processes();
+  const auto changes = is_standby_ ? plan_as_standby(std::move(input), now_ms)
+                                   : plan_as_coordinator(input, now_ms);
   if (is_standby_ && changes.empty())
     return std::nullopt;
   using namespace txns;
   txn_builder write;
-  write.require(created_at(keys_.member(self_), joined_));
+  write.require(created_at(keys_.member_key(own_process_name_), join_revision_));
   if (!mutated(mutant::plan_of_outdated_copy))
-    write.require(step_ == 0 ? key_absent(keys_.step())
-                             : value_equals(keys_.step(), std::to_string(step_)));
-  record_deaths(write, now_ms);
+    write.require(plan_version_ == 0
+                    ? key_absent(keys_.plan_version_key())
+                    : value_equals(keys_.plan_version_key(), std::to_string(plan_version_)));
+  add_death_counts_to_txn(write, now_ms);
   for (const auto& each : changes)
-    add_move(write, each);
+    add_shard_move_to_txn(write, each);
   if (write.empty())
     return std::nullopt;
-  own_step_ = step_ + 1;
-  write.add(put(keys_.step(), std::to_string(own_step_)));
+  written_plan_version_ = plan_version_ + 1;
+  write.add(put(keys_.plan_version_key(), std::to_string(written_plan_version_)));
   request_in_flight_ = true;
   return request{kv::change{std::move(write).take()}, never};
 }
 
 /// A draining process releases its shards by itself. An evicted or unreachable process must be
 /// instructed to release them.
-std::vector<shard_change> shard_coordinator::coordinator_changes(const plan_input& input,
+std::vector<shard_change> shard_coordinator::plan_as_coordinator(const plan_input& input,
                                                                  std::uint64_t now_ms) {
   auto out = plan_shards(input, may_rebalance(now_ms));
   for (std::uint32_t number = 0; number < shards_.size(); ++number) {
     const auto owner = input.shards[number].assigned_to;
-    if (owner != no_member && shards_[number].held && input.members[owner].weight == 0
-        && processes_.at(names_[owner]).weight > 0)
+    if (owner != no_member && shards_[number].is_owned && input.members[owner].weight == 0
+        && processes_.at(member_names_[owner]).weight > 0)
       out.push_back({number, no_member});
   }
   return out;
 }
 
-std::vector<shard_change> shard_coordinator::standby_changes(plan_input input,
+std::vector<shard_change> shard_coordinator::plan_as_standby(plan_input input,
                                                              std::uint64_t now_ms) {
   auto& members = input.members;
   const auto coordinator = std::min_element(
     members.begin(), members.end(),
-    [](const auto& a, const auto& b) { return a.joined_at < b.joined_at; });
+    [](const auto& a, const auto& b) { return a.join_revision < b.join_revision; });
   if (coordinator != members.end())
     coordinator->weight = 0; // An unresponsive coordinator wouldn't take shards either.
   auto out = plan_shards(input, false);
-  takeover_ms_ = out.empty() ? never : std::min(takeover_ms_, now_ms + takeover_delay_ms);
-  if (!is_due(takeover_ms_, now_ms))
+  standby_takeover_ms_ = out.empty()
+                           ? never
+                           : std::min(standby_takeover_ms_, now_ms + standby_takeover_delay_ms);
+  if (!is_due_or_set_timer(standby_takeover_ms_, now_ms))
     out.clear();
   return out;
 }
 
 void shard_coordinator::on_reply(store_response reply, std::uint64_t now_ms) {
   request_in_flight_ = false;
-  due_ms_ = now_ms;
+  next_plan_ms_ = now_ms;
   const auto done = to_change_result(std::move(reply));
   if (!done || done->results.blocks.empty() || !done->results.blocks.front().succeeded)
-    return backoff_.failed(now_ms); // The cache is stale, or this process is no longer a member.
-  backoff_.succeeded();
+    return backoff_.record_failure(now_ms); // The cache is stale, or this process is no longer a
+                                            // member.
+  backoff_.record_success();
   last_write_revision_ = mutated(mutant::plan_of_outdated_copy) ? revision{} : done->at_revision;
 }
 
 bool shard_coordinator::may_rebalance(std::uint64_t now_ms) {
   if (mutated(mutant::newcomer_gets_nothing))
     return false;
-  if (first_join_ms_ == 0)
+  if (first_pending_join_ms_ == 0)
     return true;
-  if (!is_due(std::min(last_join_ms_ + rebalance_delay_ms, first_join_ms_ + rebalance_delay_ms_max),
-              now_ms))
+  if (!is_due_or_set_timer(std::min(last_join_ms_ + rebalance_delay_ms,
+                                    first_pending_join_ms_ + rebalance_delay_ms_max),
+                           now_ms))
     return false;
-  first_join_ms_ = 0;
+  first_pending_join_ms_ = 0;
   return true;
 }
 
 /// Returns whether the process is in its crash backoff. A process with shards has completed the
 /// backoff, possibly under an earlier coordinator.
 bool shard_coordinator::is_in_crash_backoff(const process& x, std::uint64_t now_ms) {
-  return x.deaths > 0 && x.shards == 0
-         && !is_due(x.changed_ms + crash_backoff.delay_after_failures(x.deaths), now_ms);
+  return x.death_count > 0 && x.assigned_shard_count == 0
+         && !is_due_or_set_timer(
+           x.membership_changed_ms + crash_backoff.delay_after_failures(x.death_count), now_ms);
 }
 
 /// Reserves shards for a successor only after the first death. Otherwise a crash-looping process
 /// would keep its shards unavailable.
 bool shard_coordinator::is_reserved_for_successor(const process& x, std::uint64_t now_ms) {
-  return !x.joined && x.has_successor && x.deaths == 0
-         && !is_due(x.changed_ms + successor_grace_ms, now_ms);
+  return !x.join_revision && x.has_successor && x.death_count == 0
+         && !is_due_or_set_timer(x.membership_changed_ms + successor_grace_ms, now_ms);
 }
 
 std::set<std::string> shard_coordinator::unreachable_members() const {
-  if (unreachable_.empty())
+  if (unreachable_reports_.empty())
     return {};
   std::set<std::string> owners;
   for (const auto& [name, each] : processes_)
-    if (each.joined && each.weight > 0 && !each.is_evicted)
+    if (each.join_revision && each.weight > 0 && !each.is_evicted)
       owners.insert(name);
-  return unreachable_owners(unreachable_, owners);
+  return unreachable_owners(unreachable_reports_, owners);
 }
 
 /// A process that is unreachable, or in its crash backoff, gets shards only if no other process
 /// can.
-std::map<std::string, member_index> shard_coordinator::add_members(plan_input& input,
-                                                                   std::uint64_t now_ms) {
+std::map<std::string, member_index> shard_coordinator::add_members_to_plan(plan_input& input,
+                                                                           std::uint64_t now_ms) {
   std::map<std::string, member_index> out;
   std::vector<std::uint64_t> fallback_weights;
-  names_.clear();
+  member_names_.clear();
   const auto unreachable = unreachable_members();
   bool has_eligible = false;
   for (const auto& [name, member] : processes_) {
-    if (!member.joined)
+    if (!member.join_revision)
       continue;
     const bool is_excluded = is_in_crash_backoff(member, now_ms) || unreachable.count(name) != 0;
     const auto weight = member.is_evicted ? 0 : member.weight;
     has_eligible = has_eligible || (!is_excluded && weight > 0);
     fallback_weights.push_back(is_excluded ? weight : 0);
-    out.emplace(name, names_.size());
-    names_.push_back(name);
-    input.members.push_back({is_excluded ? 0 : weight, member.joined.value, member.quota});
+    out.emplace(name, member_names_.size());
+    member_names_.push_back(name);
+    input.members.push_back(
+      {is_excluded ? 0 : weight, member.join_revision.value, member.shard_quota});
   }
   for (std::size_t i = 0; !has_eligible && i < fallback_weights.size(); ++i)
     input.members[i].weight = fallback_weights[i];
@@ -321,59 +333,63 @@ shard_in_plan shard_coordinator::to_plan_entry(shard& entry,
     return found != members.end() ? found->second : no_member;
   };
   shard_in_plan out;
-  out.held = entry.held;
-  out.moved_at = entry.assigned_at.value;
-  out.assigned_to = index_of(entry.owner);
-  if (out.assigned_to != no_member && !entry.held
-      && is_due(entry.assigned_ms + claim_timeout_ms, now_ms)) {
-    entry.avoided_process = entry.owner;
-    entry.avoids_until_ms = now_ms + avoid_duration_ms;
+  out.is_owned = entry.is_owned;
+  out.last_move_revision = entry.assignment_revision.value;
+  out.assigned_to = index_of(entry.assignee);
+  if (out.assigned_to != no_member && !entry.is_owned
+      && is_due_or_set_timer(entry.assignment_seen_ms + claim_timeout_ms, now_ms)) {
+    entry.avoided_process = entry.assignee;
+    entry.avoid_process_until_ms = now_ms + failed_owner_avoidance_ms;
     out.assigned_to = no_member;
-  } else if (out.assigned_to == no_member && !entry.owner.empty()) {
-    out.held = entry.held || is_reserved_for_successor(processes_.at(entry.owner), now_ms)
-               || mutated(mutant::dead_process_keeps_shards);
+  } else if (out.assigned_to == no_member && !entry.assignee.empty()) {
+    out.is_owned = entry.is_owned
+                   || is_reserved_for_successor(processes_.at(entry.assignee), now_ms)
+                   || mutated(mutant::dead_process_keeps_shards);
   }
-  if (!entry.avoided_process.empty() && !is_due(entry.avoids_until_ms, now_ms))
+  if (!entry.avoided_process.empty() && !is_due_or_set_timer(entry.avoid_process_until_ms, now_ms))
     out.avoided_member = index_of(entry.avoided_process);
   return out;
 }
 
-void shard_coordinator::remove_departed() {
+void shard_coordinator::remove_departed_processes() {
   for (auto next = processes_.begin(); next != processes_.end();) {
     const auto& each = next->second;
-    const bool has_keys = each.joined || each.shards > 0 || each.has_successor || each.deaths > 0
-                          || each.is_evicted || each.quota != no_quota;
+    const bool has_keys = each.join_revision || each.assigned_shard_count > 0 || each.has_successor
+                          || each.death_count > 0 || each.is_evicted
+                          || each.shard_quota != no_quota;
     next = has_keys ? std::next(next) : processes_.erase(next);
   }
 }
 
 /// Leaves half of the transaction to assignments. The remaining changes go into the next
 /// transaction.
-void shard_coordinator::record_deaths(txns::txn_builder& write, std::uint64_t now_ms) {
+void shard_coordinator::add_death_counts_to_txn(txns::txn_builder& write, std::uint64_t now_ms) {
   for (const auto& [name, member] : processes_) {
     if (!write.has_room_for(limits::txn_steps_max / 2))
-      due_ms_ = now_ms;
-    else if (member.has_died && !is_reserved_for_successor(member, now_ms))
-      write.add(txns::put(keys_.deaths(name), std::to_string(member.deaths + 1)));
-    else if (member.deaths > 0 && is_due(member.changed_ms + death_retention_ms, now_ms))
-      write.add(txns::erase(keys_.deaths(name)));
+      next_plan_ms_ = now_ms;
+    else if (member.has_unrecorded_death && !is_reserved_for_successor(member, now_ms))
+      write.add(txns::put(keys_.death_count_key(name), std::to_string(member.death_count + 1)));
+    else if (member.death_count > 0
+             && is_due_or_set_timer(member.membership_changed_ms + death_count_retention_ms,
+                                    now_ms))
+      write.add(txns::erase(keys_.death_count_key(name)));
   }
 }
 
-void shard_coordinator::add_move(txns::txn_builder& write, const shard_change& move) {
+void shard_coordinator::add_shard_move_to_txn(txns::txn_builder& write, const shard_change& move) {
   constexpr std::size_t steps_max = 4; // Including the write of the step number.
   if (!write.has_room_for(steps_max))
     return;
-  auto& moved = shards_[move.number];
-  moved.moved_by_plan = true;
+  auto& moved = shards_[move.shard_number];
+  moved.moved_by_coordinator = true;
   if (move.new_owner == no_member)
-    return write.add(txns::erase(keys_.assigned(moved.owner, move.number)));
-  const auto& to = names_[move.new_owner];
-  write.require(txns::key_absent(keys_.held(move.number)));
-  write.add(txns::put(keys_.assigned(to, move.number), {}));
-  for (const auto& former : {moved.owner, moved.duplicate_assignee})
+    return write.add(txns::erase(keys_.assignment_key(moved.assignee, move.shard_number)));
+  const auto& to = member_names_[move.new_owner];
+  write.require(txns::key_absent(keys_.ownership_key(move.shard_number)));
+  write.add(txns::put(keys_.assignment_key(to, move.shard_number), {}));
+  for (const auto& former : {moved.assignee, moved.duplicate_assignee})
     if (!former.empty() && former != to)
-      write.add(txns::erase(keys_.assigned(former, move.number)));
+      write.add(txns::erase(keys_.assignment_key(former, move.shard_number)));
 }
 
 } // namespace quorate::sharding

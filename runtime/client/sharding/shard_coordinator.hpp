@@ -37,7 +37,7 @@ public:
   }
 
   /// Returns the key range whose changes must be passed to `on_change`.
-  kv::key_range keys() const;
+  kv::key_range watched_key_range() const;
   void on_change(const std::vector<client_side::range_cache::change>& updates, revision as_of,
                  std::uint64_t now_ms);
 
@@ -45,83 +45,86 @@ public:
   void on_reply(store_response reply, std::uint64_t now_ms);
   /// Returns whether all shards that were free at revision `since` are assigned, or can't be
   /// assigned now.
-  bool has_planned(revision since, std::uint64_t now_ms) const noexcept {
-    const bool is_current = revision_ >= std::max(since, last_write_revision_) && now_ms < due_ms_;
+  bool has_assigned_free_shards(revision since, std::uint64_t now_ms) const noexcept {
+    const bool is_current = observed_revision_ >= std::max(since, last_write_revision_)
+                            && now_ms < next_plan_ms_;
     return !request_in_flight_ && (is_current || backoff_.has_failed());
   }
   std::uint64_t due_ms() const noexcept {
-    return request_in_flight_ || revision_ < last_write_revision_
+    return request_in_flight_ || observed_revision_ < last_write_revision_
              ? never
-             : std::max(due_ms_, backoff_.not_before_ms());
+             : std::max(next_plan_ms_, backoff_.not_before_ms());
   }
 
 private:
   struct process {
-    revision joined{}; ///< Zero if not a member.
+    revision join_revision{}; ///< Zero if not a member.
     std::uint64_t weight = 0;
-    std::uint64_t changed_ms = 0; ///< When the process joined, left, or was first seen.
-    std::uint64_t deaths = 0;     ///< The count recorded in the store.
-    bool has_died = false;        ///< A death that isn't recorded in the store yet.
-    bool has_successor = false;   ///< A restarted process waits for this name.
-    std::size_t shards = 0;       ///< The number of assigned shards.
-    std::uint64_t quota = no_quota;
+    std::uint64_t membership_changed_ms = 0; ///< When the process joined, left, or was first seen.
+    std::uint64_t death_count = 0;           ///< The count recorded in the store.
+    bool has_unrecorded_death = false;       ///< A death that isn't recorded in the store yet.
+    bool has_successor = false;              ///< A restarted process waits for this name.
+    std::size_t assigned_shard_count = 0;    ///< The number of assigned shards.
+    std::uint64_t shard_quota = no_quota;
     bool is_evicted = false;
   };
 
   struct shard {
-    std::string owner;              ///< The assigned process, or empty.
+    std::string assignee;           ///< The assigned process, or empty.
     std::string duplicate_assignee; ///< A duplicate assignment that must be deleted.
-    bool held = false;
-    bool moved_by_plan = false;    ///< The coordinator moved the shard; its owner didn't fail.
-    revision assigned_at{};        ///< The revision of the last assignment.
-    std::uint64_t assigned_ms = 0; ///< When that assignment was seen.
-    std::string avoided_process;   ///< A process that gave up the shard or failed to claim it.
-    std::uint64_t avoids_until_ms = 0;
+    bool is_owned = false;
+    bool moved_by_coordinator = false; ///< The coordinator moved the shard; its owner didn't fail.
+    revision assignment_revision{};    ///< The revision of the last assignment.
+    std::uint64_t assignment_seen_ms = 0; ///< When that assignment was seen.
+    std::string avoided_process; ///< A process that gave up the shard or failed to claim it.
+    std::uint64_t avoid_process_until_ms = 0;
   };
 
   process& find_or_add_process(const std::string& name, std::uint64_t now_ms);
-  void apply(const shard_key& key, const std::optional<kv::record>& current, std::uint64_t now_ms);
-  static bool is_expected_change(const shard_key& key, const std::optional<kv::record>& current);
-  void on_member(process& member, const std::optional<kv::record>& current, std::uint64_t now_ms);
-  void on_assigned(const shard_key& key, const std::optional<kv::record>& current,
-                   std::uint64_t now_ms);
+  void apply_key_change(const shard_key& key, const std::optional<kv::record>& current,
+                        std::uint64_t now_ms);
+  static bool needs_no_replanning(const shard_key& key, const std::optional<kv::record>& current);
+  void on_member_key_changed(process& member, const std::optional<kv::record>& current,
+                             std::uint64_t now_ms);
+  void on_assignment_key_changed(const shard_key& key, const std::optional<kv::record>& current,
+                                 std::uint64_t now_ms);
 
   bool may_rebalance(std::uint64_t now_ms);
   bool is_in_crash_backoff(const process& x, std::uint64_t now_ms);
   bool is_reserved_for_successor(const process& x, std::uint64_t now_ms);
-  std::map<std::string, member_index> add_members(plan_input& input, std::uint64_t now_ms);
+  std::map<std::string, member_index> add_members_to_plan(plan_input& input, std::uint64_t now_ms);
   shard_in_plan to_plan_entry(shard& entry, const std::map<std::string, member_index>& members,
                               std::uint64_t now_ms);
   std::set<std::string> unreachable_members() const;
-  std::vector<shard_change> coordinator_changes(const plan_input& input, std::uint64_t now_ms);
-  std::vector<shard_change> standby_changes(plan_input input, std::uint64_t now_ms);
-  void remove_departed();
-  void record_deaths(txns::txn_builder& write, std::uint64_t now_ms);
-  void add_move(txns::txn_builder& write, const shard_change& move);
+  std::vector<shard_change> plan_as_coordinator(const plan_input& input, std::uint64_t now_ms);
+  std::vector<shard_change> plan_as_standby(plan_input input, std::uint64_t now_ms);
+  void remove_departed_processes();
+  void add_death_counts_to_txn(txns::txn_builder& write, std::uint64_t now_ms);
+  void add_shard_move_to_txn(txns::txn_builder& write, const shard_change& move);
 
   /// Returns whether `at_ms` has passed. Otherwise schedules a wakeup for that time.
-  bool is_due(std::uint64_t at_ms, std::uint64_t now_ms) noexcept {
+  bool is_due_or_set_timer(std::uint64_t at_ms, std::uint64_t now_ms) noexcept {
     if (now_ms < at_ms)
-      due_ms_ = std::min(due_ms_, at_ms);
+      next_plan_ms_ = std::min(next_plan_ms_, at_ms);
     return now_ms >= at_ms;
   }
 
   shard_keys keys_;
-  std::string self_;
-  revision joined_;
+  std::string own_process_name_;
+  revision join_revision_;
   bool is_standby_;
-  std::uint64_t takeover_ms_ = never; ///< When a standby stops waiting for the coordinator.
-  std::uint64_t own_step_ = 0;        ///< The step number of this planner's last request.
-  unreachable_reports unreachable_;
+  std::uint64_t standby_takeover_ms_ = never; ///< When a standby stops waiting for the coordinator.
+  std::uint64_t written_plan_version_ = 0;    ///< The step number of this planner's last request.
+  unreachable_reports unreachable_reports_;
   std::map<std::string, process> processes_;
   std::vector<shard> shards_;
-  std::vector<std::string> names_; ///< The members' names, by `member_index`.
-  std::uint64_t step_ = 0;
-  revision revision_{};             ///< The store revision that this state reflects.
-  revision last_write_revision_{};  ///< Planning waits until this write has been observed.
-  std::uint64_t first_join_ms_ = 0; ///< The first join that awaits rebalancing, or 0.
+  std::vector<std::string> member_names_; ///< The members' names, by `member_index`.
+  std::uint64_t plan_version_ = 0;
+  revision observed_revision_{};            ///< The store revision that this state reflects.
+  revision last_write_revision_{};          ///< Planning waits until this write has been observed.
+  std::uint64_t first_pending_join_ms_ = 0; ///< The first join that awaits rebalancing, or 0.
   std::uint64_t last_join_ms_ = 0;
-  std::uint64_t due_ms_ = never; ///< When to plan again.
+  std::uint64_t next_plan_ms_ = never; ///< When to plan again.
   retry_backoff backoff_;
   bool request_in_flight_ = false;
 };

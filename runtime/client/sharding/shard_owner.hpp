@@ -32,22 +32,22 @@ namespace quorate::sharding {
 
 struct shard_options {
   std::string name;
-  std::uint32_t count = 64;
+  std::uint32_t shard_count = 64;
   std::uint32_t weight = 1;
-  std::string value;
+  std::string user_data;
   std::string address; ///< Empty if the process accepts no calls.
   /// A shard is released if its callback takes longer than this.
   std::uint64_t callback_timeout_ms = 30'000;
   shard_hash hash = shard_hash::fnv1a;
 
   shard_layout layout() const noexcept {
-    return {count, hash};
+    return {shard_count, hash};
   }
 };
 
 /// A request to run the user's `on_begin` or `on_end` for a shard.
 struct shard_event {
-  std::uint32_t number = 0;
+  std::uint32_t shard_number = 0;
   revision token{}; ///< The fencing token: the revision of the claim.
   bool is_start = false;
   stop_reason reason = stop_reason::none; ///< Why the shard is released.
@@ -65,18 +65,18 @@ public:
   // -- process state ------------------------------------------------------------------------------
 
   /// Sets the process's lease, or zero for none. Any change of lease loses all owned shards.
-  void on_lease(lease_id lease, name_state name, std::uint64_t now_ms);
-  void on_assigned(const std::vector<client_side::range_cache::change>& updates, revision as_of,
-                   std::uint64_t now_ms);
+  void set_lease(lease_id lease, name_registration_state name, std::uint64_t now_ms);
+  void on_assignments_changed(const std::vector<client_side::range_cache::change>& updates,
+                              revision as_of, std::uint64_t now_ms);
   /// Returns the key range of this process's assignments.
-  kv::key_range assigned_keys() const;
+  kv::key_range assignment_key_range() const;
   /// The store's history has a gap, as after a restore: compares the owned shards with the store.
-  void verify_ownership() noexcept {
-    needs_verification_ = true;
+  void request_ownership_check() noexcept {
+    needs_ownership_check_ = true;
   }
   /// The store disagrees about what this process owns. Only a new lease repairs that.
-  bool has_diverged() const noexcept {
-    return has_diverged_;
+  bool has_diverged_from_store() const noexcept {
+    return has_diverged_from_store_;
   }
   /// Reports to the coordinator whether this process can connect to `owner`.
   void set_reachable(const std::string& owner, bool is_reachable);
@@ -97,8 +97,8 @@ public:
   void drain(std::uint64_t now_ms);
   /// Keeps a draining coordinator in the set until it has reassigned its shards. A new coordinator
   /// would first have to read all of the set's keys.
-  void set_delay_leave(bool stays) noexcept {
-    delays_leave_ = stays;
+  void set_leave_postponed(bool stays) noexcept {
+    is_leave_postponed_ = stays;
   }
   /// Returns the revision of the latest shard release.
   revision last_release_revision() const noexcept {
@@ -110,7 +110,7 @@ public:
     return is_draining_;
   }
   /// Whether a callback is running, and hasn't timed out.
-  bool awaits_callbacks() const noexcept {
+  bool has_pending_callbacks() const noexcept {
     return !callback_deadlines_.empty();
   }
   /// Whether a shard was released during the drain although its callback had thrown or timed out.
@@ -121,103 +121,112 @@ public:
   // -- status -------------------------------------------------------------------------------------
 
   /// Returns the revision of the join, which orders the members, or zero if not a member.
-  revision joined() const noexcept {
-    return joined_;
+  revision join_revision() const noexcept {
+    return join_revision_;
   }
   /// Whether the process waits for its name, and has checked the set's layout.
-  bool is_successor() const noexcept {
-    return is_successor_;
+  bool is_waiting_as_successor() const noexcept {
+    return is_waiting_as_successor_;
   }
   /// Returns an error if the process can't join because the set has a different layout.
-  const error& refusal() const noexcept {
-    return refusal_;
+  const error& layout_mismatch_error() const noexcept {
+    return layout_mismatch_error_;
   }
   /// Returns the error of the last request, or `errc::none` after a success.
-  const error& failure() const noexcept {
-    return backoff_.failure();
+  const error& last_error() const noexcept {
+    return backoff_.last_error();
   }
   /// Returns the shards whose callback has timed out or failed recently.
   std::vector<std::uint32_t> stuck_shards() const;
 
 private:
-  enum class user_state { idle, starting, running, stopping };
+  enum class shard_run_state { idle, starting, running, stopping };
 
   struct shard {
-    bool assigned = false;
-    revision known_at{};         ///< The revision that `assigned` reflects.
-    revision token{};            ///< Zero unless owned.
-    bool claim_in_doubt = false; ///< A claim's outcome is unknown.
-    bool is_releasing = false;   ///< A release was sent, so another process may own the shard.
-    user_state user = user_state::idle;
-    revision started_token{};               ///< The token that the user was given.
+    bool is_assigned = false;
+    revision assignment_revision{}; ///< The revision that `assigned` reflects.
+    revision token{};               ///< Zero unless owned.
+    bool claim_in_doubt = false;    ///< A claim's outcome is unknown.
+    bool is_releasing = false;      ///< A release was sent, so another process may own the shard.
+    shard_run_state run_state = shard_run_state::idle;
+    revision token_at_start{};              ///< The token that the user was given.
     std::uint64_t callback_deadline_ms = 0; ///< When the running callback times out.
     bool callback_timed_out = false; ///< The shard is released without waiting for the callback.
     bool in_cooldown = false;        ///< Not claimed for a while after a failed callback.
 
     /// Ignores stale information, because replies and watch events can arrive out of order.
-    void update_assignment(bool is_assigned, revision at) noexcept {
-      if (at < known_at)
+    void update_assignment(bool now_assigned, revision at) noexcept {
+      if (at < assignment_revision)
         return;
-      assigned = is_assigned;
-      known_at = at;
+      is_assigned = now_assigned;
+      assignment_revision = at;
     }
   };
 
-  enum class step { none, wait, join, drain, batch, leave, report, verify };
+  enum class request_kind {
+    none,
+    register_successor,
+    join,
+    publish_drain,
+    claim_and_release,
+    leave,
+    report_faults,
+    verify_ownership
+  };
   using timers = std::set<std::pair<std::uint64_t, std::uint32_t>>;
 
   bool should_own(const shard& x) const;
-  void reconcile(std::uint32_t number, shard& entry, std::uint64_t now_ms);
-  void reconcile_all(std::uint64_t now_ms);
+  void reconcile_shard(std::uint32_t number, shard& entry, std::uint64_t now_ms);
+  void reconcile_all_shards(std::uint64_t now_ms);
   void start_callback(std::uint32_t number, shard& entry, bool is_start, std::uint64_t now_ms);
   void process_timers(std::uint64_t now_ms);
-  void on_failure(std::uint32_t number, shard& failed, std::uint64_t now_ms);
-  void report_quota();
+  void on_callback_failure(std::uint32_t number, shard& failed, std::uint64_t now_ms);
+  void report_shard_quota();
   bool has_no_shards() const;
 
-  request start_request(step kind, kv::txn content);
-  member_writes writes() const;
-  kv::txn build_batch();
+  request start_request(request_kind kind, kv::txn content);
+  member_txn_factory txn_factory() const;
+  kv::txn build_claim_release_txn();
 
   void on_successor_published(const kv::change_result& done);
-  void on_verified(const kv::change_result& done);
-  void refuse_layout(std::string_view recorded);
+  void on_ownership_verified(const kv::change_result& done);
+  void record_layout_mismatch(std::string_view recorded);
   void on_joined(const kv::change_result& done);
   void on_batch_applied(const kv::change_result& done, std::uint64_t now_ms);
-  void on_claimed(shard& entry, const kv::block_result& done, revision applied_at,
-                  std::uint64_t now_ms);
+  void on_claim_result(shard& entry, const kv::block_result& done, revision applied_at,
+                       std::uint64_t now_ms);
 
   shard_options options_;
   shard_keys keys_;
-  std::string process_;
+  std::string process_name_;
   lease_id lease_{};
-  name_state name_state_ = name_state::unknown;
-  bool is_successor_ = false; ///< The process has published that it waits for its name.
-  revision joined_{};
+  name_registration_state name_state_ = name_registration_state::unknown;
+  bool is_waiting_as_successor_ = false; ///< The process has published that it waits for its name.
+  revision join_revision_{};
   bool may_be_member_ = false; ///< A join may have been applied.
-  error refusal_;
+  error layout_mismatch_error_;
   bool is_draining_ = false;
   bool drain_published_ = false;
   bool batch_publishes_drain_ = false;    ///< The in-flight batch includes the drain.
   std::uint64_t publish_drain_at_ms_ = 0; ///< When to publish the drain if no release has done so.
-  bool delays_leave_ = false;
+  bool is_leave_postponed_ = false;
   bool has_failed_hand_off_ = false;
-  bool needs_verification_ = false;
-  bool has_diverged_ = false;
+  bool needs_ownership_check_ = false;
+  bool has_diverged_from_store_ = false;
   bool last_report_failed_ = false; ///< If set, claims and releases precede the next report.
-  start_breaker breaker_;
-  member_reports reports_;
+  start_breaker circuit_breaker_;
+  member_reports fault_reports_;
   revision last_release_revision_{};
   retry_backoff backoff_;
-  step in_flight_ = step::none;
-  lease_id request_lease_{};           ///< The lease under which the request was made.
-  std::vector<std::uint32_t> claimed_; ///< The claims of the in-flight batch, in order.
-  std::vector<std::uint32_t> released_;
+  request_kind request_in_flight_ = request_kind::none;
+  lease_id request_lease_{};                    ///< The lease under which the request was made.
+  std::vector<std::uint32_t> claims_in_flight_; ///< The claims of the in-flight batch, in order.
+  std::vector<std::uint32_t> releases_in_flight_;
   std::map<std::uint32_t, shard> shards_; ///< Every shard ever assigned to this process.
-  std::set<std::uint32_t> to_claim_;
-  std::set<std::uint32_t> to_release_;
-  timers callback_deadlines_; ///< The timeouts of running callbacks.
-  timers cooldowns_;          ///< The expiry times of the shards' cooldowns.
+  std::set<std::uint32_t> shards_to_claim_;
+  std::set<std::uint32_t> shards_to_release_;
+  timers callback_deadlines_;    ///< The timeouts of running callbacks.
+  timers shard_cooldown_timers_; ///< The expiry times of the shards' cooldowns.
   std::vector<shard_event> events_;
 };
 

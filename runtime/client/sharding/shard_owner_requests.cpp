@@ -26,175 +26,183 @@ const kv::record* first_record_of(const kv::txn_step_result& x) {
 
 std::optional<request> shard_owner::next_request(std::uint64_t now_ms) {
   process_timers(now_ms);
-  const bool can_send = backoff_.may_send(now_ms) && in_flight_ == step::none;
-  if (!can_send || !lease_ || refusal_.code != errc::none)
+  const bool can_send = backoff_.may_send(now_ms) && request_in_flight_ == request_kind::none;
+  if (!can_send || !lease_ || layout_mismatch_error_.code != errc::none)
     return std::nullopt;
-  if (!joined_ && is_draining_)
-    return may_be_member_ ? std::optional{start_request(step::leave, writes().leave())}
-                          : std::nullopt;
-  if (!joined_ && name_state_ != name_state::registered) {
-    const bool waits = name_state_ == name_state::taken && !is_successor_;
-    return waits ? std::optional{start_request(step::wait, writes().wait_for_name())}
+  if (!join_revision_ && is_draining_)
+    return may_be_member_
+             ? std::optional{start_request(request_kind::leave, txn_factory().make_leave_txn())}
+             : std::nullopt;
+  if (!join_revision_ && name_state_ != name_registration_state::registered) {
+    const bool waits = name_state_ == name_registration_state::taken && !is_waiting_as_successor_;
+    return waits ? std::optional{start_request(request_kind::register_successor,
+                                               txn_factory().make_register_successor_txn())}
                  : std::nullopt;
   }
-  if (!joined_)
+  if (!join_revision_)
     return start_request(
-      step::join,
-      writes().join(options_.layout(), {options_.weight, options_.address, options_.value}));
-  if (is_draining_ && !drain_published_ && to_release_.empty())
+      request_kind::join,
+      txn_factory().make_join_txn(options_.layout(),
+                                  {options_.weight, options_.address, options_.user_data}));
+  if (is_draining_ && !drain_published_ && shards_to_release_.empty())
     return publish_drain_at_ms_ == 0 || has_no_shards() ? std::optional{start_request(
-             step::drain,
-             txns::in_one_block(writes().drain(joined_, {0, options_.address, options_.value})))}
+             request_kind::publish_drain,
+             txns::in_one_block(txn_factory().make_drain_block(
+               join_revision_, {0, options_.address, options_.user_data})))}
                                                         : std::nullopt;
-  if (!is_draining_ && std::exchange(needs_verification_, false))
-    return start_request(step::verify, writes().verify());
+  if (!is_draining_ && std::exchange(needs_ownership_check_, false))
+    return start_request(request_kind::verify_ownership, txn_factory().make_verify_ownership_txn());
   // The quota precedes the release of failed shards, or the coordinator would send more of them.
-  report_quota();
-  const bool has_batch = !to_claim_.empty() || !to_release_.empty();
-  if (!is_draining_ && reports_.needs_write() && !(has_batch && last_report_failed_))
-    return start_request(step::report, reports_.next_write(lease_));
+  report_shard_quota();
+  const bool has_batch = !shards_to_claim_.empty() || !shards_to_release_.empty();
+  if (!is_draining_ && fault_reports_.needs_write() && !(has_batch && last_report_failed_))
+    return start_request(request_kind::report_faults, fault_reports_.make_write_txn(lease_));
   if (has_batch)
-    return start_request(step::batch, build_batch());
-  if (is_draining_ && !delays_leave_ && has_no_shards())
-    return start_request(step::leave, writes().leave());
+    return start_request(request_kind::claim_and_release, build_claim_release_txn());
+  if (is_draining_ && !is_leave_postponed_ && has_no_shards())
+    return start_request(request_kind::leave, txn_factory().make_leave_txn());
   return std::nullopt;
 }
 
-request shard_owner::start_request(step kind, kv::txn content) {
-  in_flight_ = kind;
+request shard_owner::start_request(request_kind kind, kv::txn content) {
+  request_in_flight_ = kind;
   request_lease_ = lease_;
   return {kv::change{std::move(content)}, never};
 }
 
 std::uint64_t shard_owner::due_ms() const {
   auto out = std::min(callback_deadlines_.empty() ? never : callback_deadlines_.begin()->first,
-                      cooldowns_.empty() ? never : cooldowns_.begin()->first);
-  if (in_flight_ == step::none && backoff_.not_before_ms() != 0)
+                      shard_cooldown_timers_.empty() ? never
+                                                     : shard_cooldown_timers_.begin()->first);
+  if (request_in_flight_ == request_kind::none && backoff_.not_before_ms() != 0)
     out = std::min(out, backoff_.not_before_ms());
   if (publish_drain_at_ms_ != 0)
     out = std::min(out, publish_drain_at_ms_);
-  return std::min(out, breaker_.due_ms());
+  return std::min(out, circuit_breaker_.due_ms());
 }
 
-member_writes shard_owner::writes() const {
-  return {keys_, process_, lease_};
+member_txn_factory shard_owner::txn_factory() const {
+  return {keys_, process_name_, lease_};
 }
 
 /// Batches releases and claims. Releases have priority, because other processes wait for them.
-kv::txn shard_owner::build_batch() {
-  const auto take = [](const std::set<std::uint32_t>& from, std::size_t at_most) {
-    const auto count = std::min(from.size(), at_most);
+kv::txn shard_owner::build_claim_release_txn() {
+  const auto take = [](const std::set<std::uint32_t>& from, std::size_t limit) {
+    const auto count = std::min(from.size(), limit);
     return std::vector<std::uint32_t>{from.begin(),
                                       std::next(from.begin(), static_cast<std::ptrdiff_t>(count))};
   };
-  released_ = take(to_release_, shards_per_batch_max);
-  claimed_ = take(to_claim_, shards_per_batch_max - released_.size());
+  releases_in_flight_ = take(shards_to_release_, shards_per_batch_max);
+  claims_in_flight_ = take(shards_to_claim_, shards_per_batch_max - releases_in_flight_.size());
   txns::txn_builder out;
-  for (const auto number : released_) {
+  for (const auto number : releases_in_flight_) {
     auto& x = shards_.at(number);
     x.is_releasing = true;
-    out.add(writes().release(number, x.token));
+    out.add(txn_factory().make_release_block(number, x.token));
   }
-  for (const auto number : claimed_)
-    out.add(writes().claim(number));
+  for (const auto number : claims_in_flight_)
+    out.add(txn_factory().make_claim_block(number));
   batch_publishes_drain_ = is_draining_ && !drain_published_;
   if (batch_publishes_drain_)
-    out.add(writes().drain(joined_, {0, options_.address, options_.value}));
+    out.add(
+      txn_factory().make_drain_block(join_revision_, {0, options_.address, options_.user_data}));
   return std::move(out).take();
 }
 
 // -- replies --------------------------------------------------------------------------------------
 
 void shard_owner::on_reply(store_response reply, std::uint64_t now_ms) {
-  const auto completed = std::exchange(in_flight_, step::none);
+  const auto completed = std::exchange(request_in_flight_, request_kind::none);
   const auto done = to_change_result(std::move(reply));
   if (done)
-    backoff_.succeeded();
+    backoff_.record_success();
   else
-    backoff_.failed(now_ms, done.error());
+    backoff_.record_failure(now_ms, done.error());
   const bool is_current = request_lease_ == lease_;
-  if (completed == step::join && (done || is_transient(done.error().code)))
+  if (completed == request_kind::join && (done || is_transient(done.error().code)))
     may_be_member_ = true;
-  if (completed == step::report)
-    reports_.on_write_completed(done && is_current);
-  last_report_failed_ = completed == step::report && !done;
-  if (completed == step::verify && !done)
-    needs_verification_ = true;
-  if (completed == step::batch && is_current && !done)
-    for (const auto number : claimed_)
+  if (completed == request_kind::report_faults)
+    fault_reports_.on_write_completed(done && is_current);
+  last_report_failed_ = completed == request_kind::report_faults && !done;
+  if (completed == request_kind::verify_ownership && !done)
+    needs_ownership_check_ = true;
+  if (completed == request_kind::claim_and_release && is_current && !done)
+    for (const auto number : claims_in_flight_)
       shards_.at(number).claim_in_doubt = true;
-  if (completed == step::batch && is_current && done)
+  if (completed == request_kind::claim_and_release && is_current && done)
     on_batch_applied(*done, now_ms);
   if (!done || !is_current)
-    return reconcile_all(now_ms);
-  if (completed == step::wait)
+    return reconcile_all_shards(now_ms);
+  if (completed == request_kind::register_successor)
     on_successor_published(*done);
-  if (completed == step::verify)
-    on_verified(*done);
-  if (completed == step::join)
+  if (completed == request_kind::verify_ownership)
+    on_ownership_verified(*done);
+  if (completed == request_kind::join)
     on_joined(*done);
-  if (completed == step::drain || (completed == step::batch && batch_publishes_drain_))
+  if (completed == request_kind::publish_drain
+      || (completed == request_kind::claim_and_release && batch_publishes_drain_))
     drain_published_ = true;
-  if (completed == step::leave) {
-    joined_ = {};
+  if (completed == request_kind::leave) {
+    join_revision_ = {};
     may_be_member_ = false;
   }
-  if (completed == step::join)
-    reconcile_all(now_ms);
+  if (completed == request_kind::join)
+    reconcile_all_shards(now_ms);
 }
 
 /// The process's previous incarnation doesn't count: the only member may change the layout.
 void shard_owner::on_successor_published(const kv::change_result& done) {
-  is_successor_ = true;
+  is_waiting_as_successor_ = true;
   const auto& steps = done.results.blocks.at(0).steps;
   const auto* layout = first_record_of(steps.at(0));
   if (layout == nullptr || layout->value.view() == to_text(options_.layout()))
     return;
   for (const auto& member : std::get<kv::range_result>(steps.at(1)).records)
-    if (member.key != keys_.member(process_))
-      refuse_layout(layout->value.view());
+    if (member.key != keys_.member_key(process_name_))
+      record_layout_mismatch(layout->value.view());
 }
 
-void shard_owner::on_verified(const kv::change_result& done) {
-  reports_.rewrite_all();
+void shard_owner::on_ownership_verified(const kv::change_result& done) {
+  fault_reports_.mark_all_dirty();
   const auto& block = done.results.blocks.at(0);
   const auto* member = block.succeeded ? first_record_of(block.steps.at(0)) : nullptr;
-  has_diverged_ = member == nullptr || member->created != joined_;
-  if (has_diverged_)
+  has_diverged_from_store_ = member == nullptr || member->created != join_revision_;
+  if (has_diverged_from_store_)
     return;
   std::map<std::string, revision> stored;
   for (const auto& held : std::get<kv::range_result>(block.steps.at(1)).records)
     if (held.lease == lease_)
       stored.emplace(held.key, held.created);
   for (const auto& [number, each] : shards_) {
-    const auto found = stored.extract(keys_.held(number));
+    const auto found = stored.extract(keys_.ownership_key(number));
     const bool is_in_doubt = each.claim_in_doubt || each.is_releasing;
     if (!is_in_doubt && each.token != (found ? found.mapped() : revision{}))
-      has_diverged_ = true;
+      has_diverged_from_store_ = true;
   }
-  has_diverged_ = has_diverged_ || !stored.empty();
+  has_diverged_from_store_ = has_diverged_from_store_ || !stored.empty();
 }
 
 void shard_owner::on_joined(const kv::change_result& done) {
   const auto& last = done.results.blocks.back();
   const auto* found = last.steps.empty() ? nullptr : first_record_of(last.steps.back());
   if (last.succeeded && found != nullptr) {
-    joined_ = found->created;
+    join_revision_ = found->created;
     return;
   }
   may_be_member_ = false;
-  refuse_layout(found != nullptr ? found->value.view() : "?");
+  record_layout_mismatch(found != nullptr ? found->value.view() : "?");
 }
 
-void shard_owner::refuse_layout(std::string_view recorded) {
-  const auto layout = read_layout(recorded);
+void shard_owner::record_layout_mismatch(std::string_view recorded) {
+  const auto layout = parse_layout(recorded);
   const auto difference =
-    !layout || layout->count == options_.count
+    !layout || layout->count == options_.shard_count
       ? "' use another shards_options::hash than this process. All processes need the same hash"
       : "' share " + std::to_string(layout->count) + " shards, but this process requests "
-          + std::to_string(options_.count) + ". All processes need the same count";
-  refusal_ = make_error(errc::invalid_argument, "The processes of '" + options_.name + difference
-                                                  + "; to change it, stop all of them first.");
+          + std::to_string(options_.shard_count) + ". All processes need the same count";
+  layout_mismatch_error_ = make_error(errc::invalid_argument,
+                                      "The processes of '" + options_.name + difference
+                                        + "; to change it, stop all of them first.");
 }
 
 void shard_owner::on_batch_applied(const kv::change_result& done, std::uint64_t now_ms) {
@@ -203,7 +211,7 @@ void shard_owner::on_batch_applied(const kv::change_result& done, std::uint64_t 
   const auto next_block = [&]() -> const kv::block_result& {
     return blocks.at(std::get<kv::block_step>(blocks.front().steps.at(index++)).block);
   };
-  for (const auto number : released_) {
+  for (const auto number : releases_in_flight_) {
     // Either outcome means that this process no longer owns the shard.
     static_cast<void>(next_block());
     auto& entry = shards_.at(number);
@@ -211,17 +219,17 @@ void shard_owner::on_batch_applied(const kv::change_result& done, std::uint64_t 
     entry.claim_in_doubt = entry.is_releasing = false;
     entry.update_assignment(false, done.at_revision);
     last_release_revision_ = done.at_revision;
-    reconcile(number, entry, now_ms);
+    reconcile_shard(number, entry, now_ms);
   }
-  for (const auto number : claimed_) {
+  for (const auto number : claims_in_flight_) {
     auto& x = shards_.at(number);
-    on_claimed(x, next_block(), done.at_revision, now_ms);
-    reconcile(number, x, now_ms);
+    on_claim_result(x, next_block(), done.at_revision, now_ms);
+    reconcile_shard(number, x, now_ms);
   }
 }
 
-void shard_owner::on_claimed(shard& entry, const kv::block_result& done, revision applied_at,
-                             std::uint64_t now_ms) {
+void shard_owner::on_claim_result(shard& entry, const kv::block_result& done, revision applied_at,
+                                  std::uint64_t now_ms) {
   entry.claim_in_doubt = false;
   entry.update_assignment(done.succeeded || first_record_of(done.steps.at(1)) != nullptr,
                           applied_at);
@@ -234,8 +242,8 @@ void shard_owner::on_claimed(shard& entry, const kv::block_result& done, revisio
     entry.token = held->created; // An earlier claim succeeded, but its reply was lost.
     return;
   }
-  if (entry.assigned)
-    backoff_.delay(now_ms, claim_retry_ms);
+  if (entry.is_assigned)
+    backoff_.delay_next_request(now_ms, claim_retry_ms);
 }
 
 } // namespace quorate::sharding

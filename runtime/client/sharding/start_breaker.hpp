@@ -18,38 +18,39 @@ namespace quorate::sharding {
 class start_breaker {
 public:
   /// Opens when two different shards fail in a row: a single shard may fail in every process.
-  void failed(std::uint32_t shard, std::uint64_t now_ms) noexcept {
+  void record_failure(std::uint32_t shard, std::uint64_t now_ms) noexcept {
     constexpr base::backoff trials{10'000, 300'000};
-    const bool opens = is_open() || (last_failed_ && *last_failed_ != shard);
-    last_failed_ = shard;
-    if (!opens || trial_ms_ != never)
+    const bool opens = is_open() || (last_failed_shard_ && *last_failed_shard_ != shard);
+    last_failed_shard_ = shard;
+    if (!opens || next_trial_ms_ != never)
       return;
     backoff_ms_ = trials.next_delay_ms(backoff_ms_);
-    trial_ms_ = now_ms + backoff_ms_;
+    next_trial_ms_ = now_ms + backoff_ms_;
   }
-  void succeeded() noexcept {
+  void record_success() noexcept {
     *this = {};
   }
   void tick(std::uint64_t now_ms) noexcept {
-    if (now_ms >= trial_ms_)
-      trial_ms_ = never;
+    if (now_ms >= next_trial_ms_)
+      next_trial_ms_ = never;
   }
 
   bool is_open() const noexcept {
     return backoff_ms_ != 0;
   }
   /// The most shards that the process accepts while the breaker is open.
-  std::size_t quota(std::size_t running, std::size_t starting) const noexcept {
-    return running + std::max<std::size_t>(starting, trial_ms_ == never ? 1 : 0);
+  std::size_t shard_quota(std::size_t running, std::size_t starting) const noexcept {
+    return running + std::max<std::size_t>(starting, next_trial_ms_ == never ? 1 : 0);
   }
   std::uint64_t due_ms() const noexcept {
-    return trial_ms_;
+    return next_trial_ms_;
   }
 
 private:
-  std::optional<std::uint32_t> last_failed_;
+  std::optional<std::uint32_t> last_failed_shard_;
   std::uint64_t backoff_ms_ = 0;
-  std::uint64_t trial_ms_ = never; ///< When the current backoff expires; `never`: none is running.
+  std::uint64_t next_trial_ms_ = never; ///< When the current backoff expires; `never`: none is
+                                        ///< running.
 };
 
 } // namespace quorate::sharding

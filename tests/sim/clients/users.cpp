@@ -17,7 +17,7 @@ client_side::caller_options options_for(const world& in, base::random& draw) {
   for (std::size_t i = 0; i < in.size(); ++i)
     out.nodes.push_back(in.at(i).options.address);
   out.deadline_ms = draw.between(1'000, 5'000);
-  out.attempt_ms_max = draw.between(100, 800);
+  out.attempt_timeout_ms = draw.between(100, 800);
   out.writes_in_flight_max = draw.between(1, 8);
   return out;
 }
@@ -80,7 +80,7 @@ void user::work() {
   auto todo = caller_.take_effects();
   for (const auto& request : todo.requests)
     send(request);
-  for (const auto& call : todo.finished)
+  for (const auto& call : todo.finished_calls)
     finished(call);
   const auto due = caller_.next_due_ms();
   if (!due || *due >= wake_at_ms_)
@@ -103,11 +103,11 @@ void user::send(const client_side::outgoing_request& request) {
                            || std::holds_alternative<kv::store_request>(request.content);
   if (!is_of_store || draw_.chance(percent))
     return;
-  const hears then = [this, attempt = request.attempt](client_side::reply_content said) {
+  const hears then = [this, attempt = request.attempt_id](client_side::reply_content said) {
     if (draw_.chance(world_.net().conditions.drop_percent))
       return;
     world_.time().after(world_.net().latency(draw_), [this, attempt, said = std::move(said)] {
-      caller_.received(attempt, said, now_ms());
+      caller_.on_reply(attempt, said, now_ms());
       work();
     });
   };

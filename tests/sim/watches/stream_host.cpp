@@ -219,13 +219,13 @@ void stream_host::on_update(kv::watch_id id, const client_side::watch_notificati
   const auto source = watched.source;
   if (const auto* started = std::get_if<client_side::watch_started>(&update)) {
     watched.begun = true;
-    return handle([&] { watches_.on_opened(source, started->from); });
+    return handle([&] { watches_.on_opened(source, started->start_revision); });
   }
   if (const auto* batch = std::get_if<kv::watch_batch>(&update)) {
     add_updates(watched.waiting, *batch);
     watched.needs_acknowledgement = true;
   } else if (const auto* progress = std::get_if<client_side::watch_progress>(&update)) {
-    watched.waiting.push_back({revision{progress->next.value - 1}});
+    watched.waiting.push_back({revision{progress->next_revision.value - 1}});
   } else if (const auto* failure = std::get_if<error>(&update)) {
     watched.failure = *failure;
     if (!watched.begun) {

@@ -22,8 +22,8 @@ client_side::watch_client_options watching_options_for(const world& in, base::ra
   out.nodes = present_addresses(in);
   if (rng.chance(50))
     out.local_node = out.nodes[rng.below(out.nodes.size())];
-  out.deadline_ms = rng.between(1'000, 10'000);
-  out.attempt_ms_max = rng.between(50, 1'000);
+  out.start_timeout_ms = rng.between(1'000, 10'000);
+  out.attempt_timeout_ms = rng.between(50, 1'000);
   return out;
 }
 
@@ -45,9 +45,9 @@ void watch_connections::run_later(micros about, std::function<void()> task) {
 void watch_connections::run_effects() {
   for (;;) {
     const auto todo = client_.take_effects();
-    if (todo.calls.empty() && todo.notifications.empty())
+    if (todo.requests_by_node.empty() && todo.notifications.empty())
       break;
-    for (const auto& [to, calls] : todo.calls)
+    for (const auto& [to, calls] : todo.requests_by_node)
       send(to, calls);
     if (!world_.watched())
       continue; // The ledger has stopped recording commits.
@@ -88,14 +88,14 @@ void watch_connections::send(const std::string& address, const kv::watch_calls& 
 void watch_connections::connect(const std::string& address) {
   const auto node = world_.index_of(address);
   if (node >= world_.size())
-    return client_.nodes_changed(present_addresses(world_), {}, now_ms());
+    return client_.set_node_addresses(present_addresses(world_), {}, now_ms());
   const auto number = ++last_connection_;
   const auto made = world_.connect(
     node, rng_.fork(rng_.next()),
     [this, address](const kv::watch_notification& update) {
       const auto* begun = std::get_if<kv::watch_begun>(&update);
       last_started_ = begun != nullptr ? begun->id : kv::watch_id{};
-      client_.received(address, update, now_ms());
+      client_.on_node_message(address, update, now_ms());
       run_effects();
     },
     [this, address, number] {
@@ -114,7 +114,8 @@ void watch_connections::refuse(const std::string& from, const kv::watch_calls& c
   for (const auto& each : calls.requests)
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))
       run_later(ms(5), [this, from, id = begun->id] {
-        client_.received(from, kv::watch_ended{id, make_error(errc::unreachable), {}}, now_ms());
+        client_.on_node_message(from, kv::watch_ended{id, make_error(errc::unreachable), {}},
+                                now_ms());
         run_effects();
       });
 }
@@ -133,8 +134,8 @@ void watch_connections::break_connection() {
     run_effects();
   });
   for (const auto id : broken->second.attempts)
-    client_.received(broken->first, kv::watch_ended{id, make_error(errc::unreachable), {}},
-                     now_ms());
+    client_.on_node_message(broken->first, kv::watch_ended{id, make_error(errc::unreachable), {}},
+                            now_ms());
   connections_.erase(broken);
 }
 

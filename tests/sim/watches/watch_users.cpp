@@ -67,11 +67,11 @@ void watch_user::on(kv::watch_id id, const client_side::watch_started& update) {
   auto& watched = watches_.at(id);
   require(!watched.begun, "a watch begins once", id.value);
   watched.begun = true;
-  require(watched.request.from ? update.from == watched.request.from
-                               : update.from > watched.starts_after,
-          "a watch begins where it should", "from", update.from.value, "wanted",
+  require(watched.request.from ? update.start_revision == watched.request.from
+                               : update.start_revision > watched.starts_after,
+          "a watch begins where it should", "from", update.start_revision.value, "wanted",
           watched.request.from.value, "acknowledged", watched.starts_after.value);
-  watched.events.begin_at(update.from, world_.log().store());
+  watched.events.begin_at(update.start_revision, world_.log().store());
 }
 
 void watch_user::on(kv::watch_id id, const kv::watch_batch& update) {
@@ -90,8 +90,8 @@ void watch_user::on(kv::watch_id id, const kv::watch_batch& update) {
 
 void watch_user::on(kv::watch_id id, const client_side::watch_progress& update) {
   auto& x = watches_.at(id);
-  x.events.require_complete(update.next, world_.log().store());
-  if (update.next > x.progress_target)
+  x.events.require_complete(update.next_revision, world_.log().store());
+  if (update.next_revision > x.progress_target)
     x.progress_target = revision{};
 }
 

@@ -29,7 +29,7 @@ void durable_checks::check_log() {
       stored_replies_.emplace(event.key, value);
     } else if (keys_.entity_of(folder::dead, event.key)) {
       const auto letter = durable::read_record<durable::delivery>(value).value();
-      const auto index = sharding::read_number(letter.message.view()).value();
+      const auto index = sharding::parse_decimal(letter.message.view()).value();
       require(!std::exchange(commands.at(index).applied_at, event.rev),
               "a delivery is handled or dead-lettered, once", index);
       pending_.erase(index);
@@ -51,7 +51,7 @@ void durable_checks::on_call(const durable_call& call, revision written) {
   using action = durable_command::action;
   const auto& store = log_.store();
   auto& command = commands[call.command];
-  const auto owner = store.find(shard_keys_.held(shard_of(command.entity)), written);
+  const auto owner = store.find(shard_keys_.ownership_key(shard_of(command.entity)), written);
   require(owner && owner->created == call.token, "only an entity's owner writes its state",
           command.entity, "token", call.token.value);
   require(!command.is_denied && command.kind != action::fail, "a failed request changes nothing",

@@ -26,7 +26,7 @@ void shard_checks::on_acquire(worker_number owner, std::uint32_t shard, revision
                               micros now) {
   check_new_events(now);
   situations_.hit(situation::shard_begun);
-  const auto taken = log_.store().find(keys_.held(shard), token);
+  const auto taken = log_.store().find(keys_.ownership_key(shard), token);
   require(taken && taken->created == token, "a shard begins once it is held", "shard", shard,
           "process", owner, "token", token.value);
   const auto& leases = log_.store().leases();
@@ -131,19 +131,19 @@ void shard_checks::check_new_events(micros now) {
 }
 
 void shard_checks::apply_event(const sharding::shard_key& key, const store_model::event& event) {
-  if (key.kind == sharding::shard_key_kind::assigned) {
+  if (key.kind == sharding::shard_key_kind::assignment) {
     ++assignment_changes_;
     if (event.erased)
-      assignees_.at(key.number).erase(key.process);
+      assignees_.at(key.shard_number).erase(key.process);
     else
-      assignees_.at(key.number).insert(key.process);
-  } else if (key.kind == sharding::shard_key_kind::held) {
+      assignees_.at(key.shard_number).insert(key.process);
+  } else if (key.kind == sharding::shard_key_kind::ownership) {
     if (event.erased) {
-      held_.erase(key.number);
+      held_.erase(key.shard_number);
       return;
     }
-    require(held_.emplace(key.number, event.rev).second, "a shard has one holder", "shard",
-            key.number, "at", event.rev.value);
+    require(held_.emplace(key.shard_number, event.rev).second, "a shard has one holder", "shard",
+            key.shard_number, "at", event.rev.value);
     ++claims_;
   }
 }

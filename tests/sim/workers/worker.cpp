@@ -21,7 +21,7 @@ client_side::caller_options calling_options(const world& in, base::random& rng) 
   client_side::caller_options out;
   out.nodes = addresses_of_nodes(in);
   out.deadline_ms = rng.between(1'000, 10'000);
-  out.attempt_ms_max = rng.between(100, 500);
+  out.attempt_timeout_ms = rng.between(100, 500);
   out.reliable_transport = true;
   return out;
 }
@@ -31,7 +31,7 @@ client_side::watch_client_options watching_options(const world& in, base::random
   out.nodes = addresses_of_nodes(in);
   if (rng.chance(50))
     out.local_node = out.nodes[rng.below(out.nodes.size())];
-  out.attempt_ms_max = rng.between(100, 3'000);
+  out.attempt_timeout_ms = rng.between(100, 3'000);
   return out;
 }
 
@@ -58,7 +58,7 @@ worker::worker(world& sim_world, base::random rng, const worker_options& options
     calls_(sim_world, rng_.fork(4), options.calls, common.calls, common.network,
            {options.process.name, number, options.shards.name, options.shards.layout(),
             options.shards.callback_timeout_ms, options.process.ttl_ms,
-            [this](const calls::reachability& x) {
+            [this](const calls::reachability_change& x) {
               participant_.set_reachable(shards_, x.process, x.address, x.is_reachable);
             },
             [this](action what) { run_when_active(std::move(what)); },
@@ -133,19 +133,20 @@ bool worker::run_once() {
   for (auto& each : wanted.watches_to_open)
     watch_client_.start(std::move(each), false, now_ms());
   const bool has_called = calls_.run_once();
-  const bool has_worked = jobs_ && jobs_->run_once(participant_.entry().lease(now_ms()));
+  const bool has_worked = jobs_
+                          && jobs_->run_once(participant_.own_process_entry().lease(now_ms()));
   const bool has_stepped = durable_ && durable_->step();
   auto called = caller_.take_effects();
   for (const auto& each : called.requests)
     send(each);
-  for (auto& each : called.finished)
+  for (auto& each : called.finished_calls)
     if (const auto found = requests_.find(each.id); found != requests_.end()) {
       const auto then = std::move(found->second);
       requests_.erase(found);
       then(to_store_reply(std::move(each.content)));
     }
   auto watched = watch_client_.take_effects();
-  for (const auto& [to, calls] : watched.calls)
+  for (const auto& [to, calls] : watched.requests_by_node)
     watch(to, calls);
   for (auto& [id, update] : watched.notifications) {
     const bool is_batch = std::holds_alternative<kv::watch_batch>(update);
@@ -156,8 +157,8 @@ bool worker::run_once() {
   }
   return finish_retirement() || has_called || has_worked || has_stepped || !wanted.requests.empty()
          || !wanted.watches_to_open.empty() || !wanted.watches_to_cancel.empty()
-         || !wanted.callbacks.empty() || !called.requests.empty() || !called.finished.empty()
-         || !watched.calls.empty() || !watched.notifications.empty();
+         || !wanted.callbacks.empty() || !called.requests.empty() || !called.finished_calls.empty()
+         || !watched.requests_by_node.empty() || !watched.notifications.empty();
 }
 
 /// Schedules a wake-up for the earliest deadline.
@@ -201,7 +202,7 @@ void worker::notify_user(const sharding::participant::effects& effects) {
   for (const auto& each : effects.callbacks)
     if (each.event.is_lost())
       start_user_callback(each);
-  calls_.set_valid_until(participant_.entry().valid_until_ms());
+  calls_.set_valid_until(participant_.own_process_entry().lease_valid_until_ms());
   for (const auto& each : effects.callbacks)
     if (!each.event.is_lost())
       start_user_callback(each);
@@ -212,15 +213,15 @@ void worker::notify_user(const sharding::participant::effects& effects) {
         calls_.on_owner(shard, calls::owner_endpoint{x->process, x->address, x->token});
       else
         calls_.on_owner(shard, std::nullopt);
-  for (const auto& [set, address] : effects.departed)
+  for (const auto& [set, address] : effects.departed_addresses)
     calls_.stop_probing(address);
-  for (const auto& [set, status] : effects.statuses)
+  for (const auto& [set, status] : effects.changed_statuses)
     for (const auto shard : status.stuck_shards)
       calls_.lose(shard);
 }
 
 void worker::start_user_callback(const sharding::participant::user_callback& callback) {
-  const auto shard = callback.event.number;
+  const auto shard = callback.event.shard_number;
   world_.lines().line(world_.now(), trace::nobody, "process", name(),
                       callback.event.is_start ? " begins" : " ends", " shard ", shard, " token ",
                       callback.event.token.value);
@@ -241,7 +242,7 @@ void worker::run_callback(const sharding::participant::user_callback& callback, 
                           ? 3 * options_.shards.callback_timeout_ms
                           : rng_.below(options_.callback_ms_max + 1);
   const auto is_heard_after = rng_.chance(10) ? rng_.below(ms(2)) : 0;
-  const auto returned = [this, set = callback.set, shard = callback.event.number, fails] {
+  const auto returned = [this, set = callback.set, shard = callback.event.shard_number, fails] {
     checks_.on_callback_returned(number_, shard, fails, world_.now());
     participant_.on_callback_returned(set, shard, fails, now_ms());
   };
@@ -249,11 +250,11 @@ void worker::run_callback(const sharding::participant::user_callback& callback, 
     ms(lasts_ms), [this, event = callback.event, fails, is_heard_after, returned] {
       run_when_active([this, event, fails, is_heard_after, returned] {
         if (event.is_start && !fails)
-          calls_.activate(event.number, event.token);
+          calls_.activate(event.shard_number, event.token);
         if (durable_ && !event.is_start)
-          durable_->release(event.number);
+          durable_->release(event.shard_number);
         else if (durable_ && !fails)
-          durable_->acquire(event.number, event.token);
+          durable_->acquire(event.shard_number, event.token);
         if (is_heard_after == 0)
           return returned();
         world_.time().after(is_heard_after, [this, returned] { run_when_active(returned); });
@@ -293,13 +294,13 @@ void worker::retire() {
 bool worker::finish_retirement() {
   if (!is_retiring_)
     return false;
-  const auto* shards = participant_.find(shards_);
+  const auto* shards = participant_.find_shard_owner(shards_);
   if (shards != nullptr && shards->is_drained() && calls_.is_idle()
       && (!jobs_ || jobs_->queue().is_drained())) {
     participant_.close(shards_, now_ms());
     return true;
   }
-  if (shards == nullptr && participant_.entry().has_left())
+  if (shards == nullptr && participant_.own_process_entry().has_left())
     kill();
   return false;
 }

@@ -27,7 +27,7 @@
 namespace quorate::sim {
 
 struct worker_options {
-  sharding::entry_options process;
+  sharding::process_entry_options process;
   sharding::shard_options shards;
   // Behaviour of the user callbacks:
   std::uint64_t callback_ms_max = 5;
@@ -152,7 +152,7 @@ private:
   client_side::caller caller_;
   client_side::watch_client watch_client_;
   sharding::participant participant_;
-  sharding::set_id shards_;
+  sharding::shard_set_id shards_;
   worker_calls calls_;
   std::optional<worker_jobs> jobs_; ///< Empty if the run has no queue.
   std::optional<worker_durable> durable_;

@@ -62,7 +62,7 @@ void worker_calls::on_process_exit() {
 
 void worker_calls::drain(std::uint32_t shard, stop_reason reason, std::function<void(bool)> then) {
   calls_.inbound().drain(shard, reason, now_ms());
-  calls_.outbound().shorten_deadlines_from({host_.shards, shard}, now_ms());
+  calls_.outbound().shorten_deadlines_for_drain({host_.shards, shard}, now_ms());
   draining_[shard] = {world_.now(), std::move(then)};
 }
 
@@ -72,7 +72,7 @@ void worker_calls::on_drained(calls::drained_shard shard) {
   else
     require(!checks_.has_running_handler(host_.number, shard.number),
             "a shard ends after its calls", "shard", shard.number, "at", host_.number);
-  calls_.outbound().remove_origin({host_.shards, shard.number});
+  calls_.outbound().clear_drain_deadline({host_.shards, shard.number});
   draining_.extract(shard.number).mapped().then(shard.is_graceful);
 }
 
@@ -90,9 +90,9 @@ void worker_calls::require_in_time() const {
 
 bool worker_calls::run_once() {
   auto todo = calls_.take_effects(now_ms());
-  for (const auto& each : todo.connect)
+  for (const auto& each : todo.connections_to_open)
     connections_.connect(*this, each.address);
-  for (auto& each : todo.sent)
+  for (auto& each : todo.calls_to_send)
     if (const auto id = each.message.id;
         !connections_.send(*this, each.address, std::move(each.message)))
       calls_.outbound().on_refused(id, make_error(errc::unreachable), now_ms());
@@ -100,14 +100,14 @@ bool worker_calls::run_once() {
     connections_.send_reply(each.caller, std::move(each.message));
   for (auto& each : todo.refusals)
     connections_.send_reply(each.caller, std::move(each.message));
-  for (const auto& each : todo.completed)
+  for (const auto& each : todo.completed_calls)
     finish(each);
-  for (const auto& each : todo.drained)
+  for (const auto& each : todo.drained_shards)
     on_drained(each);
-  for (const auto& each : todo.reachable)
+  for (const auto& each : todo.reachability_changes)
     host_.report(each);
-  return start_handlers() || !todo.sent.empty() || !todo.completed.empty() || !todo.drained.empty()
-         || !todo.reachable.empty();
+  return start_handlers() || !todo.calls_to_send.empty() || !todo.completed_calls.empty()
+         || !todo.drained_shards.empty() || !todo.reachability_changes.empty();
 }
 
 bool worker_calls::start_handlers() {
@@ -134,18 +134,19 @@ void worker_calls::schedule_next_call() {
   });
 }
 
-void worker_calls::call(std::uint64_t key, std::optional<calls::origin> from, continuation then) {
+void worker_calls::call(std::uint64_t key, std::optional<calls::calling_shard> from,
+                        continuation then) {
   const std::string text = called_keys[key];
   const auto at_most_ms = quiescing_ ? 10'000 : rng_.between(1, profile_.deadline_ms_max);
   calls::call_to_shard request;
-  request.number = host_.layout.shard_of(text);
+  request.shard_number = host_.layout.shard_of(text);
   request.key = text;
   request.deadline_ms = now_ms() + at_most_ms;
   const auto number = checks_.on_call_sent(host_.number, text, ms(request.deadline_ms),
                                            world_.now());
   request.input = std::to_string(number);
-  request.from = from;
-  const auto target_shard = request.number;
+  request.origin_shard = from;
+  const auto target_shard = request.shard_number;
   const auto id = calls_.outbound().start(std::move(request), now_ms());
   require(static_cast<bool>(id), "a process may make so few calls");
   outgoing_.emplace(*id, outgoing_call{number, std::move(then), std::move(from), target_shard});
@@ -167,7 +168,8 @@ void worker_calls::finish(const calls::outbound_calls::completed_call& completed
                       completed.outcome ? "answered" : to_string(completed.outcome.error()));
   // A moving shard waits for its handlers, and accepts no call meanwhile. So a handler's call to a
   // shard that moves with it runs into the shortened timeout.
-  if (ended.from && draining_.count(ended.from->number) != 0 && draining_.count(ended.shard) != 0)
+  if (ended.from && draining_.count(ended.from->shard_number) != 0
+      && draining_.count(ended.shard) != 0)
     checks_.allow_failure(ended.number);
   if (!completed.outcome && completed.outcome.error().code == errc::overloaded
       && profile_.mailbox_max < limits::calls_in_flight_max)
@@ -188,12 +190,12 @@ void worker_calls::on_request(calls::caller_id sender, wire::call<calls::request
     fault();
     return run_when_active([this, sender, request] { on_request(sender, request); });
   }
-  calls_.inbound().received(sender, request.id, std::move(request.content), now_ms());
+  calls_.inbound().on_request(sender, request.id, std::move(request.content), now_ms());
   start_handlers(); // A handler's thread may run before the participant notices an expired lease.
 }
 
 void worker_calls::handle(const calls::started_call& started) {
-  const auto number = sharding::read_number(started.content.input.view()).value_or(0);
+  const auto number = sharding::parse_decimal(started.content.input.view()).value_or(0);
   world_.lines().line(world_.now(), trace::nobody, "call", number, " for ", started.content.key,
                       " begins at ", host_.process, " shard ", started.content.number, " token ",
                       started.content.token.value);
@@ -202,7 +204,7 @@ void worker_calls::handle(const calls::started_call& started) {
   if (rng_.chance(profile_.no_reply_percent)) {
     checks_.on_handler_returned(number);
     unanswered_.emplace(started.id, number);
-    return calls_.inbound().handler_returned(started.id);
+    return calls_.inbound().on_handler_returned(started.id);
   }
   const auto lasts_ms = rng_.chance(profile_.long_percent)
                           ? rng_.below(profile_.long_ms_max + 1)
@@ -225,7 +227,7 @@ void worker_calls::handle(const calls::started_call& started) {
                       [this, id = started.id, number, asks, key, shard = started.content.number] {
                         run_when_active([this, id, number, asks, key, shard] {
                           if (asks)
-                            call(key, calls::origin{host_.shards, shard},
+                            call(key, calls::calling_shard{host_.shards, shard},
                                  [this, id, number] { send_reply(id, number); });
                           else
                             send_reply(id, number);
@@ -233,9 +235,9 @@ void worker_calls::handle(const calls::started_call& started) {
                       });
 }
 
-void worker_calls::send_reply(calls::run_id run, call_number number) {
+void worker_calls::send_reply(calls::started_call_id run, call_number number) {
   checks_.on_handler_replied(number, world_.now());
-  calls_.inbound().handled(run, {shared_bytes{std::to_string(number)}}, now_ms());
+  calls_.inbound().complete_call(run, {shared_bytes{std::to_string(number)}}, now_ms());
 }
 
 } // namespace quorate::sim

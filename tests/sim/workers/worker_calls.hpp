@@ -45,7 +45,7 @@ public:
     sharding::shard_layout layout;
     std::uint64_t callback_timeout_ms = 0;
     std::uint64_t lease_ms = 0;
-    std::function<void(const calls::reachability&)> report;
+    std::function<void(const calls::reachability_change&)> report;
     std::function<void(std::function<void()>)> run_when_active;
     std::function<micros()> paused_until; ///< Returns the end of the process's latest pause.
   };
@@ -77,21 +77,21 @@ public:
   // -- shards of the process ----------------------------------------------------------------------------------------
 
   void prepare(std::uint32_t shard, revision token) {
-    calls_.inbound().prepare(shard, token);
+    calls_.inbound().prepare_shard(shard, token);
   }
   void activate(std::uint32_t shard, revision token) {
-    calls_.inbound().begin(shard, token);
+    calls_.inbound().activate_shard(shard, token);
   }
   /// Drains the shard, and calls `then` once none of its calls is running.
   void drain(std::uint32_t shard, stop_reason reason, std::function<void(bool)> then);
   void lose(std::uint32_t shard) {
-    calls_.inbound().lose(shard);
+    calls_.inbound().on_shard_lost(shard);
   }
   void stop_probing(const std::string& address) {
     calls_.outbound().stop_probing(address);
   }
   void set_valid_until(std::uint64_t ms) {
-    calls_.inbound().set_valid_until(ms);
+    calls_.inbound().set_lease_valid_until(ms);
   }
   void on_owner(std::uint32_t shard, std::optional<calls::owner_endpoint> has) {
     calls_.set_owner(shard, std::move(has), now_ms());
@@ -116,10 +116,10 @@ public:
     host_.run_when_active(std::move(task));
   }
   void on_open(const std::string& address) override {
-    calls_.outbound().on_open(address, now_ms());
+    calls_.outbound().on_connection_opened(address, now_ms());
   }
   void on_closed(const std::string& address, const error& reason) override {
-    calls_.outbound().on_closed(address, reason, now_ms());
+    calls_.outbound().on_connection_closed(address, reason, now_ms());
   }
   void on_reply(wire::call<calls::reply> x) override {
     calls_.outbound().on_reply(x.id, std::move(x.content), now_ms());
@@ -136,8 +136,8 @@ private:
   struct outgoing_call {
     call_number number = 0;
     continuation then;
-    std::optional<calls::origin> from; ///< The shard whose handler made the call.
-    std::uint32_t shard = 0;           ///< The shard that is called.
+    std::optional<calls::calling_shard> from; ///< The shard whose handler made the call.
+    std::uint32_t shard = 0;                  ///< The shard that is called.
   };
 
   struct hand_off {
@@ -146,12 +146,12 @@ private:
   };
 
   void schedule_next_call();
-  void call(std::uint64_t key, std::optional<calls::origin> from, continuation then);
+  void call(std::uint64_t key, std::optional<calls::calling_shard> from, continuation then);
   void finish(const calls::outbound_calls::completed_call& completed);
   void on_drained(calls::drained_shard shard);
   bool start_handlers();
   void handle(const calls::started_call& started);
-  void send_reply(calls::run_id run, call_number number);
+  void send_reply(calls::started_call_id run, call_number number);
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;
   }
@@ -167,7 +167,8 @@ private:
   std::map<wire::call_id, outgoing_call> outgoing_;
   std::map<std::uint32_t, hand_off> draining_; ///< Shards that wait for their calls.
   std::optional<worker_entities> entities_;
-  std::map<calls::run_id, call_number> unanswered_; ///< Replies withheld until the cluster heals.
+  std::map<calls::started_call_id, call_number> unanswered_; ///< Replies withheld until the cluster
+                                                             ///< heals.
   bool stopped_ = false;
   bool quiescing_ = false;
 };

@@ -110,7 +110,7 @@ void worker_durable::make_request(const std::string& entity) {
 
 durable::handler_result worker_durable::handle(const durable::invocation& input) {
   using action = durable_command::action;
-  const auto index = sharding::read_number(input.message.view()).value();
+  const auto index = sharding::parse_decimal(input.message.view()).value();
   const auto command = checks_.commands.at(index);
   require(command.entity == input.key, "a message reaches its own entity", index);
   require(input.wall_ms >= command.due_ms, "no reminder fires early", index);

@@ -37,7 +37,7 @@ bool worker_entities::run_once() {
            || inbound_.has_entity_input(table_.awaits_replies())))
     return false;
   input_ = inbound_.take_entity_input(now_ms());
-  for (const auto& call : input_->started)
+  for (const auto& call : input_->started_calls)
     checks_.require_may_start(call, world_.now());
   world_.time().after(rng_.below(ms(1)), [this] { host_.run_when_active([this] { step(); }); });
   return true;
@@ -48,10 +48,10 @@ void worker_entities::step() {
   auto effects = table_.step(*std::exchange(input_, std::nullopt), now_ms());
   for (auto& [id, command] : effects.commands)
     perform(id, std::move(command));
-  inbound_.apply(std::move(effects.output), now_ms());
+  inbound_.apply_entity_output(std::move(effects.output), now_ms());
 }
 
-void worker_entities::perform(sharding::activation_id id, entity_commands::any command) {
+void worker_entities::perform(sharding::activation_id id, entity_commands::any_command command) {
   if (const auto* identity = std::get_if<entity_commands::spawn>(&command))
     return spawn(id, *identity);
   const auto found = actors_.find(id);
@@ -122,7 +122,7 @@ void worker_entities::run(actor& self) {
     self.mailbox.pop_front();
     if (const auto* message = std::get_if<entity_commands::deliver>(&next))
       handle(self, *message);
-    else if (const auto* probe = std::get_if<entity_commands::probe>(&next))
+    else if (const auto* probe = std::get_if<entity_commands::probe_mailbox>(&next))
       inbound_.unblock_key(probe->call);
     else
       handle_exit(self);
@@ -130,7 +130,7 @@ void worker_entities::run(actor& self) {
 }
 
 void worker_entities::handle(actor& self, const entity_commands::deliver& message) {
-  const auto number = sharding::read_number(message.message.view()).value_or(0);
+  const auto number = sharding::parse_decimal(message.message.view()).value_or(0);
   world_.lines().line(world_.now(), trace::nobody, "call", number, " reaches entity ",
                       self.identity.key, " in life ", host_.number);
   checks_.on_entity_delivery(number, host_.number, self.identity.shard, self.identity.token,
@@ -141,7 +141,7 @@ void worker_entities::handle(actor& self, const entity_commands::deliver& messag
     if (replier.promises.erase(message.call) == 0)
       return;
     checks_.on_handler_replied(number, world_.now());
-    inbound_.handled(message.call, {message.message}, now_ms());
+    inbound_.complete_call(message.call, {message.message}, now_ms());
   };
   run_later(self, random_duration(), [this, number, reply](actor& handler) {
     checks_.on_handler_returned(number);
@@ -170,7 +170,7 @@ void worker_entities::handle_exit(actor& self) {
 
 void worker_entities::drop_promises(actor& self) {
   for (const auto call : std::exchange(self.promises, {}))
-    inbound_.handled(call, {make_error(errc::outcome_unknown)}, now_ms());
+    inbound_.complete_call(call, {make_error(errc::outcome_unknown)}, now_ms());
 }
 
 /// Until the host learns of the termination, it may deliver more messages, which bounce too.
@@ -178,13 +178,13 @@ void worker_entities::terminate(actor& self) {
   self.is_busy = self.has_terminated = true;
   drop_promises(self);
   run_later(self, rng_.below(ms(5)), [this](actor& terminated) {
-    std::vector<calls::run_id> unhandled;
+    std::vector<calls::started_call_id> unhandled;
     for (const auto& each : terminated.mailbox)
       if (const auto* message = std::get_if<entity_commands::deliver>(&each))
         unhandled.push_back(message->call);
     const auto id = terminated.id;
     actors_.erase(id);
-    table_.terminated(id, unhandled);
+    table_.on_terminated(id, unhandled);
     has_events_ = true;
   });
 }

@@ -28,7 +28,7 @@ struct entity_profile {
   std::uint64_t slow_percent = 0; ///< A handler or exit handler blocks for up to twice the timeout.
   std::uint64_t unresponsive_percent = 0; ///< A handler defers its reply, or an exit handler
                                           ///< doesn't quit.
-  std::uint64_t throw_percent = 0; ///< A handler, or the actor's initialization, throws.
+  std::uint64_t throw_percent = 0;        ///< A handler, or the actor's initialization, throws.
 };
 
 class worker_entities {
@@ -55,8 +55,8 @@ private:
   struct actor {
     sharding::activation_id id{};
     sharding::entity_commands::spawn identity;
-    std::deque<sharding::entity_commands::any> mailbox{};
-    std::set<calls::run_id> promises{};
+    std::deque<sharding::entity_commands::any_command> mailbox{};
+    std::set<calls::started_call_id> promises{};
     bool is_busy = true; ///< Stays true after the actor has terminated.
     bool is_killed = false;
     bool is_abandoned = false;
@@ -64,7 +64,7 @@ private:
   };
 
   void step();
-  void perform(sharding::activation_id id, sharding::entity_commands::any command);
+  void perform(sharding::activation_id id, sharding::entity_commands::any_command command);
   void spawn(sharding::activation_id id, const sharding::entity_commands::spawn& identity);
   void run(actor& self);
   void handle(actor& self, const sharding::entity_commands::deliver& message);

@@ -21,9 +21,9 @@ queues::worker_options queue_options(const job_profile& profile, const worker_jo
   out.process = owner.name;
   out.concurrency = profile.concurrency;
   out.policy = {1'000, profile.crashes_max, 50, 400, 2'000};
-  out.timeout_ms = profile.timeout_ms;
-  out.wait_ms = 450;
-  out.done_retention_ms = 2'000; // A run ends when all leases have expired.
+  out.default_job_timeout_ms = profile.timeout_ms;
+  out.long_poll_wait_ms = 450;
+  out.done_job_retention_ms = 2'000; // A run ends when all leases have expired.
   return out;
 }
 
@@ -108,9 +108,9 @@ bool worker_jobs::run_once(lease_id lease) {
   auto effects = queue_.take_effects(now_ms(), first_wall_ms_ + now_ms());
   for (auto& [id, request] : effects.requests)
     send(id, std::move(request));
-  for (const auto& each : effects.started)
+  for (const auto& each : effects.jobs_to_start)
     run(each);
-  if (!lease || !effects.started.empty() || queue_.free_slots() == 0)
+  if (!lease || !effects.jobs_to_start.empty() || queue_.free_slots() == 0)
     idle_since_ms_.reset();
   return !effects.requests.empty();
 }

@@ -18,7 +18,8 @@ std::uint64_t worker::connect(const std::string& address) {
   const auto made = world_.connect(
     node, rng_.fork(rng_.next()),
     [this, address](const kv::watch_notification& reply) {
-      run_when_active([this, address, reply] { watch_client_.received(address, reply, now_ms()); });
+      run_when_active(
+        [this, address, reply] { watch_client_.on_node_message(address, reply, now_ms()); });
     },
     [this, address, number] {
       run_when_active([this, address, number] { on_disconnected(address, number); });
@@ -70,7 +71,7 @@ void worker::partition_from_workers(micros duration) {
 void worker::send(const client_side::outgoing_request& request) {
   const auto number = connect(request.address);
   const reply_callback then = [this, address = request.address, number,
-                               attempt = request.attempt](client_side::reply_content reply) {
+                               attempt = request.attempt_id](client_side::reply_content reply) {
     world_.time().after(world_.net().latency(rng_),
                         [this, address, number, attempt, received = std::move(reply)] {
                           run_when_active([this, address, number, attempt, received] {
@@ -78,7 +79,7 @@ void worker::send(const client_side::outgoing_request& request) {
                             if (number == 0
                                 || (found != connections_.end() && found->second.number == number
                                     && !found->second.is_broken))
-                              caller_.received(attempt, received, now_ms());
+                              caller_.on_reply(attempt, received, now_ms());
                           });
                         });
   };
@@ -134,8 +135,8 @@ void worker::watch(const std::string& address, const kv::watch_calls& calls) {
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))
       world_.time().after(ms(5), [this, address, id = begun->id] {
         run_when_active([this, address, id] {
-          watch_client_.received(address, kv::watch_ended{id, make_error(errc::unreachable), {}},
-                                 now_ms());
+          watch_client_.on_node_message(
+            address, kv::watch_ended{id, make_error(errc::unreachable), {}}, now_ms());
         });
       });
 }

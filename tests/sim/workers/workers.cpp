@@ -87,7 +87,7 @@ worker_options random_worker_options(base::random& rng, bool large_values) {
   worker_options out;
   out.process.ttl_ms = rng.between(1'000, 3'000);
   out.shards.name = queues::shards_of(queue_name);
-  out.shards.count = static_cast<std::uint32_t>(rng.between(1, 12));
+  out.shards.shard_count = static_cast<std::uint32_t>(rng.between(1, 12));
   out.shards.callback_timeout_ms = rng.between(200, 2'000);
   out.callback_ms_max = rng.between(1, 150);
   if (rng.chance(30))
@@ -99,7 +99,7 @@ worker_options random_worker_options(base::random& rng, bool large_values) {
   randomize_handlers(rng.fork(7), out);
   out.jobs = random_job_profile(rng.fork(6), large_values);
   if (durable_rng.chance(55))
-    out.durable = random_durable_workload(durable_rng, out.shards.name, out.shards.count);
+    out.durable = random_durable_workload(durable_rng, out.shards.name, out.shards.shard_count);
   return out;
 }
 
@@ -111,12 +111,12 @@ workers::workers(world& sim_world, base::random rng, std::size_t count, bool lar
     options_(random_worker_options(rng_, large_values)),
     common_{{sim_world.log(),
              sim_world.situations(),
-             {options_.shards.name, options_.shards.count, ms(options_.shards.callback_timeout_ms),
-              ms(options_.process.ttl_ms)}},
+             {options_.shards.name, options_.shards.shard_count,
+              ms(options_.shards.callback_timeout_ms), ms(options_.process.ttl_ms)}},
             {common_.shards, sim_world.situations()},
             {sim_world, rng_.fork(5)},
             {sim_world.log(), sim_world.situations()},
-            {sim_world.log(), options_.shards.name, options_.shards.count}} {
+            {sim_world.log(), options_.shards.name, options_.shards.shard_count}} {
   for (std::size_t i = 0; i < count; ++i) {
     slots_.push_back({options_, nullptr, 0, false});
     slots_.back().options.process.name = slots_.back().options.shards.address = "p"
@@ -247,7 +247,7 @@ bool workers::all_shards_active() const {
   std::size_t out = 0;
   for (const auto& x : incarnations_)
     out += checks_.active_shards_of(x->number());
-  return out == options_.shards.count;
+  return out == options_.shards.shard_count;
 }
 
 /// Returns whether all shards are active and the processes' shard counts differ by at most one.
@@ -275,9 +275,10 @@ void workers::require_convergence() {
     if (!x.stays_down)
       start(x);
   require_in_time(run_until([this] { return all_shards_active(); }, ownership_timeout),
-                  "each shard finds a holder", "held", checks_.held(), "of", options_.shards.count);
+                  "each shard finds a holder", "held", checks_.held(), "of",
+                  options_.shards.shard_count);
   require_in_time(run_until([this] { return is_balanced(); }, balance_timeout),
-                  "each process has its part", "shards", options_.shards.count, "processes",
+                  "each process has its part", "shards", options_.shards.shard_count, "processes",
                   slots_.size());
   const auto producer = std::find_if(incarnations_.begin(), incarnations_.end(),
                                      [](const auto& x) { return x->is_alive(); });
@@ -342,7 +343,7 @@ void workers::require_minimal_moves_on_join() {
   start(newcomer_);
   world_.run_for(seconds(1));
   require_in_time(run_until([this] { return is_balanced(); }, seconds(10)),
-                  "a newcomer gets its part", "shards", options_.shards.count, "processes",
+                  "a newcomer gets its part", "shards", options_.shards.shard_count, "processes",
                   slots_.size() + 1);
   const auto gets = checks_.active_shards_of(newcomer_.current->number());
   require(checks_.claims() - claims <= gets, "a join moves what the newcomer gets", "moved",

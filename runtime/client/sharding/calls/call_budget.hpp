@@ -16,48 +16,49 @@ namespace quorate::calls {
 
 class call_budget {
 public:
-  struct ticket {
+  struct reservation {
     std::size_t bytes = 0;
     bool is_from_reserve = false;
   };
 
   /// Reserves capacity for a call. Returns nullopt if the call must be rejected.
-  std::optional<ticket> acquire(const std::string& key, std::size_t bytes) {
-    if (main_.has_room(bytes, 1))
-      return reacquire(bytes);
-    const auto share = by_key_.find(key);
-    if (!reserve_.has_room(bytes, reserve_divisor)
-        || (share != by_key_.end() && !share->second.has_room(bytes, key_divisor)))
+  std::optional<reservation> acquire(const std::string& key, std::size_t bytes) {
+    if (main_usage_.has_room(bytes, 1))
+      return acquire_unconditionally(bytes);
+    const auto share = reserve_usage_by_key_.find(key);
+    if (!reserve_usage_.has_room(bytes, main_to_reserve_ratio)
+        || (share != reserve_usage_by_key_.end()
+            && !share->second.has_room(bytes, main_to_key_share_ratio)))
       return std::nullopt;
-    reserve_.add(bytes);
-    by_key_[key].add(bytes);
-    return ticket{bytes, true};
+    reserve_usage_.add(bytes);
+    reserve_usage_by_key_[key].add(bytes);
+    return reservation{bytes, true};
   }
 
   /// Reserves capacity for a call that was admitted before. Never fails.
-  ticket reacquire(std::size_t bytes) noexcept {
-    main_.add(bytes);
+  reservation acquire_unconditionally(std::size_t bytes) noexcept {
+    main_usage_.add(bytes);
     return {bytes, false};
   }
 
-  void release(const std::string& key, ticket held) {
-    (held.is_from_reserve ? reserve_ : main_).remove(held.bytes);
+  void release(const std::string& key, reservation held) {
+    (held.is_from_reserve ? reserve_usage_ : main_usage_).remove(held.bytes);
     if (!held.is_from_reserve)
       return;
-    const auto share = by_key_.find(key);
+    const auto share = reserve_usage_by_key_.find(key);
     share->second.remove(held.bytes);
     if (share->second.calls == 0)
-      by_key_.erase(share);
+      reserve_usage_by_key_.erase(share);
   }
 
-  std::size_t calls() const noexcept {
-    return main_.calls + reserve_.calls;
+  std::size_t call_count() const noexcept {
+    return main_usage_.calls + reserve_usage_.calls;
   }
 
 private:
   /// The reserve is a quarter of the main budget, and serves at least 256 keys with small calls.
-  static constexpr std::size_t reserve_divisor = 4;
-  static constexpr std::size_t key_divisor = 1'024;
+  static constexpr std::size_t main_to_reserve_ratio = 4;
+  static constexpr std::size_t main_to_key_share_ratio = 1'024;
 
   struct usage {
     std::size_t calls = 0;
@@ -77,9 +78,9 @@ private:
     }
   };
 
-  usage main_;
-  usage reserve_;
-  std::map<std::string, usage> by_key_; ///< Each key's usage of the reserve.
+  usage main_usage_;
+  usage reserve_usage_;
+  std::map<std::string, usage> reserve_usage_by_key_; ///< Each key's usage of the reserve.
 };
 
 } // namespace quorate::calls

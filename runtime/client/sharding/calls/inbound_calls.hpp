@@ -41,7 +41,7 @@ namespace quorate::calls {
 using sharding::never;
 
 struct inbound_options {
-  std::string shards; ///< The name of the set.
+  std::string shard_set_name; ///< The name of the set.
   sharding::shard_layout layout{};
   std::uint64_t callback_timeout_ms = 30'000;
   std::size_t mailbox_max = limits::calls_in_flight_max; ///< Queued calls per key.
@@ -63,25 +63,25 @@ public:
   // -- shards ---------------------------------------------------------------------------------------
 
   /// This process owns the shard, and is about to run `on_begin`.
-  void prepare(std::uint32_t number, revision token);
+  void prepare_shard(std::uint32_t number, revision token);
   /// `on_begin` has returned: accepts calls, unless the shard was lost meanwhile.
-  void begin(std::uint32_t number, revision token);
+  void activate_shard(std::uint32_t number, revision token);
   /// Redirects the queued calls, and waits for the running calls. After half of the callback
   /// timeout, abandons the calls whose handler has returned without a reply.
   void drain(std::uint32_t number, stop_reason reason, std::uint64_t now_ms);
   /// Another process may own the shard: redirects the queued calls, and fails the running calls.
-  void lose(std::uint32_t number);
+  void on_shard_lost(std::uint32_t number);
   /// Redirects the queued calls, and returns whether `drain` may have to wait for a handler.
   bool prepare_drain(std::uint32_t number);
   /// Sets the earliest expiry of the process's lease. Zero: the lease has expired, so all running
   /// calls fail, even if the process gets a new lease.
-  void set_valid_until(std::uint64_t ms);
+  void set_lease_valid_until(std::uint64_t ms);
   /// Redirects the queued calls of all shards, and accepts no more calls.
   void close();
 
   // -- callers --------------------------------------------------------------------------------------
 
-  void received(caller_id caller, wire::call_id id, request content, std::uint64_t now_ms);
+  void on_request(caller_id caller, wire::call_id id, request content, std::uint64_t now_ms);
   /// The caller's connection has closed: drops its queued calls, and the replies to its other
   /// calls.
   void on_disconnect(caller_id caller);
@@ -89,14 +89,14 @@ public:
   // -- handlers -------------------------------------------------------------------------------------
 
   bool has_ready_calls() const noexcept {
-    return !ready_.empty();
+    return !ready_queues_.empty();
   }
   /// Starts a call. Its handler must run immediately, followed by `handler_returned`.
   std::optional<started_call> next_call(std::uint64_t now_ms);
-  void handler_returned(run_id id);
-  void handled(run_id id, reply content, std::uint64_t now_ms);
+  void on_handler_returned(started_call_id id);
+  void complete_call(started_call_id id, reply content, std::uint64_t now_ms);
   /// Lets the next call for the same key start before this call has a reply.
-  void unblock_key(run_id id);
+  void unblock_key(started_call_id id);
 
   // -- entities -------------------------------------------------------------------------------------
 
@@ -104,7 +104,7 @@ public:
   /// set.
   bool has_entity_input(bool awaits_replies) const noexcept;
   entity_input take_entity_input(std::uint64_t now_ms);
-  void apply(entity_output output, std::uint64_t now_ms);
+  void apply_entity_output(entity_output output, std::uint64_t now_ms);
   /// The entity table no longer exists, so no shard waits for it.
   void detach_entities();
 
@@ -121,7 +121,7 @@ public:
   struct effects {
     std::vector<outgoing_reply> replies;
     std::vector<outgoing_refusal> refusals;
-    std::vector<drained_shard> drained;
+    std::vector<drained_shard> drained_shards;
   };
   effects take_effects() {
     return std::exchange(effects_, {});
@@ -130,86 +130,87 @@ public:
   std::uint64_t due_ms() const;
 
   /// The keys of the calls that have exceeded the callback timeout.
-  std::vector<std::string> stuck_keys(std::uint64_t now_ms) const;
+  std::vector<std::string> keys_of_stuck_calls(std::uint64_t now_ms) const;
   /// Queued and running calls.
-  std::size_t in_flight() const noexcept {
-    return running_.size() + budget_.calls();
+  std::size_t in_flight_count() const noexcept {
+    return running_calls_.size() + budget_.call_count();
   }
   inbound_counts counts() const noexcept {
-    return {budget_.calls(), expired_total_, rejected_total_};
+    return {budget_.call_count(), expired_total_, rejected_total_};
   }
 
 private:
   struct queued_call {
     wire::call_id id{};
     started_call call;
-    call_budget::ticket ticket{};
+    call_budget::reservation budget_reservation{};
   };
   struct key_queue {
     std::list<queued_call> calls;
-    run_id blocker{};      ///< The running call for which the queue waits.
-    bool is_ready = false; ///< The queue is in `ready_`.
+    started_call_id blocking_call{}; ///< The running call for which the queue waits.
+    bool is_ready = false;           ///< The queue is in `ready_`.
   };
-  using queues = std::map<std::pair<std::uint32_t, std::string>, key_queue>;
+  using key_queue_map = std::map<std::pair<std::uint32_t, std::string>, key_queue>;
 
   struct running_call {
     caller_id caller{};
     wire::call_id id{};
     std::uint32_t shard = 0;
     std::string key;
-    std::uint64_t since_ms = 0;
-    std::optional<queues::iterator> blocked; ///< The queue that waits for this call.
+    std::uint64_t started_ms = 0;
+    std::optional<key_queue_map::iterator> blocked_queue; ///< The queue that waits for this call.
     bool is_in_handler = false;
     bool has_replied = false;
   };
-  using running_map = std::map<run_id, running_call>;
+  using running_call_map = std::map<started_call_id, running_call>;
 
   struct owned_shard {
     revision token{};
     bool is_active = false;
   };
   struct draining_shard {
-    std::size_t running = 0;
-    std::uint64_t abandon_ms = 0; ///< When to abandon calls without a reply; `never` once overdue.
+    std::size_t running_call_count = 0;
+    std::uint64_t abandon_calls_at_ms = 0; ///< When to abandon calls without a reply; `never` once
+                                           ///< overdue.
     bool awaits_entities = false;
     bool is_graceful = true;
   };
 
   // -- inbound_queues.cpp
-  bool owns(const request& content, std::uint64_t now_ms) const;
+  bool owns_target_shard(const request& content, std::uint64_t now_ms) const;
   error check_layout(const request& content) const;
-  void refuse(const queued_call& queued);
-  void fail(const queued_call& queued, error reason);
-  queued_call pop(key_queue& queue);
-  void expire(const queued_call& queued);
+  void refuse_as_not_owner(const queued_call& queued);
+  void fail_queued_call(const queued_call& queued, error reason);
+  queued_call pop_queued_call(key_queue& queue);
+  void expire_queued_call(const queued_call& queued);
   template <class Predicate>
-  void remove_queued(Predicate should_remove);
-  void schedule(queues::iterator queue);
-  void stop_accepting(std::uint32_t number);
+  void remove_queued_calls_if(Predicate should_remove);
+  void mark_queue_ready_or_erase(key_queue_map::iterator queue);
+  void stop_accepting_calls(std::uint32_t number);
   void requeue(started_call call, std::uint64_t now_ms);
-  void sweep(std::uint64_t now_ms);
+  void remove_expired_calls(std::uint64_t now_ms);
 
   void send_reply(running_call& running, reply content);
-  void fail_as_lost(running_call& running);
-  void unblock(running_call& running);
-  void finish(running_map::iterator running);
-  void abandon_if_overdue(running_map::iterator running);
-  void complete_drain(std::uint32_t number);
+  void fail_for_lost_shard(running_call& running);
+  void unblock_key_queue(running_call& running);
+  void remove_running_call(running_call_map::iterator running);
+  void abandon_if_overdue(running_call_map::iterator running);
+  void complete_drain_if_idle(std::uint32_t number);
 
   inbound_options options_;
-  std::map<std::uint32_t, owned_shard> owned_;
-  std::map<std::uint32_t, draining_shard> draining_;
-  std::uint64_t valid_until_ms_ = 0;
+  std::map<std::uint32_t, owned_shard> owned_shards_;
+  std::map<std::uint32_t, draining_shard> draining_shards_;
+  std::uint64_t lease_valid_until_ms_ = 0;
   bool is_closed_ = false;
-  queues queues_;
-  std::deque<queues::iterator> ready_; ///< Queues whose first call can start.
+  key_queue_map queues_;
+  std::deque<key_queue_map::iterator> ready_queues_; ///< Queues whose first call can start.
   call_budget budget_;
-  running_map running_;
-  std::uint64_t last_run_ = 0;
-  std::uint64_t sweep_ms_ = never;   ///< When expired calls are removed from the queues.
-  std::uint64_t abandon_ms_ = never; ///< No later than the earliest time in `draining_`.
+  running_call_map running_calls_;
+  std::uint64_t last_started_call_id_ = 0;
+  std::uint64_t next_expiry_sweep_ms_ = never;  ///< When expired calls are removed from the queues.
+  std::uint64_t next_abandon_check_ms_ = never; ///< No later than the earliest time in `draining_`.
   /// The last round in which a call was refused, by caller and shard.
-  std::map<std::pair<caller_id, std::uint32_t>, std::uint64_t> refused_rounds_;
+  std::map<std::pair<caller_id, std::uint32_t>, std::uint64_t> last_refused_retry_round_;
   std::uint64_t expired_total_ = 0;
   std::uint64_t rejected_total_ = 0;
   entity_input entity_input_;

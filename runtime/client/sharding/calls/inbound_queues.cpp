@@ -9,7 +9,7 @@ namespace quorate::calls {
 namespace {
 
 /// The sweep only frees memory: a call's deadline is checked again when the call starts.
-constexpr std::uint64_t sweep_interval_ms = 1'000;
+constexpr std::uint64_t expiry_sweep_interval_ms = 1'000;
 
 std::size_t bytes_of(const request& content) {
   return content.key.size() + content.input.size();
@@ -19,10 +19,11 @@ std::size_t bytes_of(const request& content) {
 
 // -- admission ------------------------------------------------------------------------------------
 
-bool inbound_calls::owns(const request& content, std::uint64_t now_ms) const {
-  const auto shard = owned_.find(content.number);
-  return shard != owned_.end() && shard->second.token == content.token && shard->second.is_active
-         && (now_ms < valid_until_ms_ || mutated(mutant::call_begins_at_a_former_holder));
+bool inbound_calls::owns_target_shard(const request& content, std::uint64_t now_ms) const {
+  const auto shard = owned_shards_.find(content.number);
+  return shard != owned_shards_.end() && shard->second.token == content.token
+         && shard->second.is_active
+         && (now_ms < lease_valid_until_ms_ || mutated(mutant::call_begins_at_a_former_holder));
 }
 
 /// A key in the wrong shard would have two owners, both with a valid fencing token.
@@ -33,126 +34,127 @@ error inbound_calls::check_layout(const request& content) const {
     return {};
   return make_error(errc::invalid_argument,
                     "The caller maps keys to other shards than the owner, which has "
-                      + std::to_string(layout.count) + " shards for '" + options_.shards
+                      + std::to_string(layout.count) + " shards for '" + options_.shard_set_name
                       + "'. All processes need the same count and hash.");
 }
 
 /// The caller sends a refused call again, usually to the next owner.
-void inbound_calls::refuse(const queued_call& queued) {
+void inbound_calls::refuse_as_not_owner(const queued_call& queued) {
   const auto& content = queued.call.content;
-  auto& round = refused_rounds_[{queued.call.caller, content.number}];
+  auto& round = last_refused_retry_round_[{queued.call.caller, content.number}];
   round = std::max(round, content.round);
   auto reason = make_error(errc::unreachable, "The called process doesn't currently own shard "
                                                 + std::to_string(content.number) + " of '"
-                                                + options_.shards + "'.");
+                                                + options_.shard_set_name + "'.");
   effects_.refusals.push_back({queued.call.caller, {queued.id, std::move(reason)}});
 }
 
 /// Unlike a refusal, a failure is final, and doesn't delay the caller's other keys of the shard.
-void inbound_calls::fail(const queued_call& queued, error reason) {
+void inbound_calls::fail_queued_call(const queued_call& queued, error reason) {
   effects_.replies.push_back({queued.call.caller, {queued.id, {std::move(reason)}}});
 }
 
-void inbound_calls::received(caller_id caller, wire::call_id id, request content,
-                             std::uint64_t now_ms) {
+void inbound_calls::on_request(caller_id caller, wire::call_id id, request content,
+                               std::uint64_t now_ms) {
   const auto deadline_ms = now_ms + std::min(content.timeout_ms, never - now_ms);
   queued_call queued{id, {{}, caller, std::move(content), deadline_ms}};
   const auto& call = queued.call.content;
-  if (!owns(call, now_ms))
-    return refuse(queued);
+  if (!owns_target_shard(call, now_ms))
+    return refuse_as_not_owner(queued);
   if (auto mismatch = check_layout(call); mismatch.code != errc::none)
-    return fail(queued, std::move(mismatch));
-  const auto round = refused_rounds_.find({caller, call.number});
-  if (round != refused_rounds_.end() && call.round <= round->second
+    return fail_queued_call(queued, std::move(mismatch));
+  const auto round = last_refused_retry_round_.find({caller, call.number});
+  if (round != last_refused_retry_round_.end() && call.round <= round->second
       && !mutated(mutant::refused_call_overtaken))
-    return refuse(queued);
+    return refuse_as_not_owner(queued);
   const auto found = queues_.try_emplace({call.number, call.key}).first;
   auto& queue = found->second;
   while (!queue.calls.empty() && now_ms >= queue.calls.front().call.deadline_ms)
-    expire(pop(queue));
+    expire_queued_call(pop_queued_call(queue));
   const auto ticket = queue.calls.size() < options_.mailbox_max
                         ? budget_.acquire(call.key, bytes_of(call))
                         : std::nullopt;
   if (ticket) {
-    if (options_.has_entities && queue.blocker && queue.calls.empty())
-      entity_input_.contended.push_back(queue.blocker);
-    queued.ticket = *ticket;
+    if (options_.has_entities && queue.blocking_call && queue.calls.empty())
+      entity_input_.calls_blocking_others.push_back(queue.blocking_call);
+    queued.budget_reservation = *ticket;
     queue.calls.push_back(std::move(queued));
-    sweep_ms_ = std::min(sweep_ms_, now_ms + sweep_interval_ms);
+    next_expiry_sweep_ms_ = std::min(next_expiry_sweep_ms_, now_ms + expiry_sweep_interval_ms);
   } else {
     ++rejected_total_;
-    fail(queued, make_error(errc::overloaded, "Too many calls are queued at the key's owner."));
+    fail_queued_call(queued,
+                     make_error(errc::overloaded, "Too many calls are queued at the key's owner."));
   }
-  schedule(found);
+  mark_queue_ready_or_erase(found);
 }
 
 void inbound_calls::requeue(started_call call, std::uint64_t now_ms) {
-  const auto running = running_.find(call.id);
-  if (running == running_.end())
+  const auto running = running_calls_.find(call.id);
+  if (running == running_calls_.end())
     return;
   queued_call queued{running->second.id, std::move(call)};
   const bool is_answered = running->second.has_replied;
-  finish(running);
+  remove_running_call(running);
   if (is_answered)
     return;
   const auto& content = queued.call.content;
-  if (owned_.count(content.number) == 0)
-    return refuse(queued);
+  if (owned_shards_.count(content.number) == 0)
+    return refuse_as_not_owner(queued);
   const auto queue = queues_.try_emplace({content.number, content.key}).first;
   auto& calls = queue->second.calls;
-  queued.ticket = budget_.reacquire(bytes_of(content));
+  queued.budget_reservation = budget_.acquire_unconditionally(bytes_of(content));
   calls.insert(mutated(mutant::entity_mailbox_reordered) ? calls.end() : calls.begin(),
                std::move(queued));
-  sweep_ms_ = std::min(sweep_ms_, now_ms + sweep_interval_ms);
-  schedule(queue);
+  next_expiry_sweep_ms_ = std::min(next_expiry_sweep_ms_, now_ms + expiry_sweep_interval_ms);
+  mark_queue_ready_or_erase(queue);
 }
 
 // -- starting -------------------------------------------------------------------------------------
 
 /// Makes the queue ready if its first call can start, and erases the queue if nothing refers to it.
-void inbound_calls::schedule(queues::iterator queue) {
-  if (queue->second.blocker || queue->second.is_ready)
+void inbound_calls::mark_queue_ready_or_erase(key_queue_map::iterator queue) {
+  if (queue->second.blocking_call || queue->second.is_ready)
     return;
   if (queue->second.calls.empty()) {
     queues_.erase(queue);
     return;
   }
   queue->second.is_ready = true;
-  ready_.push_back(queue);
+  ready_queues_.push_back(queue);
 }
 
-inbound_calls::queued_call inbound_calls::pop(key_queue& queue) {
+inbound_calls::queued_call inbound_calls::pop_queued_call(key_queue& queue) {
   auto out = std::move(queue.calls.front());
   queue.calls.pop_front();
-  budget_.release(out.call.content.key, out.ticket);
+  budget_.release(out.call.content.key, out.budget_reservation);
   return out;
 }
 
 std::optional<started_call> inbound_calls::next_call(std::uint64_t now_ms) {
-  while (!ready_.empty()) {
-    const auto found = ready_.front();
+  while (!ready_queues_.empty()) {
+    const auto found = ready_queues_.front();
     auto& queue = found->second;
     if (queue.calls.empty()) {
-      ready_.pop_front();
+      ready_queues_.pop_front();
       queues_.erase(found);
       continue;
     }
-    auto next = pop(queue);
+    auto next = pop_queued_call(queue);
     auto& call = next.call;
     if (now_ms >= call.deadline_ms && !mutated(mutant::expired_call_handled)) {
-      expire(next);
-    } else if (!owns(call.content, now_ms)) {
-      refuse(next);
+      expire_queued_call(next);
+    } else if (!owns_target_shard(call.content, now_ms)) {
+      refuse_as_not_owner(next);
     } else {
-      ready_.pop_front();
+      ready_queues_.pop_front();
       queue.is_ready = false;
-      queue.blocker = call.id = run_id{++last_run_};
-      running_.emplace_hint(running_.end(), call.id,
-                            running_call{call.caller, next.id, call.content.number,
-                                         call.content.key, now_ms, found, !options_.has_entities,
-                                         false});
+      queue.blocking_call = call.id = started_call_id{++last_started_call_id_};
+      running_calls_.emplace_hint(running_calls_.end(), call.id,
+                                  running_call{call.caller, next.id, call.content.number,
+                                               call.content.key, now_ms, found,
+                                               !options_.has_entities, false});
       if (options_.has_entities && !queue.calls.empty())
-        entity_input_.contended.push_back(call.id);
+        entity_input_.calls_blocking_others.push_back(call.id);
       return std::move(call);
     }
   }
@@ -161,50 +163,53 @@ std::optional<started_call> inbound_calls::next_call(std::uint64_t now_ms) {
 
 // -- removal --------------------------------------------------------------------------------------
 
-void inbound_calls::expire(const queued_call& queued) {
+void inbound_calls::expire_queued_call(const queued_call& queued) {
   ++expired_total_;
-  fail(queued, make_error(errc::deadline_exceeded, "The call expired in its key's queue."));
+  fail_queued_call(queued,
+                   make_error(errc::deadline_exceeded, "The call expired in its key's queue."));
 }
 
 template <class Predicate>
-void inbound_calls::remove_queued(Predicate should_remove) {
+void inbound_calls::remove_queued_calls_if(Predicate should_remove) {
   for (auto& [key, queue] : queues_)
     queue.calls.remove_if([&](const queued_call& queued) {
       const bool removes = should_remove(queued);
       if (removes)
-        budget_.release(queued.call.content.key, queued.ticket);
+        budget_.release(queued.call.content.key, queued.budget_reservation);
       return removes;
     });
-  for (const auto queue : std::exchange(ready_, {})) {
+  for (const auto queue : std::exchange(ready_queues_, {})) {
     queue->second.is_ready = false;
-    schedule(queue);
+    mark_queue_ready_or_erase(queue);
   }
 }
 
-void inbound_calls::sweep(std::uint64_t now_ms) {
-  remove_queued([&](const queued_call& queued) {
+void inbound_calls::remove_expired_calls(std::uint64_t now_ms) {
+  remove_queued_calls_if([&](const queued_call& queued) {
     const bool has_expired = now_ms >= queued.call.deadline_ms;
     if (has_expired)
-      expire(queued);
+      expire_queued_call(queued);
     return has_expired;
   });
-  sweep_ms_ = budget_.calls() > 0 ? now_ms + sweep_interval_ms : never;
+  next_expiry_sweep_ms_ = budget_.call_count() > 0 ? now_ms + expiry_sweep_interval_ms : never;
 }
 
-void inbound_calls::stop_accepting(std::uint32_t number) {
-  owned_.erase(number);
+void inbound_calls::stop_accepting_calls(std::uint32_t number) {
+  owned_shards_.erase(number);
   for (auto next = queues_.lower_bound({number, {}});
        next != queues_.end() && next->first.first == number; ++next)
     while (!next->second.calls.empty())
-      refuse(pop(next->second));
+      refuse_as_not_owner(pop_queued_call(next->second));
 }
 
 void inbound_calls::on_disconnect(caller_id caller) {
-  remove_queued([caller](const queued_call& queued) { return queued.call.caller == caller; });
-  for (auto& [id, running] : running_)
+  remove_queued_calls_if(
+    [caller](const queued_call& queued) { return queued.call.caller == caller; });
+  for (auto& [id, running] : running_calls_)
     running.has_replied = running.has_replied || running.caller == caller;
-  refused_rounds_.erase(refused_rounds_.lower_bound({caller, 0}),
-                        refused_rounds_.lower_bound({caller_id{caller.value + 1}, 0}));
+  last_refused_retry_round_.erase(
+    last_refused_retry_round_.lower_bound({caller, 0}),
+    last_refused_retry_round_.lower_bound({caller_id{caller.value + 1}, 0}));
 }
 
 } // namespace quorate::calls

@@ -47,44 +47,44 @@ struct owner_endpoint {
 };
 
 struct outbound_options {
-  std::string shards;              ///< The name of the set.
-  std::uint64_t first_id = 1;      ///< The id of the first call; later ids increase.
-  std::uint32_t count = 0;         ///< The set's shard count, which the owner verifies.
-  std::uint64_t lease_ms = 10'000; ///< The TTL of a process's lease.
+  std::string shard_set_name;          ///< The name of the set.
+  std::uint64_t first_call_id = 1;     ///< The id of the first call; later ids increase.
+  std::uint32_t shard_count = 0;       ///< The set's shard count, which the owner verifies.
+  std::uint64_t lease_ttl_ms = 10'000; ///< The TTL of a process's lease.
 };
 
 /// Reports that a process has been unreachable for longer than a crash would explain, or is
 /// reachable again.
-struct reachability {
+struct reachability_change {
   std::string process;
   std::string address;
   bool is_reachable = false;
 };
 
 /// The shard whose handler started a nested call.
-struct origin {
-  std::string shards;
-  std::uint32_t number = 0;
+struct calling_shard {
+  std::string shard_set_name;
+  std::uint32_t shard_number = 0;
 
-  friend bool operator<(const origin& a, const origin& b) {
-    return std::tie(a.shards, a.number) < std::tie(b.shards, b.number);
+  friend bool operator<(const calling_shard& a, const calling_shard& b) {
+    return std::tie(a.shard_set_name, a.shard_number) < std::tie(b.shard_set_name, b.shard_number);
   }
 };
 
 /// A shard call as submitted by the user.
 struct call_to_shard {
-  std::uint32_t number = 0;
+  std::uint32_t shard_number = 0;
   std::string key;
   shared_bytes input;
   std::uint64_t deadline_ms = 0;
-  std::optional<origin> from;
+  std::optional<calling_shard> origin_shard;
 };
 
 class outbound_calls {
 public:
   explicit outbound_calls(outbound_options options)
     : options_(std::move(options)),
-      next_id_(options_.first_id) {
+      next_id_(options_.first_call_id) {
     // nop
   }
 
@@ -94,9 +94,9 @@ public:
   result<wire::call_id> start(call_to_shard content, std::uint64_t now_ms);
   /// Shortens the deadlines of the calls made by a draining shard's handlers, so that handlers that
   /// wait for each other can't block the hand-off.
-  void shorten_deadlines_from(const origin& from, std::uint64_t now_ms);
+  void shorten_deadlines_for_drain(const calling_shard& from, std::uint64_t now_ms);
   /// Stops shortening deadlines for a shard that has finished draining.
-  void remove_origin(const origin& from) {
+  void clear_drain_deadline(const calling_shard& from) {
     drain_deadlines_.erase(from);
   }
   /// Fails all calls: unsent calls with `reason`, and sent calls with `outcome_unknown`.
@@ -107,9 +107,9 @@ public:
   /// Sets a shard's owner. Nullopt means that no owner is known.
   void set_owner(std::uint32_t number, std::optional<owner_endpoint> owner, std::uint64_t now_ms);
   /// Reports that a connection requested by `effects::connect` is open.
-  void on_open(const std::string& address, std::uint64_t now_ms);
+  void on_connection_opened(const std::string& address, std::uint64_t now_ms);
   /// Reports that a connection has closed or couldn't be opened.
-  void on_closed(const std::string& address, const error& reason, std::uint64_t now_ms);
+  void on_connection_closed(const std::string& address, const error& reason, std::uint64_t now_ms);
   /// The unreachable process at this address has left the set.
   void stop_probing(const std::string& address);
   void on_reply(wire::call_id id, reply content, std::uint64_t now_ms);
@@ -118,7 +118,7 @@ public:
 
   // -- effects ------------------------------------------------------------------------------------
 
-  struct outgoing {
+  struct outgoing_call {
     std::string address;
     wire::call<request> message;
   };
@@ -128,10 +128,10 @@ public:
   };
   struct effects {
     /// Connections to open, unless open already. `process` is the expected peer.
-    std::vector<owner_endpoint> connect;
-    std::vector<outgoing> sent; ///< Must be sent in this order.
-    std::vector<completed_call> completed;
-    std::vector<reachability> reachable;
+    std::vector<owner_endpoint> connections_to_open;
+    std::vector<outgoing_call> calls_to_send; ///< Must be sent in this order.
+    std::vector<completed_call> completed_calls;
+    std::vector<reachability_change> reachability_changes;
   };
   effects take_effects() {
     return std::exchange(effects_, {});
@@ -141,30 +141,30 @@ public:
   /// Returns when `tick` is next due.
   std::uint64_t due_ms() const;
 
-  std::size_t in_flight() const noexcept {
+  std::size_t in_flight_count() const noexcept {
     return calls_.size();
   }
 
 private:
   struct pending_call {
     call_to_shard content;
-    std::uint64_t round = 0;
-    std::string sent_to; ///< Empty while the call is queued.
-    error refusal;       ///< The most recent refusal.
-    call_budget::ticket ticket;
+    std::uint64_t retry_round = 0;
+    std::string sent_to_address; ///< Empty while the call is queued.
+    error last_refusal;          ///< The most recent refusal.
+    call_budget::reservation budget_reservation;
   };
-  using calls = std::map<wire::call_id, pending_call>;
+  using pending_call_map = std::map<wire::call_id, pending_call>;
 
   /// All calls for one shard.
   struct shard_queue {
     std::optional<owner_endpoint> owner;
-    std::set<wire::call_id> waiting;
-    std::set<wire::call_id> sent; ///< Calls awaiting a reply or refusal.
-    revision sent_token{};        ///< The owner's fencing token at the last send.
-    std::uint64_t round = 1;
+    std::set<wire::call_id> unsent_calls;
+    std::set<wire::call_id> calls_in_flight; ///< Calls awaiting a reply or refusal.
+    revision owner_token_at_send{};          ///< The owner's fencing token at the last send.
+    std::uint64_t retry_round = 1;
     /// The first refused call of the previous round. Sending waits until the later calls have been
     /// refused too.
-    std::optional<wire::call_id> refused_first;
+    std::optional<wire::call_id> first_refused_call;
     std::uint64_t backoff_ms = 0;
     std::uint64_t not_before_ms = 0; ///< Nothing is sent before this time.
   };
@@ -175,37 +175,39 @@ private:
     std::uint64_t backoff_ms = 0;
     std::uint64_t not_before_ms = 0; ///< The earliest time to reconnect.
     error failure;
-    std::string process;             ///< Empty: no call of this set has needed the connection.
-    std::uint64_t report_ms = never; ///< Failures after this time are reported.
-    bool is_reported = false;
+    std::string process; ///< Empty: no call of this set has needed the connection.
+    std::uint64_t report_unreachable_at_ms = never; ///< Failures after this time are reported.
+    bool is_reported_unreachable = false;
   };
 
-  void send_queued(std::uint32_t number, shard_queue& queue, std::uint64_t now_ms);
-  void send_queued_to(const std::string& address, std::uint64_t now_ms);
+  void send_queued_calls(std::uint32_t number, shard_queue& queue, std::uint64_t now_ms);
+  void send_queued_calls_to_address(const std::string& address, std::uint64_t now_ms);
   bool ensure_connected(std::uint32_t number, shard_queue& queue, std::uint64_t now_ms);
-  void connect_failed(const std::string& address, connection& failed, std::uint64_t now_ms);
-  void probe(const std::string& address, std::uint64_t now_ms);
+  void on_connect_failed(const std::string& address, connection& failed, std::uint64_t now_ms);
+  void retry_connection(const std::string& address, std::uint64_t now_ms);
   void back_off_until(std::uint32_t number, shard_queue& x, std::uint64_t until_ms);
-  void send(std::uint32_t number, shard_queue& queue, std::uint64_t now_ms);
-  void requeue(calls::iterator entry);
-  void shorten_deadline(calls::iterator entry, std::uint64_t until_ms);
-  calls::iterator complete(calls::iterator entry, result<shared_bytes> answer);
-  calls::iterator fail_without_reply(calls::iterator entry, errc unsent, const std::string& reason);
+  void send_next_call(std::uint32_t number, shard_queue& queue, std::uint64_t now_ms);
+  void requeue(pending_call_map::iterator entry);
+  void shorten_deadline(pending_call_map::iterator entry, std::uint64_t until_ms);
+  pending_call_map::iterator complete_call(pending_call_map::iterator entry,
+                                           result<shared_bytes> answer);
+  pending_call_map::iterator fail_without_reply(pending_call_map::iterator entry, errc unsent,
+                                                const std::string& reason);
   std::string timeout_reason(const pending_call& call) const;
 
   const outbound_options options_;
   std::uint64_t next_id_;
-  calls calls_;
+  pending_call_map calls_;
   std::set<std::pair<std::uint64_t, wire::call_id>> deadlines_;
   /// The deadline for the calls of each draining shard.
-  std::map<origin, std::uint64_t> drain_deadlines_;
+  std::map<calling_shard, std::uint64_t> drain_deadlines_;
   call_budget budget_;
   std::map<std::uint32_t, shard_queue> queues_;
   std::map<std::string, connection> connections_;
   /// When each shard's backoff expires.
-  std::set<std::pair<std::uint64_t, std::uint32_t>> backoffs_;
-  std::set<std::pair<std::uint64_t, std::string>> probes_; ///< When a failed address is tried
-                                                           ///< again.
+  std::set<std::pair<std::uint64_t, std::uint32_t>> backoff_timers_;
+  std::set<std::pair<std::uint64_t, std::string>> reconnect_timers_; ///< When a failed address is
+                                                                     ///< tried again.
   effects effects_;
 };
 

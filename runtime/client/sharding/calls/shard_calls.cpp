@@ -39,26 +39,26 @@ shard_calls::effects shard_calls::take_effects(std::uint64_t now_ms) {
 bool shard_calls::route_effects(effects& out, std::uint64_t now_ms) {
   bool any = false;
   auto made = outbound_.take_effects();
-  for (auto& each : made.connect) {
+  for (auto& each : made.connections_to_open) {
     if (each.address != local_address) {
-      out.connect.push_back(std::move(each));
+      out.connections_to_open.push_back(std::move(each));
       continue;
     }
     any = true;
-    outbound_.on_open(local_address, now_ms);
+    outbound_.on_connection_opened(local_address, now_ms);
   }
-  for (auto& call : made.sent) {
+  for (auto& call : made.calls_to_send) {
     if (call.address != local_address) {
-      out.sent.push_back(std::move(call));
+      out.calls_to_send.push_back(std::move(call));
       continue;
     }
     any = true;
-    inbound_.received({}, call.message.id, std::move(call.message.content), now_ms);
+    inbound_.on_request({}, call.message.id, std::move(call.message.content), now_ms);
   }
-  append(out.completed, std::move(made.completed));
-  append(out.reachable, std::move(made.reachable));
+  append(out.completed_calls, std::move(made.completed_calls));
+  append(out.reachability_changes, std::move(made.reachability_changes));
   auto handled = inbound_.take_effects();
-  append(out.drained, std::move(handled.drained));
+  append(out.drained_shards, std::move(handled.drained_shards));
   for (auto& response : handled.replies) {
     if (response.caller) {
       out.replies.push_back(std::move(response));

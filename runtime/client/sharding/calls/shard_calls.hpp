@@ -39,11 +39,11 @@ public:
   // -- effects --------------------------------------------------------------------------------------
 
   struct effects {
-    std::vector<owner_endpoint> connect;
-    std::vector<outbound_calls::outgoing> sent;
-    std::vector<outbound_calls::completed_call> completed;
-    std::vector<reachability> reachable;
-    std::vector<drained_shard> drained;
+    std::vector<owner_endpoint> connections_to_open;
+    std::vector<outbound_calls::outgoing_call> calls_to_send;
+    std::vector<outbound_calls::completed_call> completed_calls;
+    std::vector<reachability_change> reachability_changes;
+    std::vector<drained_shard> drained_shards;
     std::vector<inbound_calls::outgoing_reply> replies;
     std::vector<inbound_calls::outgoing_refusal> refusals;
   };

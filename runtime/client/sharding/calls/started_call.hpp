@@ -16,10 +16,10 @@ namespace quorate::calls {
 /// Identifies a caller's connection. Zero stands for this process.
 using caller_id = strong<struct caller_id_tag, std::uint64_t>;
 /// Identifies a started call. Increases in the order in which calls start.
-using run_id = strong<struct run_id_tag, std::uint64_t>;
+using started_call_id = strong<struct run_id_tag, std::uint64_t>;
 
 struct started_call {
-  run_id id{};
+  started_call_id id{};
   caller_id caller{};
   request content;
   std::uint64_t deadline_ms = 0;
@@ -35,19 +35,21 @@ struct drained_shard {
 
 /// From `inbound_calls` to an `entity_table`.
 struct entity_input {
-  std::vector<run_id> finished;
-  std::vector<started_call> started;
-  std::vector<run_id> contended; ///< Running calls that block a queued call for the same key.
-  std::vector<std::pair<std::uint32_t, stop_reason>> draining;
+  std::vector<started_call_id> finished_calls;
+  std::vector<started_call> started_calls;
+  std::vector<started_call_id> calls_blocking_others; ///< Running calls that block a queued call
+                                                      ///< for the same key.
+  std::vector<std::pair<std::uint32_t, stop_reason>> shards_to_drain;
 };
 
 /// From an `entity_table` to `inbound_calls`. Must be applied before the next input is taken, or a
 /// later call could overtake a requeued call.
 struct entity_output {
-  std::vector<std::pair<run_id, error>> failed;
-  std::vector<started_call> requeued; ///< No handler has seen these calls. In order for each key.
-  std::vector<run_id> detached;       ///< A terminated actor has handled these calls.
-  std::vector<drained_shard> drained;
+  std::vector<std::pair<started_call_id, error>> failed_calls;
+  std::vector<started_call> calls_to_requeue;    ///< No handler has seen these calls. In order for
+                                                 ///< each key.
+  std::vector<started_call_id> calls_to_unblock; ///< A terminated actor has handled these calls.
+  std::vector<drained_shard> drained_shards;
 };
 
 } // namespace quorate::calls

@@ -58,12 +58,12 @@ struct spawn {
   revision token{};
 };
 struct deliver {
-  calls::run_id call{};
+  calls::started_call_id call{};
   shared_bytes message;
 };
 /// Calls `inbound_calls::unblock_key` when the actor is ready for the message after this call.
-struct probe {
-  calls::run_id call{};
+struct probe_mailbox {
+  calls::started_call_id call{};
 };
 /// Sends the exit message, after all delivered messages.
 struct stop {
@@ -73,7 +73,7 @@ struct kill {};
 /// Drops the host's handle: the actor has terminated, or is abandoned.
 struct release {};
 
-using any = std::variant<spawn, deliver, probe, stop, kill, release>;
+using any_command = std::variant<spawn, deliver, probe_mailbox, stop, kill, release>;
 
 } // namespace entity_commands
 
@@ -87,14 +87,14 @@ public:
 
   void request_passivation(activation_id id, std::uint64_t now_ms);
   /// Reports an actor's termination. `unhandled` lists the calls that were still in its mailbox.
-  void terminated(activation_id id, const std::vector<calls::run_id>& unhandled);
+  void on_terminated(activation_id id, const std::vector<calls::started_call_id>& unhandled);
   /// Passivates all entities, including those that the next input activates.
   void shut_down() noexcept {
     is_shutting_down_ = true;
   }
 
   struct effects {
-    std::vector<std::pair<activation_id, entity_commands::any>> commands; ///< In order.
+    std::vector<std::pair<activation_id, entity_commands::any_command>> commands; ///< In order.
     calls::entity_output output;
   };
   effects step(calls::entity_input input, std::uint64_t now_ms);
@@ -103,7 +103,7 @@ public:
 
   /// Returns whether a finished call could unblock a draining or waiting entity.
   bool awaits_replies() const noexcept {
-    return count(phase::draining) + count(phase::waiting) > 0;
+    return count_in_phase(phase::draining) + count_in_phase(phase::waiting_for_slot) > 0;
   }
   bool empty() const noexcept {
     return entities_.empty();
@@ -114,8 +114,8 @@ public:
 
 private:
   enum class phase : std::uint8_t {
-    waiting,  ///< No actor: the process is at `actors_max`.
-    reserved, ///< No actor: a slot is kept for the key's requeued call.
+    waiting_for_slot, ///< No actor: the process is at `actors_max`.
+    slot_reserved,    ///< No actor: a slot is kept for the key's requeued call.
     active,
     draining, ///< Waits for outstanding replies.
     stopping, ///< The exit message was sent.
@@ -129,59 +129,61 @@ private:
     activation_id id{};
     std::string key;
     std::uint32_t shard = 0;
-    phase state = phase::waiting;
+    phase state = phase::waiting_for_slot;
     stop_reason reason = stop_reason::none;
-    std::list<entity*>::iterator position{}; ///< In the list of its phase.
-    std::uint64_t since_ms = 0;              ///< The last use, or the start of the passivation.
-    std::uint64_t timer_ms = never;          ///< When the phase times out.
-    std::uint64_t awaited_until_ms = 0;      ///< The latest deadline of a delivered call.
-    std::uint64_t delivered = 0;             ///< Excludes calls that the actor left unhandled.
-    std::vector<calls::run_id> open_calls{}; ///< Delivered calls without a reply.
-    std::vector<calls::run_id> buffered{};   ///< Calls for the key's next actor.
+    std::list<entity*>::iterator phase_list_position{}; ///< In the list of its phase.
+    std::uint64_t last_use_or_passivation_ms = 0;       ///< The last use, or the start of the
+                                                        ///< passivation.
+    std::uint64_t phase_deadline_ms = never;            ///< When the phase times out.
+    std::uint64_t latest_call_deadline_ms = 0; ///< The latest deadline of a delivered call.
+    std::uint64_t delivered_call_count = 0;    ///< Excludes calls that the actor left unhandled.
+    std::vector<calls::started_call_id> calls_awaiting_reply{}; ///< Delivered calls without a
+                                                                ///< reply.
+    std::vector<calls::started_call_id> buffered_calls{};       ///< Calls for the key's next actor.
   };
   struct tracked_call {
     calls::started_call call;
     entity* receiver = nullptr;
-    bool is_probed = false;
+    bool is_mailbox_probe_sent = false;
   };
 
-  std::list<entity*>& entities_in(phase state) noexcept {
-    return by_phase_[static_cast<std::size_t>(state)];
+  std::list<entity*>& entities_in_phase(phase state) noexcept {
+    return entities_by_phase_[static_cast<std::size_t>(state)];
   }
-  std::size_t count(phase state) const noexcept {
-    return by_phase_[static_cast<std::size_t>(state)].size();
+  std::size_t count_in_phase(phase state) const noexcept {
+    return entities_by_phase_[static_cast<std::size_t>(state)].size();
   }
   bool has_free_slot() const noexcept;
   void set_phase(entity& target, phase next, std::uint64_t timer_ms = never);
-  void touch(entity& target, std::uint64_t now_ms);
+  void mark_recently_used(entity& target, std::uint64_t now_ms);
   void remove(entity& target);
 
-  entity& find_or_add(const calls::started_call& call, std::uint64_t now_ms);
-  void route(calls::started_call call, std::uint64_t now_ms);
-  void probe(calls::run_id id);
-  void finish(calls::run_id id);
-  void requeue_buffered(entity& target);
-  void fail_buffered(entity& target, const error& reason);
+  entity& find_or_add_entity(const calls::started_call& call, std::uint64_t now_ms);
+  void route_call(calls::started_call call, std::uint64_t now_ms);
+  void request_mailbox_probe(calls::started_call_id id);
+  void on_call_finished(calls::started_call_id id);
+  void requeue_buffered_calls(entity& target);
+  void fail_buffered_calls(entity& target, const error& reason);
 
   void passivate(entity& target, stop_reason reason, std::uint64_t now_ms);
   void stop(entity& target);
-  void time_out(entity& target, std::uint64_t now_ms);
+  void on_phase_timeout(entity& target, std::uint64_t now_ms);
   void remove_terminated(entity& target);
   void passivate_idle(std::uint64_t now_ms);
-  void free_slots_for_waiting(std::uint64_t now_ms);
+  void make_room_for_waiting_entities(std::uint64_t now_ms);
   void drain(std::uint32_t shard, stop_reason reason, std::uint64_t now_ms);
-  void complete_drain(std::uint32_t shard);
+  void complete_drain_if_empty(std::uint32_t shard);
 
   entity_options options_;
   std::map<activation_id, entity> entities_;
-  std::map<std::pair<std::uint32_t, std::string_view>, entity*> by_key_;
+  std::map<std::pair<std::uint32_t, std::string_view>, entity*> entities_by_key_;
   /// The entities of each phase, in order of entry. Active entities are in LRU order.
-  std::array<std::list<entity*>, phase_count> by_phase_;
+  std::array<std::list<entity*>, phase_count> entities_by_phase_;
   std::set<std::pair<std::uint64_t, activation_id>> timers_;
-  std::map<calls::run_id, tracked_call> calls_;
-  std::map<std::uint32_t, calls::drained_shard> draining_;
-  std::uint64_t last_id_ = 0;
-  std::uint64_t poll_ms_ = never; ///< When the next periodic step is due.
+  std::map<calls::started_call_id, tracked_call> calls_;
+  std::map<std::uint32_t, calls::drained_shard> draining_shards_;
+  std::uint64_t last_activation_id_ = 0;
+  std::uint64_t next_periodic_step_ms_ = never; ///< When the next periodic step is due.
   bool is_shutting_down_ = false;
   entity_counts counts_;
   effects effects_;
