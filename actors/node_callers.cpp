@@ -35,7 +35,7 @@ driver::request_class class_of_content(const client_side::request_content& conte
 } // namespace
 
 void node_actor::handle(client_requests& requests) {
-  const auto* log = driver_->consensus();
+  const auto* log = driver_->raft_core();
   const auto last = log != nullptr ? log->current().last.index : log_index{};
   const auto asked_ms = stood_still_ms_ != 0 ? stood_still_ms_ : process_.now_ms(clock());
   const auto now = clock().now();
@@ -112,7 +112,7 @@ void node_actor::answer(driver::reply reply, caf::actor_clock::time_point now) {
   // Redirects and rejections are immediate, and would make an outage look fast.
   if (outcome == errc::none || outcome == errc::outcome_unknown)
     record_latency(caller, now);
-  audit_.observe(caller.kind, caller.user, reply.body);
+  audit_.record_if_auditable(caller.kind, caller.user, reply.body);
   std::visit(
     [&](auto& body) {
       using body_type = std::decay_t<decltype(body)>;
@@ -140,7 +140,7 @@ void node_actor::handle(watch_requests& requests) {
 void node_actor::send_watch_replies(std::vector<kv::watcher_update> news) {
   std::map<kv::watcher_id, watch_replies> out;
   for (auto& each : news) {
-    audit_.observe(each.update);
+    audit_.record_if_auditable(each.update);
     out[each.recipient].report.updates.push_back(std::move(each.update));
   }
   for (auto& [watcher, replies] : out) {

@@ -26,7 +26,7 @@ node_status node_actor::status() const {
   if (out.has_log)
     add_replica_counters(out.counters);
   if (slow_.is_enabled())
-    base::append_counter(out.counters, base::metric::slow_requests_total, slow_.total());
+    base::append_counter(out.counters, base::metric::slow_requests_total, slow_.total_count());
   if (setup_.network != nullptr) {
     base::append_counter(out.counters, base::metric::storage_in_memory, setup_.in_memory ? 1U : 0U);
     for (auto& each : setup_.network->refused->counters())
@@ -56,13 +56,14 @@ void node_actor::add_replica_counters(std::vector<counter>& counters) const {
 
 error node_actor::waits_for() const {
   if (reopens_storage_)
-    return make_error(driver_->halted().code,
+    return make_error(driver_->halt_reason().code,
                       "The node retries opening its storage every few seconds: "
-                        + driver_->halted().message);
+                        + driver_->halt_reason().message);
   if (disk_waits_for_.code != errc::none)
     return disk_waits_for_;
-  auto links = setup_.network != nullptr ? setup_.network->links->get() : driver::connections{};
-  driver::mark_unresponsive(links, contacts_.list(*driver_, setup_.options));
+  auto links = setup_.network != nullptr ? setup_.network->links->get()
+                                         : driver::connection_results{};
+  driver::mark_unresponsive_connections(links, contacts_.list(*driver_, setup_.options));
   return waits_.explain(*driver_, setup_.options, links);
 }
 
@@ -71,9 +72,9 @@ node_troubles node_actor::troubles() const {
   out.waits_for = waits_for();
   if (setup_.network != nullptr)
     out.other_cluster = setup_.network->foreign_clusters->newest();
-  if (const auto& conflict = driver_->other_cluster(); conflict.code != errc::none)
+  if (const auto& conflict = driver_->duplicate_cluster_warning(); conflict.code != errc::none)
     out.other_cluster = conflict;
-  out.slow_total = slow_.total();
+  out.slow_total = slow_.total_count();
   out.slow.assign(slow_.records().begin(), slow_.records().end());
   out.founders = driver_->bootstrap_node_count();
   out.slow_procedures = driver_->slow_procedures();

@@ -69,7 +69,7 @@ driver::options driver_options(const Options& from) {
   to.join_backoff_ms_min = to.heartbeat_ms;
   to.join_backoff_ms_max = 10 * to.heartbeat_ms;
   to.discovery_timeout_ms = 2 * election_timeout_ms(from);
-  to.report_interval_ms = 2 * to.tick_ms;
+  to.controller_report_interval_ms = 2 * to.tick_ms;
   to.snapshot_entries = from.snapshot_entries;
   to.snapshot_log_ratio = from.snapshot_log_ratio;
   to.memory_limit_bytes = from.memory_limit_bytes != 0 ? from.memory_limit_bytes
@@ -78,7 +78,7 @@ driver::options driver_options(const Options& from) {
   to.procedures = wrap_procedures(from.procedures);
   to.procedures_without_retry = names_without_retry(from.procedures);
   if constexpr (std::is_same_v<Options, node_options>) {
-    to.has_plain_port = !from.tls.wanted() && from.tls_secret_file.empty();
+    to.has_plaintext_port = !from.tls.wanted() && from.tls_secret_file.empty();
     to.archive.retention_ms = in_ms(from.history_on_disk);
   }
   return to;

@@ -85,7 +85,7 @@ void node::state::start(actors::disk storage, int socket) {
   actors::node_setup setup;
   setup.options = api::driver_options(options_);
   setup.options.name = options_.name;
-  setup.options.has_exposed_port = setup.options.has_plain_port
+  setup.options.has_exposed_port = setup.options.has_plaintext_port
                                    && !is_loopback(platform::local_endpoint(socket));
   setup.options.procedures = api::with_watchdog(setup.options.procedures, network_,
                                                 options_.tick * options_.election_ticks);

@@ -16,14 +16,16 @@ auth_replay::auth_replay(const std::vector<raft::entry>& entries) {
       continue;
     const auto operation = std::get<auth::session_change>(command->content).content.op;
     if (operation == auth::operation::enable)
-      last_enable_ = entry.index;
+      last_auth_enable_index_ = entry.index;
     else if (operation != auth::operation::store_token && operation != auth::operation::disable)
-      last_change_ = entry.index;
+      last_change_index_ = entry.index;
   }
 }
 
-bool auth_replay::is_pending(log_index applied, log_index last, bool auth_enabled) const noexcept {
-  const auto needed = auth_enabled ? std::max(last_enable_, last_change_) : last_enable_;
+bool auth_replay::has_unapplied_change(log_index applied, log_index last,
+                                       bool auth_enabled) const noexcept {
+  const auto needed = auth_enabled ? std::max(last_auth_enable_index_, last_change_index_)
+                                   : last_auth_enable_index_;
   return applied < std::min(needed, last);
 }
 

@@ -19,11 +19,11 @@ public:
 
   /// Whether an unapplied entry may restrict access. `last` is the current end of the log, which a
   /// new leader may have truncated.
-  bool is_pending(log_index applied, log_index last, bool auth_enabled) const noexcept;
+  bool has_unapplied_change(log_index applied, log_index last, bool auth_enabled) const noexcept;
 
 private:
-  log_index last_enable_{};
-  log_index last_change_{}; ///< Last change of users or roles. Tokens never restrict access.
+  log_index last_auth_enable_index_{};
+  log_index last_change_index_{}; ///< Last change of users or roles. Tokens never restrict access.
 };
 
 } // namespace quorate::driver

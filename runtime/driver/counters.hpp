@@ -20,33 +20,33 @@ public:
   void count(lifecycle_event transition);
   void count(errc refusal);
   void count_message_dropped();
-  void count_log_dropped();
-  void count_encoded(std::uint64_t bytes);
-  void count_stored(const storage::write_batch& batch);
-  void count_sync(std::uint64_t took_us);
+  void count_raft_log_dropped();
+  void count_bytes_encoded(std::uint64_t bytes);
+  void count_bytes_stored(const storage::write_batch& batch);
+  void count_disk_sync(std::uint64_t took_us);
   /// Counts the start or the end of a disk stall.
   void count_disk_stall(bool begins);
   /// Counts an outgoing message by size and type.
-  void count_sent(const node_message& message);
+  void count_message_sent(const node_message& message);
 
   /// Returns all counters, sorted by name. The buckets of the sync latency histogram are in
   /// ascending order.
-  std::vector<ops::counter> table() const;
+  std::vector<ops::counter> all_counters() const;
 
 private:
-  std::map<lifecycle_event, std::uint64_t> transitions_;
-  std::map<errc, std::uint64_t> refusals_;
+  std::map<lifecycle_event, std::uint64_t> lifecycle_event_counts_;
+  std::map<errc, std::uint64_t> refusal_counts_;
   std::uint64_t messages_dropped_ = 0;
-  std::uint64_t logs_dropped_ = 0;
+  std::uint64_t raft_logs_dropped_ = 0;
   std::uint64_t bytes_encoded_ = 0;
   std::uint64_t bytes_sent_ = 0;
   std::uint64_t bytes_stored_ = 0;
-  base::latency_histogram syncs_;
+  base::latency_histogram sync_latencies_;
   std::uint64_t disk_stalls_ = 0; ///< Disk stalls that have started.
   std::uint64_t disk_stalls_ended_ = 0;
   std::uint64_t heartbeats_sent_ = 0; ///< Join heartbeats, not Raft heartbeats.
   std::uint64_t registrations_sent_ = 0;
-  std::uint64_t views_sent_ = 0;
+  std::uint64_t member_lists_sent_ = 0;
   std::uint64_t messages_sent_ = 0; ///< Messages of all types.
 };
 

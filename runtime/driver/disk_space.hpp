@@ -18,50 +18,52 @@ namespace quorate::driver {
 /// O(log replicas), and O(1) while every disk has enough space.
 class disk_space {
 public:
-  disk_room local() const noexcept {
-    return local_;
+  disk_room local_space() const noexcept {
+    return local_space_;
   }
-  void set_local(disk_room space, std::uint64_t now_ms) noexcept;
+  void set_local_space(disk_room space, std::uint64_t now_ms) noexcept;
 
   /// Records the free space that a peer reported. Low space is ignored unless the peer is in
   /// `active`.
-  void set_peer(const raft::configuration& active, const raft::replica& from, disk_room space);
+  void set_peer_space(const raft::configuration& active, const raft::replica& from,
+                      disk_room space);
   /// Discards the reports of replicas that are not in `active`.
-  void retain_peers_in(const raft::configuration& active);
+  void prune_removed_peers(const raft::configuration& active);
 
-  bool has_enough(node_id peer) const {
-    return short_of_space_.count(peer) == 0;
+  bool has_enough_space(node_id peer) const {
+    return peers_low_on_space_.count(peer) == 0;
   }
   /// Returns whether the voters with enough space form a quorum of `active`, so that a proposal can
   /// commit without the almost full disks.
-  bool quorum_has_enough(const raft::configuration& active, node_id self) const;
+  bool quorum_has_enough_space(const raft::configuration& active, node_id self) const;
   /// Returns whether no disk is known to be low on space.
-  bool all_have_enough() const noexcept {
-    return local_ == disk_room::enough && short_of_space_.empty();
+  bool all_have_enough_space() const noexcept {
+    return local_space_ == disk_room::enough && peers_low_on_space_.empty();
   }
   /// Returns the voters of `active` that are low on space, sorted by id.
   std::vector<node_id> voters_low_on_space(const raft::configuration& active, node_id self) const;
   /// Returns the `storage_full` error for clients, which names the voters that are low on space.
-  error full_error(const raft::configuration& active, node_id self,
-                   const membership::nodes_config& nodes) const;
+  error make_storage_full_error(const raft::configuration& active, node_id self,
+                                const membership::nodes_config& nodes) const;
 
   // -- leadership transfer when the local disk is almost full -------------------------------------
 
   /// Returns whether the leader should attempt a transfer now. Attempts repeat, because the other
   /// voters may be down or full too.
-  bool handover_due(std::uint64_t now_ms) const noexcept {
-    return local_ != disk_room::enough && now_ms >= next_handover_ms_;
+  bool is_leader_transfer_due(std::uint64_t now_ms) const noexcept {
+    return local_space_ != disk_room::enough && now_ms >= next_leader_transfer_ms_;
   }
   /// Schedules the next attempt in two election timeouts. The delay doubles with each attempt that
   /// found a successor, because a transfer blocks membership changes for an election timeout.
-  void record_handover_attempt(bool found, std::uint64_t now_ms,
-                               std::uint64_t election_timeout_ms) noexcept;
+  void record_leader_transfer_attempt(bool found_successor, std::uint64_t now_ms,
+                                      std::uint64_t election_timeout_ms) noexcept;
 
 private:
-  disk_room local_ = disk_room::enough;
-  std::map<node_id, raft::replica> short_of_space_; ///< Peers that are low on space.
-  std::uint64_t next_handover_ms_ = 0;              ///< When the next attempt is due.
-  std::uint32_t handovers_ = 0; ///< Attempts that found a successor, since the space changed.
+  disk_room local_space_ = disk_room::enough;
+  std::map<node_id, raft::replica> peers_low_on_space_; ///< Peers that are low on space.
+  std::uint64_t next_leader_transfer_ms_ = 0;           ///< When the next attempt is due.
+  std::uint32_t leader_transfer_attempts_ = 0; ///< Attempts that found a successor, since the space
+                                               ///< changed.
 };
 
 } // namespace quorate::driver

@@ -18,27 +18,27 @@ namespace quorate::driver {
 class disk_writes {
 public:
   /// Allocates the sequence number for a write by the driver.
-  storage::write_sequence next() noexcept {
-    return newest_ = storage::write_sequence{newest_.value + 1};
+  storage::write_sequence allocate_sequence() noexcept {
+    return last_submitted_ = storage::write_sequence{last_submitted_.value + 1};
   }
   /// Records a write that the Raft core has numbered.
-  void add(storage::write_sequence sequence) {
-    QUORATE_CHECK(sequence > newest_, "sequence", sequence.value);
-    newest_ = sequence;
+  void record_submitted(storage::write_sequence sequence) {
+    QUORATE_CHECK(sequence > last_submitted_, "sequence", sequence.value);
+    last_submitted_ = sequence;
   }
   void on_persisted(const storage::persisted& done) noexcept {
-    durable_ = std::max(durable_, done.sequence);
+    last_durable_ = std::max(last_durable_, done.sequence);
     is_writing_snapshot_ = done.busy;
   }
 
-  storage::write_sequence newest() const noexcept {
-    return newest_;
+  storage::write_sequence last_submitted() const noexcept {
+    return last_submitted_;
   }
   bool is_durable(storage::write_sequence sequence) const noexcept {
-    return durable_ >= sequence;
+    return last_durable_ >= sequence;
   }
   bool all_durable() const noexcept {
-    return durable_ >= newest_;
+    return last_durable_ >= last_submitted_;
   }
   /// Returns whether the storage last reported that it is writing a snapshot.
   bool is_writing_snapshot() const noexcept {
@@ -48,8 +48,9 @@ public:
   /// Marks the disk as stalled if a write is `awaited` and there was no progress for `timeout_ms`.
   /// Called on every tick and storage confirmation. Returns whether `is_stalled` changed.
   bool update_stall_state(bool awaited, std::uint64_t now_ms, std::uint64_t timeout_ms) noexcept {
-    progress_.record_position(durable_.value, awaited ? newest_.value : durable_.value, now_ms);
-    const bool stalled = progress_.time_without_progress(now_ms) >= timeout_ms;
+    stall_timer_.record_position(last_durable_.value,
+                                 awaited ? last_submitted_.value : last_durable_.value, now_ms);
+    const bool stalled = stall_timer_.time_without_progress(now_ms) >= timeout_ms;
     return std::exchange(is_stalled_, stalled) != stalled;
   }
   bool is_stalled() const noexcept {
@@ -57,10 +58,10 @@ public:
   }
 
 private:
-  storage::write_sequence newest_{};
-  storage::write_sequence durable_{};
+  storage::write_sequence last_submitted_{};
+  storage::write_sequence last_durable_{};
   bool is_writing_snapshot_ = false;
-  base::stall_timer progress_;
+  base::stall_timer stall_timer_;
   bool is_stalled_ = false;
 };
 

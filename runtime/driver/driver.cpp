@@ -18,7 +18,7 @@ namespace quorate::driver {
 
 namespace {
 
-result<void> validate(const options& settings) {
+result<void> validate_options(const options& settings) {
   auto bad = [](const std::string& content) { return make_error(errc::invalid_argument, content); };
   if (settings.name.empty() || settings.name.size() > limits::name_bytes_max)
     return bad("a node name must have 1 to 255 bytes.");
@@ -27,7 +27,7 @@ result<void> validate(const options& settings) {
   if (settings.address.empty() || settings.address.size() > limits::name_bytes_max)
     return bad("a node address must have 1 to 255 bytes.");
   if (settings.tick_ms == 0 || settings.heartbeat_ms == 0 || settings.join_backoff_ms_min == 0
-      || settings.report_interval_ms == 0)
+      || settings.controller_report_interval_ms == 0)
     return bad("intervals are at least 1 ms.");
   if (settings.heartbeats_per_second_max == 0)
     return bad("heartbeats_per_second_max is at least 1.");
@@ -36,14 +36,14 @@ result<void> validate(const options& settings) {
     return bad("election_ticks is at least 3, and more than heartbeat_ticks.");
   if (settings.snapshot_entries == 0 || settings.snapshot_step_bytes == 0)
     return bad("snapshot_entries and snapshot_step_bytes are at least 1.");
-  if (settings.keys_per_iteration == 0 || settings.archive.chunk_bytes == 0)
+  if (settings.keys_per_loop_iteration == 0 || settings.archive.chunk_bytes == 0)
     return bad("keys_per_iteration and the bytes of a chunk are at least 1.");
   return {};
 }
 
 /// Returns the name of the storage's cluster, from the snapshot or else from the first log entry.
-std::string cluster_name_in(const machine::machine& state,
-                            const std::vector<raft::entry>& entries) {
+std::string stored_cluster_name(const machine::machine& state,
+                                const std::vector<raft::entry>& entries) {
   if (state.nodes().version())
     return state.nodes().identity().name;
   for (const auto& x : entries)
@@ -59,7 +59,7 @@ std::string cluster_name_in(const machine::machine& state,
 result<std::unique_ptr<driver>> driver::start(options settings, storage::recovered disk,
                                               base::random rng, std::uint64_t now_ms,
                                               kv::archive_contents archive) {
-  if (auto valid = validate(settings); !valid)
+  if (auto valid = validate_options(settings); !valid)
     return valid.error();
   const auto owner = disk.identity ? base::parse_marker_name(disk.identity->name)
                                    : base::parsed_marker_name{};
@@ -75,7 +75,7 @@ result<std::unique_ptr<driver>> driver::start(options settings, storage::recover
       "a server and remove it, then start the worker on empty storage.");
   std::unique_ptr<driver> out{new driver(std::move(settings), disk, rng, now_ms)};
   out->archive_.open(std::move(archive));
-  out->restore(std::move(disk));
+  out->restore_from_disk(std::move(disk));
   return result<std::unique_ptr<driver>>{std::move(out)};
 }
 
@@ -84,7 +84,7 @@ driver::driver(options settings, const storage::recovered& disk, base::random rn
   : node_(std::move(settings), rng, now_ms),
     rng_(rng),
     saved_hard_state_(disk.state),
-    seeds_probed_ms_(now_ms) {
+    last_seed_probe_ms_(now_ms) {
   node_.floor = disk.lowest;
   if (disk.identity) {
     node_.marker = *disk.identity;
@@ -94,13 +94,13 @@ driver::driver(options settings, const storage::recovered& disk, base::random rn
   }
   if (node_.marker.boots == 0 || !mutated(mutant::boot_number_reused))
     ++node_.marker.boots;
-  boot_.counter = node_.marker.boots;
-  boot_.nonce = rng_.next() | 1;
+  boot_number_.counter = node_.marker.boots;
+  boot_number_.nonce = rng_.next() | 1;
   node_.bootstrapper = make_group_bootstrap(disk);
   write_identity();
 }
 
-void driver::restore(storage::recovered disk) {
+void driver::restore_from_disk(storage::recovered disk) {
   if (disk.damage.code != errc::none) {
     outbox_.pending().writes.clear(); // Leave damaged storage untouched for repair.
     return halt(disk.damage);
@@ -122,7 +122,7 @@ void driver::restore(storage::recovered disk) {
       return halt(loaded.error());
     state = std::move(loaded).value();
   }
-  if (const auto name = cluster_name_in(state, disk.entries);
+  if (const auto name = stored_cluster_name(state, disk.entries);
       !name.empty() && name != node_.settings.cluster_name) {
     outbox_.pending().writes.clear();
     return halt(make_error(errc::cluster_name_differs,
@@ -133,14 +133,14 @@ void driver::restore(storage::recovered disk) {
   raft::boot_state from;
   from.image = std::move(disk.image);
   from.entries = std::move(disk.entries);
-  if (defer_restored_start(from, state))
+  if (defer_start_if_restored(from, state))
     return;
   start_replica(std::move(from), std::move(state));
-  halt_if_excluded();
+  halt_if_disk_lost_or_build_old();
 }
 
 /// Halts the node if the applied nodes config marks its storage as lost, or requires a newer build.
-void driver::halt_if_excluded() {
+void driver::halt_if_disk_lost_or_build_old() {
   const auto& nodes = node_.replica->state.nodes();
   const auto* row = nodes.find(node_.marker.id);
   if (row == nullptr)
@@ -163,7 +163,8 @@ void driver::tick(std::uint64_t now_ms) {
   constexpr std::uint64_t late_ticks_max = 2; // A longer gap means that the process was paused.
   const auto late_ms = late_ticks_max * node_.settings.tick_ms;
   node_.awake_ms += std::min(now_ms - node_.now_ms,
-                             late_ms + (only_awaits_disk() ? node_.election_timeout_ms() : 0));
+                             late_ms
+                               + (is_only_waiting_for_disk() ? node_.election_timeout_ms() : 0));
   const bool was_paused = now_ms - node_.now_ms > late_ms;
   node_.now_ms = now_ms;
   check_disk_stall();
@@ -171,9 +172,9 @@ void driver::tick(std::uint64_t now_ms) {
     return;
   if (was_paused)
     leases_.on_process_resumed();
-  if (solo_bootstrap_ && !solo_bootstrap_->is_writing()) {
-    if (solo_bootstrap_->is_due(node_.now_ms))
-      write_first_entry();
+  if (solo_bootstrap_ && !solo_bootstrap_->is_writing_first_entry()) {
+    if (solo_bootstrap_->has_discovery_timed_out(node_.now_ms))
+      write_first_log_entry();
     else
       probe_seeds();
   }
@@ -190,46 +191,47 @@ void driver::tick(std::uint64_t now_ms) {
   node_.bootstrapper.tick(node_.now_ms);
   advance_group_bootstrap();
   contact_leader();
-  if (leads()) {
+  if (is_established_leader()) {
     node_.leadership->tick();
     procedures_.discard_applied_writes();
-    if (node_.leadership->is_report_due(node_.now_ms, node_.settings.report_interval_ms))
+    if (node_.leadership->is_controller_report_due(node_.now_ms,
+                                                   node_.settings.controller_report_interval_ms))
       report_to_controller();
-    send_hints_to_silent_outsiders();
-    hand_over_if_disk_full();
+    announce_leader_to_outsiders();
+    transfer_leader_if_disk_full();
     probe_for_other_clusters();
   }
   reply_to_join_waiters();
 }
 
 void driver::receive(node_mail incoming) {
-  if (!is_online() || auth_.reject_if_exposed(incoming) || !accept_sender(incoming))
+  if (!is_online() || auth_.reject_if_exposed(incoming) || !validate_message_sender(incoming))
     return;
   std::visit([&](auto& m) { on(incoming.from, m); }, incoming.message);
   if (!is_active())
-    fail_all_after_halt(); // The message may have halted this node.
+    fail_requests_after_halt(); // The message may have halted this node.
   // Report to the controller immediately if a node has become ready for its next transition,
   // instead of waiting for the periodic report.
-  if (leads() && node_.leadership->take_early_report())
+  if (is_established_leader() && node_.leadership->consume_early_report_request())
     report_to_controller();
   reply_to_join_waiters();
 }
 
-void driver::persisted(const storage::persisted& done) {
+void driver::on_persisted(const storage::persisted& done) {
   if (done.failure.code != errc::none) {
     halt_reason_unwritten_ = false; // A failed disk can't store the halt reason.
-    halt_reason_sequence_ = {};
+    halt_reason_write_sequence_ = {};
     halt(done.failure);
-    return fail_all_after_halt();
+    return fail_requests_after_halt();
   }
-  outbox_.stats().count_sync(done.sync_us);
+  outbox_.stats().count_disk_sync(done.sync_us);
   disk_.on_persisted(done);
   check_disk_stall();
-  if (bootstrap_sequence_ && disk_.is_durable(bootstrap_sequence_)) {
+  if (bootstrap_write_sequence_ && disk_.is_durable(bootstrap_write_sequence_)) {
     if (is_active())
       on_bootstrap_write_durable();
-  } else if (solo_bootstrap_ && solo_bootstrap_->is_writing()
-             && disk_.is_durable(solo_bootstrap_->sequence())) {
+  } else if (solo_bootstrap_ && solo_bootstrap_->is_writing_first_entry()
+             && disk_.is_durable(solo_bootstrap_->write_sequence())) {
     on_first_entry_durable();
   } else if (node_.replica != nullptr && is_active()) {
     node_.replica->core.persisted(done.sequence);
@@ -246,7 +248,7 @@ void driver::persisted(const storage::persisted& done) {
 // -- effects --------------------------------------------------------------------------------------
 
 bool driver::has_effects() const noexcept {
-  return !outbox_.empty() || halt_reason_unwritten_ || (stopping_ && !departed())
+  return !outbox_.empty() || halt_reason_unwritten_ || (shutdown_ && !has_announced_shutdown())
          || has_pending_work() || archive_.has_disk_requests()
          || (is_online() && node_.replica != nullptr
              && (node_.replica->core.has_ready() || archive_.is_fetching()));
@@ -255,69 +257,71 @@ bool driver::has_effects() const noexcept {
 effects driver::take_effects() {
   if (is_online()) {
     housekeeper_.propose();
-    process_ready();
+    process_raft_ready();
     if (procedures_.resume_calls())
-      process_ready();
+      process_raft_ready();
     if (queues_.dispatch())
-      process_ready();
+      process_raft_ready();
   }
-  continue_stop();
-  finish_transfer();
+  advance_shutdown();
+  fail_timed_out_leader_transfer();
   write_halt_reason();
   reply_to_join_waiters();
   watches_.collect_updates(outbox_.pending().watch_updates);
   if (is_online() && node_.replica != nullptr)
     archive_.advance();
-  outbox_.pending().archive = archive_.take_disk_requests();
+  outbox_.pending().archive_requests = archive_.take_disk_requests();
   return outbox_.take();
 }
 
-std::uint64_t driver::next_due_ms() const noexcept {
+std::uint64_t driver::next_tick_due_ms() const noexcept {
   constexpr auto never = std::numeric_limits<std::uint64_t>::max();
-  if (stopping_)
+  if (shutdown_)
     return stopped() ? never : 0;
   if (is_online() && node_.replica != nullptr)
     return 0;
-  const auto disk_ms = only_awaits_disk() ? node_.now_ms + node_.election_timeout_ms() : never;
+  const auto disk_ms = is_only_waiting_for_disk() ? node_.now_ms + node_.election_timeout_ms()
+                                                  : never;
   if (!is_online())
     return disk_ms;
-  const auto due_ms = solo_bootstrap_ ? node_.now_ms + node_.settings.tick_ms
-                      : restored_     ? restored_->discovery.due_ms()
-                                      : node_.outsider.search().due_ms();
+  const auto due_ms = solo_bootstrap_     ? node_.now_ms + node_.settings.tick_ms
+                      : restored_cluster_ ? restored_cluster_->discovery.due_ms()
+                                          : node_.outsider.leader_discovery().next_request_ms();
   return std::max<std::uint64_t>(std::min({due_ms, node_.bootstrapper.due_ms(), disk_ms}), 1);
 }
 
 /// A node that only waits for its disk needs ticks just to detect a stall, so it requests few. When
 /// ten thousand nodes start together, most wait for their disks, and regular ticks would use all
 /// the CPU.
-bool driver::only_awaits_disk() const noexcept {
-  return is_waiting_for_disk() && !stopping_ && !(is_online() && node_.replica != nullptr);
+bool driver::is_only_waiting_for_disk() const noexcept {
+  return is_waiting_for_disk() && !shutdown_ && !(is_online() && node_.replica != nullptr);
 }
 
 // -- the driver's writes and messages -------------------------------------------------------------
 
-storage::write_batch driver::next_write() {
+storage::write_batch driver::new_write_batch() {
   storage::write_batch batch;
-  batch.sequence = disk_.next();
+  batch.sequence = disk_.allocate_sequence();
   return batch;
 }
 
 void driver::write_identity() {
-  auto batch = next_write();
+  auto batch = new_write_batch();
   batch.identity = node_.marker;
-  identity_sequence_ = batch.sequence;
+  identity_write_sequence_ = batch.sequence;
   outbox_.pending().writes.push_back(std::move(batch));
 }
 
 /// A node sends nothing before its id and its boot number are durable.
 bool driver::is_online() const noexcept {
-  const bool known = disk_.is_durable(identity_sequence_) || mutated(mutant::speaks_before_durable);
-  return known && is_active() && !departed();
+  const bool known = disk_.is_durable(identity_write_sequence_)
+                     || mutated(mutant::speaks_before_durable);
+  return known && is_active() && !has_announced_shutdown();
 }
 
 /// A halted or departed node sends nothing, even for its controller.
 void driver::send(const std::string& to, node_message message) {
-  if (is_active() && !departed())
+  if (is_active() && !has_announced_shutdown())
     outbox_.send(to, std::move(message));
 }
 
@@ -325,17 +329,19 @@ void driver::send(const std::string& to, node_message message) {
 
 /// Returns whether to process the message. If another process already uses the sender's storage,
 /// the sender gets `storage_in_use`.
-bool driver::accept_sender(const node_mail& incoming) {
+bool driver::validate_message_sender(const node_mail& incoming) {
   const auto* nodes = node_.replica != nullptr ? &node_.replica->state.nodes() : nullptr;
-  if (is_impersonating(incoming, node_.marker.cluster, nodes, node_.outsider.view())) {
+  if (is_impersonating(incoming, node_.marker.cluster, nodes, node_.outsider.cluster_view())) {
     outbox_.stats().count(errc::untrusted_peer);
     return false;
   }
   constexpr std::uint64_t missed_heartbeats_max = 3;
-  const auto every_ms = leads() ? node_.heartbeat_ms() : node_.settings.heartbeat_ms;
+  const auto every_ms = is_established_leader() ? node_.heartbeat_ms()
+                                                : node_.settings.heartbeat_ms;
   const auto silence_ms = std::max(node_.election_timeout_ms(), missed_heartbeats_max * every_ms);
   const auto other = node_.processes.check_sender(
-    incoming, {node_.marker, boot_, node_.settings.address, leads(), node_.now_ms, silence_ms});
+    incoming, {node_.marker, boot_number_, node_.settings.address, is_established_leader(),
+               node_.now_ms, silence_ms});
   if (!other)
     return true;
   outbox_.stats().count(errc::storage_in_use);
@@ -348,11 +354,11 @@ bool driver::accept_sender(const node_mail& incoming) {
 /// of this node's previous process may be late. So a clone that started later is only refused, and
 /// counts the refusals, while the original runs.
 void driver::on(const std::string&, storage_in_use& m) {
-  if (m.storage != node_.marker.storage || !(m.to == boot_) || m.other == boot_
+  if (m.storage != node_.marker.storage || !(m.to == boot_number_) || m.other == boot_number_
       || mutated(mutant::copies_go_on))
     return;
   outbox_.stats().count(errc::storage_in_use);
-  if (m.other.counter < boot_.counter)
+  if (m.other.counter < boot_number_.counter)
     return;
   halt_permanently(make_error(
     errc::storage_in_use,

@@ -70,7 +70,7 @@ public:
     node_.wall_ms = wall_ms;
   }
   void receive(node_mail incoming);
-  void persisted(const storage::persisted& done);
+  void on_persisted(const storage::persisted& done);
   void on_chunk_read(kv::chunk_read found);
   /// Sets whether this node has clients that expect minutes of history, such as etcd clients. While
   /// any member does, all members keep history on disk after it is evicted from memory.
@@ -84,9 +84,9 @@ public:
   void on_disk_space_changed(disk_room space);
   /// Reports that the connection to `address` closed, which is treated as the death of that
   /// process.
-  void peer_down(const std::string& address);
+  void on_peer_down(const std::string& address);
   /// Reports that the peer at `address` rejected the handshake.
-  void peer_refused(const std::string& address, const error& reason);
+  void on_handshake_refused(const std::string& address, const error& reason);
   void on_controller_output(const membership::controller_output& output);
   /// Starts a graceful shutdown. A leader first transfers leadership to the most up-to-date voter,
   /// and waits up to an election timeout for the successor's first message. The node then sends a
@@ -117,7 +117,7 @@ public:
   /// Returns why this node won't forward a request to the address `to`, or `none`. It forwards only
   /// to known nodes of its cluster. A node without a log knows only the members, so it accepts any
   /// address from a node or an operator. O(nodes).
-  error check_forwarding(const std::string& to, wire::peer_role role) const;
+  error check_forwarding_target(const std::string& to, wire::peer_role role) const;
 
   // -- watches ------------------------------------------------------------------------------------
 
@@ -141,14 +141,14 @@ public:
 
   /// Returns when `tick` is next needed if no other event arrives: 0 (every tick) for a node that
   /// has a log or is stopping, and the maximum for a halted node.
-  std::uint64_t next_due_ms() const noexcept;
+  std::uint64_t next_tick_due_ms() const noexcept;
 
   // -- observers ----------------------------------------------------------------------------------
 
   ops::node_status status() const;
   ops::nodes_reply nodes() const;
   /// Returns the locally applied nodes config without its history. The version is 0 without a log.
-  nodes_view applied_nodes() const;
+  nodes_view applied_nodes_config() const;
   std::vector<slow_procedure> slow_procedures() const {
     return procedures_.catalog().slow();
   }
@@ -156,10 +156,10 @@ public:
     return procedures_.catalog().faulty();
   }
   /// Both return null if the node has no log.
-  const raft::core* consensus() const noexcept;
-  const machine::machine* state() const noexcept;
+  const raft::core* raft_core() const noexcept;
+  const machine::machine* state_machine() const noexcept;
   const membership::view& cluster_view() const noexcept {
-    return node_.outsider.view();
+    return node_.outsider.cluster_view();
   }
   /// Returns the current leader, or none if the node knows no leader or has halted.
   node_id leader() const noexcept;
@@ -169,11 +169,11 @@ public:
   /// Returns the fingerprint that the node presents to peers. It is empty if the node has no
   /// cluster, or its restored cluster hasn't started.
   fingerprint advertised_cluster() const noexcept {
-    return restored_ ? fingerprint{} : node_.marker.cluster;
+    return restored_cluster_ ? fingerprint{} : node_.marker.cluster;
   }
   /// Returns null unless the node was restored from a backup and its cluster hasn't started.
-  const restoration* restoring() const noexcept {
-    return restored_ ? &restored_->discovery : nullptr;
+  const restoration* pending_restoration() const noexcept {
+    return restored_cluster_ ? &restored_cluster_->discovery : nullptr;
   }
   const membership::bootstrapper& group_bootstrap() const noexcept {
     return node_.bootstrapper;
@@ -187,78 +187,79 @@ public:
     return node_.floor;
   }
   boot_number boot() const noexcept {
-    return boot_;
+    return boot_number_;
   }
   /// Returns why the node halted, or `none`. A reason that retires the storage is reported only
   /// once it is durable, so a restart can't clear it.
-  const error& halted() const noexcept;
+  const error& halt_reason() const noexcept;
   /// Describes the last cluster with the same name that the node met since its start, or `none`.
-  const error& other_cluster() const noexcept {
-    return other_cluster_;
+  const error& duplicate_cluster_warning() const noexcept {
+    return duplicate_cluster_warning_;
   }
   /// Returns whether the node sends and receives messages: its id and boot number are durable, and
   /// it has neither halted nor sent its shutdown notice.
   bool is_online() const noexcept;
   /// Returns false as soon as the node has halted, even before the reason is durable.
   bool is_active() const noexcept {
-    return halted_.code == errc::none;
+    return halt_reason_.code == errc::none;
   }
   disk_room free_space() const noexcept {
-    return node_.space.local();
+    return node_.space.local_space();
   }
   /// Returns whether the node is the leader and has applied an entry of its own term.
-  bool leads() const noexcept {
+  bool is_established_leader() const noexcept {
     return node_.leads();
   }
   /// Returns the term in which the node leads, or none if it doesn't lead or is stopping.
   quorate::term leading_term() const noexcept {
-    return leads() && !stopping_ ? node_.leadership->elected_in() : quorate::term{};
+    return is_established_leader() && !shutdown_ ? node_.leadership->elected_term()
+                                                 : quorate::term{};
   }
   bool stopping() const noexcept {
-    return stopping_.has_value();
+    return shutdown_.has_value();
   }
   /// Returns whether the node has sent its shutdown notice and only waits for its disk.
-  bool departed() const noexcept {
-    return stopping_ && stopping_->departed;
+  bool has_announced_shutdown() const noexcept {
+    return shutdown_ && shutdown_->shutdown_announced;
   }
   /// Returns whether the shutdown is complete, so that the process may exit.
   bool stopped() const noexcept;
   /// Returns whether the node's id is durable and the node has seen its row in the nodes config.
-  bool joined() const noexcept;
+  bool has_joined() const noexcept;
 
 private:
   driver(options settings, const storage::recovered& disk, base::random rng, std::uint64_t now_ms);
 
   // -- startup and messages (driver.cpp), halting (driver_halting.cpp) ----------------------------
-  void restore(storage::recovered disk);
-  void halt_if_excluded();
-  storage::write_batch next_write();
+  void restore_from_disk(storage::recovered disk);
+  void halt_if_disk_lost_or_build_old();
+  storage::write_batch new_write_batch();
   void write_identity();
-  bool only_awaits_disk() const noexcept;
+  bool is_only_waiting_for_disk() const noexcept;
   void send(const std::string& to, node_message message);
-  bool accept_sender(const node_mail& incoming);
+  bool validate_message_sender(const node_mail& incoming);
   void on(const std::string& from, storage_in_use& m);
   void halt(error reason);
   void halt_permanently(error reason);
   void write_halt_reason();
   bool halt_reason_is_durable() const noexcept;
-  void fail_all_after_halt();
+  void fail_requests_after_halt();
 
   // -- core and machine (driver_consensus.cpp) ----------------------------------------------------
   void start_replica(raft::boot_state from, machine::machine state);
   void on(const std::string& from, raft::envelope& m);
-  void send_raft(raft::envelope m);
+  void send_raft_message(raft::envelope m);
   bool is_waiting_for_disk() const noexcept;
   void check_disk_stall();
-  void process_ready();
-  void handle_ready(raft::ready& ready);
+  void process_raft_ready();
+  void handle_raft_ready(raft::ready& ready);
   void install_snapshot(const raft::snapshot& image);
   void apply(const raft::entry& entry);
   void on_applied(machine::outcome& outcome);
-  void resume_applying();
+  void resume_partly_applied_entry();
   void serve_confirmed_reads();
   void on_config_changed(const machine::config_changed& change);
-  bool may_be_readmitted_since(const membership::join_reply& confirmed) const;
+  bool may_have_been_readmitted(const membership::join_reply& confirmed) const;
   void drop_log(const membership::join_reply& confirmed);
 
   // -- bootstrap from a list of initial nodes (driver_bootstrap.cpp) ------------------------------
@@ -270,23 +271,23 @@ private:
   void reply_to_bootstrap_waiters(const ops::provision_reply& response);
 
   // -- startup of a restored cluster (restored/driver_restored.cpp) -------------------------------
-  bool defer_restored_start(raft::boot_state& log, machine::machine& state);
+  bool defer_start_if_restored(raft::boot_state& log, machine::machine& state);
   void advance_restoration();
   void discard_restore_and_join(const std::string& address);
 
   // -- single-node bootstrap, registration and heartbeats (driver_joining.cpp) --------------------
   void start_solo_bootstrap(membership::provision_request content);
   void probe_seeds();
-  void write_first_entry();
+  void write_first_log_entry();
   void on_first_entry_durable();
   void on(const std::string& from, discover_request& m);
   void on(const std::string& from, discover_reply& m);
   void finish_solo_bootstrap(const ops::provision_reply& response);
-  void on_other_cluster(const std::string& from, const discover_reply& other);
+  void on_reply_from_other_cluster(const std::string& from, const discover_reply& other);
   void probe_for_other_clusters();
   void contact_leader();
-  bool lost_contact() const;
-  bool has_outdated_row() const;
+  bool has_lost_leader_contact() const;
+  bool is_own_node_record_outdated() const;
   membership::node_news local_node_info() const;
   void on(const std::string& from, membership::register_reply& m);
   void on(const std::string& from, membership::join_reply& m);
@@ -297,17 +298,17 @@ private:
   void update_leadership();
   void establish_leadership();
   void end_leadership(membership::leadership_lost reason);
-  void leave_joint();
-  result<raft::log_position> propose_change(membership::delta change);
+  void leave_joint_config();
+  result<raft::log_position> propose_membership_change(membership::delta change);
   void report_to_controller();
   void check_learner_caught_up(node_id id);
   result<membership::log_seen> probe_replication(const ops::health_request& query);
   void on(const std::string& from, membership::register_request& m);
   void on(const std::string& from, membership::join_request& m);
-  void confirm_join(const join_confirmation& confirmation);
-  void send_hints_to_silent_outsiders();
-  void remember_unregistered(const std::string& address);
-  void send_hints_to_unregistered();
+  void confirm_join(const membership_check& confirmation);
+  void announce_leader_to_outsiders();
+  void remember_unregistered_node(const std::string& address);
+  void announce_leader_to_unregistered();
   void propose(const membership::propose_change& proposal);
 
   // -- routing to the store services (driver_store.cpp) -------------------------------------------
@@ -322,13 +323,13 @@ private:
   void on(const std::string& from, tls_required& m);
 
   // -- leadership transfer and shutdown (driver_stopping.cpp) -------------------------------------
-  bool hand_over_to(const std::vector<node_id>& successors);
+  bool transfer_leadership(const std::vector<node_id>& successors);
   result<node_id> choose_successor(node_id wanted) const;
-  void finish_transfer();
+  void fail_timed_out_leader_transfer();
   void report_disk_space_to_core();
-  void hand_over_if_disk_full();
-  void continue_stop();
-  bool continue_handover();
+  void transfer_leader_if_disk_full();
+  void advance_shutdown();
+  bool advance_shutdown_handover();
   void announce_shutdown();
   void on(const std::string& from, goodbye& m);
 
@@ -338,29 +339,30 @@ private:
 
   // -- storage and persistent state ---------------------------------------------------------------
   disk_writes disk_;
-  boot_number boot_;
-  storage::write_sequence identity_sequence_{}; ///< Must be durable before the node sends.
-  storage::hard_state saved_hard_state_;        ///< Term and vote, while there is no log.
-  std::uint64_t saved_read_requests_ = 0;       ///< The core's read counter, while there is no log.
-  storage::write_sequence drop_sequence_{};     ///< The last write that dropped the log.
-  error halted_;
-  bool halt_reason_unwritten_ = false;             ///< The halt reason has yet to be written.
-  storage::write_sequence halt_reason_sequence_{}; ///< The write that stores the halt reason.
+  boot_number boot_number_;
+  storage::write_sequence identity_write_sequence_{}; ///< Must be durable before the node sends.
+  storage::hard_state saved_hard_state_;              ///< Term and vote, while there is no log.
+  std::uint64_t saved_read_request_count_ = 0; ///< The core's read counter, while there is no log.
+  storage::write_sequence log_drop_write_sequence_{}; ///< The last write that dropped the log.
+  error halt_reason_;
+  bool halt_reason_unwritten_ = false;                   ///< The halt reason has yet to be written.
+  storage::write_sequence halt_reason_write_sequence_{}; ///< The write that stores the halt reason.
 
   // -- other nodes and clusters -------------------------------------------------------------------
-  std::string refused_by_; ///< The last peer that replied `foreign_cluster`.
-  error other_cluster_;    ///< The last cluster with the same name that the node met.
-  std::uint64_t seeds_probed_ms_;
-  std::deque<std::string> unregistered_; ///< Nodes that tried to register without a leader.
+  std::string foreign_peer_address_; ///< The last peer that replied `foreign_cluster`.
+  error duplicate_cluster_warning_;  ///< The last cluster with the same name that the node met.
+  std::uint64_t last_seed_probe_ms_;
+  std::deque<std::string> unregistered_addresses_; ///< Nodes that tried to register without a
+                                                   ///< leader.
 
   // -- lifecycle ----------------------------------------------------------------------------------
-  storage::write_sequence bootstrap_sequence_{}; ///< The pending bootstrap write.
+  storage::write_sequence bootstrap_write_sequence_{}; ///< The pending bootstrap write.
   std::size_t bootstrap_node_count_ = 0;
   std::vector<request_token> bootstrap_waiters_; ///< Requests waiting for a forced bootstrap.
   std::vector<request_token> join_waiters_;      ///< Requests waiting for this node to join.
   std::optional<solo_bootstrap> solo_bootstrap_;
-  std::optional<restored_cluster> restored_;
-  std::optional<stopping_node> stopping_;
+  std::optional<restored_cluster> restored_cluster_;
+  std::optional<shutdown_state> shutdown_;
   std::uint64_t last_led_ms_ = 0; ///< Time of the last tick as the leader.
 
   // -- the store services; each uses only those above it ------------------------------------------
@@ -368,7 +370,7 @@ private:
   auth_service auth_{context_};
   proposer proposer_{context_, auth_};
   procedure_service procedures_{context_, auth_, proposer_};
-  write_service writes_{context_, auth_, proposer_, procedures_};
+  write_service disk_writes_{context_, auth_, proposer_, procedures_};
   lease_service leases_{context_};
   queue_service queues_{context_, leases_, rng_};
   watch_service watches_{context_, auth_};

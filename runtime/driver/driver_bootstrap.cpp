@@ -19,7 +19,7 @@ constexpr std::uint64_t proposer_campaign_ticks = 2;
 membership::bootstrapper driver::make_group_bootstrap(const storage::recovered& disk) {
   return {
     {node_.settings.cluster_name, node_.settings.initial_nodes, node_.settings.initial_policy},
-    {node_.settings.name, node_.settings.address, node_.marker.storage, boot_,
+    {node_.settings.name, node_.settings.address, node_.marker.storage, boot_number_,
      membership::reported_versions(node_.settings.versions)},
     disk,
     rng_.fork(3),
@@ -48,7 +48,7 @@ void driver::advance_group_bootstrap() {
   if (next == nullptr)
     return;
   using kind = membership::bootstrap_write::kind;
-  auto batch = next_write();
+  auto batch = new_write_batch();
   const auto& on_disk = node_.bootstrapper.accepted();
   const bool is_stored = on_disk && on_disk->cluster() == next->entry.cluster();
   if (on_disk && (!is_stored || next->action == kind::abandon))
@@ -63,16 +63,16 @@ void driver::advance_group_bootstrap() {
     node_.marker.cluster = next->entry.cluster();
     node_.marker.id = next->id;
     batch.identity = node_.marker;
-    identity_sequence_ = batch.sequence; // The node sends nothing until its id is durable.
+    identity_write_sequence_ = batch.sequence; // The node sends nothing until its id is durable.
   }
-  bootstrap_sequence_ = batch.sequence;
+  bootstrap_write_sequence_ = batch.sequence;
   outbox_.pending().writes.push_back(std::move(batch));
 }
 
 /// Continues the bootstrap after its write became durable, and starts the replica once the node has
 /// an id.
 void driver::on_bootstrap_write_durable() {
-  bootstrap_sequence_ = {};
+  bootstrap_write_sequence_ = {};
   node_.bootstrapper.written();
   if (node_.marker.id) {
     const auto& first = *node_.bootstrapper.accepted();

@@ -28,11 +28,11 @@ bool is_election_message(const raft::body& content) {
 }
 
 /// Maximum number of peer addresses learned from messages; enough for a few configurations.
-constexpr std::size_t addresses_max = 64;
+constexpr std::size_t learned_addresses_max = 64;
 
 /// Returns whether the node's storage was declared lost. Such a node still receives entries until
 /// it applies that declaration and halts, but its election messages are ignored.
-bool is_lost(const membership::nodes_config& nodes, node_id id) {
+bool is_storage_lost(const membership::nodes_config& nodes, node_id id) {
   const auto* row = nodes.find(id);
   return row != nullptr && row->lost && !mutated(mutant::lost_storage_votes);
 }
@@ -43,11 +43,11 @@ void driver::start_replica(raft::boot_state from, machine::machine state) {
   QUORATE_CHECK(node_.replica == nullptr && node_.marker.id);
   from.cluster = node_.marker.cluster;
   from.self = node_.self();
-  from.boot = boot_;
+  from.boot = boot_number_;
   from.state = saved_hard_state_;
   from.config_floor = node_.floor;
-  from.last_sequence = disk_.newest();
-  from.read_requests = mutated(mutant::read_requests_count_anew) ? 0 : saved_read_requests_;
+  from.last_sequence = disk_.last_submitted();
+  from.read_requests = mutated(mutant::read_requests_count_anew) ? 0 : saved_read_request_count_;
   node_.replica = std::make_unique<replica>(node_.settings, std::move(from), std::move(state),
                                             rng_.fork(rng_.next()), node_.now_ms);
   report_disk_space_to_core();
@@ -66,45 +66,45 @@ void driver::on(const std::string& from, raft::envelope& m) {
     // A leader has admitted this node, so its log starts here. Ignore messages from configurations
     // up to the last dismissal, and wait until a pending drop of the log is durable.
     if (!is_leader_message(m.content) || m.config <= node_.floor.version
-        || !disk_.is_durable(drop_sequence_)
+        || !disk_.is_durable(log_drop_write_sequence_)
         || (node_.settings.versions.kind == node_kind::worker && !mutated(mutant::worker_admitted)))
       return;
     start_replica({}, machine::machine{});
   }
-  if (is_election_message(m.content) && is_lost(node_.replica->state.nodes(), m.from.id)) {
+  if (is_election_message(m.content) && is_storage_lost(node_.replica->state.nodes(), m.from.id)) {
     outbox_.stats().count_message_dropped();
     return;
   }
   if (is_leader_message(m.content))
-    node_.last_leader_contact.add(m, node_.now_ms);
-  node_.space.set_peer(node_.replica->core.active_config(), m.from, m.state.room);
+    node_.last_leader_contact.record_message(m, node_.now_ms);
+  node_.space.set_peer_space(node_.replica->core.active_config(), m.from, m.state.room);
   if (m.state.watched)
     housekeeper_.record_watch_activity();
-  auto& addresses = node_.replica->addresses;
-  if (addresses.size() < addresses_max || addresses.count(m.from.id) != 0)
+  auto& addresses = node_.replica->peer_addresses;
+  if (addresses.size() < learned_addresses_max || addresses.count(m.from.id) != 0)
     addresses[m.from.id] = from;
   const auto sender = m.from.id;
   const bool accepted = std::holds_alternative<raft::append_accepted>(m.content);
   node_.replica->core.step(std::move(m));
-  if (accepted && leads() && !node_.replica->core.active_config().learners.empty())
+  if (accepted && is_established_leader() && !node_.replica->core.active_config().learners.empty())
     check_learner_caught_up(sender);
 }
 
-void driver::send_raft(raft::envelope m) {
+void driver::send_raft_message(raft::envelope m) {
   const auto to = node_.address_of(m.to.id);
-  const bool is_to_leader = m.to.id == node_.outsider.view().leader;
-  m.state = {node_.space.local(), housekeeper_.take_watched_flag(is_to_leader)};
+  const bool is_to_leader = m.to.id == node_.outsider.cluster_view().leader;
+  m.state = {node_.space.local_space(), housekeeper_.take_watched_flag(is_to_leader)};
   send(to, std::move(m));
 }
 
-void driver::peer_down(const std::string& address) {
+void driver::on_peer_down(const std::string& address) {
   if (node_.replica == nullptr) {
-    if (const auto leader = node_.outsider.view().leader;
+    if (const auto leader = node_.outsider.cluster_view().leader;
         leader && node_.address_of(leader) == address)
       node_.outsider.on_leader_disconnected();
     return;
   }
-  for (const auto& [id, peer_address] : node_.replica->addresses)
+  for (const auto& [id, peer_address] : node_.replica->peer_addresses)
     if (peer_address == address)
       node_.replica->core.peer_down(id);
   for (auto id : node_.replica->state.nodes().members())
@@ -131,43 +131,44 @@ void driver::check_disk_stall() {
 
 // -- the Raft core's ready state ------------------------------------------------------------------
 
-void driver::process_ready() {
+void driver::process_raft_ready() {
   if (node_.replica != nullptr) {
     if (node_.replica->state.is_applying() && is_active())
-      resume_applying();
-    outbox_.stats().count_encoded(node_.replica->continue_snapshot(node_.now_ms));
+      resume_partly_applied_entry();
+    outbox_.stats().count_bytes_encoded(node_.replica->continue_snapshot(node_.now_ms));
     // Start the snapshot even if there is nothing to apply.
-    if (node_.replica->download.needs_new_snapshot())
+    if (node_.replica->backup_download.needs_new_snapshot())
       node_.replica->begin_snapshot_if_due(node_.now_ms);
   }
   while (node_.replica != nullptr && node_.replica->core.has_ready() && is_active()) {
     auto ready = node_.replica->core.take_ready();
-    handle_ready(ready);
+    handle_raft_ready(ready);
     update_leadership();
-    leave_joint();
+    leave_joint_config();
     node_.replica->begin_snapshot_if_due(node_.now_ms);
   }
   if (auth_.detect_exposed_port())
     halt(exposed_port_error());
   if (!is_active())
-    fail_all_after_halt();
+    fail_requests_after_halt();
 }
 
 bool driver::has_pending_work() const noexcept {
   if (watches_.has_work())
     return true;
   return is_online() && node_.replica != nullptr
-         && (procedures_.has_calls_due() || node_.replica->snapshot_step(node_.now_ms) != 0
+         && (procedures_.has_calls_due()
+             || node_.replica->snapshot_bytes_to_encode(node_.now_ms) != 0
              || node_.replica->state.is_applying() || archive_.has_chunk_to_write()
              || queues_.has_work());
 }
 
-void driver::handle_ready(raft::ready& ready) {
+void driver::handle_raft_ready(raft::ready& ready) {
   if (ready.install != nullptr)
     install_snapshot(*ready.install);
   for (std::size_t i = 0; i < ready.committed.size() && is_active(); ++i) {
     if (node_.replica->state.is_applying()) {
-      node_.replica->unapplied.push_back(std::move(ready.committed[i]));
+      node_.replica->unapplied_entries.push_back(std::move(ready.committed[i]));
       continue;
     }
     if (i % machine::machine::prefetch_entries_max == 0)
@@ -175,11 +176,11 @@ void driver::handle_ready(raft::ready& ready) {
     apply(ready.committed[i]);
   }
   if (ready.write) {
-    disk_.add(ready.write->sequence);
+    disk_.record_submitted(ready.write->sequence);
     outbox_.pending().writes.push_back(std::move(*ready.write));
   }
   for (auto& m : ready.messages)
-    send_raft(std::move(m));
+    send_raft_message(std::move(m));
   for (const auto& read : ready.reads)
     node_.replica->reads.confirm(read.token, read.index);
   for (auto token : ready.failed_reads)
@@ -202,29 +203,29 @@ void driver::serve_confirmed_reads() {
 
 /// Continues a large deletion. When it completes, applies the entries and serves the reads that
 /// waited for it.
-void driver::resume_applying() {
+void driver::resume_partly_applied_entry() {
   auto& state = node_.replica->state;
-  auto outcome = state.resume(node_.settings.keys_per_iteration);
+  auto outcome = state.resume(node_.settings.keys_per_loop_iteration);
   if (state.is_applying())
     return;
   on_applied(outcome);
-  for (auto& waiting = node_.replica->unapplied;
+  for (auto& waiting = node_.replica->unapplied_entries;
        !waiting.empty() && !state.is_applying() && is_active(); waiting.pop_front())
     apply(waiting.front());
   serve_confirmed_reads();
   update_leadership();
-  leave_joint();
+  leave_joint_config();
 }
 
 void driver::install_snapshot(const raft::snapshot& image) {
   watches_.finish_scan();
-  if (auto installed = node_.replica->install(image); !installed)
+  if (auto installed = node_.replica->install_snapshot(image); !installed)
     return halt(installed.error());
   archive_.restart();
   enforce_auth_change();
-  node_.outsider.set_view(membership::make_view(node_.replica->state.nodes(), node_.marker.id,
-                                                node_.outsider.view().leader));
-  halt_if_excluded();
+  node_.outsider.set_cluster_view(membership::make_view(
+    node_.replica->state.nodes(), node_.marker.id, node_.outsider.cluster_view().leader));
+  halt_if_disk_lost_or_build_old();
   proposer_.on_snapshot_installed(image.last.index);
 }
 
@@ -232,11 +233,11 @@ void driver::apply(const raft::entry& entry) {
   if (!is_active())
     return;
   const auto bytes = raft::cost_of(entry);
-  node_.replica->log_bytes += bytes;
-  node_.replica->tail.add(entry.index, bytes);
+  node_.replica->log_bytes_since_snapshot += bytes;
+  node_.replica->applied_log_tail.add(entry.index, bytes);
   archive_.add_log_bytes(bytes);
   const auto auth_revision = node_.replica->state.auth_registry().revision();
-  auto outcome = node_.replica->state.apply(entry, node_.settings.keys_per_iteration);
+  auto outcome = node_.replica->state.apply(entry, node_.settings.keys_per_loop_iteration);
   if (const auto changed = node_.replica->state.auth_registry().revision();
       changed != auth_revision)
     outbox_.pending().auth_changes.push_back({entry.index, changed, entry.payload});
@@ -252,30 +253,30 @@ void driver::on_applied(machine::outcome& outcome) {
     on_config_changed(*change);
   leases_.on_applied(entry.index, outcome);
   queues_.on_applied(entry);
-  writes_.on_applied(entry, outcome);
+  disk_writes_.on_applied(entry, outcome);
 }
 
 void driver::on_config_changed(const machine::config_changed& change) {
   const auto& nodes = node_.replica->state.nodes();
   outbox_.stats().count(change.done.event);
-  outbox_.pending().transitions.push_back(change.done);
-  if (nodes.version() >= node_.outsider.view().version) {
-    node_.outsider.set_view(
-      membership::make_view(nodes, node_.marker.id, node_.outsider.view().leader));
-    node_.outsider.search().on_view(node_.outsider.view());
+  outbox_.pending().membership_transitions.push_back(change.done);
+  if (nodes.version() >= node_.outsider.cluster_view().version) {
+    node_.outsider.set_cluster_view(
+      membership::make_view(nodes, node_.marker.id, node_.outsider.cluster_view().leader));
+    node_.outsider.leader_discovery().on_cluster_view(node_.outsider.cluster_view());
   }
-  if (leads())
-    outbox_.pending().controller.push_back(
+  if (is_established_leader())
+    outbox_.pending().controller_inputs.push_back(
       membership::delta_applied{change.change, node_.awake_ms});
-  halt_if_excluded();
-  node_.space.retain_peers_in(node_.replica->core.active_config());
+  halt_if_disk_lost_or_build_old();
+  node_.space.prune_removed_peers(node_.replica->core.active_config());
   if (change.done.event == lifecycle_event::update)
     for (auto id : change.done.nodes)
-      node_.replica->addresses.erase(id); // The updated row has the newer address.
+      node_.replica->peer_addresses.erase(id); // The updated row has the newer address.
   for (const auto& m : change.moves) {
     if (m.id == node_.marker.id && m.from != m.to)
-      node_.outsider.search().request_now(node_.now_ms); // A demoted node asks whether to drop its
-                                                         // log.
+      node_.outsider.leader_discovery().request_now(node_.now_ms); // A demoted node asks whether to
+                                                                   // drop its log.
     if (m.to == membership::position::removed && node_.leadership)
       node_.leadership->remove_node(m.id);
   }
@@ -288,7 +289,7 @@ void driver::on_config_changed(const machine::config_changed& change) {
 /// term, or a later term. Before the start, it would have left a later config in the log, in the
 /// reply's term or a later one. A later config from an *earlier* term can never commit, because the
 /// replying leader has applied an entry of its own term.
-bool driver::may_be_readmitted_since(const membership::join_reply& confirmed) const {
+bool driver::may_have_been_readmitted(const membership::join_reply& confirmed) const {
   const auto& core = node_.replica->core;
   const auto version = confirmed.current.version;
   if (mutated(mutant::outdated_answer_retires))
@@ -297,7 +298,7 @@ bool driver::may_be_readmitted_since(const membership::join_reply& confirmed) co
       || confirmed.leader_term < node_.last_leader_contact.leader_term)
     return true;
   if (confirmed.leader_term == node_.last_leader_contact.leader_term
-      && version < node_.last_leader_contact.config)
+      && version < node_.last_leader_contact.highest_config_version)
     return true;
   return version < core.active_config().version
          && core.current().last.entry_term >= confirmed.leader_term;
@@ -307,9 +308,9 @@ bool driver::may_be_readmitted_since(const membership::join_reply& confirmed) co
 /// the node is no longer a replica.
 void driver::drop_log(const membership::join_reply& confirmed) {
   QUORATE_CHECK(confirmed.confirmed && node_.replica != nullptr);
-  if (may_be_readmitted_since(confirmed))
+  if (may_have_been_readmitted(confirmed))
     return;
-  process_ready(); // Flush pending writes and messages first.
+  process_raft_ready(); // Flush pending writes and messages first.
   if (!is_active())
     return;
   const auto& core = node_.replica->core;
@@ -318,18 +319,18 @@ void driver::drop_log(const membership::join_reply& confirmed) {
   if (mutated(mutant::vote_dropped_with_log))
     saved_hard_state_.voted_for = {};
   saved_hard_state_.commit = log_index{};
-  saved_read_requests_ = core.read_requests();
+  saved_read_request_count_ = core.read_requests();
   node_.floor = {confirmed.current.version, confirmed.applied};
   node_.replica.reset();
   auth_.on_log_dropped();
   archive_.on_log_dropped();
   watches_.cancel_all(make_error(errc::no_leader, "This node no longer has a log."));
-  auto batch = next_write();
+  auto batch = new_write_batch();
   batch.drop_log = node_.floor;
   batch.state = saved_hard_state_;
-  drop_sequence_ = batch.sequence;
+  log_drop_write_sequence_ = batch.sequence;
   outbox_.pending().writes.push_back(std::move(batch));
-  outbox_.stats().count_log_dropped();
+  outbox_.stats().count_raft_log_dropped();
 }
 
 } // namespace quorate::driver

@@ -11,7 +11,7 @@ namespace quorate::driver {
 
 void driver::halt(error reason) {
   if (is_active())
-    halted_ = std::move(reason);
+    halt_reason_ = std::move(reason);
   outbox_.pending().messages.clear(); // A halted node sends nothing.
   reply_to_join_waiters();
 }
@@ -30,35 +30,37 @@ void driver::halt_permanently(error reason) {
 void driver::write_halt_reason() {
   if (!std::exchange(halt_reason_unwritten_, false))
     return;
-  auto batch = next_write();
+  auto batch = new_write_batch();
   batch.identity = node_.marker;
-  batch.identity->name = base::name_of_retired_storage(node_.marker.name, halted_.code);
-  halt_reason_sequence_ = batch.sequence;
+  batch.identity->name = base::name_of_retired_storage(node_.marker.name, halt_reason_.code);
+  halt_reason_write_sequence_ = batch.sequence;
   outbox_.pending().writes.push_back(std::move(batch));
 }
 
 /// Also returns true if there is no halt reason to persist.
 bool driver::halt_reason_is_durable() const noexcept {
-  return !halt_reason_unwritten_ && disk_.is_durable(halt_reason_sequence_);
+  return !halt_reason_unwritten_ && disk_.is_durable(halt_reason_write_sequence_);
 }
 
-const error& driver::halted() const noexcept {
+const error& driver::halt_reason() const noexcept {
   static const error none;
-  return halt_reason_is_durable() ? halted_ : none;
+  return halt_reason_is_durable() ? halt_reason_ : none;
 }
 
 /// Fails all pending requests and watches, and stops the controller.
-void driver::fail_all_after_halt() {
+void driver::fail_requests_after_halt() {
   QUORATE_CHECK(!is_active());
-  fail_pending_requests(errc::outcome_unknown, halted_.code);
+  fail_pending_requests(errc::outcome_unknown, halt_reason_.code);
   if (solo_bootstrap_) {
     // As with any pending write, the first entry may or may not be durable.
     finish_solo_bootstrap(
-      {solo_bootstrap_->is_writing() ? make_error(errc::outcome_unknown) : halted_, false, {}});
+      {solo_bootstrap_->is_writing_first_entry() ? make_error(errc::outcome_unknown) : halt_reason_,
+       false,
+       {}});
   }
   reply_to_bootstrap_waiters(ops::provision_reply{make_error(errc::outcome_unknown), false, {}});
   end_leadership({});
-  watches_.cancel_all(halted_);
+  watches_.cancel_all(halt_reason_);
 }
 
 } // namespace quorate::driver

@@ -47,13 +47,13 @@ void driver::probe_seeds() {
 }
 
 void driver::on(const std::string& from, discover_request&) {
-  const bool is_bootstrapping = solo_bootstrap_ && !solo_bootstrap_->is_writing();
+  const bool is_bootstrapping = solo_bootstrap_ && !solo_bootstrap_->is_writing_first_entry();
   // A name without a fingerprint means that a bootstrap is in progress. A fingerprint without a
   // name means that the cluster was restored and hasn't started.
-  const bool has_name = is_bootstrapping || (node_.marker.id && !restored_);
+  const bool has_name = is_bootstrapping || (node_.marker.id && !restored_cluster_);
   send(from, discover_reply{node_.marker.cluster, has_name ? node_.settings.cluster_name : ""});
-  if (restored_) {
-    restored_->discovery.on_probe(from, node_.now_ms);
+  if (restored_cluster_) {
+    restored_cluster_->discovery.on_probe(from, node_.now_ms);
     return advance_restoration();
   }
   if (is_bootstrapping && solo_bootstrap_->on_probe(from))
@@ -61,17 +61,17 @@ void driver::on(const std::string& from, discover_request&) {
 }
 
 void driver::on(const std::string& from, discover_reply& m) {
-  if (restored_) {
-    restored_->discovery.on_reply(from, m, node_.now_ms);
+  if (restored_cluster_) {
+    restored_cluster_->discovery.on_reply(from, m, node_.now_ms);
     return advance_restoration();
   }
   if (node_.marker.id && !solo_bootstrap_)
-    return on_other_cluster(from, m);
-  if (!solo_bootstrap_ || solo_bootstrap_->is_writing())
+    return on_reply_from_other_cluster(from, m);
+  if (!solo_bootstrap_ || solo_bootstrap_->is_writing_first_entry())
     return;
   const auto next = solo_bootstrap_->on_reply(from, m);
   if (next.action == solo_bootstrap::decision::create_cluster)
-    return write_first_entry();
+    return write_first_log_entry();
   if (next.action == solo_bootstrap::decision::give_up) {
     outbox_.stats().count(next.reason.code);
     finish_solo_bootstrap({next.reason, false, {}});
@@ -79,34 +79,34 @@ void driver::on(const std::string& from, discover_reply& m) {
 }
 
 void driver::finish_solo_bootstrap(const ops::provision_reply& response) {
-  for (const auto token : solo_bootstrap_->callers())
+  for (const auto token : solo_bootstrap_->waiting_requests())
     outbox_.respond(token, response);
   solo_bootstrap_.reset();
 }
 
-void driver::write_first_entry() {
+void driver::write_first_log_entry() {
   const membership::cluster_identity identity{{rng_.next(), rng_.next() | 1},
                                               solo_bootstrap_->cluster_name()};
-  auto batch = solo_bootstrap_->make_first_write(
-    identity, {node_.settings.name, node_.settings.address, node_.marker.storage, boot_,
+  auto batch = solo_bootstrap_->make_first_entry_batch(
+    identity, {node_.settings.name, node_.settings.address, node_.marker.storage, boot_number_,
                membership::reported_versions(node_.settings.versions)});
   if (!batch)
     return finish_solo_bootstrap({batch.error(), false, {}});
   node_.marker.cluster = identity.cluster;
   node_.marker.id = node_id{1};
   node_.settings.cluster_name = identity.name;
-  batch->sequence = identity_sequence_ = disk_.next();
+  batch->sequence = identity_write_sequence_ = disk_.allocate_sequence();
   batch->identity = node_.marker;
   solo_bootstrap_->set_write_sequence(batch->sequence);
   // The seeds may have tried to register before this node was ready, and now be in their backoff.
   for (const auto& seed : node_.settings.seeds)
     if (seed != node_.settings.address)
-      remember_unregistered(seed);
+      remember_unregistered_node(seed);
   outbox_.pending().writes.push_back(std::move(*batch));
 }
 
 void driver::on_first_entry_durable() {
-  saved_hard_state_ = solo_bootstrap_->state();
+  saved_hard_state_ = solo_bootstrap_->initial_hard_state();
   raft::boot_state from;
   from.entries = {solo_bootstrap_->first_entry()};
   start_replica(std::move(from), machine::machine{});
@@ -116,27 +116,30 @@ void driver::on_first_entry_durable() {
 // -- registration and heartbeats ------------------------------------------------------------------
 
 void driver::contact_leader() {
-  const bool in_consensus = node_.replica != nullptr && !lost_contact() && !has_outdated_row();
-  if (in_consensus || solo_bootstrap_ || restored_ || node_.bootstrapper.has_undecided_entry())
+  const bool in_consensus = node_.replica != nullptr && !has_lost_leader_contact()
+                            && !is_own_node_record_outdated();
+  if (in_consensus || solo_bootstrap_ || restored_cluster_
+      || node_.bootstrapper.has_undecided_entry())
     return;
   // New labels go straight to the leader, without the backoff that is left from the bootstrap.
-  if (has_outdated_row() && !lost_contact()
+  if (is_own_node_record_outdated() && !has_lost_leader_contact()
       && membership::updated_labels(node_.replica->state.nodes(), local_node_info()))
     if (const auto leader = node_.replica->core.current().leader)
-      node_.outsider.search().on_hint(node_.address_of(leader), node_.now_ms);
-  auto target = node_.outsider.search().next_request(node_.now_ms,
-                                                     static_cast<bool>(node_.marker.id));
+      node_.outsider.leader_discovery().on_leader_hint(node_.address_of(leader), node_.now_ms);
+  auto target = node_.outsider.leader_discovery().take_target_if_request_due(
+    node_.now_ms, static_cast<bool>(node_.marker.id));
   if (!target)
     return;
   if (node_.marker.id)
-    send(*target, node_.outsider.heartbeat(node_.marker, boot_, node_.replica != nullptr));
+    send(*target,
+         node_.outsider.make_heartbeat(node_.marker, boot_number_, node_.replica != nullptr));
   else
-    send(*target, node_.outsider.registration(node_.marker, boot_));
+    send(*target, node_.outsider.make_register_request(node_.marker, boot_number_));
 }
 
 /// Returns whether the node may no longer be a replica: its active configuration excludes it, or no
 /// leader has contacted it for a while.
-bool driver::lost_contact() const {
+bool driver::has_lost_leader_contact() const {
   if (node_.replica == nullptr || node_.replica->core.current().role == raft::role_kind::leader)
     return false;
   if (!raft::has_replica(node_.replica->core.active_config(), node_.self())
@@ -148,7 +151,7 @@ bool driver::lost_contact() const {
 
 /// Returns whether the node's row has an outdated address, version or label. The node sends
 /// heartbeats until the row is updated; a leader notifies its controller directly.
-bool driver::has_outdated_row() const {
+bool driver::is_own_node_record_outdated() const {
   if (node_.replica == nullptr || node_.replica->core.current().role == raft::role_kind::leader)
     return false; // An outsider reports these fields in every heartbeat.
   const auto* row = node_.replica->state.nodes().find(node_.marker.id);
@@ -157,7 +160,7 @@ bool driver::has_outdated_row() const {
 }
 
 membership::node_news driver::local_node_info() const {
-  return {node_.marker.id,        boot_,
+  return {node_.marker.id,        boot_number_,
           node_.settings.address, membership::reported_versions(node_.settings.versions),
           node_.settings.zone,    node_.settings.client_url};
 }
@@ -171,20 +174,20 @@ void driver::set_client_url(std::string url) {
 }
 
 void driver::on(const std::string& from, membership::register_reply& m) {
-  if (node_.marker.id || (solo_bootstrap_ && solo_bootstrap_->is_writing())
+  if (node_.marker.id || (solo_bootstrap_ && solo_bootstrap_->is_writing_first_entry())
       || node_.bootstrapper.has_undecided_entry())
     return; // A duplicate or late reply.
   switch (m.refusal.code) {
   case errc::none:
     break;
   case errc::not_leader: // A new leader also sends this hint unsolicited.
-    node_.outsider.search().on_hint(m.refusal.leader_address, node_.now_ms);
+    node_.outsider.leader_discovery().on_leader_hint(m.refusal.leader_address, node_.now_ms);
     return contact_leader();
   case errc::transition_in_flight: // Queued at the leader, which will reply later.
-    return node_.outsider.search().on_queued(from, node_.now_ms);
+    return node_.outsider.leader_discovery().on_registration_queued(from, node_.now_ms);
   case errc::overloaded: // The leader's registration queue is full.
     outbox_.stats().count(m.refusal.code);
-    return node_.outsider.search().on_queued(from, node_.now_ms);
+    return node_.outsider.leader_discovery().on_registration_queued(from, node_.now_ms);
   case errc::cluster_name_differs:
   case errc::foreign_cluster:
   case errc::protocol_unsupported:
@@ -192,23 +195,23 @@ void driver::on(const std::string& from, membership::register_reply& m) {
   case errc::no_leader:
   case errc::unprovisioned:
     outbox_.stats().count(m.refusal.code);
-    return node_.outsider.search().on_leader_unknown(node_.now_ms);
+    return node_.outsider.leader_discovery().on_leader_unknown(node_.now_ms);
   default:
     outbox_.stats().count(m.refusal.code);
-    return node_.outsider.search().abandon_target();
+    return node_.outsider.leader_discovery().abandon_target();
   }
   if (m.storage != node_.marker.storage)
     return; // The id belongs to a previous disk; using it would retire this storage.
   if (node_.marker.cluster && m.cluster != node_.marker.cluster)
-    return node_.outsider.search().abandon_target(); // A node registers again only with its own
-                                                     // cluster.
-  node_.outsider.search().on_reply(from, node_.now_ms, 0);
+    return node_.outsider.leader_discovery().abandon_target(); // A node registers again only with
+                                                               // its own cluster.
+  node_.outsider.leader_discovery().on_reply(from, node_.now_ms, 0);
   node_.marker.id = m.id;
   node_.marker.cluster = m.cluster;
   node_.bootstrapper.joined(m.cluster);
-  node_.outsider.clear_local_row();
+  node_.outsider.clear_local_node_record();
   write_identity();
-  node_.outsider.search().request_now(node_.now_ms); // Sent once the identity is durable.
+  node_.outsider.leader_discovery().request_now(node_.now_ms); // Sent once the identity is durable.
 }
 
 void driver::on(const std::string& from, membership::join_reply& m) {
@@ -216,15 +219,15 @@ void driver::on(const std::string& from, membership::join_reply& m) {
     return;
   // A leader also sends this hint unsolicited; see `send_hints_to_silent_outsiders`.
   if (m.refusal.code == errc::not_leader)
-    return node_.outsider.search().on_hint(m.refusal.leader_address, node_.now_ms);
-  if (!(m.boot == boot_))
+    return node_.outsider.leader_discovery().on_leader_hint(m.refusal.leader_address, node_.now_ms);
+  if (!(m.boot == boot_number_))
     return;
   switch (m.refusal.code) {
   case errc::no_leader:
   case errc::unprovisioned:
-    return node_.outsider.search().on_leader_unknown(node_.now_ms);
+    return node_.outsider.leader_discovery().on_leader_unknown(node_.now_ms);
   case errc::foreign_cluster: // The peer's fingerprint decides whether this node must halt.
-    refused_by_ = from;
+    foreign_peer_address_ = from;
     return send(from, discover_request{});
   case errc::storage_id_differs: // A node id is bound to one storage permanently.
     if (node_.replica == nullptr)
@@ -237,8 +240,8 @@ void driver::on(const std::string& from, membership::join_reply& m) {
   default:
     break;
   }
-  node_.outsider.search().on_reply(from, node_.now_ms, m.heartbeat_ms);
-  if (node_.outsider.adopt_view(m, node_.now_ms))
+  node_.outsider.leader_discovery().on_reply(from, node_.now_ms, m.heartbeat_ms);
+  if (node_.outsider.adopt_cluster_view(m, node_.now_ms))
     contact_leader();
   if (m.confirmed && node_.replica != nullptr && m.role == node_role::outsider)
     drop_log(m);
@@ -253,24 +256,24 @@ void driver::on(const std::string& from, membership::join_reply& m) {
 /// becomes a different replica, but keeps its term, vote and cluster fingerprint.
 void driver::register_again() {
   node_.marker.id = node_id{};
-  node_.outsider.clear_local_row();
+  node_.outsider.clear_local_node_record();
   write_identity();
-  node_.outsider.search().request_now(node_.now_ms); // Sent once the identity is durable.
+  node_.outsider.leader_discovery().request_now(node_.now_ms); // Sent once the identity is durable.
 }
 
 /// Handles the identity of another cluster. Either this node requested it after a `foreign_cluster`
 /// refusal, or the other cluster sent it because it was recovered from this node's cluster. Only
 /// the second case halts a node with a log, and only if the node has lost its leader. The cluster
 /// from which the node's own cluster was recovered never halts it.
-void driver::on_other_cluster(const std::string& from, const discover_reply& other) {
-  const bool refused = !refused_by_.empty() && from == refused_by_;
+void driver::on_reply_from_other_cluster(const std::string& from, const discover_reply& other) {
+  const bool refused = !foreign_peer_address_.empty() && from == foreign_peer_address_;
   if (refused)
-    refused_by_.clear();
+    foreign_peer_address_.clear();
   if (!other.cluster || other.cluster == node_.marker.cluster)
     return;
   const auto name = "cluster " + other.cluster_name + " (" + to_string(other.cluster) + ')';
   if (base::is_recovered_from(other.cluster, node_.marker.cluster)) {
-    if (node_.replica == nullptr || lost_contact())
+    if (node_.replica == nullptr || has_lost_leader_contact())
       halt_permanently(
         make_error(errc::foreign_cluster, "a majority of this node's cluster was lost, and " + name
                                             + obsolete_storage_advice));
@@ -281,21 +284,21 @@ void driver::on_other_cluster(const std::string& from, const discover_reply& oth
                       + to_string(node_.marker.cluster)
                       + ". Give the node seeds of its own cluster, or empty storage."));
   } else if (refused) {
-    node_.outsider.search().abandon_target(); // Try another address next.
+    node_.outsider.leader_discovery().abandon_target(); // Try another address next.
   }
   if (other.cluster_name == node_.settings.cluster_name
       && !base::is_recovered_from(other.cluster, node_.marker.cluster)
       && !base::is_recovered_from(node_.marker.cluster, other.cluster))
-    other_cluster_ = base::duplicate_cluster_error(other.cluster_name, node_.marker.cluster,
-                                                   other.cluster);
+    duplicate_cluster_warning_ = base::duplicate_cluster_error(other.cluster_name,
+                                                               node_.marker.cluster, other.cluster);
 }
 
 /// Detects a split bootstrap: two clusters that list each other as seeds would otherwise never
 /// exchange a message.
 void driver::probe_for_other_clusters() {
-  if (node_.now_ms < seeds_probed_ms_ + seed_probe_interval_ms)
+  if (node_.now_ms < last_seed_probe_ms_ + seed_probe_interval_ms)
     return;
-  seeds_probed_ms_ = node_.now_ms;
+  last_seed_probe_ms_ = node_.now_ms;
   const auto& rows = node_.replica->state.nodes().rows();
   for (const auto& seed : node_.settings.seeds)
     if (seed != node_.settings.address
@@ -306,10 +309,10 @@ void driver::probe_for_other_clusters() {
 
 // -- requests that wait until the node has joined -------------------------------------------------
 
-bool driver::joined() const noexcept {
+bool driver::has_joined() const noexcept {
   if (!node_.marker.id || !is_online())
     return false;
-  return node_.outsider.view().own.has_value()
+  return node_.outsider.cluster_view().own.has_value()
          || (node_.replica != nullptr
              && node_.replica->state.nodes().find(node_.marker.id) != nullptr);
 }
@@ -322,12 +325,12 @@ void driver::request(request_token token, ops::joined_request) {
 }
 
 void driver::reply_to_join_waiters() {
-  if (join_waiters_.empty() || (halted().code == errc::none && !joined()))
+  if (join_waiters_.empty() || (halt_reason().code == errc::none && !has_joined()))
     return;
   const auto version = node_.replica != nullptr ? node_.replica->state.nodes().version()
-                                                : node_.outsider.view().version;
+                                                : node_.outsider.cluster_view().version;
   for (auto token : std::exchange(join_waiters_, {}))
-    outbox_.respond(token, ops::joined_reply{halted_, node_.marker.id, version});
+    outbox_.respond(token, ops::joined_reply{halt_reason_, node_.marker.id, version});
 }
 
 } // namespace quorate::driver

@@ -21,7 +21,7 @@ namespace {
 /// Heartbeats that an outsider may miss before the leader sends it a hint.
 constexpr std::uint64_t outsider_missed_heartbeats_max = 3;
 /// Maximum number of unregistered nodes to remember. Any others retry after their backoff.
-constexpr std::size_t unregistered_max = 16;
+constexpr std::size_t unregistered_addresses_max = 16;
 
 /// Returns a `not_leader` error that points to the given leader.
 error make_leader_hint(node_id leader, const std::string& address) {
@@ -36,8 +36,8 @@ membership::replica_seen to_replica_report(const raft::peer_status& peer, std::u
           peer.contacted, peer.caught_up, peer.snapshot_bytes};
 }
 
-void mark_added_learners(std::vector<membership::replica_seen>& replicas,
-                         const machine::machine& state) {
+void mark_learners_awaiting_promotion(std::vector<membership::replica_seen>& replicas,
+                                      const machine::machine& state) {
   if (state.nodes().learners().empty())
     return;
   const auto stored = state.store().get(membership::added_members_key).value;
@@ -55,10 +55,10 @@ void mark_added_learners(std::vector<membership::replica_seen>& replicas,
 void driver::update_leadership() {
   const auto now = node_.replica->core.current();
   const bool elected = now.role == raft::role_kind::leader;
-  if (node_.outsider.view().leader != now.leader && !elected)
+  if (node_.outsider.cluster_view().leader != now.leader && !elected)
     fail_confirmed_reads(); // The reads may wait for entries that will never arrive.
   node_.outsider.set_leader(now.leader);
-  if (node_.leadership && (!elected || node_.leadership->elected_in() != now.current_term))
+  if (node_.leadership && (!elected || node_.leadership->elected_term() != now.current_term))
     end_leadership({now.leader, now.leader ? node_.address_of(now.leader) : ""});
   if (!elected && !mutated(mutant::callers_forgotten) && !mutated(mutant::answers_by_index_alone))
     fail_pending_requests(mutated(mutant::unknown_called_refused) ? errc::no_leader
@@ -72,28 +72,28 @@ void driver::update_leadership() {
     procedures_.on_elected();
     housekeeper_.on_elected();
   }
-  if (!leads()
+  if (!is_established_leader()
       && (node_.replica->state.applied().entry_term == now.current_term
           || mutated(mutant::change_before_own_term)))
     establish_leadership();
 }
 
 void driver::establish_leadership() {
-  send_hints_to_unregistered();
+  announce_leader_to_unregistered();
   archive_.on_leadership_established();
   // The timestamps of all earlier leaders are applied only now.
   node_.leadership->establish(node_.log_time_ms(), node_.now_ms);
   leases_.on_leadership_established(last_led_ms_);
   auto table = std::make_shared<const membership::nodes_table>(
     node_.replica->state.nodes().table());
-  outbox_.pending().controller.push_back(
-    membership::leadership_gained{node_.leadership->elected_in(), node_.marker.id, std::move(table),
-                                  node_.awake_ms, node_.log_time_ms()});
+  outbox_.pending().controller_inputs.push_back(
+    membership::leadership_gained{node_.leadership->elected_term(), node_.marker.id,
+                                  std::move(table), node_.awake_ms, node_.log_time_ms()});
 }
 
 void driver::end_leadership(membership::leadership_lost reason) {
-  if (leads())
-    outbox_.pending().controller.push_back(std::move(reason));
+  if (is_established_leader())
+    outbox_.pending().controller_inputs.push_back(std::move(reason));
   if (!node_.leadership)
     return;
   leases_.on_deposed();
@@ -103,21 +103,22 @@ void driver::end_leadership(membership::leadership_lost reason) {
 }
 
 /// Proposes leaving a committed joint configuration, even if an earlier leader entered it.
-void driver::leave_joint() {
-  if (!leads() || !node_.replica->state.nodes().joint())
+void driver::leave_joint_config() {
+  if (!is_established_leader() || !node_.replica->state.nodes().joint())
     return;
   const auto now = node_.replica->core.current();
   const bool settled = now.joint && now.active_config == node_.replica->state.nodes().version();
   if ((!settled && !mutated(mutant::second_change_in_flight)) || now.transferring)
     return;
   // The proposal fails only while leadership is lost or transferred. The next report retries it.
-  static_cast<void>(propose_change(membership::make_leave(node_.replica->state.nodes())));
+  static_cast<void>(
+    propose_membership_change(membership::make_leave(node_.replica->state.nodes())));
 }
 
-result<raft::log_position> driver::propose_change(membership::delta change) {
+result<raft::log_position> driver::propose_membership_change(membership::delta change) {
   change.log_time_ms = node_.log_time_ms();
   shared_bytes payload{base::encode(change)};
-  outbox_.stats().count_encoded(payload.size());
+  outbox_.stats().count_bytes_encoded(payload.size());
   return node_.replica->core.propose_membership(std::move(change.config), std::move(payload));
 }
 
@@ -128,7 +129,7 @@ void driver::report_to_controller() {
   membership::nodes_seen seen;
   seen.now_ms = node_.awake_ms;
   seen.last = node_.replica->core.current().last.index;
-  seen.gone = node_.processes.shut_down_nodes(node_.replica->state.nodes());
+  seen.gone = node_.processes.collect_stopped_nodes(node_.replica->state.nodes());
   std::set<node_id> caught_up;
   for (const auto& peer : node_.replica->core.peers()) {
     if (peer.caught_up)
@@ -136,27 +137,27 @@ void driver::report_to_controller() {
     if (!node_.processes.has_shut_down(peer.peer.storage))
       seen.replicas.push_back(to_replica_report(peer, node_.settings.tick_ms));
   }
-  mark_added_learners(seen.replicas, node_.replica->state);
-  node_.leadership->record_report(std::move(caught_up), node_.now_ms);
-  seen.outsiders = node_.leadership->take_contacts();
+  mark_learners_awaiting_promotion(seen.replicas, node_.replica->state);
+  node_.leadership->record_controller_report(std::move(caught_up), node_.now_ms);
+  seen.outsiders = node_.leadership->take_outsider_heartbeats();
   seen.heartbeat_ms = node_.heartbeat_ms();
-  outbox_.pending().controller.push_back(std::move(seen));
-  const auto* own = node_.replica->state.nodes().find(node_.marker.id);
-  if (own != nullptr
-      && membership::is_row_outdated(node_.replica->state.nodes(), *own, local_node_info()))
-    outbox_.pending().controller.push_back(local_node_info());
-  outbox_.pending().controller.push_back(
+  outbox_.pending().controller_inputs.push_back(std::move(seen));
+  const auto* local_row = node_.replica->state.nodes().find(node_.marker.id);
+  if (local_row != nullptr
+      && membership::is_row_outdated(node_.replica->state.nodes(), *local_row, local_node_info()))
+    outbox_.pending().controller_inputs.push_back(local_node_info());
+  outbox_.pending().controller_inputs.push_back(
     membership::controller_tick{node_.awake_ms, node_.log_time_ms()});
-  leave_joint();
+  leave_joint_config();
 }
 
 /// Requests an early report to the controller if the learner has caught up since the last report.
 void driver::check_learner_caught_up(node_id id) {
-  if (node_.leadership->was_caught_up(id))
+  if (node_.leadership->was_reported_caught_up(id))
     return;
   for (const auto& peer : node_.replica->core.peers())
     if (peer.peer.id == id && peer.learner && peer.caught_up)
-      node_.leadership->request_early_report();
+      node_.leadership->request_early_controller_report();
 }
 
 /// Proposes an empty entry for a health query, because older acknowledgements don't show which
@@ -183,14 +184,15 @@ result<membership::log_seen> driver::probe_replication(const ops::health_request
 // -- other nodes ----------------------------------------------------------------------------------
 
 void driver::on(const std::string& from, membership::register_request& m) {
-  if (leads()) {
-    outbox_.pending().controller.push_back(membership::registration_received{from, std::move(m)});
+  if (is_established_leader()) {
+    outbox_.pending().controller_inputs.push_back(
+      membership::registration_received{from, std::move(m)});
     return;
   }
   membership::register_reply reply;
   reply.refusal = node_.not_leader();
   if (reply.refusal.leader_address.empty())
-    remember_unregistered(from);
+    remember_unregistered_node(from);
   send(from, std::move(reply));
 }
 
@@ -198,10 +200,10 @@ void driver::on(const std::string& from, membership::join_request& m) {
   // A voter that has a new address and can't campaign sends no Raft messages, so learn the address
   // from its heartbeat.
   if (node_.replica != nullptr && m.cluster == node_.marker.cluster
-      && (node_.replica->addresses.count(m.from.id) != 0
+      && (node_.replica->peer_addresses.count(m.from.id) != 0
           || raft::has_replica(node_.replica->core.active_config(), m.from)))
-    node_.replica->addresses[m.from.id] = from;
-  if (!leads()) {
+    node_.replica->peer_addresses[m.from.id] = from;
+  if (!is_established_leader()) {
     membership::join_reply reply;
     reply.refusal = node_.not_leader();
     reply.to = m.from.id;
@@ -216,21 +218,22 @@ void driver::on(const std::string& from, membership::join_request& m) {
     const membership::node_news reported{m.from.id,  m.boot, m.address,
                                          m.versions, m.zone, m.client_url};
     if (membership::is_row_outdated(nodes, *row, reported))
-      outbox_.pending().controller.push_back(reported);
+      outbox_.pending().controller_inputs.push_back(reported);
     // A node that still has a log must not be re-admitted: it would drop the log later, including
     // entries that the leader relies on (docs/adr/0003). So report it as not knowing its row yet.
     const auto known = m.has_log ? config_version{} : m.known;
-    node_.leadership->add_contact({m.from.id, known, m.wants_join, every_ms}, node_.now_ms);
+    node_.leadership->record_outsider_heartbeat({m.from.id, known, m.wants_join, every_ms},
+                                                node_.now_ms);
     const bool has_vacancy = node_.replica->core.active_config().voters.size()
                              < nodes.policy().target_members;
     if (!m.has_log && m.wants_join && m.known == nodes.version() && has_vacancy)
-      node_.leadership->request_early_report();
+      node_.leadership->request_early_controller_report();
   }
   if (m.has_log && mutated(mutant::joins_confirmed_unread))
     return confirm_join({from, std::move(m)});
   if (m.has_log) {
     // If the read is refused, the node retries with its next heartbeat.
-    static_cast<void>(node_.replica->start_read(join_confirmation{from, std::move(m)}));
+    static_cast<void>(node_.replica->start_read(membership_check{from, std::move(m)}));
     return;
   }
   auto reply = membership::make_join_reply(nodes, m, node_.marker.id);
@@ -241,7 +244,7 @@ void driver::on(const std::string& from, membership::join_request& m) {
 }
 
 /// Replies to the heartbeat of a node that has a log, after the read-index round.
-void driver::confirm_join(const join_confirmation& confirmation) {
+void driver::confirm_join(const membership_check& confirmation) {
   // A pending admission already relies on the node's log: the node may have acknowledged the first
   // entries and crashed before the rest arrived. Don't reply; the node will retry.
   if (raft::has_replica(node_.replica->core.active_config(), confirmation.request.from)
@@ -259,9 +262,9 @@ void driver::confirm_join(const join_confirmation& confirmation) {
 /// A node without a log contacts only its seeds and the members of its last view, and all of those
 /// may have left the cluster. So the leader sends a hint to the node's recorded address. A hint
 /// needs no reply, and is harmless if it is late or misdelivered.
-void driver::send_hints_to_silent_outsiders() {
+void driver::announce_leader_to_outsiders() {
   const auto every_ms = node_.heartbeat_ms();
-  if (!node_.leadership->take_hints_due(node_.now_ms, every_ms))
+  if (!node_.leadership->start_leader_hint_round_if_due(node_.now_ms, every_ms))
     return;
   membership::join_reply hint;
   hint.refusal = make_leader_hint(node_.marker.id, node_.settings.address);
@@ -275,19 +278,20 @@ void driver::send_hints_to_silent_outsiders() {
 
 /// Remembers a node that tried to register while there was no leader. If this node becomes the
 /// leader, it sends a hint that saves the other node its backoff.
-void driver::remember_unregistered(const std::string& address) {
-  if (std::find(unregistered_.begin(), unregistered_.end(), address) != unregistered_.end())
+void driver::remember_unregistered_node(const std::string& address) {
+  if (std::find(unregistered_addresses_.begin(), unregistered_addresses_.end(), address)
+      != unregistered_addresses_.end())
     return;
-  if (unregistered_.size() >= unregistered_max)
-    unregistered_.pop_front();
-  unregistered_.push_back(address);
+  if (unregistered_addresses_.size() >= unregistered_addresses_max)
+    unregistered_addresses_.pop_front();
+  unregistered_addresses_.push_back(address);
 }
 
 /// Tells the remembered unregistered nodes that this node is now the leader.
-void driver::send_hints_to_unregistered() {
+void driver::announce_leader_to_unregistered() {
   membership::register_reply hint;
   hint.refusal = make_leader_hint(node_.marker.id, node_.settings.address);
-  for (const auto& address : std::exchange(unregistered_, {}))
+  for (const auto& address : std::exchange(unregistered_addresses_, {}))
     send(address, hint);
 }
 
@@ -297,7 +301,7 @@ void driver::on_controller_output(const membership::controller_output& output) {
   if (const auto* change = std::get_if<membership::propose_change>(&output)) {
     propose(*change);
   } else if (const auto* to = std::get_if<membership::hand_over>(&output)) {
-    if (leads() && to->leader_term == node_.leadership->elected_in()
+    if (is_established_leader() && to->leader_term == node_.leadership->elected_term()
         && !node_.replica->core.transfer(to->to))
       outbox_.stats().count(errc::no_successor);
   } else if (const auto* intent = std::get_if<membership::intent_answered>(&output)) {
@@ -309,20 +313,20 @@ void driver::on_controller_output(const membership::controller_output& output) {
   } else {
     const auto& refusal = std::get<membership::refused>(output);
     outbox_.stats().count(refusal.why.code);
-    outbox_.pending().refusals.push_back(refusal);
+    outbox_.pending().membership_refusals.push_back(refusal);
   }
 }
 
 void driver::propose(const membership::propose_change& proposal) {
   QUORATE_CHECK(proposal.change != nullptr);
-  if (!leads() || proposal.leader_term != node_.leadership->elected_in())
+  if (!is_established_leader() || proposal.leader_term != node_.leadership->elected_term())
     return; // The controller is about to be notified of the lost leadership.
   error refusal;
   if (proposal.change->base != node_.replica->state.nodes().version())
     refusal = make_error(errc::base_differs);
-  else if (auto at = propose_change(*proposal.change); !at)
+  else if (auto at = propose_membership_change(*proposal.change); !at)
     refusal = at.error();
-  outbox_.pending().controller.push_back(membership::change_proposed{std::move(refusal)});
+  outbox_.pending().controller_inputs.push_back(membership::change_proposed{std::move(refusal)});
 }
 
 } // namespace quorate::driver

@@ -12,7 +12,7 @@ namespace quorate::driver {
 
 // -- request forwarding ---------------------------------------------------------------------------
 
-error driver::check_forwarding(const std::string& to, wire::peer_role role) const {
+error driver::check_forwarding_target(const std::string& to, wire::peer_role role) const {
   if (!node_.marker.id)
     return make_error(errc::unprovisioned);
   const bool trusts = node_.replica == nullptr && role != wire::peer_role::client;
@@ -29,18 +29,19 @@ void driver::request(request_token token, membership::reconfigure_request conten
   if (!is_active())
     return outbox_.respond(token,
                            membership::reconfigure_reply{make_error(errc::node_halted), false, {}});
-  if (!leads())
+  if (!is_established_leader())
     return outbox_.respond(token, membership::reconfigure_reply{node_.not_leader(), false, {}});
   if (auto refusal = auth_.check_operator(caller); refusal.code != errc::none)
     return outbox_.respond(token, membership::reconfigure_reply{std::move(refusal), false, {}});
-  outbox_.pending().controller.push_back(membership::intent_received{token, std::move(content)});
+  outbox_.pending().controller_inputs.push_back(
+    membership::intent_received{token, std::move(content)});
 }
 
 void driver::request(request_token token, ops::question question) {
   if (!is_active())
     return outbox_.respond(token,
                            membership::reject_query(question, make_error(errc::node_halted)));
-  if (!leads())
+  if (!is_established_leader())
     return outbox_.respond(token, membership::reject_query(question, node_.not_leader()));
   membership::question_received received{token, std::move(question), {}};
   if (const auto* health = std::get_if<ops::health_request>(&received.what)) {
@@ -49,13 +50,13 @@ void driver::request(request_token token, ops::question question) {
       return outbox_.respond(token, membership::reject_query(received.what, seen.error()));
     received.log = std::move(seen).value();
   }
-  outbox_.pending().controller.push_back(std::move(received));
+  outbox_.pending().controller_inputs.push_back(std::move(received));
 }
 
 void driver::request(request_token token, membership::provision_request wanted) {
   if (!is_active())
-    return outbox_.respond(token, ops::provision_reply{halted_, false, {}});
-  if (node_.marker.id && !(solo_bootstrap_ && solo_bootstrap_->is_writing()))
+    return outbox_.respond(token, ops::provision_reply{halt_reason_, false, {}});
+  if (node_.marker.id && !(solo_bootstrap_ && solo_bootstrap_->is_writing_first_entry()))
     return outbox_.respond(token, ops::provision_reply{{}, false, node_.marker.cluster});
   if (node_.settings.versions.kind == node_kind::worker)
     return outbox_.respond(token, ops::provision_reply{make_error(errc::is_worker), false, {}});
@@ -68,16 +69,16 @@ void driver::request(request_token token, membership::provision_request wanted) 
   }
   if (!solo_bootstrap_)
     start_solo_bootstrap(std::move(wanted));
-  solo_bootstrap_->add_caller(token);
+  solo_bootstrap_->add_waiting_request(token);
 }
 
 // -- observers ------------------------------------------------------------------------------------
 
-const raft::core* driver::consensus() const noexcept {
+const raft::core* driver::raft_core() const noexcept {
   return node_.replica != nullptr ? &node_.replica->core : nullptr;
 }
 
-const machine::machine* driver::state() const noexcept {
+const machine::machine* driver::state_machine() const noexcept {
   return node_.replica != nullptr ? &node_.replica->state : nullptr;
 }
 
@@ -98,14 +99,14 @@ ops::node_status driver::status() const {
   out.cluster_name = node_.marker.id ? node_.settings.cluster_name : "";
   out.position = "unprovisioned";
   out.leader = leader();
-  out.version = node_.outsider.view().version;
-  out.halted = halted();
-  out.room = node_.space.local();
-  out.counters = outbox_.stats().table();
+  out.version = node_.outsider.cluster_view().version;
+  out.halted = halt_reason();
+  out.room = node_.space.local_space();
+  out.counters = outbox_.stats().all_counters();
   procedures_.catalog().add_counters(out.counters);
   if (node_.marker.id)
-    out.position = node_.outsider.view().own
-                     ? to_string(membership::position_of(*node_.outsider.view().own))
+    out.position = node_.outsider.cluster_view().own
+                     ? to_string(membership::position_of(*node_.outsider.cluster_view().own))
                      : "unknown";
   if (node_.replica == nullptr)
     return out;
@@ -113,7 +114,7 @@ ops::node_status driver::status() const {
   const auto& state = node_.replica->state;
   out.position = to_string(state.nodes().position_of(node_.marker.id));
   out.has_log = true;
-  out.leads = leads();
+  out.leads = is_established_leader();
   out.current_term = now.current_term;
   out.commit = now.commit;
   out.applied = state.applied().index;
@@ -158,17 +159,17 @@ ops::node_status driver::status() const {
 /// Only the leader's nodes config is known to be current, so other nodes reply with a leader hint.
 ops::nodes_reply driver::nodes() const {
   ops::nodes_reply out;
-  if (!leads()) {
+  if (!is_established_leader()) {
     out.refusal = node_.not_leader();
     return out;
   }
   const auto& nodes = node_.replica->state.nodes();
-  out.nodes = applied_nodes();
+  out.nodes = applied_nodes_config();
   out.nodes.history.assign(nodes.history().begin(), nodes.history().end());
   return out;
 }
 
-nodes_view driver::applied_nodes() const {
+nodes_view driver::applied_nodes_config() const {
   nodes_view out;
   if (node_.replica == nullptr)
     return out;
@@ -180,7 +181,8 @@ nodes_view driver::applied_nodes() const {
   out.policy = nodes.policy();
   out.joint = nodes.joint();
   out.pause = nodes.pause();
-  out.log_time_ms = leads() ? node_.log_time_ms() : node_.replica->state.log_time_ms();
+  out.log_time_ms = is_established_leader() ? node_.log_time_ms()
+                                            : node_.replica->state.log_time_ms();
   for (const auto& [id, row] : nodes.rows())
     out.rows.push_back({row, nodes.role_of(id)});
   membership::add_labels(out, nodes);

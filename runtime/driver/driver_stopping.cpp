@@ -13,18 +13,18 @@ namespace quorate::driver {
 namespace {
 
 /// Election timeouts that a shutdown waits for the disk. Exiting afterwards is as safe as a crash.
-constexpr std::uint64_t flush_timeouts_max = 2;
+constexpr std::uint64_t flush_wait_election_timeouts = 2;
 
 } // namespace
 
 /// Transfers leadership to the first candidate that is a voter. Returns false if there is none.
-bool driver::hand_over_to(const std::vector<node_id>& successors) {
+bool driver::transfer_leadership(const std::vector<node_id>& successors) {
   auto& core = node_.replica->core;
   if (core.current().transferring)
     return true;
   for (auto id : successors)
     if (core.transfer(id)) {
-      process_ready();
+      process_raft_ready();
       return true;
     }
   return false;
@@ -40,7 +40,7 @@ void driver::request(request_token token, ops::transfer_request wanted, const pr
   };
   if (!is_active())
     return refuse(make_error(errc::node_halted));
-  if (!leads() || departed())
+  if (!is_established_leader() || has_announced_shutdown())
     return refuse(node_.not_leader());
   if (wanted.to ? wanted.to == node_.marker.id : wanted.from != node_.marker.id)
     return outbox_.respond(token, ops::transfer_reply{{}, node_.marker.id}); // Leadership has
@@ -50,13 +50,13 @@ void driver::request(request_token token, ops::transfer_request wanted, const pr
     return refuse(target.error());
   if (wanted.dry_run)
     return outbox_.respond(token, ops::transfer_reply{{}, *target});
-  if (node_.replica->transfer || stopping_)
+  if (node_.replica->leader_transfer || shutdown_)
     return refuse(make_error(errc::transfer_in_progress));
   if (auto begun = node_.replica->core.transfer(*target); !begun)
     return refuse(begun.error().code == errc::unknown_node
                     ? make_error(errc::transition_in_flight) // Not a voter in both joint halves.
                     : begun.error());
-  node_.replica->transfer = pending_transfer{token, *target};
+  node_.replica->leader_transfer = pending_leader_transfer{token, *target};
 }
 
 /// Returns the transfer target: `wanted` if it is set, otherwise the best candidate. Errors:
@@ -79,11 +79,11 @@ result<node_id> driver::choose_successor(node_id wanted) const {
 
 /// Fails a transfer that has timed out. A successful transfer gets its reply in
 /// `fail_pending_requests`.
-void driver::finish_transfer() {
-  if (node_.replica == nullptr || !node_.replica->transfer
+void driver::fail_timed_out_leader_transfer() {
+  if (node_.replica == nullptr || !node_.replica->leader_transfer
       || node_.replica->core.current().transferring)
     return;
-  const auto ended = *std::exchange(node_.replica->transfer, {});
+  const auto ended = *std::exchange(node_.replica->leader_transfer, {});
   const auto* row = node_.replica->state.nodes().find(ended.target);
   outbox_.respond(ended.token, ops::transfer_reply{
                                  make_error(errc::no_successor,
@@ -97,59 +97,60 @@ void driver::finish_transfer() {
 void driver::on_disk_space_changed(disk_room space) {
   if (space == disk_room::enough && mutated(mutant::room_never_returns))
     return;
-  node_.space.set_local(space, node_.awake_ms);
+  node_.space.set_local_space(space, node_.awake_ms);
   report_disk_space_to_core();
 }
 
 void driver::report_disk_space_to_core() {
   if (node_.replica != nullptr)
-    node_.replica->core.set_accepts_entries(node_.space.local() != disk_room::none
+    node_.replica->core.set_accepts_entries(node_.space.local_space() != disk_room::none
                                             || mutated(mutant::full_follower_stores));
 }
 
-void driver::hand_over_if_disk_full() {
-  if (!stopping_ && node_.space.handover_due(node_.awake_ms))
-    node_.space.record_handover_attempt(hand_over_to(node_.successors(true)), node_.awake_ms,
-                                        node_.election_timeout_ms());
+void driver::transfer_leader_if_disk_full() {
+  if (!shutdown_ && node_.space.is_leader_transfer_due(node_.awake_ms))
+    node_.space.record_leader_transfer_attempt(transfer_leadership(node_.successors(true)),
+                                               node_.awake_ms, node_.election_timeout_ms());
 }
 
 // -- stopping -------------------------------------------------------------------------------------
 
 void driver::stop() {
-  if (stopping_)
+  if (shutdown_)
     return;
   const auto timeout_ms = node_.election_timeout_ms();
-  stopping_ = stopping_node{node_.awake_ms + timeout_ms,
-                            node_.awake_ms + flush_timeouts_max * timeout_ms};
+  shutdown_ = shutdown_state{node_.awake_ms + timeout_ms,
+                             node_.awake_ms + flush_wait_election_timeouts * timeout_ms};
 }
 
 /// Advances a graceful shutdown. Call it after the Raft core's ready state was processed.
-void driver::continue_stop() {
-  if (!stopping_ || departed())
+void driver::advance_shutdown() {
+  if (!shutdown_ || has_announced_shutdown())
     return;
-  if (is_online() && node_.awake_ms < stopping_->handover_deadline_ms && continue_handover())
+  if (is_online() && node_.awake_ms < shutdown_->handover_deadline_ms
+      && advance_shutdown_handover())
     return;
   announce_shutdown();
 }
 
 /// Transfers leadership, and returns whether the shutdown must keep waiting. A former leader stays
 /// until the successor's first message, because its vote and acknowledgements may be needed.
-bool driver::continue_handover() {
+bool driver::advance_shutdown_handover() {
   if (node_.replica == nullptr || mutated(mutant::leader_stops_at_once))
     return false;
   const auto now = node_.replica->core.current();
   if (now.role == raft::role_kind::leader) {
-    stopping_->was_leader = true;
-    return hand_over_to(node_.successors(false));
+    shutdown_->was_leader = true;
+    return transfer_leadership(node_.successors(false));
   }
-  return stopping_->was_leader && !now.leader;
+  return shutdown_->was_leader && !now.leader;
 }
 
 /// Flushes the Raft core, fails all pending requests, and sends the shutdown notice to the members
 /// and learners.
 void driver::announce_shutdown() {
   if (is_online()) {
-    process_ready();
+    process_raft_ready();
     fail_pending_requests(errc::outcome_unknown, errc::no_leader);
     std::set<std::string> recipients;
     if (node_.replica != nullptr) {
@@ -158,22 +159,22 @@ void driver::announce_shutdown() {
         for (auto id : *ids)
           recipients.insert(node_.address_of(id));
     }
-    for (const auto& row : node_.outsider.view().members)
+    for (const auto& row : node_.outsider.cluster_view().members)
       recipients.insert(row.address);
     recipients.erase(node_.settings.address);
     if (node_.marker.id)
       for (const auto& address : recipients)
-        send(address, goodbye{node_.marker.cluster, node_.self(), boot_});
+        send(address, goodbye{node_.marker.cluster, node_.self(), boot_number_});
   }
-  stopping_->departed = true;
+  shutdown_->shutdown_announced = true;
   end_leadership({});
   watches_.cancel_all(make_error(errc::shutting_down));
 }
 
 bool driver::stopped() const noexcept {
-  return departed()
-         && (disk_.all_durable() || node_.awake_ms >= stopping_->flush_deadline_ms
-             || halted().code != errc::none || mutated(mutant::stops_before_durable));
+  return has_announced_shutdown()
+         && (disk_.all_durable() || node_.awake_ms >= shutdown_->flush_deadline_ms
+             || halt_reason().code != errc::none || mutated(mutant::stops_before_durable));
 }
 
 // -- shutdown of other nodes ----------------------------------------------------------------------
@@ -182,21 +183,21 @@ bool driver::stopped() const noexcept {
 void driver::on(const std::string& from, goodbye& m) {
   if (!node_.marker.id || m.cluster != node_.marker.cluster || node_.replica == nullptr)
     return;
-  peer_down(from);
+  on_peer_down(from);
   const auto* row = node_.replica->state.nodes().find(m.from.id);
   if (row == nullptr || row->storage != m.from.storage)
     return;
   const bool is_first_notice = !node_.processes.has_shut_down(m.from.storage, m.boot);
   node_.processes.on_shutdown_notice(m.from.storage, m.boot);
-  if (!leads())
+  if (!is_established_leader())
     return;
   node_.leadership->on_shutdown_notice(m.from.id);
   membership::nodes_seen seen;
   seen.now_ms = node_.awake_ms;
-  seen.gone = node_.processes.shut_down_nodes(node_.replica->state.nodes());
+  seen.gone = node_.processes.collect_stopped_nodes(node_.replica->state.nodes());
   if (is_first_notice)
     seen.parting.push_back(m.from.id);
-  outbox_.pending().controller.push_back(std::move(seen));
+  outbox_.pending().controller_inputs.push_back(std::move(seen));
 }
 
 } // namespace quorate::driver

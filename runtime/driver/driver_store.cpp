@@ -20,15 +20,15 @@ void driver::request(request_token token, kv::request content, const principal& 
   if (auto valid = kv::check_request(content, sizes, is_trusted(caller) ? nullptr : &decoded);
       !valid)
     return outbox_.respond(token, kv::reply{valid.error()});
-  if (node_.replica == nullptr || departed())
+  if (node_.replica == nullptr || has_announced_shutdown())
     return outbox_.respond(token, kv::reply{node_.not_leader()});
   if (auto* read = std::get_if<kv::read_request>(&content))
     return reads_.submit(token, std::move(*read), caller);
   auto* write = std::get_if<kv::write_request>(&content);
   if (write == nullptr)
-    return writes_.submit(token, std::nullopt, kv::make_open_session(), caller, decoded);
+    return disk_writes_.submit(token, std::nullopt, kv::make_open_session(), caller, decoded);
   const auto id = kv::write_id_of(write->command);
-  writes_.submit(token, id, std::move(write->command), caller, decoded);
+  disk_writes_.submit(token, id, std::move(write->command), caller, decoded);
 }
 
 void driver::request(request_token token, kv::store_request content, const principal& caller) {
@@ -37,12 +37,12 @@ void driver::request(request_token token, kv::store_request content, const princ
   kv::command decoded;
   if (auto valid = kv::check_request(content, is_trusted(caller) ? nullptr : &decoded); !valid)
     return outbox_.respond(token, to_store_refusal(valid.error()));
-  if (node_.replica == nullptr || departed())
+  if (node_.replica == nullptr || has_announced_shutdown())
     return outbox_.respond(token, kv::reply{node_.not_leader()});
   if (auto* call = std::get_if<kv::procedure_request>(&content))
     return procedures_.submit(token, std::move(*call), caller);
   if (auto* auth_change = std::get_if<auth::session_change>(&content))
-    return writes_.submit_auth_change(token, std::move(*auth_change), caller);
+    return disk_writes_.submit_auth_change(token, std::move(*auth_change), caller);
   if (std::holds_alternative<kv::poll_request>(content)
       || std::holds_alternative<kv::queue_list_request>(content))
     return queues_.submit(token, std::move(content), caller);
@@ -51,7 +51,7 @@ void driver::request(request_token token, kv::store_request content, const princ
     return outbox_.respond(token, kv::reply{context_.no_history_error()});
   if (change != nullptr) {
     const auto id = kv::write_id_of(change->command);
-    return writes_.submit(token, id, std::move(change->command), caller, decoded);
+    return disk_writes_.submit(token, id, std::move(change->command), caller, decoded);
   }
   if (auto* renewal = std::get_if<kv::keep_alive_request>(&content))
     return leases_.keep_alive(token, std::move(renewal->leases), caller);
@@ -77,12 +77,12 @@ void driver::remove_watcher(kv::watcher_id id) {
 void driver::serve_reads(const std::vector<pending_read>& reads) {
   std::vector<std::string_view> keys;
   for (const auto& read : reads)
-    if (const auto* get = std::get_if<client_read>(&read))
+    if (const auto* get = std::get_if<single_key_read>(&read))
       keys.push_back(get->key);
   if (keys.size() > 1)
     node_.replica->state.store().prefetch(keys, true);
   for (const auto& read : reads) {
-    if (const auto* get = std::get_if<client_read>(&read))
+    if (const auto* get = std::get_if<single_key_read>(&read))
       reads_.serve(*get);
     else if (const auto* query = std::get_if<store_read>(&read))
       reads_.serve(*query);
@@ -91,13 +91,13 @@ void driver::serve_reads(const std::vector<pending_read>& reads) {
     else if (const auto* new_watch = std::get_if<kv::pending_watch>(&read))
       watches_.start(*new_watch);
     else
-      confirm_join(std::get<join_confirmation>(read));
+      confirm_join(std::get<membership_check>(read));
   }
 }
 
 /// A failed join confirmation needs no reply, because its node retries.
 void driver::fail_read(const pending_read& read, error reason) {
-  if (const auto* get = std::get_if<client_read>(&read))
+  if (const auto* get = std::get_if<single_key_read>(&read))
     context_.refuse(get->token, std::move(reason));
   else if (const auto* query = std::get_if<store_read>(&read))
     context_.refuse(query->token, std::move(reason));
@@ -118,7 +118,7 @@ void driver::fail_pending_requests(errc writes, errc reads) {
   if (node_.replica == nullptr)
     return;
   proposer_.fail_all(writes);
-  if (const auto transfer = std::exchange(node_.replica->transfer, {}))
+  if (const auto transfer = std::exchange(node_.replica->leader_transfer, {}))
     outbox_.respond(transfer->token, ops::transfer_reply{node_.not_leader(), {}});
   if (reads == errc::none)
     return;

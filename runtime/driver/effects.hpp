@@ -30,17 +30,17 @@ struct reply {
   reply_body body;
   /// For a read served under the leader's read lease: when the lease expires, by this node's clock.
   /// The host must call `expire` before delivery. Zero for all other replies.
-  std::uint64_t not_after_ms = 0;
+  std::uint64_t read_lease_expiry_ms = 0;
 };
 
 /// Replaces the reply with a retryable error if its read lease expired before delivery, which
 /// happens when the process is paused.
-inline void expire(reply& late, std::uint64_t now_ms) {
-  if (late.not_after_ms == 0 || now_ms < late.not_after_ms)
+inline void fail_if_read_lease_expired(reply& late, std::uint64_t now_ms) {
+  if (late.read_lease_expiry_ms == 0 || now_ms < late.read_lease_expiry_ms)
     return;
   late.body = kv::reply{
     make_error(errc::no_leader, "the leader lease expired before the response was sent.")};
-  late.not_after_ms = 0;
+  late.read_lease_expiry_ms = 0;
 }
 
 /// An applied entry that has changed auth, users or roles.
@@ -56,22 +56,22 @@ struct effects {
   std::vector<storage::write_batch> writes;
   std::vector<node_mail> messages;
   std::vector<reply> replies;
-  std::vector<membership::controller_input> controller;
+  std::vector<membership::controller_input> controller_inputs;
   /// Applied membership transitions, for subscribers and logging.
-  std::vector<transition> transitions;
+  std::vector<transition> membership_transitions;
   /// Events and status changes for watchers.
   std::vector<kv::watcher_update> watch_updates;
   /// Membership changes that the controller refused, for logging.
-  std::vector<membership::refused> refusals;
+  std::vector<membership::refused> membership_refusals;
   /// File operations for the history archive.
-  std::vector<kv::archive_io_request> archive;
+  std::vector<kv::archive_io_request> archive_requests;
   /// Applied auth changes, for the audit trail.
   std::vector<applied_auth_change> auth_changes;
 
   bool empty() const noexcept {
-    return writes.empty() && messages.empty() && replies.empty() && controller.empty()
-           && transitions.empty() && refusals.empty() && watch_updates.empty() && archive.empty()
-           && auth_changes.empty();
+    return writes.empty() && messages.empty() && replies.empty() && controller_inputs.empty()
+           && membership_transitions.empty() && membership_refusals.empty() && watch_updates.empty()
+           && archive_requests.empty() && auth_changes.empty();
   }
 };
 

@@ -15,32 +15,33 @@ namespace quorate::driver {
 class leader_callbacks {
 public:
   struct callback {
-    quorate::term elected_in{}; ///< None for a "deposed" callback.
+    quorate::term elected_term{}; ///< None for a "deposed" callback.
   };
 
   /// Sets the term in which the node leads; none if it doesn't lead or is stopping.
   void set_leadership(quorate::term leads_in) noexcept {
-    current_term_ = leads_in > deposed_term_ && leads_in >= notified_term_ ? leads_in
-                                                                           : quorate::term{};
+    current_term_ = leads_in > deposed_term_ && leads_in >= notified_elected_term_
+                      ? leads_in
+                      : quorate::term{};
   }
 
   /// Returns the next callback, if one is due. Run it before calling `next` again.
-  std::optional<callback> next() noexcept {
-    if (notified_term_ == current_term_)
+  std::optional<callback> take_next_callback() noexcept {
+    if (notified_elected_term_ == current_term_)
       return std::nullopt;
-    if (notified_term_) {
-      deposed_term_ = notified_term_;
-      notified_term_ = quorate::term{};
+    if (notified_elected_term_) {
+      deposed_term_ = notified_elected_term_;
+      notified_elected_term_ = quorate::term{};
       return callback{};
     }
-    notified_term_ = current_term_;
-    return callback{notified_term_};
+    notified_elected_term_ = current_term_;
+    return callback{notified_elected_term_};
   }
 
 private:
   quorate::term current_term_{};
-  quorate::term notified_term_{}; ///< The term in which the user's task currently runs.
-  quorate::term deposed_term_{};  ///< The last term for which "deposed" was reported.
+  quorate::term notified_elected_term_{}; ///< The term in which the user's task currently runs.
+  quorate::term deposed_term_{};          ///< The last term for which "deposed" was reported.
 };
 
 } // namespace quorate::driver

@@ -10,19 +10,20 @@ namespace quorate::driver {
 
 /// Summarizes the leader messages received since the node started.
 struct leader_contact {
-  void add(const raft::envelope& m, std::uint64_t now_ms) {
-    config = m.sender_term == leader_term  ? std::max(config, m.config)
-             : m.sender_term > leader_term ? m.config
-                                           : config;
+  void record_message(const raft::envelope& m, std::uint64_t now_ms) {
+    highest_config_version = m.sender_term == leader_term
+                               ? std::max(highest_config_version, m.config)
+                             : m.sender_term > leader_term ? m.config
+                                                           : highest_config_version;
     leader_term = std::max(leader_term, m.sender_term);
     received_ms = now_ms;
-    watched = m.state.watched;
+    cluster_has_watchers = m.state.watched;
   }
 
   quorate::term leader_term{};
-  config_version config{}; ///< The highest config version seen in `leader_term`.
+  config_version highest_config_version{}; ///< The highest config version seen in `leader_term`.
   std::uint64_t received_ms = 0;
-  bool watched = false; ///< The leader retains history for a watcher on some node.
+  bool cluster_has_watchers = false; ///< The leader retains history for a watcher on some node.
 };
 
 } // namespace quorate::driver

@@ -10,10 +10,10 @@ namespace quorate::driver {
 namespace {
 
 /// Unanswered requests before another address is tried. This tolerates one lost message.
-constexpr std::uint32_t unanswered_max = 2;
+constexpr std::uint32_t unanswered_requests_max = 2;
 
 /// Number of heartbeat intervals for which a reply shows that there is a leader.
-constexpr std::uint64_t reply_validity_heartbeats = 3;
+constexpr std::uint64_t leader_liveness_heartbeats = 3;
 
 } // namespace
 
@@ -24,96 +24,102 @@ leader_search::leader_search(const options& settings, base::random rng)
   // nop
 }
 
-std::optional<std::string> leader_search::next_request(std::uint64_t now_ms, bool registered) {
-  if (now_ms < due_ms_)
+std::optional<std::string> leader_search::take_target_if_request_due(std::uint64_t now_ms,
+                                                                     bool registered) {
+  if (now_ms < next_request_ms_)
     return std::nullopt;
-  if (const auto regular_ms = std::exchange(regular_due_ms_, 0); regular_ms > now_ms) {
-    due_ms_ = regular_ms;
+  if (const auto regular_ms = std::exchange(original_next_request_ms_, 0); regular_ms > now_ms) {
+    next_request_ms_ = regular_ms;
   } else if (registered) {
-    due_ms_ = now_ms + jittered(options_.heartbeat_ms);
+    next_request_ms_ = now_ms + jittered(options_.heartbeat_ms);
   } else {
-    due_ms_ = now_ms + jittered(backoff_ms_);
+    next_request_ms_ = now_ms + jittered(backoff_ms_);
     backoff_ms_ = base::backoff{0, options_.join_backoff_ms_max}.next_delay_ms(backoff_ms_);
   }
-  if (unanswered_ >= unanswered_max)
+  if (unanswered_requests_ >= unanswered_requests_max)
     abandon_target();
-  auto target = preferred_.empty() ? next_target() : preferred_;
+  auto target = presumed_leader_.empty() ? next_target() : presumed_leader_;
   if (target.empty())
     return std::nullopt;
-  ++unanswered_;
+  ++unanswered_requests_;
   last_request_ms_ = now_ms;
   return target;
 }
 
 void leader_search::request_now(std::uint64_t now_ms) {
-  due_ms_ = std::min(due_ms_, now_ms);
+  next_request_ms_ = std::min(next_request_ms_, now_ms);
 }
 
-void leader_search::on_hint(const std::string& leader_address, std::uint64_t now_ms) {
+void leader_search::on_leader_hint(const std::string& leader_address, std::uint64_t now_ms) {
   if (leader_address.empty() || leader_address == options_.address)
     return on_leader_unknown(now_ms);
-  if (leader_address == preferred_)
+  if (leader_address == presumed_leader_)
     return; // Already contacted; that node may not know yet that it leads, so keep the schedule.
-  preferred_ = leader_address;
-  unanswered_ = 0;
+  presumed_leader_ = leader_address;
+  unanswered_requests_ = 0;
   leaderless_replies_ = 0;
-  regular_due_ms_ = 0;
+  original_next_request_ms_ = 0;
   // Follow the hint quickly, but at most once per tick, in case two nodes point at each other.
-  due_ms_ = std::min(due_ms_, std::max(now_ms, last_request_ms_ + options_.tick_ms));
+  next_request_ms_ = std::min(next_request_ms_,
+                              std::max(now_ms, last_request_ms_ + options_.tick_ms));
 }
 
 void leader_search::on_reply(const std::string& from, std::uint64_t now_ms,
                              std::uint64_t heartbeat_ms) {
-  preferred_ = from;
-  unanswered_ = 0;
+  presumed_leader_ = from;
+  unanswered_requests_ = 0;
   leaderless_replies_ = 0;
-  regular_due_ms_ = 0;
+  original_next_request_ms_ = 0;
   backoff_ms_ = options_.join_backoff_ms_min;
   last_reply_ms_ = now_ms;
-  reply_validity_ms_ = reply_validity_heartbeats * std::max(options_.heartbeat_ms, heartbeat_ms);
+  leader_liveness_timeout_ms_ = leader_liveness_heartbeats
+                                * std::max(options_.heartbeat_ms, heartbeat_ms);
   if (heartbeat_ms > options_.heartbeat_ms) // Spread out nodes that joined simultaneously.
-    due_ms_ = std::max(due_ms_, now_ms + heartbeat_ms / 2 + rng_.below(heartbeat_ms + 1));
+    next_request_ms_ = std::max(next_request_ms_,
+                                now_ms + heartbeat_ms / 2 + rng_.below(heartbeat_ms + 1));
 }
 
-void leader_search::on_queued(const std::string& leader, std::uint64_t now_ms) {
+void leader_search::on_registration_queued(const std::string& leader, std::uint64_t now_ms) {
   constexpr std::uint64_t backoff_factor_max = 16;
   const auto first_ms = options_.join_backoff_ms_max;
-  queued_backoff_ms_ = std::clamp(2 * queued_backoff_ms_, first_ms, backoff_factor_max * first_ms);
+  queued_registration_backoff_ms_ = std::clamp(2 * queued_registration_backoff_ms_, first_ms,
+                                               backoff_factor_max * first_ms);
   on_reply(leader, now_ms, 0);
-  due_ms_ = std::max(due_ms_, now_ms + jittered(queued_backoff_ms_));
+  next_request_ms_ = std::max(next_request_ms_, now_ms + jittered(queued_registration_backoff_ms_));
 }
 
 void leader_search::abandon_target() {
-  preferred_.clear();
-  unanswered_ = 0;
+  presumed_leader_.clear();
+  unanswered_requests_ = 0;
 }
 
 void leader_search::on_leader_unknown(std::uint64_t now_ms) {
   abandon_target();
-  if (++leaderless_replies_ >= options_.seeds.size() + members_.size()) {
+  if (++leaderless_replies_ >= options_.seeds.size() + member_addresses_.size()) {
     leaderless_replies_ = 0;
     return;
   }
   const auto next_ms = std::max(now_ms, last_request_ms_ + options_.tick_ms);
-  if (next_ms >= due_ms_)
+  if (next_ms >= next_request_ms_)
     return;
-  regular_due_ms_ = due_ms_;
-  due_ms_ = next_ms;
+  original_next_request_ms_ = next_request_ms_;
+  next_request_ms_ = next_ms;
 }
 
-void leader_search::on_view(const membership::view& newest) {
-  members_.clear();
+void leader_search::on_cluster_view(const membership::view& newest) {
+  member_addresses_.clear();
   for (const auto& row : newest.members)
     if (row.address != options_.address)
-      members_.push_back(row.address);
+      member_addresses_.push_back(row.address);
 }
 
 std::string leader_search::next_target() {
   const auto& seeds = options_.seeds;
-  const auto count = seeds.size() + members_.size();
+  const auto count = seeds.size() + member_addresses_.size();
   for (std::size_t tried = 0; tried < count; ++tried) {
-    const auto at = next_++ % count;
-    const auto& target = at < members_.size() ? members_[at] : seeds[at - members_.size()];
+    const auto at = next_target_index_++ % count;
+    const auto& target = at < member_addresses_.size() ? member_addresses_[at]
+                                                       : seeds[at - member_addresses_.size()];
     if (target != options_.address)
       return target;
   }

@@ -23,18 +23,18 @@ public:
   /// Returns the target address if a request is due. Schedules the next request after the backoff
   /// (while unregistered) or the node's heartbeat interval. Only a reply can lengthen that delay,
   /// so an unresponsive leader is detected equally fast in any cluster size.
-  std::optional<std::string> next_request(std::uint64_t now_ms, bool registered);
+  std::optional<std::string> take_target_if_request_due(std::uint64_t now_ms, bool registered);
 
   /// Returns when the next request is due.
-  std::uint64_t due_ms() const noexcept {
-    return due_ms_;
+  std::uint64_t next_request_ms() const noexcept {
+    return next_request_ms_;
   }
 
   /// Makes the next request due immediately.
   void request_now(std::uint64_t now_ms);
 
   /// Directs the next request to the hinted leader.
-  void on_hint(const std::string& leader_address, std::uint64_t now_ms);
+  void on_leader_hint(const std::string& leader_address, std::uint64_t now_ms);
 
   /// Handles a reply other than a hint: resets the backoff, and keeps sending to that node. The
   /// leader of a large cluster requests a longer interval through `heartbeat_ms`.
@@ -43,12 +43,12 @@ public:
   /// Returns whether a leader replied within the last three heartbeat intervals, which tolerates
   /// two lost heartbeats.
   bool has_recent_reply(std::uint64_t now_ms) const noexcept {
-    return last_reply_ms_ && now_ms <= *last_reply_ms_ + reply_validity_ms_;
+    return last_reply_ms_ && now_ms <= *last_reply_ms_ + leader_liveness_timeout_ms_;
   }
 
   /// Handles a registration that the leader has queued and will reply to later. The leader may fail
   /// first, so the request is repeated with a growing backoff.
-  void on_queued(const std::string& leader, std::uint64_t now_ms);
+  void on_registration_queued(const std::string& leader, std::uint64_t now_ms);
 
   /// Gives up on the current target; the next request goes to another address.
   void abandon_target();
@@ -58,7 +58,7 @@ public:
   void on_leader_unknown(std::uint64_t now_ms);
 
   /// Adds the members of a newer view to the seeds as targets, replacing the previous members.
-  void on_view(const membership::view& newest);
+  void on_cluster_view(const membership::view& newest);
 
 private:
   std::string next_target();
@@ -66,18 +66,20 @@ private:
 
   const options& options_;
   base::random rng_;
-  std::uint64_t due_ms_ = 0;
+  std::uint64_t next_request_ms_ = 0;
   std::uint64_t last_request_ms_ = 0;
   std::uint64_t backoff_ms_;
-  std::uint64_t queued_backoff_ms_ = 0; ///< The current backoff while queued at the leader.
-  std::string preferred_;               ///< The address of the presumed leader.
-  std::size_t leaderless_replies_ = 0;  ///< Consecutive replies that named no leader.
-  std::uint64_t regular_due_ms_ = 0;    ///< The due time to restore after an early retry, or 0.
+  std::uint64_t queued_registration_backoff_ms_ = 0; ///< The current backoff while queued at the
+                                                     ///< leader.
+  std::string presumed_leader_;                      ///< The address of the presumed leader.
+  std::size_t leaderless_replies_ = 0;               ///< Consecutive replies that named no leader.
+  std::uint64_t original_next_request_ms_ = 0; ///< The due time to restore after an early retry, or
+                                               ///< 0.
   std::optional<std::uint64_t> last_reply_ms_; ///< When a leader last replied.
-  std::uint64_t reply_validity_ms_ = 0;        ///< How long that reply shows a live leader.
-  std::uint32_t unanswered_ = 0;               ///< Requests to `preferred_` since its last reply.
-  std::vector<std::string> members_;           ///< Member addresses from the latest view.
-  std::size_t next_ = 0;                       ///< Round-robin index into members and seeds.
+  std::uint64_t leader_liveness_timeout_ms_ = 0; ///< How long that reply shows a live leader.
+  std::uint32_t unanswered_requests_ = 0;        ///< Requests to `preferred_` since its last reply.
+  std::vector<std::string> member_addresses_;    ///< Member addresses from the latest view.
+  std::size_t next_target_index_ = 0;            ///< Round-robin index into members and seeds.
 };
 
 } // namespace quorate::driver

@@ -12,12 +12,12 @@ namespace {
 
 /// Maximum early reports per tick. Each costs O(peers), so a burst of joins falls back to the
 /// periodic reports.
-constexpr std::uint32_t early_reports_max = 4;
+constexpr std::uint32_t early_reports_per_tick_max = 4;
 
 /// Maximum rows scanned per round of hints; a large cluster takes several rounds.
-constexpr std::size_t rows_scanned_max = 256;
+constexpr std::size_t nodes_scanned_per_round_max = 256;
 /// Maximum leader hints sent per round.
-constexpr std::size_t hints_per_round_max = 16;
+constexpr std::size_t leader_hints_per_round_max = 16;
 /// Caps the backoff between hints to a dead node. The backoff exists because each hint opens a
 /// connection, whose actor takes memory.
 constexpr std::uint64_t hint_backoff_factor_max = 10;
@@ -25,59 +25,61 @@ constexpr std::uint64_t hint_backoff_factor_max = 10;
 } // namespace
 
 leadership::leadership(quorate::term elected_in, std::uint64_t log_time_ms, std::uint64_t now_ms)
-  : elected_in_(elected_in),
-    since_ms_(now_ms),
-    log_time_ms_(log_time_ms) {
+  : elected_term_(elected_in),
+    leader_since_ms_(now_ms),
+    log_time_at_start_ms_(log_time_ms) {
   // nop
 }
 
 void leadership::establish(std::uint64_t log_time_ms, std::uint64_t now_ms) {
   established_ = true;
-  since_ms_ = now_ms;
-  log_time_ms_ = log_time_ms;
-  last_report_ms_ = now_ms;
-  last_hint_round_ms_ = now_ms;
+  leader_since_ms_ = now_ms;
+  log_time_at_start_ms_ = log_time_ms;
+  last_controller_report_ms_ = now_ms;
+  last_leader_hint_round_ms_ = now_ms;
 }
 
 std::uint64_t leadership::log_time_ms(std::uint64_t applied_ms, std::uint64_t now_ms) const {
-  return std::max(applied_ms, log_time_ms_ + (now_ms - since_ms_));
+  return std::max(applied_ms, log_time_at_start_ms_ + (now_ms - leader_since_ms_));
 }
 
-bool leadership::take_early_report() noexcept {
-  if (!std::exchange(early_report_requested_, false) || early_reports_ >= early_reports_max)
+bool leadership::consume_early_report_request() noexcept {
+  if (!std::exchange(early_report_requested_, false)
+      || early_reports_this_tick_ >= early_reports_per_tick_max)
     return false;
-  ++early_reports_;
+  ++early_reports_this_tick_;
   return true;
 }
 
-void leadership::add_contact(const membership::outsider_seen& contact, std::uint64_t now_ms) {
-  contacts_[contact.id] = contact;
-  next_hint_ms_.erase(contact.id);
+void leadership::record_outsider_heartbeat(const membership::outsider_seen& contact,
+                                           std::uint64_t now_ms) {
+  unreported_heartbeats_[contact.id] = contact;
+  next_leader_hint_ms_.erase(contact.id);
   last_contact_ms_[contact.id] = now_ms;
 }
 
 void leadership::on_shutdown_notice(node_id id) {
-  contacts_.erase(id);
+  unreported_heartbeats_.erase(id);
 }
 
 void leadership::remove_node(node_id id) {
-  contacts_.erase(id);
+  unreported_heartbeats_.erase(id);
   last_contact_ms_.erase(id);
-  next_hint_ms_.erase(id);
+  next_leader_hint_ms_.erase(id);
 }
 
-std::vector<membership::outsider_seen> leadership::take_contacts() {
+std::vector<membership::outsider_seen> leadership::take_outsider_heartbeats() {
   std::vector<membership::outsider_seen> out;
-  out.reserve(contacts_.size());
-  for (const auto& [id, seen] : std::exchange(contacts_, {}))
+  out.reserve(unreported_heartbeats_.size());
+  for (const auto& [id, seen] : std::exchange(unreported_heartbeats_, {}))
     out.push_back(seen);
   return out;
 }
 
-bool leadership::take_hints_due(std::uint64_t now_ms, std::uint64_t every_ms) {
-  if (now_ms - last_hint_round_ms_ < every_ms)
+bool leadership::start_leader_hint_round_if_due(std::uint64_t now_ms, std::uint64_t every_ms) {
+  if (now_ms - last_leader_hint_round_ms_ < every_ms)
     return false;
-  last_hint_round_ms_ = now_ms;
+  last_leader_hint_round_ms_ = now_ms;
   return true;
 }
 
@@ -86,20 +88,20 @@ std::vector<const node_record*> leadership::next_silent_outsiders(
   std::uint64_t now_ms) {
   const auto& rows = nodes.rows();
   std::vector<const node_record*> out;
-  auto next = rows.upper_bound(last_scanned_);
-  for (std::size_t i = 0;
-       i < std::min(rows_scanned_max, rows.size()) && out.size() < hints_per_round_max;
+  auto next = rows.upper_bound(last_scanned_node_);
+  for (std::size_t i = 0; i < std::min(nodes_scanned_per_round_max, rows.size())
+                          && out.size() < leader_hints_per_round_max;
        ++i, ++next) {
     if (next == rows.end())
       next = rows.begin();
     const auto& [id, row] = *next;
-    last_scanned_ = id;
+    last_scanned_node_ = id;
     const auto found = last_contact_ms_.find(id);
-    const auto last_contact_ms = found != last_contact_ms_.end() ? found->second : since_ms_;
+    const auto last_contact_ms = found != last_contact_ms_.end() ? found->second : leader_since_ms_;
     const auto silence_ms = now_ms - last_contact_ms;
     if (silence_ms < silent_ms || row.lost || raft::has_replica(active, {id, row.storage}))
       continue;
-    auto& next_ms = next_hint_ms_[id];
+    auto& next_ms = next_leader_hint_ms_[id];
     if (now_ms < next_ms)
       continue;
     next_ms = now_ms + std::min(silence_ms, hint_backoff_factor_max * silent_ms);

@@ -20,8 +20,8 @@ public:
   /// `log_time_ms` is the timestamp of the last applied entry.
   leadership(quorate::term elected_in, std::uint64_t log_time_ms, std::uint64_t now_ms);
 
-  quorate::term elected_in() const noexcept {
-    return elected_in_;
+  quorate::term elected_term() const noexcept {
+    return elected_term_;
   }
 
   /// Called when the leader has applied an entry of its own term, and so all earlier committed
@@ -38,39 +38,39 @@ public:
   // -- scheduling of reports to the controller ----------------------------------------------------
 
   void tick() noexcept {
-    early_reports_ = 0;
+    early_reports_this_tick_ = 0;
   }
-  bool is_report_due(std::uint64_t now_ms, std::uint64_t every_ms) const noexcept {
-    return now_ms - last_report_ms_ >= every_ms;
+  bool is_controller_report_due(std::uint64_t now_ms, std::uint64_t every_ms) const noexcept {
+    return now_ms - last_controller_report_ms_ >= every_ms;
   }
   /// Records that a report was sent, and which replicas it showed as caught up.
-  void record_report(std::set<node_id> caught_up, std::uint64_t now_ms) noexcept {
-    last_report_ms_ = now_ms;
-    caught_up_ = std::move(caught_up);
+  void record_controller_report(std::set<node_id> caught_up, std::uint64_t now_ms) noexcept {
+    last_controller_report_ms_ = now_ms;
+    caught_up_replicas_ = std::move(caught_up);
   }
   /// Returns whether the last report showed this replica as caught up.
-  bool was_caught_up(node_id id) const {
-    return caught_up_.count(id) != 0;
+  bool was_reported_caught_up(node_id id) const {
+    return caught_up_replicas_.count(id) != 0;
   }
   /// Requests an early report, because a node may be ready for its next transition.
-  void request_early_report() noexcept {
+  void request_early_controller_report() noexcept {
     early_report_requested_ = true;
   }
   /// Consumes a request for an early report. Returns false if there is none, or too many in this
   /// tick.
-  bool take_early_report() noexcept;
+  bool consume_early_report_request() noexcept;
 
   // -- outsiders: registered nodes that are not replicas and send heartbeats ----------------------
 
-  void add_contact(const membership::outsider_seen& contact, std::uint64_t now_ms);
+  void record_outsider_heartbeat(const membership::outsider_seen& contact, std::uint64_t now_ms);
   void on_shutdown_notice(node_id id);
   /// Discards all state about a node that was removed from the cluster.
   void remove_node(node_id id);
   /// Returns the outsiders that sent a heartbeat since the last call.
-  std::vector<membership::outsider_seen> take_contacts();
+  std::vector<membership::outsider_seen> take_outsider_heartbeats();
 
   /// Returns whether it is time to send leader hints to unresponsive outsiders.
-  bool take_hints_due(std::uint64_t now_ms, std::uint64_t every_ms);
+  bool start_leader_hint_round_if_due(std::uint64_t now_ms, std::uint64_t every_ms);
   /// Returns up to 16 outsiders that have sent nothing for `silent_ms`, scanning up to 256 rows in
   /// round-robin order. A node is returned again when its silence has doubled, but after at most
   /// ten times `silent_ms`.
@@ -80,21 +80,22 @@ public:
                                                         std::uint64_t now_ms);
 
 private:
-  quorate::term elected_in_{};
+  quorate::term elected_term_{};
   bool established_ = false;
-  std::uint64_t since_ms_;    ///< Time of the election, later of `establish`.
-  std::uint64_t log_time_ms_; ///< The log time at `since_ms_`.
+  std::uint64_t leader_since_ms_;      ///< Time of the election, later of `establish`.
+  std::uint64_t log_time_at_start_ms_; ///< The log time at `since_ms_`.
 
-  std::uint64_t last_report_ms_ = 0;
-  std::uint32_t early_reports_ = 0; ///< Early reports since the last tick.
+  std::uint64_t last_controller_report_ms_ = 0;
+  std::uint32_t early_reports_this_tick_ = 0; ///< Early reports since the last tick.
   bool early_report_requested_ = false;
-  std::set<node_id> caught_up_; ///< Replicas that were caught up in the last report.
+  std::set<node_id> caught_up_replicas_; ///< Replicas that were caught up in the last report.
 
-  std::map<node_id, membership::outsider_seen> contacts_; ///< Heartbeats since the last report.
-  std::map<node_id, std::uint64_t> last_contact_ms_;      ///< Time of each node's last heartbeat.
-  std::map<node_id, std::uint64_t> next_hint_ms_;         ///< When each node's next hint is due.
-  std::uint64_t last_hint_round_ms_ = 0;
-  node_id last_scanned_{}; ///< The round-robin cursor of `next_silent_outsiders`.
+  std::map<node_id, membership::outsider_seen> unreported_heartbeats_; ///< Heartbeats since the
+                                                                       ///< last report.
+  std::map<node_id, std::uint64_t> last_contact_ms_;     ///< Time of each node's last heartbeat.
+  std::map<node_id, std::uint64_t> next_leader_hint_ms_; ///< When each node's next hint is due.
+  std::uint64_t last_leader_hint_round_ms_ = 0;
+  node_id last_scanned_node_{}; ///< The round-robin cursor of `next_silent_outsiders`.
 };
 
 } // namespace quorate::driver

@@ -18,7 +18,7 @@ local_node::local_node(options config, const base::random& rng, std::uint64_t st
 
 std::string local_node::address_of(node_id id) const {
   if (replica != nullptr) {
-    if (auto heard = replica->addresses.find(id); heard != replica->addresses.end())
+    if (auto heard = replica->peer_addresses.find(id); heard != replica->peer_addresses.end())
       return heard->second;
     if (const auto* row = replica->state.nodes().find(id))
       return row->address;
@@ -36,7 +36,7 @@ std::string local_node::address_of(node_id id) const {
 bool local_node::knows_address(const std::string& address) const {
   if (replica == nullptr)
     return outsider.knows_address(address);
-  const auto& heard = replica->addresses;
+  const auto& heard = replica->peer_addresses;
   if (std::any_of(heard.begin(), heard.end(), [&](const auto& x) { return x.second == address; }))
     return true;
   const auto& rows = replica->state.nodes().rows();
@@ -48,7 +48,7 @@ error local_node::not_leader() const {
   if (!marker.id)
     return make_error(errc::unprovisioned);
   auto out = make_error(errc::not_leader);
-  out.leader = replica != nullptr ? replica->core.current().leader : outsider.view().leader;
+  out.leader = replica != nullptr ? replica->core.current().leader : outsider.cluster_view().leader;
   if (out.leader == marker.id)
     out.leader = node_id{}; // This node is elected, but can't serve requests yet.
   if (!out.leader)
@@ -76,11 +76,11 @@ std::vector<node_id> local_node::successors(bool only_with_space) const {
   const auto is_ineligible = [&](const raft::peer_status& x) {
     return x.ticks_since_contact >= settings.consensus.election_ticks
            || processes.has_shut_down(x.peer.storage)
-           || (only_with_space && !space.has_enough(x.peer.id));
+           || (only_with_space && !space.has_enough_space(x.peer.id));
   };
   peers.erase(std::remove_if(peers.begin(), peers.end(), is_ineligible), peers.end());
   const auto rank = [this](const raft::peer_status& x) {
-    return std::tuple{!x.is_stalled, space.has_enough(x.peer.id), x.match};
+    return std::tuple{!x.is_stalled, space.has_enough_space(x.peer.id), x.match};
   };
   std::stable_sort(peers.begin(), peers.end(),
                    [&](const auto& a, const auto& b) { return rank(a) > rank(b); });
@@ -91,15 +91,15 @@ std::vector<node_id> local_node::successors(bool only_with_space) const {
 }
 
 error local_node::check_disk_space() const {
-  if (space.all_have_enough() || mutated(mutant::full_leader_proposes))
+  if (space.all_have_enough_space() || mutated(mutant::full_leader_proposes))
     return {};
   const auto& active = replica->core.active_config();
-  const bool committable = space.quorum_has_enough(active, marker.id);
-  if (committable && space.local() == disk_room::enough)
+  const bool committable = space.quorum_has_enough_space(active, marker.id);
+  if (committable && space.local_space() == disk_room::enough)
     return {};
   if (committable && !successors(true).empty())
     return make_error(errc::transfer_in_progress); // Leadership moves to a peer with space.
-  return space.full_error(active, marker.id, replica->state.nodes());
+  return space.make_storage_full_error(active, marker.id, replica->state.nodes());
 }
 
 } // namespace quorate::driver

@@ -43,7 +43,7 @@ struct options {
   /// How long a bootstrapping node waits for its seeds to confirm that they have no cluster.
   std::uint64_t discovery_timeout_ms = 500;
   /// How often a leader reports the state of the other nodes to its controller.
-  std::uint64_t report_interval_ms = 100;
+  std::uint64_t controller_report_interval_ms = 100;
   /// The number of entries after which the node takes a snapshot and compacts its log.
   std::uint64_t snapshot_entries = 10'000;
   /// A snapshot also waits until the log since the last one is this many times the snapshot's size.
@@ -59,7 +59,7 @@ struct options {
   std::size_t snapshot_step_bytes = std::size_t{64} << 10;
   /// Target for the maximum duration of a snapshot, regardless of size and write load. An
   /// unfinished snapshot takes memory in addition to the store.
-  std::uint64_t snapshot_ms_max = 120'000;
+  std::uint64_t snapshot_duration_ms_max = 120'000;
   /// Above this memory use (`machine::memory_bytes`), the leader refuses writes that add data. Zero
   /// means no limit.
   std::uint64_t memory_limit_bytes = 0;
@@ -72,13 +72,13 @@ struct options {
   /// The names of the procedures whose calls fail instead of running again after a failover.
   std::set<std::string> procedures_without_retry;
   /// The node's port has no TLS.
-  bool has_plain_port = false;
+  bool has_plaintext_port = false;
   /// The port has no TLS and doesn't listen on loopback only: the node halts while auth is enabled.
   bool has_exposed_port = false;
   kv::archive_settings archive;
   /// Maximum keys deleted, or events scanned for watches, per event-loop iteration. The default
   /// takes a few milliseconds.
-  std::size_t keys_per_iteration = 10'000;
+  std::size_t keys_per_loop_iteration = 10'000;
   queues::dispatcher_options queues;
   std::string zone; ///< The node's failure domain; empty: unknown.
   /// The URL for etcd clients. Empty if the node serves none; unset if not known yet.

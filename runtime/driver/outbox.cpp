@@ -8,7 +8,7 @@ namespace quorate::driver {
 void outbox::send(const std::string& address, node_message&& message) {
   if (address.empty())
     return;
-  stats_.count_sent(message);
+  stats_.count_message_sent(message);
   pending_.messages.push_back(
     {settings_.address, address, std::move(message), nullptr, settings_.has_exposed_port});
 }
@@ -26,7 +26,7 @@ effects outbox::take() {
   effects out;
   std::swap(out, pending_);
   for (const auto& batch : out.writes)
-    stats_.count_stored(batch);
+    stats_.count_bytes_stored(batch);
   return out;
 }
 

@@ -9,25 +9,25 @@ namespace quorate::driver {
 
 outsider::outsider(const options& settings, base::random rng)
   : options_(settings),
-    search_(settings, rng) {
+    leader_search_(settings, rng) {
   // nop
 }
 
 const node_record* outsider::find_member(node_id id) const noexcept {
-  const auto found = std::find_if(view_.members.begin(), view_.members.end(),
+  const auto found = std::find_if(cluster_view_.members.begin(), cluster_view_.members.end(),
                                   [id](const node_record& row) { return row.id == id; });
-  return found != view_.members.end() ? &*found : nullptr;
+  return found != cluster_view_.members.end() ? &*found : nullptr;
 }
 
 bool outsider::knows_address(const std::string& address) const noexcept {
-  return std::any_of(view_.members.begin(), view_.members.end(),
+  return std::any_of(cluster_view_.members.begin(), cluster_view_.members.end(),
                      [&](const node_record& row) { return row.address == address; });
 }
 
 void outsider::redirect_if_leader_down(error& hint, node_id self) const {
   if (hint.leader != disconnected_leader_)
     return;
-  for (const auto& row : view_.members)
+  for (const auto& row : cluster_view_.members)
     if (row.id != disconnected_leader_ && row.id != self) {
       hint.leader = node_id{};
       hint.leader_address = row.address;
@@ -37,31 +37,31 @@ void outsider::redirect_if_leader_down(error& hint, node_id self) const {
 
 /// An older view comes from a stale leader. A view without members means that nothing relevant to
 /// this node has changed up to its version.
-bool outsider::adopt_view(const membership::join_reply& response, std::uint64_t now_ms) {
+bool outsider::adopt_cluster_view(const membership::join_reply& response, std::uint64_t now_ms) {
   disconnected_leader_ = node_id{}; // Only leaders send views.
-  if (response.current.version < view_.version)
+  if (response.current.version < cluster_view_.version)
     return false;
-  const bool newer = response.current.version > view_.version;
+  const bool newer = response.current.version > cluster_view_.version;
   if (response.current.members.empty() || !newer) {
-    view_.version = response.current.version;
-    view_.leader = response.current.leader;
+    cluster_view_.version = response.current.version;
+    cluster_view_.leader = response.current.leader;
     return false;
   }
-  view_ = response.current;
-  search_.on_view(view_);
+  cluster_view_ = response.current;
+  leader_search_.on_cluster_view(cluster_view_);
   if (response.refusal.code != errc::stale_record)
     return false;
-  search_.request_now(now_ms);
+  leader_search_.request_now(now_ms);
   return true;
 }
 
-void outsider::clear_local_row() {
-  view_.own.reset();
-  view_.version = config_version{};
+void outsider::clear_local_node_record() {
+  cluster_view_.own.reset();
+  cluster_view_.version = config_version{};
 }
 
-membership::register_request outsider::registration(const storage::marker& self,
-                                                    boot_number boot) const {
+membership::register_request outsider::make_register_request(const storage::marker& self,
+                                                             boot_number boot) const {
   membership::register_request out;
   out.cluster_name = options_.cluster_name;
   out.name = options_.name;
@@ -73,8 +73,8 @@ membership::register_request outsider::registration(const storage::marker& self,
   return out;
 }
 
-membership::join_request outsider::heartbeat(const storage::marker& self, boot_number boot,
-                                             bool has_log) const {
+membership::join_request outsider::make_heartbeat(const storage::marker& self, boot_number boot,
+                                                  bool has_log) const {
   membership::join_request out;
   out.from = {self.id, self.storage};
   out.boot = boot;
@@ -83,11 +83,11 @@ membership::join_request outsider::heartbeat(const storage::marker& self, boot_n
   out.versions = membership::reported_versions(options_.versions);
   // A leader of an earlier release knows no workers, but never admits a node with an outdated view.
   const bool hides_view = options_.versions.kind == node_kind::worker
-                          && (!view_.own
-                              || view_.own->versions.feature_level
+                          && (!cluster_view_.own
+                              || cluster_view_.own->versions.feature_level
                                    < membership::worker_feature_level);
-  out.known = hides_view ? config_version{} : view_.version;
-  out.wants_join = !view_.own || view_.own->state != node_state::standby;
+  out.known = hides_view ? config_version{} : cluster_view_.version;
+  out.wants_join = !cluster_view_.own || cluster_view_.own->state != node_state::standby;
   out.has_log = has_log;
   out.zone = options_.zone;
   out.client_url = options_.client_url;

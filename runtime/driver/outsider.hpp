@@ -22,13 +22,13 @@ public:
 
   // -- the view -----------------------------------------------------------------------------------
 
-  const membership::view& view() const noexcept {
-    return view_;
+  const membership::view& cluster_view() const noexcept {
+    return cluster_view_;
   }
   /// Returns the leader if it has replied recently. An older leader is still worth contacting, but
   /// must not be reported as current.
   node_id leader(std::uint64_t now_ms) const noexcept {
-    return search_.has_recent_reply(now_ms) ? view_.leader : node_id{};
+    return leader_search_.has_recent_reply(now_ms) ? cluster_view_.leader : node_id{};
   }
   /// Returns null if the view has no such member.
   const node_record* find_member(node_id id) const noexcept;
@@ -41,38 +41,39 @@ public:
 
   /// Adopts the view in a leader's reply unless it is older. Returns whether the leader waits for
   /// an acknowledgement of the view.
-  bool adopt_view(const membership::join_reply& response, std::uint64_t now_ms);
+  bool adopt_cluster_view(const membership::join_reply& response, std::uint64_t now_ms);
   /// Sets the view from the nodes config that the replica has applied.
-  void set_view(membership::view newest) {
-    view_ = std::move(newest);
+  void set_cluster_view(membership::view newest) {
+    cluster_view_ = std::move(newest);
   }
   void set_leader(node_id leader) noexcept {
-    view_.leader = leader;
+    cluster_view_.leader = leader;
   }
   /// Records that the connection to the leader closed.
   void on_leader_disconnected() noexcept {
-    disconnected_leader_ = view_.leader;
+    disconnected_leader_ = cluster_view_.leader;
   }
   /// Clears the node's own row and the view's version, because the node's id changes.
-  void clear_local_row();
+  void clear_local_node_record();
 
   // -- requests to the leader ---------------------------------------------------------------------
 
-  leader_search& search() noexcept {
-    return search_;
+  leader_search& leader_discovery() noexcept {
+    return leader_search_;
   }
-  const leader_search& search() const noexcept {
-    return search_;
+  const leader_search& leader_discovery() const noexcept {
+    return leader_search_;
   }
-  membership::register_request registration(const storage::marker& self, boot_number boot) const;
-  membership::join_request heartbeat(const storage::marker& self, boot_number boot,
-                                     bool has_log) const;
+  membership::register_request make_register_request(const storage::marker& self,
+                                                     boot_number boot) const;
+  membership::join_request make_heartbeat(const storage::marker& self, boot_number boot,
+                                          bool has_log) const;
 
 private:
   const options& options_;
-  membership::view view_;
+  membership::view cluster_view_;
   node_id disconnected_leader_{}; ///< A disconnected leader, until any leader replies.
-  leader_search search_;
+  leader_search leader_search_;
 };
 
 } // namespace quorate::driver

@@ -25,8 +25,8 @@ namespace quorate::driver {
 /// because another leader may reuse the index.
 struct pending_write {
   quorate::term entry_term{};
-  request_token token{};            ///< The original request, not a retry.
-  std::optional<kv::write_id> name; ///< None for a request that opens a session.
+  request_token token{};          ///< The original request, not a retry.
+  std::optional<kv::write_id> id; ///< None for a request that opens a session.
 };
 
 /// A retried write joins the pending original instead of creating another entry. Otherwise a slow
@@ -38,27 +38,29 @@ class pending_writes {
 public:
   using iterator = std::map<log_index, pending_write>::iterator;
 
-  void add(const raft::log_position& at, std::optional<kv::write_id> name, request_token token) {
+  void add(const raft::log_position& position, std::optional<kv::write_id> name,
+           request_token token) {
     if (name)
-      by_name_[*name] = token;
-    const bool fresh = by_index_.emplace(at.index, pending_write{at.entry_term, token, name})
+      tokens_by_write_id_[*name] = token;
+    const bool fresh = by_index_
+                         .emplace(position.index, pending_write{position.entry_term, token, name})
                          .second;
-    QUORATE_CHECK(fresh, "index", at.index.value);
+    QUORATE_CHECK(fresh, "index", position.index.value);
   }
 
   /// Registers a write that has no log entry yet, so that retries can join it. `unreserve` undoes
   /// that.
-  void reserve(const kv::write_id& name, request_token token) {
-    by_name_[name] = token;
+  void reserve_write_id(const kv::write_id& name, request_token token) {
+    tokens_by_write_id_[name] = token;
   }
-  void unreserve(const kv::write_id& name) {
-    by_name_.erase(name);
+  void unreserve_write_id(const kv::write_id& name) {
+    tokens_by_write_id_.erase(name);
   }
 
   /// Attaches a retry to the pending write with that name. Returns false if there is none.
-  bool join(const kv::write_id& name, request_token token) {
-    const auto found = by_name_.find(name);
-    if (found == by_name_.end())
+  bool attach_retry(const kv::write_id& name, request_token token) {
+    const auto found = tokens_by_write_id_.find(name);
+    if (found == tokens_by_write_id_.end())
       return false;
     retries_[found->second].push_back(token);
     return true;
@@ -87,23 +89,23 @@ public:
   }
   /// Removes the write. The caller must still reply to it and to its retries.
   iterator erase(iterator it) {
-    if (it->second.name)
-      by_name_.erase(*it->second.name);
+    if (it->second.id)
+      tokens_by_write_id_.erase(*it->second.id);
     return by_index_.erase(it);
   }
   void clear() {
     by_index_.clear();
-    by_name_.clear();
+    tokens_by_write_id_.clear();
   }
 
 private:
   std::map<log_index, pending_write> by_index_;
-  std::map<kv::write_id, request_token> by_name_;
+  std::map<kv::write_id, request_token> tokens_by_write_id_;
   std::map<request_token, std::vector<request_token>> retries_; ///< Keyed by original request.
 };
 
 /// A client's read of a single key.
-struct client_read {
+struct single_key_read {
   request_token token{};
   std::string key;
   principal caller{};
@@ -120,16 +122,17 @@ struct store_read {
 struct pending_keep_alive {
   request_token token{};
   std::vector<lease_id> leases;
-  std::vector<lease_id> denied{}; ///< Leases that the caller may not renew; reported as expired.
+  std::vector<lease_id> denied_leases{}; ///< Leases that the caller may not renew; reported as
+                                         ///< expired.
 };
 
 /// A node with a log asks whether it is still a replica.
-struct join_confirmation {
+struct membership_check {
   std::string reply_to;
   membership::join_request request;
 };
 
-using pending_read = std::variant<client_read, join_confirmation, store_read, pending_keep_alive,
+using pending_read = std::variant<single_key_read, membership_check, store_read, pending_keep_alive,
                                   kv::pending_watch>;
 
 /// A linearizable read first waits for a quorum to confirm its read index, and then until that

@@ -16,7 +16,7 @@ constexpr std::uint64_t snapshot_bytes_per_log_byte = 4;
 /// A step is at least a quarter of the maximum, because resuming the encoding has a fixed cost.
 constexpr std::size_t snapshot_min_step_divisor = 4;
 /// Number of samples that `log_tail` takes within the retained log.
-constexpr std::uint64_t log_tail_steps = 16;
+constexpr std::uint64_t log_tail_sample_count = 16;
 
 raft::settings raft_settings_of(const options& config) {
   auto out = config.consensus;
@@ -28,33 +28,33 @@ raft::settings raft_settings_of(const options& config) {
 
 replica::replica(const options& config, raft::boot_state from, machine::machine initial,
                  base::random rng, std::uint64_t now_ms)
-  : replayed_auth(from.entries),
+  : startup_auth_replay(from.entries),
     core(raft_settings_of(config), std::move(from), rng),
     state(std::move(initial)),
-    replay_end(core.current().commit),
+    startup_commit_index(core.current().commit),
     settings(config),
-    tail(config.log_memory_bytes_min / log_tail_steps),
+    applied_log_tail(config.log_memory_bytes_min / log_tail_sample_count),
     snapshot_index(state.applied().index) {
-  ticks.add(0, now_ms);
+  recent_tick_times.add(0, now_ms);
 }
 
 /// Also frees old log entries. A follower that still needs them gets a new snapshot instead.
 void replica::tick(std::uint64_t now_ms) {
   core.tick();
-  ticks.add(core.current().now, now_ms);
-  download.tick(now_ms);
+  recent_tick_times.add(core.current().now, now_ms);
+  backup_download.tick(now_ms);
   if (state.is_snapshotting() && !mutated(mutant::log_freed_under_image))
     return; // The entries after the unfinished snapshot are still needed.
   constexpr std::uint64_t part_of_snapshot = 4;
-  const auto kept = std::max(settings.log_memory_bytes_min, snapshot_bytes / part_of_snapshot);
-  core.free_memory(tail.older_than(kept));
+  const auto kept = std::max(settings.log_memory_bytes_min, last_snapshot_bytes / part_of_snapshot);
+  core.free_memory(applied_log_tail.last_index_before_tail(kept));
 }
 
 std::uint64_t replica::read_lease_expiry_ms() const {
   const auto basis = core.lease_start_tick();
   if (!basis || state.applied().index != core.current().commit)
     return 0;
-  const auto began_ms = ticks.ms_of(*basis);
+  const auto began_ms = recent_tick_times.time_of_tick_ms(*basis);
   // Use three quarters of the lease, which is safe if each clock drifts by less than 14 %.
   return began_ms ? *began_ms + core.active_config().lease_ms * 3 / 4 : 0;
 }
@@ -72,61 +72,63 @@ result<void> replica::start_read(pending_read&& read) {
 void replica::begin_snapshot_if_due(std::uint64_t now_ms) {
   const auto applied = state.applied().index;
   const bool due = applied.value >= snapshot_index.value + settings.snapshot_entries
-                   && log_bytes >= settings.snapshot_log_ratio * state.estimated_snapshot_bytes();
+                   && log_bytes_since_snapshot
+                        >= settings.snapshot_log_ratio * state.estimated_snapshot_bytes();
   if (state.is_snapshotting() || state.is_applying()
-      || (!due && !snapshot_wanted && !download.needs_new_snapshot()))
+      || (!due && !snapshot_wanted && !backup_download.needs_new_snapshot()))
     return;
   snapshot_index = applied;
-  log_bytes = 0;
+  log_bytes_since_snapshot = 0;
   snapshot_started_ms = now_ms;
   state.begin_snapshot();
-  download.on_snapshot_started(state);
+  backup_download.on_snapshot_started(state);
 }
 
 /// A snapshot runs at full speed only if a follower or a download waits for it. Otherwise it keeps
 /// pace with the log and the ticks, and finishes within `snapshot_ms_max` even on an idle node.
-std::size_t replica::snapshot_step(std::uint64_t now_ms) const noexcept {
+std::size_t replica::snapshot_bytes_to_encode(std::uint64_t now_ms) const noexcept {
   const auto image = state.current_snapshot_progress();
   if (!image)
     return 0;
   const std::uint64_t step_max = settings.snapshot_step_bytes;
   const auto age_ms = now_ms - snapshot_started_ms;
-  if (snapshot_wanted || download.is_waiting_for_snapshot() || age_ms >= settings.snapshot_ms_max)
+  if (snapshot_wanted || backup_download.is_waiting_for_snapshot()
+      || age_ms >= settings.snapshot_duration_ms_max)
     return step_max;
-  const auto by_pace = snapshot_bytes_per_log_byte * log_bytes
+  const auto by_pace = snapshot_bytes_per_log_byte * log_bytes_since_snapshot
                        + step_max * (age_ms / settings.tick_ms);
-  const auto in_time = image->bytes_max * age_ms / settings.snapshot_ms_max;
+  const auto in_time = image->bytes_max * age_ms / settings.snapshot_duration_ms_max;
   const auto wanted = std::max(by_pace, in_time);
   const auto due = wanted - std::min<std::uint64_t>(wanted, image->bytes);
   return due > step_max / snapshot_min_step_divisor ? std::min(step_max, due) : 0;
 }
 
 std::size_t replica::continue_snapshot(std::uint64_t now_ms) {
-  const auto step = snapshot_step(now_ms);
+  const auto step = snapshot_bytes_to_encode(now_ms);
   if (step == 0)
     return 0;
   auto done = state.continue_snapshot(step);
   if (!done)
     return 0;
   shared_bytes image{std::move(done->second)};
-  snapshot_bytes = image.size();
+  last_snapshot_bytes = image.size();
   snapshot_wanted = false;
-  download.on_snapshot_completed(done->first, image);
+  backup_download.on_snapshot_completed(done->first, image);
   const auto at = done->first.value - (mutated(mutant::snapshot_labelled_early) ? 1 : 0);
   core.compact(log_index{at}, std::move(image));
-  return snapshot_bytes;
+  return last_snapshot_bytes;
 }
 
-result<void> replica::install(const raft::snapshot& image) {
+result<void> replica::install_snapshot(const raft::snapshot& image) {
   auto loaded = machine::machine::load(image.image.view(), image.last);
   if (!loaded)
     return loaded.error();
   state = std::move(loaded).value();
-  unapplied.clear();
-  download.on_snapshot_aborted();
+  unapplied_entries.clear();
+  backup_download.on_snapshot_aborted();
   snapshot_index = image.last.index;
-  snapshot_bytes = image.image.size();
-  log_bytes = 0;
+  last_snapshot_bytes = image.image.size();
+  log_bytes_since_snapshot = 0;
   return {};
 }
 

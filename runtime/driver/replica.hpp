@@ -22,7 +22,7 @@
 namespace quorate::driver {
 
 /// A leadership transfer in progress, and the operator's request that waits for it.
-struct pending_transfer {
+struct pending_leader_transfer {
   request_token token{};
   node_id target{};
 };
@@ -33,22 +33,22 @@ class tick_times {
 public:
   /// Records the time of a tick. Ticks must be consecutive.
   void add(std::uint64_t tick, std::uint64_t at_ms) noexcept {
-    newest_ = tick;
-    at_ms_[tick % at_ms_.size()] = at_ms;
+    newest_tick_ = tick;
+    tick_times_ms_[tick % tick_times_ms_.size()] = at_ms;
   }
   /// Returns the time of a tick, or none if the tick is too old.
-  std::optional<std::uint64_t> ms_of(std::uint64_t tick) const noexcept {
-    if (tick > newest_ || newest_ - tick >= at_ms_.size())
+  std::optional<std::uint64_t> time_of_tick_ms(std::uint64_t tick) const noexcept {
+    if (tick > newest_tick_ || newest_tick_ - tick >= tick_times_ms_.size())
       return std::nullopt;
-    return at_ms_[tick % at_ms_.size()];
+    return tick_times_ms_[tick % tick_times_ms_.size()];
   }
 
 private:
   /// A read lease that started more ticks ago has expired in any sensible configuration.
   static constexpr std::size_t capacity = 256;
 
-  std::uint64_t newest_ = 0;
-  std::array<std::uint64_t, capacity> at_ms_{};
+  std::uint64_t newest_tick_ = 0;
+  std::array<std::uint64_t, capacity> tick_times_ms_{};
 };
 
 /// Finds the index at which the last N bytes of the applied log start. It sums the entry sizes and
@@ -59,35 +59,37 @@ private:
 class log_tail {
 public:
   /// `step_bytes` is the sampling interval, and so the precision of `older_than`.
-  explicit log_tail(std::uint64_t step_bytes) : step_bytes_(step_bytes) {
+  explicit log_tail(std::uint64_t step_bytes) : sample_interval_bytes_(step_bytes) {
     // nop
   }
 
   /// Records the size of the next applied entry.
   void add(log_index applied, std::size_t bytes) {
-    bytes_ += bytes;
-    if (samples_.empty() || bytes_ - samples_.back().bytes >= step_bytes_)
-      samples_.push_back({applied, bytes_});
+    total_bytes_ += bytes;
+    if (samples_.empty()
+        || total_bytes_ - samples_.back().cumulative_bytes >= sample_interval_bytes_)
+      samples_.push_back({applied, total_bytes_});
   }
 
   /// Returns the last index before the newest `kept_bytes` of the log, or zero. The result never
   /// decreases, even if `kept_bytes` grows.
-  log_index older_than(std::uint64_t kept_bytes) {
-    for (; !samples_.empty() && bytes_ - samples_.front().bytes >= kept_bytes; samples_.pop_front())
-      last_old_index_ = samples_.front().index;
-    return last_old_index_;
+  log_index last_index_before_tail(std::uint64_t kept_bytes) {
+    for (; !samples_.empty() && total_bytes_ - samples_.front().cumulative_bytes >= kept_bytes;
+         samples_.pop_front())
+      last_index_before_tail_ = samples_.front().index;
+    return last_index_before_tail_;
   }
 
 private:
   struct sample {
     log_index index{};
-    std::uint64_t bytes = 0; ///< Total size of the entries up to `index`.
+    std::uint64_t cumulative_bytes = 0; ///< Total size of the entries up to `index`.
   };
 
-  std::uint64_t step_bytes_;
-  std::uint64_t bytes_ = 0; ///< Total size of all added entries.
+  std::uint64_t sample_interval_bytes_;
+  std::uint64_t total_bytes_ = 0; ///< Total size of all added entries.
   std::deque<sample> samples_;
-  log_index last_old_index_{};
+  log_index last_index_before_tail_{};
 };
 
 /// Thread safety: none; owned by the driver, whose options outlive it.
@@ -108,37 +110,37 @@ struct replica {
   void begin_snapshot_if_due(std::uint64_t now_ms);
   /// Returns how many snapshot bytes to encode now: zero if there is no snapshot in progress, or it
   /// is on schedule.
-  std::size_t snapshot_step(std::uint64_t now_ms) const noexcept;
+  std::size_t snapshot_bytes_to_encode(std::uint64_t now_ms) const noexcept;
   /// Encodes the next step of the snapshot. Returns the snapshot's size if it is now complete,
   /// otherwise zero.
   std::size_t continue_snapshot(std::uint64_t now_ms);
   /// Replaces the state machine with the snapshot. Fails if the snapshot can't be decoded.
-  result<void> install(const raft::snapshot& image);
+  result<void> install_snapshot(const raft::snapshot& image);
 
-  auth_replay replayed_auth; ///< Declared before `core`, which consumes the entries.
+  auth_replay startup_auth_replay; ///< Declared before `core`, which consumes the entries.
   raft::core core;
   machine::machine state;
-  std::deque<raft::entry> unapplied;        ///< Committed entries that wait for a large deletion.
-  std::map<node_id, std::string> addresses; ///< Peer addresses learned from their messages.
+  std::deque<raft::entry> unapplied_entries; ///< Committed entries that wait for a large deletion.
+  std::map<node_id, std::string> peer_addresses; ///< Peer addresses learned from their messages.
 
   // -- pending requests ---------------------------------------------------------------------------
 
   pending_reads reads;
-  std::optional<pending_transfer> transfer;
-  snapshot_download download;
+  std::optional<pending_leader_transfer> leader_transfer;
+  snapshot_download backup_download;
   /// The commit index at startup; cleared once the node has applied it.
-  std::optional<log_index> replay_end;
+  std::optional<log_index> startup_commit_index;
 
   // -- log size and snapshot progress -------------------------------------------------------------
 
   const options& settings;
-  tick_times ticks;
-  log_tail tail;                         ///< Sizes of the applied entries.
-  log_index snapshot_index;              ///< Index of the last snapshot taken or installed.
-  bool snapshot_wanted = false;          ///< The core needs a snapshot for a lagging follower.
-  std::uint64_t snapshot_bytes = 0;      ///< Size of the last snapshot.
-  std::uint64_t log_bytes = 0;           ///< Entry bytes applied since the last snapshot.
-  std::uint64_t snapshot_started_ms = 0; ///< Start time of the snapshot in progress.
+  tick_times recent_tick_times;
+  log_tail applied_log_tail;                  ///< Sizes of the applied entries.
+  log_index snapshot_index;                   ///< Index of the last snapshot taken or installed.
+  bool snapshot_wanted = false;               ///< The core needs a snapshot for a lagging follower.
+  std::uint64_t last_snapshot_bytes = 0;      ///< Size of the last snapshot.
+  std::uint64_t log_bytes_since_snapshot = 0; ///< Entry bytes applied since the last snapshot.
+  std::uint64_t snapshot_started_ms = 0;      ///< Start time of the snapshot in progress.
 };
 
 } // namespace quorate::driver

@@ -85,7 +85,7 @@ std::optional<storage_in_use> peer_processes::check_sender(const node_mail& inco
   // Only the leader processes heartbeats and registrations; other nodes just reply with a hint.
   const bool counts_everywhere = std::holds_alternative<raft::envelope>(incoming.message)
                                  || std::holds_alternative<goodbye>(incoming.message);
-  if (!sender.boot || (!self.leads && !counts_everywhere && !is_local_storage))
+  if (!sender.boot || (!self.is_leader && !counts_everywhere && !is_local_storage))
     return std::nullopt;
   // Ignore other clusters: the directory from which this cluster was recovered may still be in use.
   if (sender.cluster && sender.cluster != self.identity.cluster)
@@ -95,7 +95,7 @@ std::optional<storage_in_use> peer_processes::check_sender(const node_mail& inco
   if (is_local_storage)
     return storage_in_use{storage, *sender.boot, self.boot, self.address};
   const auto* other = find_conflicting_process(storage, *sender.boot, incoming.from, self.now_ms,
-                                               self.silence_ms);
+                                               self.previous_process_timeout_ms);
   if (other == nullptr)
     return std::nullopt;
   return storage_in_use{storage, *sender.boot, other->boot, other->address};
@@ -106,11 +106,11 @@ const peer_processes::process* peer_processes::find_conflicting_process(const st
                                                                         const std::string& from,
                                                                         std::uint64_t now_ms,
                                                                         std::uint64_t window_ms) {
-  auto found = known_.find(disk);
-  if (found == known_.end()) {
-    sweep(now_ms, window_ms);
-    if (known_.size() < processes_max)
-      known_.emplace(disk, process{boot, from, now_ms});
+  auto found = process_by_storage_.find(disk);
+  if (found == process_by_storage_.end()) {
+    evict_silent_processes(now_ms, window_ms);
+    if (process_by_storage_.size() < tracked_processes_max)
+      process_by_storage_.emplace(disk, process{boot, from, now_ms});
     clear_shutdown_if_restarted(disk, boot);
     return nullptr;
   }
@@ -129,38 +129,39 @@ const peer_processes::process* peer_processes::find_conflicting_process(const st
 
 /// Evicts silent processes. Runs at most once per window, so that a sender beyond the limit costs
 /// only a lookup.
-void peer_processes::sweep(std::uint64_t now_ms, std::uint64_t window_ms) {
-  if (known_.size() < processes_max || now_ms - swept_ms_ < window_ms)
+void peer_processes::evict_silent_processes(std::uint64_t now_ms, std::uint64_t window_ms) {
+  if (process_by_storage_.size() < tracked_processes_max || now_ms - last_eviction_ms_ < window_ms)
     return;
-  swept_ms_ = now_ms;
-  for (auto it = known_.begin(); it != known_.end();)
-    it = now_ms - it->second.last_contact_ms > window_ms ? known_.erase(it) : std::next(it);
+  last_eviction_ms_ = now_ms;
+  for (auto it = process_by_storage_.begin(); it != process_by_storage_.end();)
+    it = now_ms - it->second.last_contact_ms > window_ms ? process_by_storage_.erase(it)
+                                                         : std::next(it);
 }
 
 // -- goodbyes -------------------------------------------------------------------------------------
 
 void peer_processes::on_shutdown_notice(const storage_id& disk, const boot_number& boot) {
-  shut_down_[disk] = boot;
+  stopped_processes_[disk] = boot;
 }
 
 bool peer_processes::has_shut_down(const storage_id& disk, const boot_number& boot) const {
-  const auto found = shut_down_.find(disk);
-  return found != shut_down_.end() && found->second == boot;
+  const auto found = stopped_processes_.find(disk);
+  return found != stopped_processes_.end() && found->second == boot;
 }
 
 void peer_processes::clear_shutdown_if_restarted(const storage_id& disk, const boot_number& boot) {
-  const auto found = shut_down_.find(disk);
-  if (found != shut_down_.end() && !(found->second == boot)
+  const auto found = stopped_processes_.find(disk);
+  if (found != stopped_processes_.end() && !(found->second == boot)
       && !mutated(mutant::goodbye_trusted_for_ever))
-    shut_down_.erase(found);
+    stopped_processes_.erase(found);
 }
 
-std::vector<node_id> peer_processes::shut_down_nodes(const membership::nodes_config& nodes) {
+std::vector<node_id> peer_processes::collect_stopped_nodes(const membership::nodes_config& nodes) {
   std::vector<node_id> out;
-  for (auto it = shut_down_.begin(); it != shut_down_.end();) {
+  for (auto it = stopped_processes_.begin(); it != stopped_processes_.end();) {
     const auto* row = nodes.find_storage(it->first);
     if (row == nullptr) {
-      it = shut_down_.erase(it);
+      it = stopped_processes_.erase(it);
       continue;
     }
     out.push_back(row->id);

@@ -33,16 +33,16 @@ struct receiver_info {
   const storage::marker& identity;
   boot_number boot;
   const std::string& address;
-  bool leads = false;
+  bool is_leader = false;
   std::uint64_t now_ms = 0;
   /// How long a storage's earlier process must be silent before a later process at another address
   /// is accepted.
-  std::uint64_t silence_ms = 0;
+  std::uint64_t previous_process_timeout_ms = 0;
 };
 
 /// Maximum number of tracked storages, enough for a large cluster. At the limit, silent processes
 /// are evicted; the Raft core still tracks the boot numbers of its replicas.
-constexpr std::size_t processes_max = 16'384;
+constexpr std::size_t tracked_processes_max = 16'384;
 
 /// Tracks the current process of each storage, and which processes have shut down.
 ///
@@ -71,7 +71,7 @@ public:
                                           std::uint64_t window_ms);
 
   std::size_t size() const noexcept {
-    return known_.size();
+    return process_by_storage_.size();
   }
 
   // -- shutdown notices ---------------------------------------------------------------------------
@@ -80,20 +80,21 @@ public:
   /// from the stopped process don't clear the mark.
   void on_shutdown_notice(const storage_id& disk, const boot_number& boot);
   bool has_shut_down(const storage_id& disk) const {
-    return shut_down_.count(disk) != 0;
+    return stopped_processes_.count(disk) != 0;
   }
   bool has_shut_down(const storage_id& disk, const boot_number& boot) const;
   /// Returns the nodes that have shut down, and discards the marks of storages that are not in
   /// `nodes`.
-  std::vector<node_id> shut_down_nodes(const membership::nodes_config& nodes);
+  std::vector<node_id> collect_stopped_nodes(const membership::nodes_config& nodes);
 
 private:
-  void sweep(std::uint64_t now_ms, std::uint64_t window_ms);
+  void evict_silent_processes(std::uint64_t now_ms, std::uint64_t window_ms);
   void clear_shutdown_if_restarted(const storage_id& disk, const boot_number& boot);
 
-  std::map<storage_id, process> known_;
-  std::uint64_t swept_ms_ = 0;
-  std::map<storage_id, boot_number> shut_down_; ///< The processes that sent a shutdown notice.
+  std::map<storage_id, process> process_by_storage_;
+  std::uint64_t last_eviction_ms_ = 0;
+  std::map<storage_id, boot_number> stopped_processes_; ///< The processes that sent a shutdown
+                                                        ///< notice.
 };
 
 } // namespace quorate::driver

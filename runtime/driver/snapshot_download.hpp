@@ -22,7 +22,7 @@ public:
 
   // -- client requests ----------------------------------------------------------------------------
 
-  bool has(kv::image_id id) const noexcept {
+  bool is_current_download(kv::image_id id) const noexcept {
     return id_ == id;
   }
   /// Starts a download of the next snapshot that the replica takes. Fails with `overloaded` during
@@ -30,7 +30,7 @@ public:
   result<void> begin(kv::image_id id, std::uint64_t now_ms);
   /// Returns the part at the requested offset; an offset at or past the end releases the snapshot.
   /// Fails with `deadline_exceeded` if the snapshot was already released.
-  result<kv::image_part> part(const kv::image_request& request, std::uint64_t now_ms);
+  result<kv::image_part> read_part(const kv::image_request& request, std::uint64_t now_ms);
   void tick(std::uint64_t now_ms);
 
   // -- snapshot events from the replica -----------------------------------------------------------
@@ -41,7 +41,7 @@ public:
   }
   /// Returns whether the download waits for a snapshot to complete.
   bool is_waiting_for_snapshot() const noexcept {
-    return id_ && image_.empty();
+    return id_ && snapshot_data_.empty();
   }
   /// Called when the replica starts a snapshot of `state`, for any reason.
   void on_snapshot_started(const machine::machine& state);
@@ -50,13 +50,13 @@ public:
   void on_snapshot_aborted();
 
 private:
-  void release(kv::image_id id);
+  void end_download(kv::image_id id);
 
   kv::image_id id_{}; ///< Zero if there is no download.
   /// The last released download, which a late request must not restart.
-  kv::image_id released_id_{};
+  kv::image_id last_ended_download_id_{};
   std::optional<kv::image_metadata> metadata_;
-  shared_bytes image_;
+  shared_bytes snapshot_data_;
   std::uint64_t last_request_ms_ = 0;
 };
 

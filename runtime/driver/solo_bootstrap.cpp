@@ -18,7 +18,7 @@ solo_bootstrap::solo_bootstrap(membership::provision_request request, const opti
   for (const auto& seed : settings.seeds)
     if (seed != address_)
       pending_seeds_.push_back(seed);
-  deadline_ms_ = now_ms + (pending_seeds_.empty() ? 0 : settings.discovery_timeout_ms);
+  discovery_deadline_ms_ = now_ms + (pending_seeds_.empty() ? 0 : settings.discovery_timeout_ms);
 }
 
 bool solo_bootstrap::on_probe(const std::string& address) {
@@ -30,8 +30,8 @@ bool solo_bootstrap::on_probe(const std::string& address) {
 
 /// If several nodes bootstrap concurrently, the one with the lowest address wins. A seed that
 /// replies from a different address is awaited until `is_due`.
-solo_bootstrap::outcome solo_bootstrap::on_reply(const std::string& from,
-                                                 const discover_reply& response) {
+solo_bootstrap::discovery_outcome solo_bootstrap::on_reply(const std::string& from,
+                                                           const discover_reply& response) {
   if (response.cluster)
     return {decision::give_up,
             make_error(errc::peer_has_cluster,
@@ -48,7 +48,7 @@ solo_bootstrap::outcome solo_bootstrap::on_reply(const std::string& from,
   return {pending_seeds_.empty() ? decision::create_cluster : decision::wait, {}};
 }
 
-result<storage::write_batch> solo_bootstrap::make_first_write(
+result<storage::write_batch> solo_bootstrap::make_first_entry_batch(
   const membership::cluster_identity& identity, const membership::initial_member& self) {
   auto change = membership::make_provision(identity, self, request_.policy);
   if (!change)
@@ -58,10 +58,10 @@ result<storage::write_batch> solo_bootstrap::make_first_write(
   first_entry_.kind = raft::entry_kind::membership;
   first_entry_.payload = shared_bytes{base::encode(*change)};
   first_entry_.config = std::make_shared<const raft::configuration>(change->config);
-  state_ = {quorate::term{1}, {}, log_index{1}};
-  writing_ = true;
+  initial_hard_state_ = {quorate::term{1}, {}, log_index{1}};
+  is_writing_first_entry_ = true;
   storage::write_batch out;
-  out.state = state_;
+  out.state = initial_hard_state_;
   out.entries = {first_entry_};
   return out;
 }

@@ -25,7 +25,7 @@ public:
     give_up,        ///< Another node has a cluster, or is bootstrapping one.
   };
 
-  struct outcome {
+  struct discovery_outcome {
     decision action = decision::wait;
     error reason;
   };
@@ -43,10 +43,10 @@ public:
   /// Handles a probe from another node, which may be bootstrapping too or have a cluster. Returns
   /// whether this node must probe it in return.
   bool on_probe(const std::string& address);
-  outcome on_reply(const std::string& from, const discover_reply& response);
+  discovery_outcome on_reply(const std::string& from, const discover_reply& response);
   /// Returns whether the wait for the seeds has timed out.
-  bool is_due(std::uint64_t now_ms) const noexcept {
-    return now_ms >= deadline_ms_;
+  bool has_discovery_timed_out(std::uint64_t now_ms) const noexcept {
+    return now_ms >= discovery_deadline_ms_;
   }
 
   // -- the first entry ----------------------------------------------------------------------------
@@ -56,44 +56,44 @@ public:
   }
   /// Builds the write batch with the first entry; the caller assigns its sequence number. Errors:
   /// see `make_provision`.
-  result<storage::write_batch> make_first_write(const membership::cluster_identity& identity,
-                                                const membership::initial_member& self);
+  result<storage::write_batch> make_first_entry_batch(const membership::cluster_identity& identity,
+                                                      const membership::initial_member& self);
   void set_write_sequence(storage::write_sequence sequence) noexcept {
-    sequence_ = sequence;
+    write_sequence_ = sequence;
   }
-  bool is_writing() const noexcept {
-    return writing_;
+  bool is_writing_first_entry() const noexcept {
+    return is_writing_first_entry_;
   }
-  storage::write_sequence sequence() const noexcept {
-    return sequence_;
+  storage::write_sequence write_sequence() const noexcept {
+    return write_sequence_;
   }
   /// The entry and hard state with which the replica starts once the write is durable.
   const raft::entry& first_entry() const noexcept {
     return first_entry_;
   }
-  const storage::hard_state& state() const noexcept {
-    return state_;
+  const storage::hard_state& initial_hard_state() const noexcept {
+    return initial_hard_state_;
   }
 
   // -- waiting requests ---------------------------------------------------------------------------
 
-  void add_caller(request_token token) {
-    callers_.push_back(token);
+  void add_waiting_request(request_token token) {
+    waiting_requests_.push_back(token);
   }
-  const std::vector<request_token>& callers() const noexcept {
-    return callers_;
+  const std::vector<request_token>& waiting_requests() const noexcept {
+    return waiting_requests_;
   }
 
 private:
   std::string address_; ///< The local node's address.
   membership::provision_request request_;
-  std::vector<request_token> callers_;
-  std::uint64_t deadline_ms_;
+  std::vector<request_token> waiting_requests_;
+  std::uint64_t discovery_deadline_ms_;
   std::vector<std::string> pending_seeds_;
-  bool writing_ = false;
-  storage::write_sequence sequence_{};
+  bool is_writing_first_entry_ = false;
+  storage::write_sequence write_sequence_{};
   raft::entry first_entry_;
-  storage::hard_state state_;
+  storage::hard_state initial_hard_state_;
 };
 
 } // namespace quorate::driver

@@ -6,11 +6,11 @@
 namespace quorate::driver {
 
 /// The deadlines exclude process pauses and clock jumps, which must not shorten them.
-struct stopping_node {
+struct shutdown_state {
   std::uint64_t handover_deadline_ms = 0; ///< Deadline for the leadership transfer.
   std::uint64_t flush_deadline_ms = 0;    ///< Deadline for pending writes to become durable.
   bool was_leader = false;                ///< The node was the leader during the shutdown.
-  bool departed = false;                  ///< The shutdown notice was sent.
+  bool shutdown_announced = false;        ///< The shutdown notice was sent.
 };
 
 } // namespace quorate::driver

@@ -35,7 +35,7 @@ bool votes_in_log(deterministic_cluster& in, const std::string& joiner) {
   const auto id = in.id_of(joiner);
   if (!leader || !id)
     return false;
-  const auto& voters = in.pure(*leader)->consensus()->active_config().voters;
+  const auto& voters = in.pure(*leader)->raft_core()->active_config().voters;
   return std::any_of(voters.begin(), voters.end(), [id](const auto& x) { return x.id == id; });
 }
 
@@ -51,7 +51,7 @@ bool is_at(deterministic_cluster& in, const std::string& joiner, stage x) {
   case stage::learner:
     return in.row(joiner) && in.row(joiner)->learner;
   case stage::fed:
-    return node->consensus() != nullptr;
+    return node->raft_core() != nullptr;
   case stage::joint:
     return votes_in_log(in, joiner);
   case stage::member:
@@ -70,7 +70,7 @@ bool has_live_quorum(deterministic_cluster& in) {
     if (node == nullptr)
       continue;
     live.insert(node->identity().id);
-    if (const auto* core = node->consensus())
+    if (const auto* core = node->raft_core())
       if (newest == nullptr || newest->version < core->active_config().version)
         newest = &core->active_config();
   }
@@ -116,7 +116,7 @@ std::size_t grow_with_deaths_at(stage x, std::uint64_t seed) {
     EXPECT_TRUE(cluster.nodes().restart(joiner));
     EXPECT_TRUE(cluster.run_until([&] { return cluster.members() == members; })) << joiner;
     EXPECT_TRUE(takes_a_write(cluster)) << "it came back with " << joiner;
-    EXPECT_EQ(cluster.pure(*cluster.leader())->state()->nodes().rows().size(), members)
+    EXPECT_EQ(cluster.pure(*cluster.leader())->state_machine()->nodes().rows().size(), members)
       << joiner << " registered once";
   }
   EXPECT_TRUE(cluster.run_until([&] { return unsettled(cluster).empty(); })) << unsettled(cluster);

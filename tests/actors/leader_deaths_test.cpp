@@ -83,10 +83,10 @@ bool is_at(deterministic_cluster& in, const story& of, phase when, config_versio
   const auto x = newest_change(in, *leader, of.what);
   if (!x || x->change.version() <= base)
     return false;
-  const auto& core = *in.pure(*leader)->consensus();
+  const auto& core = *in.pure(*leader)->raft_core();
   const auto here = core.current().applied;
   const auto elsewhere = applied_elsewhere(in, *leader);
-  const auto& nodes = in.pure(*leader)->state()->nodes();
+  const auto& nodes = in.pure(*leader)->state_machine()->nodes();
   switch (when) {
   case phase::proposed:
     return core.current().commit < x->index;
@@ -119,7 +119,7 @@ void play(const story& of, phase when, bool comes_back_at_once, std::uint64_t se
   cluster.grow(of.nodes, of.members);
   cluster.run_for(500);
   const auto who = cast_of(cluster);
-  const auto base = cluster.pure(who.leader)->state()->nodes().version();
+  const auto base = cluster.pure(who.leader)->state_machine()->nodes().version();
   const auto want = of.begin(cluster, who);
   if (want)
     cluster.begin(*want, op);
@@ -326,7 +326,7 @@ TEST(when_the_leader_dies, in_a_removal_the_node_is_removed_once) {
   };
   x.outcome = [](deterministic_cluster& in, const cast& who) {
     EXPECT_FALSE(in.row(who.follower));
-    EXPECT_EQ(in.pure(who.follower)->halted().code, errc::node_removed);
+    EXPECT_EQ(in.pure(who.follower)->halt_reason().code, errc::node_removed);
     EXPECT_EQ(in.members(), 3U);
   };
   play(x);

@@ -88,7 +88,7 @@ TEST(leader_tasks, begin_behind_an_applied_entry_of_the_leaders_own_term) {
       work.on_elected = [&, name](fencing_token token) {
         ++told;
         const auto* node = cluster.pure(name);
-        EXPECT_EQ(node->state()->applied().entry_term.value, token.value);
+        EXPECT_EQ(node->state_machine()->applied().entry_term.value, token.value);
       };
       all.push_back(cluster.nodes().run_on_leader(name, std::move(work)).value());
     }

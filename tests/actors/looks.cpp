@@ -11,7 +11,7 @@ namespace {
 
 const membership::nodes_config* leaders_config(const deterministic_cluster& in) {
   const auto who = in.leader();
-  return who ? &in.pure(*who)->state()->nodes() : nullptr;
+  return who ? &in.pure(*who)->state_machine()->nodes() : nullptr;
 }
 
 std::string unsettled_node(const deterministic_cluster& in, const std::string& name,
@@ -21,13 +21,13 @@ std::string unsettled_node(const deterministic_cluster& in, const std::string& n
     return name + " is reading its disk";
   const auto* row = nodes.find_name(name);
   if (row == nullptr)
-    return node->halted().code == errc::node_removed ? "" : name + " has no row, and runs";
-  if (node->halted().code != errc::none)
-    return name + " halted: " + to_string(node->halted());
+    return node->halt_reason().code == errc::node_removed ? "" : name + " has no row, and runs";
+  if (node->halt_reason().code != errc::none)
+    return name + " halted: " + to_string(node->halt_reason());
   const bool takes_part = nodes.role_of(row->id) != node_role::outsider;
-  if (takes_part != (node->consensus() != nullptr))
+  if (takes_part != (node->raft_core() != nullptr))
     return name + (takes_part ? " lacks a log" : " keeps its log");
-  if (takes_part && node->state()->nodes().version() != nodes.version())
+  if (takes_part && node->state_machine()->nodes().version() != nodes.version())
     return name + " is behind";
   return {};
 }
@@ -38,9 +38,9 @@ std::vector<logged_change> changes_in_log(const deterministic_cluster& in,
                                           const std::string& node) {
   std::vector<logged_change> out;
   const auto* pure = in.pure(node);
-  if (pure == nullptr || pure->consensus() == nullptr)
+  if (pure == nullptr || pure->raft_core() == nullptr)
     return out;
-  const auto& log = pure->consensus()->entries();
+  const auto& log = pure->raft_core()->entries();
   for (auto index = log.first(); index <= log.last().index; ++index.value)
     if (const auto& entry = log.at(index); entry.kind == raft::entry_kind::membership)
       out.push_back({index, base::decode<membership::delta>(entry.payload.view()).value()});
@@ -58,8 +58,8 @@ std::optional<logged_change> newest_change(const deterministic_cluster& in, cons
 
 log_index applied(const deterministic_cluster& in, const std::string& node) {
   const auto* pure = in.pure(node);
-  return pure == nullptr || pure->consensus() == nullptr ? log_index{}
-                                                         : pure->consensus()->current().applied;
+  return pure == nullptr || pure->raft_core() == nullptr ? log_index{}
+                                                         : pure->raft_core()->current().applied;
 }
 
 std::vector<std::string> others(deterministic_cluster& in, const std::string& node) {

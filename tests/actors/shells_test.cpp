@@ -53,7 +53,7 @@ TEST(a_payload, is_not_copied_on_its_way_to_all_replicas) {
   cluster.run_for(100);
   std::set<const char*> where;
   for (const auto& name : cluster.nodes().running()) {
-    const auto& log = cluster.pure(name)->consensus()->entries();
+    const auto& log = cluster.pure(name)->raft_core()->entries();
     std::size_t found = 0;
     for (auto index = log.first(); index <= log.last().index; ++index.value)
       if (const auto bytes = log.at(index).payload.view(); bytes.size() > value.size()) {

@@ -21,9 +21,9 @@ TEST(a_requested_snapshot, completes_without_a_tick) {
   const auto handle = c.nodes().open_client();
   handle->submit(kv::store_request{kv::image_request{kv::image_id{7}, {}, 0}},
                  [](const client_side::client_reply&) {});
-  ASSERT_TRUE(c.run_to([&] { return node->state()->is_snapshotting(); }));
+  ASSERT_TRUE(c.run_to([&] { return node->state_machine()->is_snapshotting(); }));
   c.settle(); // No time passes.
-  EXPECT_FALSE(node->state()->is_snapshotting());
+  EXPECT_FALSE(node->state_machine()->is_snapshotting());
 }
 
 } // namespace

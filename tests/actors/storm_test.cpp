@@ -55,7 +55,7 @@ storm join_at_once(std::size_t nodes) {
     out.virtual_ms += look_ms;
     const auto joined = [&](const std::string& name) {
       const auto* node = cluster.pure(name);
-      return node != nullptr && node->joined();
+      return node != nullptr && node->has_joined();
     };
     waiting.erase(std::remove_if(waiting.begin(), waiting.end(), joined), waiting.end());
   }
@@ -68,7 +68,7 @@ storm join_at_once(std::size_t nodes) {
   out.heartbeats = each(sum(cluster, names, "heartbeats_sent_total"));
   out.views = each(sum(cluster, names, "views_sent_total"));
   if (const auto leader = cluster.leader()) {
-    const auto& state = cluster.pure(*leader)->state()->nodes();
+    const auto& state = cluster.pure(*leader)->state_machine()->nodes();
     out.entries = state.registrations().size();
     EXPECT_EQ(state.rows().size(), nodes + 4);
     EXPECT_EQ(state.members().size(), 3U) << "a storm shakes no member";

@@ -50,10 +50,10 @@ TEST(a_rolling_restart, at_intervals_of_three_seconds_replaces_nobody) {
       cluster.found(4);
       ASSERT_TRUE(cluster.run_until(
         [&] { return cluster.members() == 3 && cluster.learners() == 1; }, 60'000));
-      const auto before = cluster.pure(*cluster.leader())->state()->nodes().version();
+      const auto before = cluster.pure(*cluster.leader())->state_machine()->nodes().version();
       roll(cluster, down_ms);
       EXPECT_TRUE(done(cluster, lifecycle_event::replace).empty());
-      EXPECT_EQ(cluster.pure(*cluster.leader())->state()->nodes().version(), before)
+      EXPECT_EQ(cluster.pure(*cluster.leader())->state_machine()->nodes().version(), before)
         << "nothing was changed at all";
       EXPECT_EQ(unsettled(cluster), "");
     });
@@ -95,7 +95,7 @@ void expect_never_fewer_than_three(deterministic_cluster& in, config_version fro
 }
 
 config_version applied_version(deterministic_cluster& in) {
-  return in.pure(*in.leader())->state()->nodes().version();
+  return in.pure(*in.leader())->state_machine()->nodes().version();
 }
 
 TEST(a_replacement, by_the_policy_never_has_one_voter_fewer_at_any_instant) {

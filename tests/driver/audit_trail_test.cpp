@@ -12,14 +12,14 @@ namespace {
 TEST(audit_trail, limits_the_rate_of_denials_and_counts_the_rest) {
   audit_trail trail;
   const reply_body denial = kv::reply{make_error(errc::not_authorised)};
-  trail.observe(request_class::write, "app", kv::reply{make_error(errc::not_leader)});
+  trail.record_if_auditable(request_class::write, "app", kv::reply{make_error(errc::not_leader)});
   for (int i = 0; i < 100; ++i)
-    trail.observe(request_class::write, "app", denial);
-  EXPECT_EQ(trail.records().size(), audit_trail::denials_per_window);
+    trail.record_if_auditable(request_class::write, "app", denial);
+  EXPECT_EQ(trail.records().size(), audit_trail::denial_records_per_window_max);
   EXPECT_EQ(trail.denied_total(), 100U);
-  trail.tick(audit_trail::window_ms);
-  EXPECT_EQ(trail.records().back().suppressed, 100 - audit_trail::denials_per_window);
-  trail.observe(request_class::read, "app", denial);
+  trail.tick(audit_trail::denial_window_ms);
+  EXPECT_EQ(trail.records().back().suppressed, 100 - audit_trail::denial_records_per_window_max);
+  trail.record_if_auditable(request_class::read, "app", denial);
   EXPECT_EQ(trail.records().back().operation, "read");
 }
 
@@ -29,7 +29,7 @@ TEST(audit_trail, is_bounded_in_count_size_and_time) {
   const applied_auth_change applied{log_index{1}, 1, kv::make_auth_entry(change)};
   audit_trail trail;
   for (std::size_t i = 0; i <= audit_trail::records_max; ++i)
-    trail.observe(applied);
+    trail.record_if_auditable(applied);
   const auto records = trail.records();
   ASSERT_EQ(records.size(), audit_trail::records_max);
   EXPECT_EQ(records.front().number, 2U);

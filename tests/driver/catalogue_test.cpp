@@ -119,7 +119,7 @@ public:
       for (auto& batch : todo.writes)
         EXPECT_TRUE(disk_.write(std::move(batch)));
       if (disk_.unsynced() != 0)
-        node->persisted({disk_.sync().value(), {}});
+        node->on_persisted({disk_.sync().value(), {}});
     }
     return said;
   }
@@ -141,22 +141,22 @@ private:
 TEST(a_node_whose_disk_fails_once, says_nothing_more_and_believes_no_later_success) {
   lone_node lone;
   auto& node = *lone.node;
-  ASSERT_TRUE(node.leads());
+  ASSERT_TRUE(node.is_established_leader());
   const auto token = lone.next_token();
   node.request(token, kv::request{kv::open_session_request{}});
   auto todo = node.take_effects();
   ASSERT_EQ(todo.writes.size(), 1U);
   const auto sequence = todo.writes.front().sequence;
-  node.persisted({{}, make_error(errc::storage_failed)});
-  EXPECT_EQ(node.halted().code, errc::storage_failed);
-  const auto applied = node.state()->applied();
-  node.persisted({sequence, {}}); // It was lost, and the next sync "succeeds".
+  node.on_persisted({{}, make_error(errc::storage_failed)});
+  EXPECT_EQ(node.halt_reason().code, errc::storage_failed);
+  const auto applied = node.state_machine()->applied();
+  node.on_persisted({sequence, {}}); // It was lost, and the next sync "succeeds".
   for (int i = 0; i < 50; ++i)
     lone.pass_time();
   todo = node.take_effects();
   EXPECT_TRUE(todo.writes.empty());
   EXPECT_TRUE(todo.messages.empty());
-  EXPECT_EQ(node.state()->applied(), applied);
+  EXPECT_EQ(node.state_machine()->applied(), applied);
   ASSERT_EQ(todo.replies.size(), 1U);
   EXPECT_EQ(todo.replies.front().token, token);
   EXPECT_EQ(std::get<error>(std::get<kv::reply>(todo.replies.front().body)).code,
@@ -191,7 +191,7 @@ TEST(a_member_that_lost_its_disk, is_another_node_and_begins_as_one) {
   ASSERT_EQ(c.intend(remove_intent{lost, false}).refusal.code, errc::none);
   ASSERT_TRUE(c.settles()) << c.lines.tail();
   EXPECT_EQ(c.position(c.id(f)), "auto_join/learner");
-  EXPECT_EQ(c.world.at(f).node->state()->store().get("k").value, "v");
+  EXPECT_EQ(c.world.at(f).node->state_machine()->store().get("k").value, "v");
 }
 
 // -- C12, J7: words that a node must not believe --------------------------------------------------
@@ -204,8 +204,8 @@ membership::join_reply told_out(cluster& c, std::size_t node) {
   m.boot = p.boot();
   m.current = p.cluster_view();
   m.role = node_role::outsider;
-  m.leader_term = p.consensus()->current().current_term;
-  m.applied = p.consensus()->entries().last();
+  m.leader_term = p.raft_core()->current().current_term;
+  m.applied = p.raft_core()->entries().last();
   return m;
 }
 

@@ -100,7 +100,7 @@ public:
   }
   /// Why the node works no more; `none`: it works.
   errc halted(std::size_t node) const {
-    return world.at(node).node->halted().code;
+    return world.at(node).node->halt_reason().code;
   }
   std::uint64_t times(sim::situation x) const {
     return situations.of(x);

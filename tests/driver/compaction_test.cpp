@@ -16,7 +16,7 @@ constexpr std::uint64_t mib = std::uint64_t{1} << 20;
 class compaction : public testing::Test {
 protected:
   const kv::store& store() {
-    return c_.world.at(c_.leader()).node->state()->store();
+    return c_.world.at(c_.leader()).node->state_machine()->store();
   }
   /// Writes about 24 MiB and returns the peak size of the history.
   std::uint64_t write(bool to_one_key) {

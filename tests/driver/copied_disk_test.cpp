@@ -67,7 +67,7 @@ TEST(a_copied_directory, that_took_over_halts_the_node_that_was_silent) {
   EXPECT_EQ(c.halted(twin), errc::none);
   ASSERT_TRUE(c.comes_true([&] { return c.halted(f) != errc::none; }));
   EXPECT_EQ(c.halted(f), errc::storage_in_use);
-  EXPECT_NE(c.world.at(f).node->halted().message.find("is running at n"), std::string::npos)
+  EXPECT_NE(c.world.at(f).node->halt_reason().message.find("is running at n"), std::string::npos)
     << "it says where the other one is";
 }
 

@@ -27,9 +27,9 @@ TEST(a_node_whose_log_is_corrupt, takes_no_part_and_changes_nothing) {
     ASSERT_TRUE(disk.corrupt_entry(disk.durable().last().index));
   });
   EXPECT_EQ(c.situations.of(sim::situation::crash), mailed + 1);
-  EXPECT_EQ(node.halted().code, errc::storage_corrupt);
+  EXPECT_EQ(node.halt_reason().code, errc::storage_corrupt);
   EXPECT_EQ(node.status().halted.code, errc::storage_corrupt);
-  EXPECT_EQ(node.consensus(), nullptr);
+  EXPECT_EQ(node.raft_core(), nullptr);
   EXPECT_EQ(c.world.at(lost).disk.unsynced(), 0U);
   const auto boots = c.world.at(lost).disk.durable().identity()->boots;
   restart_spoiled(c, lost, [](storage::memory_store&) {});
@@ -44,8 +44,8 @@ TEST(a_node_that_forgot_its_votes, takes_no_part) {
   const auto lost = c.follower();
   const auto& node = restart_spoiled(
     c, lost, [](storage::memory_store& disk) { disk.corrupt_hard_state(); });
-  EXPECT_EQ(node.halted().code, errc::storage_amnesiac);
-  EXPECT_EQ(node.consensus(), nullptr);
+  EXPECT_EQ(node.halt_reason().code, errc::storage_amnesiac);
+  EXPECT_EQ(node.raft_core(), nullptr);
 }
 
 TEST(a_damaged_member, is_replaced_like_a_dead_one) {

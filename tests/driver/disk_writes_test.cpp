@@ -18,15 +18,15 @@ storage::persisted persisted_up_to(std::uint64_t up_to) {
 
 TEST(disk_writes, of_core_and_driver_share_one_sequence) {
   disk_writes subject;
-  EXPECT_EQ(subject.next(), write_sequence{1});
-  subject.add(write_sequence{2});
-  EXPECT_EQ(subject.next(), write_sequence{3});
+  EXPECT_EQ(subject.allocate_sequence(), write_sequence{1});
+  subject.record_submitted(write_sequence{2});
+  EXPECT_EQ(subject.allocate_sequence(), write_sequence{3});
 }
 
 TEST(disk_writes, are_durable_up_to_the_newest_that_was_confirmed) {
   disk_writes subject;
-  const auto first = subject.next();
-  const auto second = subject.next();
+  const auto first = subject.allocate_sequence();
+  const auto second = subject.allocate_sequence();
   subject.on_persisted(persisted_up_to(1));
   EXPECT_TRUE(subject.is_durable(first));
   EXPECT_FALSE(subject.is_durable(second));
@@ -38,7 +38,7 @@ TEST(disk_writes, are_durable_up_to_the_newest_that_was_confirmed) {
 TEST(a_disk, is_stalled_if_a_pending_write_makes_no_progress) {
   disk_writes subject;
   EXPECT_FALSE(subject.update_stall_state(false, 1'000, stall_timeout_ms)) << "nothing is owed";
-  subject.next();
+  subject.allocate_sequence();
   EXPECT_FALSE(subject.update_stall_state(true, 1'099, stall_timeout_ms));
   EXPECT_TRUE(subject.update_stall_state(true, 1'100, stall_timeout_ms));
   EXPECT_TRUE(subject.is_stalled());

@@ -19,14 +19,14 @@ TEST(a_node, forwards_only_to_nodes_of_its_cluster) {
   c.found(4);
   for (std::size_t i = 0; i < c.world.size(); ++i) {
     const auto& node = *c.world.at(i).node;
-    const bool outsider = node.consensus() == nullptr;
+    const bool outsider = node.raft_core() == nullptr;
     for (const auto& row : c.nodes().rows()) {
       if (row.second.state != node_state::member)
         continue;
-      EXPECT_EQ(node.check_forwarding(row.second.address, client).code, errc::none) << i;
+      EXPECT_EQ(node.check_forwarding_target(row.second.address, client).code, errc::none) << i;
     }
-    EXPECT_EQ(node.check_forwarding("elsewhere:22", client).code, errc::unreachable) << i;
-    EXPECT_EQ(node.check_forwarding("elsewhere:22", operator_).code,
+    EXPECT_EQ(node.check_forwarding_target("elsewhere:22", client).code, errc::unreachable) << i;
+    EXPECT_EQ(node.check_forwarding_target("elsewhere:22", operator_).code,
               outsider ? errc::none : errc::unreachable)
       << "without a log it doesn't know all nodes, and takes an operator's word: " << i;
   }
@@ -36,7 +36,8 @@ TEST(a_node, without_a_cluster_forwards_nothing) {
   cluster c;
   const auto alone = c.add();
   c.world.run_for(sim::seconds(1));
-  EXPECT_EQ(c.world.at(alone).node->check_forwarding("n0", operator_).code, errc::unprovisioned);
+  EXPECT_EQ(c.world.at(alone).node->check_forwarding_target("n0", operator_).code,
+            errc::unprovisioned);
 }
 
 TEST(a_node, without_a_log_redirects_to_another_member_when_the_leader_is_down) {
@@ -53,7 +54,7 @@ TEST(a_node, without_a_log_redirects_to_another_member_when_the_leader_is_down) 
   };
   ASSERT_EQ(hint(), leader_address);
   c.world.crash(c.leader(), true);
-  c.world.at(outsider).node->peer_down(leader_address);
+  c.world.at(outsider).node->on_peer_down(leader_address);
   const auto next = hint();
   EXPECT_NE(next, leader_address);
   EXPECT_NE(next, "") << "that one votes, and knows who leads next";

@@ -117,8 +117,9 @@ TEST(joining, a_node_of_another_cluster_name_is_told_and_halts) {
   o.seeds = {"n0"};
   const auto stranger = c.world.add(o);
   c.world.start(stranger);
-  ASSERT_TRUE(c.comes_true([&] { return c.world.at(stranger).node->halted().code != errc::none; }));
-  EXPECT_EQ(c.world.at(stranger).node->halted().code, errc::cluster_name_differs);
+  ASSERT_TRUE(
+    c.comes_true([&] { return c.world.at(stranger).node->halt_reason().code != errc::none; }));
+  EXPECT_EQ(c.world.at(stranger).node->halt_reason().code, errc::cluster_name_differs);
 }
 
 // -- how long it takes --------------------------------------------------------------------------------
@@ -131,7 +132,7 @@ struct patient_cluster : cluster {
     defaults.join_backoff_ms_min = 60'000;
     defaults.join_backoff_ms_max = 60'000;
     defaults.heartbeat_ms = 5'000;
-    defaults.report_interval_ms = 60'000;
+    defaults.controller_report_interval_ms = 60'000;
   }
 };
 
@@ -207,9 +208,9 @@ TEST(restart, of_all_nodes_brings_back_cluster_and_data) {
   EXPECT_EQ(c.nodes().rows().size(), 3U) << "each under its id";
   EXPECT_EQ(c.get("k").value, "v");
   // The checkers compare hashes at each step; here once by hand.
-  const auto hash = c.world.at(0).node->state()->state_hash();
+  const auto hash = c.world.at(0).node->state_machine()->state_hash();
   for (std::size_t i = 1; i < 3; ++i)
-    EXPECT_EQ(c.world.at(i).node->state()->state_hash(), hash);
+    EXPECT_EQ(c.world.at(i).node->state_machine()->state_hash(), hash);
 }
 
 } // namespace

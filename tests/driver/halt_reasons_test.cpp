@@ -91,7 +91,7 @@ TEST(a_node, joins_after_a_wrong_cluster_name_is_corrected) {
   c.world.crash(i, true);
   c.world.at(i).options.cluster_name = "sim";
   c.world.start(i);
-  EXPECT_TRUE(c.comes_true([&] { return c.world.at(i).node->joined(); }));
+  EXPECT_TRUE(c.comes_true([&] { return c.world.at(i).node->has_joined(); }));
 }
 
 TEST(a_marker, encodes_the_node_name_and_the_retirement_reason) {

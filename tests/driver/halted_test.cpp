@@ -22,7 +22,7 @@ struct a_leader : testing::Test {
 
   /// That it is silent is checked in the world, whenever it is touched.
   void halts() {
-    ASSERT_TRUE(c.comes_true([this] { return node().halted().code == errc::storage_failed; }));
+    ASSERT_TRUE(c.comes_true([this] { return node().halt_reason().code == errc::storage_failed; }));
     c.world.run_for(sim::seconds(2));
   }
 
@@ -50,7 +50,7 @@ TEST_F(a_leader, whose_disk_fails_tells_no_node_that_it_is_registered) {
 TEST_F(a_leader, whose_disk_fails_no_longer_leads) {
   c.world.ask(l, kv::request{kv::open_session_request{}}, nullptr);
   halts();
-  EXPECT_FALSE(node().leads());
+  EXPECT_FALSE(node().is_established_leader());
 }
 
 TEST(a_founder, whose_disk_fails_answers_who_provisions_it) {
@@ -75,15 +75,15 @@ TEST(a_node, that_is_halted_by_a_message_has_answers_for_who_waits) {
   const auto all_is_done = [&node] {
     while (node->has_effects())
       for (const auto& batch : node->take_effects().writes)
-        node->persisted({batch.sequence, {}});
+        node->on_persisted({batch.sequence, {}});
   };
   all_is_done();
   node->request(request_token{1}, membership::provision_request{"sim", sim::quick_policy(1)});
-  for (std::uint64_t ms = 0; ms < 1'000 && !node->leads(); ms += o.tick_ms) {
+  for (std::uint64_t ms = 0; ms < 1'000 && !node->is_established_leader(); ms += o.tick_ms) {
     node->tick(ms);
     all_is_done();
   }
-  ASSERT_TRUE(node->leads());
+  ASSERT_TRUE(node->is_established_leader());
   node->request(request_token{2}, kv::request{kv::open_session_request{}});
   node->take_effects();
   ASSERT_FALSE(node->has_effects()) << "it waits for its disk";
@@ -97,9 +97,9 @@ TEST(a_node, that_is_halted_by_a_message_has_answers_for_who_waits) {
   const auto& said = std::get<kv::reply>(done.replies.front().body);
   EXPECT_EQ(std::get<error>(said).code, errc::outcome_unknown);
   ASSERT_EQ(done.writes.size(), 1U);
-  EXPECT_EQ(node->halted().code, errc::none) << "its disk doesn't know yet";
-  node->persisted({done.writes.back().sequence, {}});
-  EXPECT_EQ(node->halted().code, errc::storage_in_use);
+  EXPECT_EQ(node->halt_reason().code, errc::none) << "its disk doesn't know yet";
+  node->on_persisted({done.writes.back().sequence, {}});
+  EXPECT_EQ(node->halt_reason().code, errc::storage_in_use);
 }
 
 } // namespace

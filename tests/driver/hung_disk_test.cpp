@@ -223,9 +223,9 @@ TEST_F(a_hung_disk, of_a_joining_node_is_reported_and_only_delays_the_join) {
   stall_disk(fresh);
   c.world.run_for(timeouts(5));
   EXPECT_TRUE(reports_stall(fresh));
-  EXPECT_FALSE(c.world.at(fresh).node->joined());
+  EXPECT_FALSE(c.world.at(fresh).node->has_joined());
   resume_disk(fresh);
-  EXPECT_TRUE(c.comes_true([&] { return c.world.at(fresh).node->joined(); }));
+  EXPECT_TRUE(c.comes_true([&] { return c.world.at(fresh).node->has_joined(); }));
 }
 
 /// The node ignores leaders until its boot number is durable, so a watch would silently miss

@@ -40,7 +40,7 @@ TEST(whoever_waits_for_a_node, is_answered_when_it_has_joined) {
   ASSERT_TRUE(c.comes_true([&] { return got.has_value(); }));
   EXPECT_EQ(got->refusal.code, errc::none);
   EXPECT_EQ(got->id, c.id(late));
-  EXPECT_TRUE(c.world.at(late).node->joined());
+  EXPECT_TRUE(c.world.at(late).node->has_joined());
   const auto* row = c.nodes().find(got->id);
   ASSERT_NE(row, nullptr);
   EXPECT_GE(got->version, row->since) << "it has seen its own record";
@@ -91,28 +91,28 @@ TEST(a_node, says_when_it_needs_time) {
   o.name = o.address = "n1";
   o.seeds = {"n2"};
   auto node = driver::start(o, disk.load().value(), base::random{1}, 0).value();
-  EXPECT_GE(node->next_due_ms(), o.tick_ms) << "it may not speak, and just looks at its disk";
-  EXPECT_LE(node->next_due_ms(), o.consensus.election_ticks * o.tick_ms);
+  EXPECT_GE(node->next_tick_due_ms(), o.tick_ms) << "it may not speak, and just looks at its disk";
+  EXPECT_LE(node->next_tick_due_ms(), o.consensus.election_ticks * o.tick_ms);
   ASSERT_TRUE(node->has_effects());
   const auto writes = node->take_effects().writes;
   EXPECT_FALSE(node->has_effects());
-  node->persisted({writes.back().sequence, {}});
+  node->on_persisted({writes.back().sequence, {}});
   const auto mail = node->take_effects().messages; // It registers at once.
   ASSERT_EQ(mail.size(), 1U);
   EXPECT_TRUE(std::holds_alternative<membership::register_request>(mail.front().message));
-  const auto due_ms = node->next_due_ms();
+  const auto due_ms = node->next_tick_due_ms();
   EXPECT_GT(due_ms, 0U);
   node->tick(due_ms - 1);
   EXPECT_FALSE(node->has_effects());
   node->tick(due_ms);
   EXPECT_TRUE(node->has_effects());
-  EXPECT_GT(node->next_due_ms(), due_ms);
+  EXPECT_GT(node->next_tick_due_ms(), due_ms);
 }
 
 TEST(a_member, needs_every_tick) {
   cluster c;
   c.found(1);
-  EXPECT_EQ(c.world.at(0).node->next_due_ms(), 0U);
+  EXPECT_EQ(c.world.at(0).node->next_tick_due_ms(), 0U);
 }
 
 TEST(outsiders, send_fewer_heartbeats_where_there_are_more_of_them) {
@@ -191,7 +191,7 @@ TEST(a_node_on_an_empty_disk, takes_no_id_that_its_lost_disk_asked_for) {
   c.world.net().send({"n0", c.world.at(late).options.address, again});
   c.world.run_for(sim::ms(100));
   EXPECT_FALSE(c.id(late));
-  EXPECT_EQ(c.world.at(late).node->halted().code, errc::none);
+  EXPECT_EQ(c.world.at(late).node->halt_reason().code, errc::none);
 }
 
 } // namespace

@@ -12,8 +12,8 @@ namespace {
 /// All calls that are due, by their terms; 0: deposed.
 std::vector<std::uint64_t> due(leader_callbacks& calls) {
   std::vector<std::uint64_t> out;
-  while (auto x = calls.next())
-    out.push_back(x->elected_in.value);
+  while (auto x = calls.take_next_callback())
+    out.push_back(x->elected_term.value);
   return out;
 }
 

@@ -34,7 +34,7 @@ public:
 
 TEST(an_election, begins_a_leadership_that_is_not_established_yet) {
   leadership subject{term{3}, 500, elected_ms};
-  EXPECT_EQ(subject.elected_in(), term{3});
+  EXPECT_EQ(subject.elected_term(), term{3});
   EXPECT_FALSE(subject.established());
   subject.establish(500, elected_ms + 10);
   EXPECT_TRUE(subject.established());
@@ -46,36 +46,37 @@ TEST_F(a_leadership, continues_log_time_from_the_last_applied_timestamp) {
 }
 
 TEST_F(a_leadership, limits_early_reports_per_tick) {
-  EXPECT_FALSE(subject.take_early_report()) << "there are none";
+  EXPECT_FALSE(subject.consume_early_report_request()) << "there are none";
   for (int i = 0; i < 4; ++i) {
-    subject.request_early_report();
-    EXPECT_TRUE(subject.take_early_report());
-    EXPECT_FALSE(subject.take_early_report()) << "they were told";
+    subject.request_early_controller_report();
+    EXPECT_TRUE(subject.consume_early_report_request());
+    EXPECT_FALSE(subject.consume_early_report_request()) << "they were told";
   }
-  subject.request_early_report();
-  EXPECT_FALSE(subject.take_early_report());
+  subject.request_early_controller_report();
+  EXPECT_FALSE(subject.consume_early_report_request());
   subject.tick();
-  subject.request_early_report();
-  EXPECT_TRUE(subject.take_early_report());
+  subject.request_early_controller_report();
+  EXPECT_TRUE(subject.consume_early_report_request());
 }
 
 TEST_F(a_leadership, remembers_the_caught_up_replicas_of_the_last_report) {
-  EXPECT_FALSE(subject.was_caught_up(node_id{4})) << "no earlier leadership's observation counts";
-  subject.record_report({node_id{4}}, elected_ms + 100);
-  EXPECT_TRUE(subject.was_caught_up(node_id{4}));
-  subject.record_report({}, elected_ms + 200);
-  EXPECT_FALSE(subject.was_caught_up(node_id{4}));
+  EXPECT_FALSE(subject.was_reported_caught_up(node_id{4}))
+    << "no earlier leadership's observation counts";
+  subject.record_controller_report({node_id{4}}, elected_ms + 100);
+  EXPECT_TRUE(subject.was_reported_caught_up(node_id{4}));
+  subject.record_controller_report({}, elected_ms + 200);
+  EXPECT_FALSE(subject.was_reported_caught_up(node_id{4}));
 }
 
 TEST_F(a_leadership, reports_each_outsider_with_a_new_heartbeat_once) {
-  subject.add_contact(outsider(7), elected_ms);
-  subject.add_contact(outsider(7), elected_ms + 1);
-  subject.add_contact(outsider(9), elected_ms + 1);
+  subject.record_outsider_heartbeat(outsider(7), elected_ms);
+  subject.record_outsider_heartbeat(outsider(7), elected_ms + 1);
+  subject.record_outsider_heartbeat(outsider(9), elected_ms + 1);
   subject.on_shutdown_notice(node_id{9});
-  const auto contacts = subject.take_contacts();
+  const auto contacts = subject.take_outsider_heartbeats();
   ASSERT_EQ(contacts.size(), 1U);
   EXPECT_EQ(contacts.front().id, node_id{7});
-  EXPECT_THAT(subject.take_contacts(), IsEmpty());
+  EXPECT_THAT(subject.take_outsider_heartbeats(), IsEmpty());
 }
 
 /// A cluster whose outsiders have sent no heartbeat since the election.
@@ -96,7 +97,7 @@ public:
 TEST_F(silent_outsiders, get_hints_unless_they_are_replicas_or_lost) {
   cluster.members({1, 2, 3}).outsiders({4, 5, 6, 7});
   cluster.row(5).lost = true;
-  subject.add_contact(outsider(7), elected_ms + 1);
+  subject.record_outsider_heartbeat(outsider(7), elected_ms + 1);
   EXPECT_THAT(hinted_at(elected_ms + silent_ms - 1), IsEmpty());
   EXPECT_THAT(hinted_at(elected_ms + silent_ms), ElementsAre(4U, 6U));
   EXPECT_THAT(hinted_at(elected_ms + silent_ms + 1), ElementsAre(7U));
@@ -109,7 +110,7 @@ TEST_F(silent_outsiders, get_hints_with_exponential_backoff) {
     if (!hinted_at(elected_ms + silence * silent_ms).empty())
       silences.push_back(silence);
   EXPECT_THAT(silences, ElementsAre(1U, 2U, 4U, 8U, 16U, 26U, 36U));
-  subject.add_contact(outsider(2), elected_ms + 40 * silent_ms);
+  subject.record_outsider_heartbeat(outsider(2), elected_ms + 40 * silent_ms);
   EXPECT_THAT(hinted_at(elected_ms + 41 * silent_ms), ElementsAre(2U)) << "it went again";
 }
 

@@ -137,12 +137,13 @@ TEST(removal, is_told_to_the_node_and_it_halts) {
   c.found(4);
   const auto f = c.follower();
   ASSERT_TRUE(c.intend(remove_intent{c.id(f), false}).changed);
-  ASSERT_TRUE(c.comes_true([&] { return c.world.at(f).node->halted().code == errc::node_removed; }))
+  ASSERT_TRUE(
+    c.comes_true([&] { return c.world.at(f).node->halt_reason().code == errc::node_removed; }))
     << c.lines.tail();
   EXPECT_FALSE(c.has_log(f));
   c.restart(f); // It is told again.
   ASSERT_TRUE(
-    c.comes_true([&] { return c.world.at(f).node->halted().code == errc::node_removed; }));
+    c.comes_true([&] { return c.world.at(f).node->halt_reason().code == errc::node_removed; }));
 }
 
 TEST(replacement, of_a_dead_member_by_a_spare_needs_nobody) {

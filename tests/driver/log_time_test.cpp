@@ -10,7 +10,7 @@ namespace quorate::driver {
 namespace {
 
 std::uint64_t log_time_ms(const cluster& c, std::size_t node) {
-  return c.world.at(node).node->state()->log_time_ms();
+  return c.world.at(node).node->state_machine()->log_time_ms();
 }
 
 TEST(log_time, goes_on_from_what_a_leader_applies_after_its_election) {
@@ -48,13 +48,13 @@ public:
     node->request(request_token{1}, membership::provision_request{});
   }
   bool is_elected() const {
-    return node->consensus() != nullptr
-           && node->consensus()->current().role == raft::role_kind::leader;
+    return node->raft_core() != nullptr
+           && node->raft_core()->current().role == raft::role_kind::leader;
   }
   void write_all() {
     const auto todo = node->take_effects();
     for (const auto& batch : todo.writes)
-      node->persisted({batch.sequence, {}, 0, false});
+      node->on_persisted({batch.sequence, {}, 0, false});
   }
 
   options from;
@@ -68,13 +68,13 @@ TEST_F(a_lone_node, stamps_what_arrives_together_with_its_election_by_log_time) 
     write_all();
   }
   ASSERT_TRUE(is_elected());
-  ASSERT_FALSE(node->leads()) << "it hasn't had a turn since";
+  ASSERT_FALSE(node->is_established_leader()) << "it hasn't had a turn since";
   node->request(request_token{2}, kv::request{kv::open_session_request{}});
   for (int i = 0; i < 5; ++i)
     write_all();
-  ASSERT_EQ(node->state()->store().current().value, 1U) << "nothing is written";
-  EXPECT_TRUE(node->leads());
-  EXPECT_LT(node->state()->log_time_ms(), 1'000U);
+  ASSERT_EQ(node->state_machine()->store().current().value, 1U) << "nothing is written";
+  EXPECT_TRUE(node->is_established_leader());
+  EXPECT_LT(node->state_machine()->log_time_ms(), 1'000U);
 }
 
 } // namespace

@@ -24,7 +24,7 @@ protected:
   }
 
   const kv::store& store_of(std::size_t node) {
-    return c_.world.at(node).node->state()->store();
+    return c_.world.at(node).node->state_machine()->store();
   }
 
   kv::store_request change_of(kv::change change) {
@@ -180,7 +180,7 @@ TEST_F(archived_history, is_deleted_when_disk_space_is_low) {
 using a_large_deletion = archived_history;
 
 TEST_F(a_large_deletion, is_applied_incrementally_but_appears_atomic) {
-  c_.defaults.keys_per_iteration = 1;
+  c_.defaults.keys_per_loop_iteration = 1;
   c_.found(3);
   kv::txn_block fill;
   for (int i = 0; i < 120; ++i)

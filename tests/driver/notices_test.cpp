@@ -31,7 +31,7 @@ struct a_single_node : testing::Test {
         const auto sequence = batch.sequence;
         ASSERT_TRUE(disk.write(std::move(batch)));
         ASSERT_TRUE(disk.sync());
-        node->persisted({sequence, {}});
+        node->on_persisted({sequence, {}});
       }
   }
   void bootstrap() {
@@ -40,7 +40,7 @@ struct a_single_node : testing::Test {
       node->tick(now_ms);
       process_effects();
     }
-    ASSERT_TRUE(node->leads());
+    ASSERT_TRUE(node->is_established_leader());
   }
 
   options settings = sim::quick_options();
@@ -77,7 +77,7 @@ TEST_F(a_single_node, reports_changes_of_free_disk_space) {
 TEST_F(a_single_node, reports_a_halt_and_no_leader_change_afterwards) {
   bootstrap();
   tracker.take_changes(*node);
-  node->persisted({{}, make_error(errc::storage_failed, "the disk is gone.")});
+  node->on_persisted({{}, make_error(errc::storage_failed, "the disk is gone.")});
   const auto changes = tracker.take_changes(*node);
   ASSERT_EQ(changes.size(), 1U);
   EXPECT_EQ(changes[0].kind, notice_kind::halted);
@@ -97,19 +97,19 @@ TEST_F(a_single_node, reports_another_cluster_with_the_same_name) {
   ASSERT_EQ(changes.size(), 1U);
   EXPECT_EQ(changes[0].kind, notice_kind::other_cluster);
   EXPECT_EQ(changes[0].why.code, errc::foreign_cluster);
-  EXPECT_TRUE(node->leads()) << "it can't know which one is meant";
+  EXPECT_TRUE(node->is_established_leader()) << "it can't know which one is meant";
 }
 
 TEST_F(a_single_node, halts_on_the_storage_of_a_cluster_of_another_name) {
   bootstrap();
   settings.cluster_name = "another";
   start();
-  EXPECT_EQ(node->halted().code, errc::cluster_name_differs);
-  EXPECT_NE(node->halted().message.find("cluster sim"), std::string::npos)
-    << node->halted().message;
+  EXPECT_EQ(node->halt_reason().code, errc::cluster_name_differs);
+  EXPECT_NE(node->halt_reason().message.find("cluster sim"), std::string::npos)
+    << node->halt_reason().message;
   settings.cluster_name = "sim";
   start();
-  EXPECT_EQ(node->halted().code, errc::none) << "nothing was written";
+  EXPECT_EQ(node->halt_reason().code, errc::none) << "nothing was written";
 }
 
 } // namespace

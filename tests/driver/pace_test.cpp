@@ -14,8 +14,8 @@ constexpr std::size_t value_bytes = 100;
 class a_snapshot : public ::testing::Test {
 protected:
   /// One node; its store takes more than a hundred steps.
-  explicit a_snapshot(std::uint64_t ms_max = options{}.snapshot_ms_max) {
-    c_.defaults.snapshot_ms_max = ms_max;
+  explicit a_snapshot(std::uint64_t ms_max = options{}.snapshot_duration_ms_max) {
+    c_.defaults.snapshot_duration_ms_max = ms_max;
     c_.defaults.snapshot_step_bytes = 50;
     c_.defaults.snapshot_log_ratio = 0;
     c_.defaults.consensus.retained_entries = 0;
@@ -29,7 +29,7 @@ protected:
   }
 
   bool under_way() const {
-    return c_.world.at(0).node->state()->is_snapshotting();
+    return c_.world.at(0).node->state_machine()->is_snapshotting();
   }
   /// The node wants its next turn at once.
   bool is_hurried() const {
@@ -62,7 +62,7 @@ protected:
 
 TEST_F(a_snapshot_with_little_time, is_done_in_time_though_nothing_is_written) {
   begin();
-  c_.world.run_for(sim::ms(c_.defaults.snapshot_ms_max + 2 * c_.defaults.tick_ms));
+  c_.world.run_for(sim::ms(c_.defaults.snapshot_duration_ms_max + 2 * c_.defaults.tick_ms));
   EXPECT_FALSE(under_way());
 }
 

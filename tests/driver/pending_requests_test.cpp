@@ -10,11 +10,11 @@ namespace quorate::driver {
 namespace {
 
 pending_read read_of_key(const char* key) {
-  return client_read{request_token{1}, key};
+  return single_key_read{request_token{1}, key};
 }
 
 std::string key_of(const pending_read& x) {
-  return std::get<client_read>(x).key;
+  return std::get<single_key_read>(x).key;
 }
 
 std::vector<std::string> keys_of(const std::vector<pending_read>& all) {
@@ -74,14 +74,14 @@ TEST(pending_reads, are_drained_separately_if_confirmed_or_not) {
 TEST(pending_writes, let_retries_join_the_original_request) {
   pending_writes subject;
   const kv::write_id name{kv::session_id{3}, 1};
-  EXPECT_FALSE(subject.join(name, request_token{1}));
+  EXPECT_FALSE(subject.attach_retry(name, request_token{1}));
   subject.add({log_index{4}, term{2}}, name, request_token{1});
-  EXPECT_TRUE(subject.join(name, request_token{2}));
-  EXPECT_TRUE(subject.join(name, request_token{3}));
+  EXPECT_TRUE(subject.attach_retry(name, request_token{2}));
+  EXPECT_TRUE(subject.attach_retry(name, request_token{3}));
   EXPECT_EQ(subject.take_retries(request_token{1}),
             (std::vector<request_token>{request_token{2}, request_token{3}}));
   subject.erase(subject.find(log_index{4}));
-  EXPECT_FALSE(subject.join(name, request_token{4})) << "it isn't under way any more";
+  EXPECT_FALSE(subject.attach_retry(name, request_token{4})) << "it isn't under way any more";
 }
 
 } // namespace

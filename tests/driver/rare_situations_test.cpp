@@ -49,7 +49,7 @@ void deliver_stale_dismissal() {
   auto response = membership::make_join_reply(c.nodes(), heartbeat_of(c, f), c.id(leader));
   response.confirmed = true;
   response.leader_term = c.world.at(leader).core()->current().current_term;
-  response.applied = c.world.at(leader).node->state()->applied();
+  response.applied = c.world.at(leader).node->state_machine()->applied();
   ASSERT_TRUE(c.intend(activate_intent{c.id(f)}).changed);
   ASSERT_TRUE(c.settles()) << c.lines.tail();
   ASSERT_EQ(c.position(c.id(f)), "member/voter");
@@ -207,7 +207,7 @@ void write_much_during_a_snapshot() {
   c.defaults.snapshot_step_bytes = 50;
   c.defaults.log_memory_bytes_min = 50;
   c.found(1);
-  const auto& state = *c.world.at(0).node->state();
+  const auto& state = *c.world.at(0).node->state_machine();
   const auto put = [&](int i) { c.put("key " + std::to_string(i % 60), std::string(100, 'x')); };
   int written = 0;
   while (!state.is_snapshotting() && written < 200)

@@ -66,12 +66,12 @@ TEST(a_leader_with_a_lease, that_is_cut_off_answers_no_longer_than_that) {
 
 TEST(an_answer_by_lease, that_leaves_late_becomes_a_refusal) {
   reply said{request_token{1}, kv::reply{kv::read_result{}}, 500};
-  expire(said, 499);
+  fail_if_read_lease_expired(said, 499);
   EXPECT_TRUE(std::holds_alternative<kv::read_result>(std::get<kv::reply>(said.body)));
-  expire(said, 500);
+  fail_if_read_lease_expired(said, 500);
   EXPECT_EQ(std::get<error>(std::get<kv::reply>(said.body)).code, errc::no_leader);
   reply always{request_token{1}, kv::reply{kv::read_result{}}, 0};
-  expire(always, 1'000'000);
+  fail_if_read_lease_expired(always, 1'000'000);
   EXPECT_TRUE(std::holds_alternative<kv::read_result>(std::get<kv::reply>(always.body)));
 }
 

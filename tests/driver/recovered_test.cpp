@@ -43,11 +43,11 @@ TEST_F(a_recovered_cluster, halts_an_old_voter_that_comes_back) {
   c.world.start(1);
   ASSERT_TRUE(c.comes_true([&] { return c.halted(1) != errc::none; }));
   EXPECT_EQ(c.halted(1), errc::foreign_cluster);
-  EXPECT_NE(node(1).halted().message.find("empty directory"), std::string::npos)
-    << "it says what to do: " << node(1).halted().message;
+  EXPECT_NE(node(1).halt_reason().message.find("empty directory"), std::string::npos)
+    << "it says what to do: " << node(1).halt_reason().message;
   c.world.run_for(sim::seconds(5));
   EXPECT_EQ(c.halted(0), errc::none);
-  EXPECT_TRUE(node(0).leads());
+  EXPECT_TRUE(node(0).is_established_leader());
 }
 
 /// It only says what it has to say to the other voters.
@@ -62,7 +62,8 @@ TEST_F(a_recovered_cluster, halts_an_old_voter_that_knows_no_seeds) {
 TEST_F(a_recovered_cluster, halts_no_old_voter_that_has_a_leader) {
   c.world.start(1);
   c.world.start(2);
-  ASSERT_TRUE(c.comes_true([&] { return node(1).leads() || node(2).leads(); }));
+  ASSERT_TRUE(c.comes_true(
+    [&] { return node(1).is_established_leader() || node(2).is_established_leader(); }));
   c.world.start(0);
   c.world.run_for(sim::seconds(10));
   for (std::size_t i = 0; i < 3; ++i)
@@ -73,12 +74,13 @@ TEST_F(a_recovered_cluster, is_not_halted_by_the_old_one) {
   c.world.start(0);
   c.defaults.parked = true; // It gets no log, and would believe more than one that has.
   const auto spare = c.add();
-  ASSERT_TRUE(c.comes_true([&] { return node(spare).joined(); }));
+  ASSERT_TRUE(c.comes_true([&] { return node(spare).has_joined(); }));
   ASSERT_TRUE(base::is_recovered_from(node(spare).identity().cluster, old));
   c.world.crash(0, true);
   c.world.start(1);
   c.world.start(2);
-  ASSERT_TRUE(c.comes_true([&] { return node(1).leads() || node(2).leads(); }));
+  ASSERT_TRUE(c.comes_true(
+    [&] { return node(1).is_established_leader() || node(2).is_established_leader(); }));
   c.world.run_for(sim::seconds(20));
   EXPECT_EQ(c.halted(spare), errc::none);
   c.world.start(0);
@@ -108,8 +110,10 @@ TEST(two_clusters_of_one_name, halt_no_member_of_each_other) {
   EXPECT_EQ(c.halted(2), errc::none);
   EXPECT_EQ(c.halted(apart), errc::none);
   c.world.start(0);
-  EXPECT_TRUE(
-    c.comes_true([&] { return c.world.at(0).node->leads() || c.world.at(2).node->leads(); }))
+  EXPECT_TRUE(c.comes_true([&] {
+    return c.world.at(0).node->is_established_leader()
+           || c.world.at(2).node->is_established_leader();
+  }))
     << "and go on when they can";
 }
 

@@ -118,7 +118,7 @@ TEST(removal, of_a_dead_member_needs_no_word_of_it) {
   EXPECT_EQ(c.nodes().members().size(), 2U);
   c.world.start(dead);
   EXPECT_TRUE(
-    c.comes_true([&] { return c.world.at(dead).node->halted().code == errc::node_removed; }));
+    c.comes_true([&] { return c.world.at(dead).node->halt_reason().code == errc::node_removed; }));
 }
 
 TEST(growth, goes_on_while_a_member_is_dead) {
@@ -168,7 +168,7 @@ TEST(a_removed_nodes_name_and_address, are_free_at_once_for_an_empty_disk) {
   const auto old = c.id(f);
   ASSERT_TRUE(c.intend(remove_intent{old, false}).changed);
   ASSERT_TRUE(
-    c.comes_true([&] { return c.world.at(f).node->halted().code == errc::node_removed; }));
+    c.comes_true([&] { return c.world.at(f).node->halt_reason().code == errc::node_removed; }));
   c.world.crash(f, true);
   c.world.wipe(f);
   c.world.start(f);
@@ -296,7 +296,7 @@ TEST(founding, of_two_nodes_that_are_cut_off_makes_two_clusters_that_never_mix) 
   ASSERT_TRUE(two.cluster);
   EXPECT_NE(one.cluster, two.cluster);
   for (std::size_t i = 0; i < 2; ++i) {
-    const auto* state = c.world.at(i).node->state();
+    const auto* state = c.world.at(i).node->state_machine();
     ASSERT_NE(state, nullptr);
     EXPECT_EQ(state->nodes().rows().size(), 1U) << "neither has taken the other in";
   }

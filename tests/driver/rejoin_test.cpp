@@ -56,7 +56,7 @@ TEST(an_outsider, is_called_by_a_leader_that_it_does_not_know) {
   }
   ASSERT_EQ(left, 2U);
   const auto joined = [&](std::size_t i) {
-    return i == c.leader() || c.world.at(i).node->joined();
+    return i == c.leader() || c.world.at(i).node->has_joined();
   };
   ASSERT_TRUE(c.comes_true([&] { return joined(0) && joined(1) && joined(2); })) << c.lines.tail();
 }
@@ -119,7 +119,7 @@ TEST(a_replaced_member, that_is_away_for_long_joins_again_without_its_log) {
   ASSERT_TRUE(c.settles()) << sim::unsettled(c.world) << c.lines.tail();
   EXPECT_NE(c.id(f), old);
   EXPECT_EQ(c.position(c.id(f)), "auto_join/learner") << "there was room for a spare";
-  EXPECT_EQ(c.world.at(f).node->state()->store().get("k").value, "w");
+  EXPECT_EQ(c.world.at(f).node->state_machine()->store().get("k").value, "w");
 }
 
 // -- an empty disk --------------------------------------------------------------------------------
@@ -140,7 +140,7 @@ TEST(a_wiped_member, comes_back_under_a_new_id) {
   EXPECT_NE(c.id(f), lost);
   EXPECT_EQ(c.position(c.id(f)), "member/voter");
   EXPECT_EQ(c.nodes().members().size(), 3U);
-  EXPECT_EQ(c.world.at(f).node->state()->store().get("k").value, "v");
+  EXPECT_EQ(c.world.at(f).node->state_machine()->store().get("k").value, "v");
 }
 
 TEST(a_wiped_member, comes_back_when_there_is_a_quorum_again) {

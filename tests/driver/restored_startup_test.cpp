@@ -59,7 +59,7 @@ struct restored_nodes : cluster {
     return i;
   }
   bool leads(std::size_t i) const {
-    return world.at(i).running() && world.at(i).node->leads();
+    return world.at(i).running() && world.at(i).node->is_established_leader();
   }
   /// Returns the fingerprints of the clusters that have a leader.
   std::set<std::string> clusters_with_leader() const {
@@ -70,7 +70,7 @@ struct restored_nodes : cluster {
     return out;
   }
   std::size_t members(std::size_t node) const {
-    const auto* state = world.at(node).node->state();
+    const auto* state = world.at(node).node->state_machine();
     return state != nullptr ? state->nodes().members().size() : 0;
   }
 };
@@ -94,7 +94,7 @@ TEST(a_restored_node, refuses_to_start_while_another_cluster_runs) {
   c.world.start(node);
   ASSERT_TRUE(c.comes_true([&] { return c.halted(node) != errc::none; }, sim::seconds(1)));
   EXPECT_EQ(c.halted(node), errc::restored_beside_cluster);
-  EXPECT_NE(c.world.at(node).node->halted().message.find("n0 belongs to cluster"),
+  EXPECT_NE(c.world.at(node).node->halt_reason().message.find("n0 belongs to cluster"),
             std::string::npos);
   EXPECT_TRUE(c.comes_true([&] { return c.leads(old); }));
   // The operator stops the old cluster and restarts the restored node.
@@ -109,7 +109,7 @@ TEST(a_restored_node, starts_after_the_probe_timeout_and_never_probes_again) {
   c.world.start(node);
   c.world.run_for(sim::seconds(8));
   EXPECT_FALSE(c.leads(node));
-  EXPECT_EQ(c.world.at(node).node->state(), nullptr) << "nobody reads from it";
+  EXPECT_EQ(c.world.at(node).node->state_machine(), nullptr) << "nobody reads from it";
   ASSERT_TRUE(c.comes_true([&] { return c.leads(node); }, sim::seconds(4)));
   const auto other = c.add("n0", {"n0"});
   c.world.start(other);
@@ -227,9 +227,9 @@ TEST(a_restoration, accepts_a_reply_from_a_different_address) {
 
 TEST(a_restoration, refuses_if_a_cluster_with_another_name_runs) {
   restoration subject{local_fingerprint, monday, {"n1", "n2"}, 0};
-  subject.on_refused("n1", make_error(errc::unreachable));
+  subject.on_handshake_refused("n1", make_error(errc::unreachable));
   EXPECT_EQ(subject.decide(0).action, restoration::decision::wait);
-  subject.on_refused("n2", make_error(errc::cluster_name_differs));
+  subject.on_handshake_refused("n2", make_error(errc::cluster_name_differs));
   const auto next = subject.decide(0);
   EXPECT_EQ(next.action, restoration::decision::refuse);
   EXPECT_EQ(next.reason.code, errc::restored_beside_cluster);

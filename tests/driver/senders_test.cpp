@@ -50,13 +50,14 @@ TEST(lives, with_the_same_number_are_two_processes_wherever_they_are) {
 
 TEST(lives, are_bounded_and_those_that_are_silent_go_first) {
   peer_processes known;
-  for (std::uint64_t i = 1; i <= processes_max; ++i)
+  for (std::uint64_t i = 1; i <= tracked_processes_max; ++i)
     known.find_conflicting_process({i, 1}, first_boot, "a", i <= 10 ? 0 : 5'000, window_ms);
-  known.find_conflicting_process({processes_max + 1, 1}, first_boot, "a", 5'000, window_ms);
-  EXPECT_EQ(known.size(), processes_max - 9);
+  known.find_conflicting_process({tracked_processes_max + 1, 1}, first_boot, "a", 5'000, window_ms);
+  EXPECT_EQ(known.size(), tracked_processes_max - 9);
   for (std::uint64_t i = 1; i <= 20; ++i)
-    known.find_conflicting_process({processes_max + 1 + i, 1}, first_boot, "a", 5'001, window_ms);
-  EXPECT_EQ(known.size(), processes_max);
+    known.find_conflicting_process({tracked_processes_max + 1 + i, 1}, first_boot, "a", 5'001,
+                                   window_ms);
+  EXPECT_EQ(known.size(), tracked_processes_max);
 }
 
 TEST(a_goodbye, holds_until_a_later_process_of_that_storage_is_heard) {

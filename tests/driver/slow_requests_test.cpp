@@ -18,7 +18,7 @@ struct slow_request_tracking : testing::Test {
     log.last.index = log_index{submitted};
     log.durable = log_index{durable};
     log.commit = log_index{commit};
-    slow.on_submitted(log_index{submitted});
+    slow.on_log_submitted_to_disk(log_index{submitted});
     slow.tick(log, at_ms);
   }
   tracked_request track_put(std::uint64_t after, std::uint64_t at_ms,
@@ -34,7 +34,7 @@ struct slow_request_tracking : testing::Test {
 
 TEST_F(slow_request_tracking, ignores_fast_requests) {
   slow.on_reply(track_put(1, 1'000), errc::none, 1'499);
-  EXPECT_EQ(slow.total(), 0u);
+  EXPECT_EQ(slow.total_count(), 0u);
 }
 
 TEST_F(slow_request_tracking, separates_disk_time_from_quorum_time) {
@@ -42,7 +42,7 @@ TEST_F(slow_request_tracking, separates_disk_time_from_quorum_time) {
   for (std::uint64_t ms = 1'100; ms <= 2'000; ms += 100)
     tick(ms, 2, ms < 1'900 ? 1 : 2, ms < 1'300 ? 1 : 2);
   slow.on_reply(request, errc::none, 2'000);
-  ASSERT_EQ(slow.total(), 1u);
+  ASSERT_EQ(slow.total_count(), 1u);
   EXPECT_EQ(last().what, "put");
   EXPECT_EQ(last().key, "k");
   EXPECT_EQ(last().took_ms, 1'000u);
@@ -71,16 +71,16 @@ TEST_F(slow_request_tracking, attributes_a_slow_linearizable_read_to_the_quorum)
 
 TEST_F(slow_request_tracking, reports_a_pending_request_once) {
   const auto request = track_put(1, 1'000);
-  slow.check_pending(request, 1'400);
-  EXPECT_EQ(slow.total(), 0u);
-  slow.check_pending(request, 1'600);
-  slow.check_pending(request, 9'000);
-  ASSERT_EQ(slow.total(), 1u);
+  slow.check_oldest_pending(request, 1'400);
+  EXPECT_EQ(slow.total_count(), 0u);
+  slow.check_oldest_pending(request, 1'600);
+  slow.check_oldest_pending(request, 9'000);
+  ASSERT_EQ(slow.total_count(), 1u);
   EXPECT_FALSE(last().answered);
-  slow.check_pending(track_put(2, 1'600), 9'000);
-  EXPECT_EQ(slow.total(), 1u) << "it came while the first was already waiting for long";
-  slow.check_pending(track_put(2, 8'000), 9'000);
-  EXPECT_EQ(slow.total(), 2u);
+  slow.check_oldest_pending(track_put(2, 1'600), 9'000);
+  EXPECT_EQ(slow.total_count(), 1u) << "it came while the first was already waiting for long";
+  slow.check_oldest_pending(track_put(2, 8'000), 9'000);
+  EXPECT_EQ(slow.total_count(), 2u);
 }
 
 TEST_F(slow_request_tracking, retains_a_bounded_number_of_records) {
@@ -89,7 +89,7 @@ TEST_F(slow_request_tracking, retains_a_bounded_number_of_records) {
     for (int i = 0; i < 1'000; ++i)
       slow.on_reply(track_put(1, ms - 700, std::string(1'000, 'k')), errc::none, ms);
   }
-  EXPECT_EQ(slow.total(), 20'000u);
+  EXPECT_EQ(slow.total_count(), 20'000u);
   EXPECT_EQ(slow.records().size(), slow_requests::records_max);
   EXPECT_EQ(last().key.size(), slow_requests::key_bytes_max);
   EXPECT_GT(last().number, 19'000u);

@@ -15,7 +15,7 @@ namespace {
 membership::propose_change decided_in(quorate::term term, const driver& node) {
   membership::controller decides{membership::controller_settings{}};
   std::vector<membership::controller_output> out;
-  auto table = std::make_shared<membership::nodes_table>(node.state()->nodes().table());
+  auto table = std::make_shared<membership::nodes_table>(node.state_machine()->nodes().table());
   decides.handle(membership::leadership_gained{term, node.identity().id, table, 0, 0}, out);
   membership::intent_received asked;
   asked.request.op = {1, 1};
@@ -32,24 +32,24 @@ TEST(a_change_of_an_earlier_leadership, isnt_proposed) {
   cluster c;
   c.found(3);
   auto& node = *c.world.at(c.leader()).node;
-  const auto now = node.consensus()->current();
+  const auto now = node.raft_core()->current();
   const quorate::term earlier{now.current_term.value - 1};
   node.on_controller_output(decided_in(earlier, node));
-  EXPECT_EQ(node.consensus()->current().last, now.last);
+  EXPECT_EQ(node.raft_core()->current().last, now.last);
   node.on_controller_output(decided_in(now.current_term, node));
-  EXPECT_EQ(node.consensus()->current().last.index.value, now.last.index.value + 1);
+  EXPECT_EQ(node.raft_core()->current().last.index.value, now.last.index.value + 1);
 }
 
 TEST(a_handover_of_an_earlier_leadership, isnt_begun) {
   cluster c;
   c.found(3);
   auto& node = *c.world.at(c.leader()).node;
-  const auto now = node.consensus()->current();
+  const auto now = node.raft_core()->current();
   const auto to = c.id(c.follower());
   node.on_controller_output(membership::hand_over{to, quorate::term{now.current_term.value - 1}});
-  EXPECT_FALSE(node.consensus()->current().transferring);
+  EXPECT_FALSE(node.raft_core()->current().transferring);
   node.on_controller_output(membership::hand_over{to, now.current_term});
-  EXPECT_TRUE(node.consensus()->current().transferring);
+  EXPECT_TRUE(node.raft_core()->current().transferring);
 }
 
 // Found by the simulator: a leader whose clock leapt believed that all others had been silent for

@@ -49,7 +49,8 @@ TEST_F(the_node_status, reports_no_leader_after_all_members_crash) {
 
 TEST_F(the_node_status, reports_revision_1_as_readable_in_a_new_store) {
   c_.found(1);
-  ASSERT_TRUE(c_.comes_true([&] { return c_.world.at(0).node->state()->store().has_history(); }));
+  ASSERT_TRUE(
+    c_.comes_true([&] { return c_.world.at(0).node->state_machine()->store().has_history(); }));
   EXPECT_EQ(counter_value(status(0), "kv_readable_revision"), 1U) << "as 'kv status' does";
 }
 

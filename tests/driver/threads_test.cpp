@@ -104,8 +104,8 @@ public:
       }
       while (node_->has_effects())
         act();
-      if (node_->state() != nullptr)
-        members = node_->state()->nodes().members().size();
+      if (node_->state_machine() != nullptr)
+        members = node_->state_machine()->nodes().members().size();
     }
   }
 
@@ -129,7 +129,7 @@ private:
       if (const auto to = all_.find(mail.to); to != all_.end())
         to->second.put(std::move(mail));
     std::vector<membership::controller_output> said;
-    for (const auto& input : todo.controller)
+    for (const auto& input : todo.controller_inputs)
       controller_.handle(input, said);
     for (const auto& output : said)
       node_->on_controller_output(output);
@@ -138,7 +138,7 @@ private:
       callers_.erase(reply.token);
     }
     if (!todo.writes.empty())
-      node_->persisted({store_.sync().value(), {}});
+      node_->on_persisted({store_.sync().value(), {}});
   }
 
   std::uint64_t now_ms() const {

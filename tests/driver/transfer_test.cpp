@@ -21,7 +21,7 @@ public:
 
   std::size_t spare() {
     for (std::size_t i = 0; i < c.world.size(); ++i)
-      if (c.world.at(led).node->state()->nodes().learners().count(c.id(i)) != 0)
+      if (c.world.at(led).node->state_machine()->nodes().learners().count(c.id(i)) != 0)
         return i;
     ADD_FAILURE() << "nobody is a warm spare";
     return 0;
@@ -59,14 +59,14 @@ TEST_F(an_operators_handover, only_says_who_it_would_be_if_it_is_a_dry_run) {
   const auto said = ask(led, {c.id(led), {}, true});
   EXPECT_EQ(said.refusal.code, errc::none);
   EXPECT_NE(said.leader, c.id(led));
-  EXPECT_TRUE(c.world.at(led).node->leads());
+  EXPECT_TRUE(c.world.at(led).node->is_established_leader());
   EXPECT_FALSE(c.world.at(led).core()->current().transferring);
 }
 
 TEST_F(an_operators_handover, to_a_node_that_cannot_lead_is_refused_by_name) {
   EXPECT_EQ(ask(led, {c.id(led), node_id{99}}).refusal.code, errc::unknown_node);
   EXPECT_EQ(ask(led, {c.id(led), c.id(spare())}).refusal.code, errc::no_successor);
-  EXPECT_TRUE(c.world.at(led).node->leads());
+  EXPECT_TRUE(c.world.at(led).node->is_established_leader());
 }
 
 TEST_F(an_operators_handover, of_a_node_that_does_not_lead_shows_the_way) {

@@ -129,7 +129,7 @@ TEST(a_leader_that_dies_at_any_effect, has_taken_itself_out_once) {
     },
     [](cluster& c, const parts& who) {
       EXPECT_EQ(c.nodes().members().size(), 3U);
-      EXPECT_EQ(c.world.at(who.leader).node->halted().code, errc::node_removed);
+      EXPECT_EQ(c.world.at(who.leader).node->halt_reason().code, errc::node_removed);
     },
     10); // It leads no longer soon.
 }

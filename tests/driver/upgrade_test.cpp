@@ -133,7 +133,7 @@ TEST(upgrade, waits_for_a_node_pinned_to_a_lower_level) {
     restart_at_level(c, 1, before);
     ASSERT_TRUE(c.comes_true([&] { return c.halted(1) == errc::feature_level_too_low; }));
     const auto option = "started with --feature-level " + std::to_string(before);
-    EXPECT_NE(c.world.at(1).node->halted().message.find(option), std::string::npos);
+    EXPECT_NE(c.world.at(1).node->halt_reason().message.find(option), std::string::npos);
     restart_at_level(c, 1, next);
     ASSERT_TRUE(c.settles()) << sim::unsettled(c.world);
   }

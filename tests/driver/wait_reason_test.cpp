@@ -22,7 +22,7 @@ struct a_fresh_node : testing::Test {
     settings.seeds = {"n1:1", "n2:1", "n3:1"};
   }
 
-  error explain(const connections& links = {}) {
+  error explain(const connection_results& links = {}) {
     storage::memory_store disk;
     const auto node = driver::start(settings, disk.load().value(), base::random{1}, 0).value();
     return reasons.explain(*node, settings, links);
@@ -31,8 +31,8 @@ struct a_fresh_node : testing::Test {
     membership::register_reply reply;
     reply.refusal = std::move(refusal);
     const node_mail incoming{sender, "n1:1", reply};
-    ASSERT_TRUE(wait_reason::is_relevant(incoming));
-    reasons.observe(incoming);
+    ASSERT_TRUE(wait_reason::is_register_or_join_reply(incoming));
+    reasons.record_peer_reply(incoming);
   }
 
   options settings;

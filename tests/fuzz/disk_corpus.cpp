@@ -76,7 +76,7 @@ std::vector<std::string> mark_corpus() {
 std::vector<std::string> image_corpus() {
   std::vector<std::string> out{machine::machine{}.image()};
   for (std::size_t i = 0; i < lived().world.size(); ++i)
-    if (const auto* state = lived().world.at(i).node->state(); state != nullptr)
+    if (const auto* state = lived().world.at(i).node->state_machine(); state != nullptr)
       out.push_back(state->image());
   return out;
 }

@@ -205,7 +205,7 @@ private:
   void check_invariants() {
     for (std::size_t i = 0; i < world_.size(); ++i) {
       const auto& p = world_.at(i);
-      if (!p.running() || !p.node->leads())
+      if (!p.running() || !p.node->is_established_leader())
         continue;
       const auto cluster = key_of(p.node->identity().cluster);
       if (!served_.insert(cluster).second)

@@ -46,8 +46,8 @@ public:
     return world_.run_until(
       [this] {
         const auto leader = world_.leader();
-        return leader && world_.at(*leader).node->state()->nodes().members().size() == 3
-               && !world_.at(*leader).node->state()->nodes().joint();
+        return leader && world_.at(*leader).node->state_machine()->nodes().members().size() == 3
+               && !world_.at(*leader).node->state_machine()->nodes().joint();
       },
       seconds(20));
   }

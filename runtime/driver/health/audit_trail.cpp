@@ -12,7 +12,7 @@ namespace quorate::driver {
 
 namespace {
 
-std::string audit_text(const std::string& text) {
+std::string truncate_for_audit(const std::string& text) {
   constexpr std::size_t bytes_max = 256;
   return text.size() <= bytes_max ? text : text.substr(0, bytes_max) + "...";
 }
@@ -125,9 +125,9 @@ request_class class_of(const kv::store_request& request) {
 
 void audit_trail::tick(std::uint64_t now_ms) {
   now_ms_ = now_ms;
-  if (now_ms - window_start_ms_ >= window_ms) {
-    if (denied_in_window_ > denials_per_window)
-      append(audit_kind::denied).suppressed = denied_in_window_ - denials_per_window;
+  if (now_ms - window_start_ms_ >= denial_window_ms) {
+    if (denied_in_window_ > denial_records_per_window_max)
+      append(audit_kind::denied).suppressed = denied_in_window_ - denial_records_per_window_max;
     denied_in_window_ = 0;
     window_start_ms_ = now_ms;
   }
@@ -135,7 +135,7 @@ void audit_trail::tick(std::uint64_t now_ms) {
     records_.pop_front();
 }
 
-void audit_trail::observe(const applied_auth_change& applied) {
+void audit_trail::record_if_auditable(const applied_auth_change& applied) {
   principal requester;
   const auto command = kv::read_command(applied.command, requester);
   const auto* request = command ? std::get_if<auth::session_change>(&command->content) : nullptr;
@@ -144,19 +144,19 @@ void audit_trail::observe(const applied_auth_change& applied) {
   const auto& change = request->content;
   auto& record = append(audit_kind::auth_change);
   record.operation = audit_name(change.op);
-  record.requester = audit_text(requester.user);
-  record.user = audit_text(change.user);
-  record.role = audit_text(change.role);
+  record.requester = truncate_for_audit(requester.user);
+  record.user = truncate_for_audit(change.user);
+  record.role = truncate_for_audit(change.role);
   if (change.op == auth::operation::grant_keys)
     record.access = audit_name(change.permission.allows);
-  record.key = audit_text(change.permission.keys.from);
-  record.range_end = audit_text(change.permission.keys.to);
+  record.key = truncate_for_audit(change.permission.keys.from);
+  record.range_end = truncate_for_audit(change.permission.keys.to);
   record.revision = applied.revision;
-  record.replayed = applied.index <= replay_end_;
+  record.replayed = applied.index <= startup_commit_index_;
 }
 
-void audit_trail::observe(request_class request, const std::string& requester,
-                          const reply_body& body) {
+void audit_trail::record_if_auditable(request_class request, const std::string& requester,
+                                      const reply_body& body) {
   const auto examine = [&](const auto& content) {
     using type = std::decay_t<decltype(content)>;
     if constexpr (std::is_same_v<type, error>) {
@@ -173,7 +173,7 @@ void audit_trail::observe(request_class request, const std::string& requester,
     } else if constexpr (std::is_same_v<type, kv::image_part>) {
       if (content.metadata) {
         auto& record = append(audit_kind::backup);
-        record.requester = audit_text(requester);
+        record.requester = truncate_for_audit(requester);
         record.revision = content.metadata->store_revision.value;
       }
     }
@@ -188,7 +188,7 @@ void audit_trail::observe(request_class request, const std::string& requester,
     record_if_denied(request_class::membership, requester, transfer->refusal);
 }
 
-void audit_trail::observe(const kv::watch_notification& update) {
+void audit_trail::record_if_auditable(const kv::watch_notification& update) {
   if (const auto* ended = std::get_if<kv::watch_ended>(&update))
     record_if_denied(request_class::watch, {}, ended->reason); // The message names the user.
 }
@@ -206,11 +206,11 @@ void audit_trail::record_if_denied(request_class request, const std::string& req
   if (!is_denial(reason.code))
     return;
   ++denied_total_;
-  if (++denied_in_window_ > denials_per_window)
+  if (++denied_in_window_ > denial_records_per_window_max)
     return;
   auto& record = append(audit_kind::denied);
   record.operation = audit_name(request);
-  record.requester = audit_text(requester);
+  record.requester = truncate_for_audit(requester);
   record.reason = request == request_class::login ? make_error(errc::wrong_password) : reason;
 }
 
@@ -218,7 +218,7 @@ audit_record& audit_trail::append(audit_kind kind) {
   if (records_.size() == records_max)
     records_.pop_front();
   auto& record = records_.emplace_back(now_ms_, audit_record{}).second;
-  record.number = ++last_number_;
+  record.number = ++last_record_number_;
   record.kind = kind;
   return record;
 }

@@ -38,21 +38,22 @@ public:
   static constexpr std::size_t records_max = 1'024;
   static constexpr std::uint64_t retention_ms = 60'000;
   /// The rate limit also keeps a flood of denials from evicting other records.
-  static constexpr std::uint64_t denials_per_window = 20;
-  static constexpr std::uint64_t window_ms = 10'000;
+  static constexpr std::uint64_t denial_records_per_window_max = 20;
+  static constexpr std::uint64_t denial_window_ms = 10'000;
 
   /// Changes up to this index were committed before the node started.
-  void set_replay_end(log_index commit) noexcept {
-    replay_end_ = commit;
+  void set_startup_commit_index(log_index commit) noexcept {
+    startup_commit_index_ = commit;
   }
   /// Advances the time: reports suppressed denials, and discards expired records.
   void tick(std::uint64_t now_ms);
 
-  void observe(const applied_auth_change& applied);
+  void record_if_auditable(const applied_auth_change& applied);
   /// Records the reply if it is a denial, or the first part of a backup.
-  void observe(request_class request, const std::string& requester, const reply_body& body);
+  void record_if_auditable(request_class request, const std::string& requester,
+                           const reply_body& body);
   /// Records a watch that was denied, or has lost its permission.
-  void observe(const kv::watch_notification& update);
+  void record_if_auditable(const kv::watch_notification& update);
 
   std::vector<audit_record> records() const;
   /// Returns the number of denials, including those suppressed by the rate limit.
@@ -66,9 +67,9 @@ private:
 
   /// The records and their times. Unlike a deque, an empty list allocates nothing.
   std::list<std::pair<std::uint64_t, audit_record>> records_;
-  log_index replay_end_{};
+  log_index startup_commit_index_{};
   std::uint64_t now_ms_ = 0;
-  std::uint64_t last_number_ = 0;
+  std::uint64_t last_record_number_ = 0;
   std::uint64_t denied_total_ = 0;
   std::uint64_t window_start_ms_ = 0;
   std::uint64_t denied_in_window_ = 0;

@@ -6,21 +6,22 @@
 
 namespace quorate::driver {
 
-void member_contacts::sent(const driver& node, const node_mail& outgoing) {
+void member_contacts::on_message_sent(const driver& node, const node_mail& outgoing) {
   const auto* envelope = std::get_if<raft::envelope>(&outgoing.message);
   if (envelope == nullptr)
     return;
-  if (node.consensus() == nullptr || node.leader())
-    return exchanges_.clear();
+  if (node.raft_core() == nullptr || node.leader())
+    return pre_votes_by_peer_.clear();
   if (!std::holds_alternative<raft::pre_vote>(envelope->content))
     return;
-  auto& since = exchanges_[envelope->to.id].unanswered_since;
-  since = since.value_or(node.consensus()->current().now);
+  auto& since = pre_votes_by_peer_[envelope->to.id].unanswered_since_tick;
+  since = since.value_or(node.raft_core()->current().now);
 }
 
-void member_contacts::received(const node_mail& incoming) {
+void member_contacts::on_message_received(const node_mail& incoming) {
   if (const auto* envelope = std::get_if<raft::envelope>(&incoming.message))
-    if (const auto found = exchanges_.find(envelope->from.id); found != exchanges_.end())
+    if (const auto found = pre_votes_by_peer_.find(envelope->from.id);
+        found != pre_votes_by_peer_.end())
       found->second = {std::nullopt, true};
 }
 
@@ -31,11 +32,11 @@ std::vector<member_contact> member_contacts::list(const driver& node,
     if (row != nullptr) // The node's registration may not be applied yet.
       members.emplace(row->id, member_contact{row->id, row->name, row->address, is_voter, {}, 0});
   };
-  if (const auto* core = node.consensus()) {
+  if (const auto* core = node.raft_core()) {
     const auto& config = core->active_config();
     for (const auto* group : {&config.voters, &config.outgoing, &config.learners})
       for (const auto& each : *group)
-        add(node.state()->nodes().find(each.id), group == &config.voters);
+        add(node.state_machine()->nodes().find(each.id), group == &config.voters);
   } else {
     for (const auto& row : node.cluster_view().members)
       add(&row, row.state == node_state::member);
@@ -44,19 +45,19 @@ std::vector<member_contact> member_contacts::list(const driver& node,
   contacts.reserve(members.size());
   for (auto& [id, member] : members) {
     if (node.is_active())
-      assess(member, node, settings);
+      assess_reachability(member, node, settings);
     contacts.push_back(std::move(member));
   }
   return contacts;
 }
 
-void member_contacts::assess(member_contact& member, const driver& node,
-                             const options& settings) const {
+void member_contacts::assess_reachability(member_contact& member, const driver& node,
+                                          const options& settings) const {
   if (member.id == node.identity().id || member.id == node.leader()) {
     member.reachable = true;
     return;
   }
-  const auto* core = node.consensus();
+  const auto* core = node.raft_core();
   if (core == nullptr)
     return;
   const auto decide = [&](std::uint64_t silent_ticks, std::uint64_t election_timeouts,
@@ -71,9 +72,10 @@ void member_contacts::assess(member_contact& member, const driver& node,
   for (const auto& peer : core->peers())
     if (peer.peer.id == member.id)
       decide(peer.ticks_since_contact, 2, peer.contacted);
-  if (const auto found = exchanges_.find(member.id); found != exchanges_.end() && !node.leader()) {
+  if (const auto found = pre_votes_by_peer_.find(member.id);
+      found != pre_votes_by_peer_.end() && !node.leader()) {
     const auto now = core->current().now;
-    const auto since = found->second.unanswered_since.value_or(now);
+    const auto since = found->second.unanswered_since_tick.value_or(now);
     decide(now > since ? now - since : 0, 1, found->second.responded);
   }
 }
@@ -88,7 +90,8 @@ bool lacks_quorum(const std::vector<member_contact>& members) {
   return unreachable != 0 && voters - unreachable <= voters / 2;
 }
 
-void mark_unresponsive(connections& links, const std::vector<member_contact>& members) {
+void mark_unresponsive_connections(connection_results& links,
+                                   const std::vector<member_contact>& members) {
   for (const auto& member : members) {
     const auto link = links.find(member.address);
     if (member.reachable == false && link != links.end() && link->second.code == errc::none)

@@ -19,29 +19,32 @@ namespace quorate::driver {
 /// Thread safety: not thread-safe. Complexity: O(1) per message while there is a leader.
 class member_contacts {
 public:
-  void sent(const driver& node, const node_mail& outgoing);
-  void received(const node_mail& incoming);
+  void on_message_sent(const driver& node, const node_mail& outgoing);
+  void on_message_received(const node_mail& incoming);
 
   /// Returns the voters and learners, ascending by id.
   std::vector<member_contact> list(const driver& node, const options& settings) const;
 
 private:
-  struct vote_exchange {
+  struct pre_vote_status {
     /// The Raft tick of the oldest unanswered request. Ticks don't advance while this process is
     /// paused.
-    std::optional<std::uint64_t> unanswered_since;
+    std::optional<std::uint64_t> unanswered_since_tick;
     bool responded = false;
   };
 
-  void assess(member_contact& member, const driver& node, const options& settings) const;
+  void assess_reachability(member_contact& member, const driver& node,
+                           const options& settings) const;
 
-  std::map<node_id, vote_exchange> exchanges_; ///< Pre-votes since the node lost its leader.
+  std::map<node_id, pre_vote_status> pre_votes_by_peer_; ///< Pre-votes since the node lost its
+                                                         ///< leader.
 };
 
 /// Returns whether too many voters are known to be unreachable for a quorum.
 bool lacks_quorum(const std::vector<member_contact>& members);
 
 /// Marks the open connections to unreachable members as failed.
-void mark_unresponsive(connections& links, const std::vector<member_contact>& members);
+void mark_unresponsive_connections(connection_results& links,
+                                   const std::vector<member_contact>& members);
 
 } // namespace quorate::driver

@@ -43,7 +43,7 @@ namespace quorate::driver {
 namespace {
 
 std::string name_of(const driver& node, node_id id) {
-  if (const auto* state = node.state())
+  if (const auto* state = node.state_machine())
     if (const auto* row = state->nodes().find(id))
       return row->name;
   const auto& members = node.cluster_view().members;
@@ -61,17 +61,18 @@ std::vector<notice> notices::take_changes(const driver& node) {
     out.back().kind = kind;
     return out.back();
   };
-  if (std::exchange(halted_, node.halted().code) != node.halted().code && halted_ != errc::none)
-    add(notice_kind::halted).why = node.halted();
+  if (std::exchange(last_halt_code_, node.halt_reason().code) != node.halt_reason().code
+      && last_halt_code_ != errc::none)
+    add(notice_kind::halted).why = node.halt_reason();
   if (std::exchange(free_space_, node.free_space()) != node.free_space())
     add(notice_kind::room).room = free_space_;
-  if (const auto& met = node.other_cluster();
-      std::exchange(other_cluster_, met.message) != met.message)
+  if (const auto& met = node.duplicate_cluster_warning();
+      std::exchange(last_duplicate_cluster_warning_, met.message) != met.message)
     add(notice_kind::other_cluster).why = met;
   if (!node.is_active() || node.stopping())
     return out; // Losing the leader is expected when halting or stopping.
   const auto leader = node.leader();
-  if (std::exchange(leader_, leader) == leader)
+  if (std::exchange(last_reported_leader_, leader) == leader)
     return out;
   auto& added = add(leader ? notice_kind::leader : notice_kind::no_leader);
   added.leader = leader;

@@ -18,10 +18,10 @@ public:
   std::vector<notice> take_changes(const driver& node);
 
 private:
-  errc halted_ = errc::none;
-  node_id leader_{};
+  errc last_halt_code_ = errc::none;
+  node_id last_reported_leader_{};
   disk_room free_space_ = disk_room::enough;
-  std::string other_cluster_; ///< The last reported message about another cluster.
+  std::string last_duplicate_cluster_warning_; ///< The last reported message about another cluster.
 };
 
 } // namespace quorate::driver

@@ -14,7 +14,7 @@ std::string truncated_key(const std::string& key) {
   return key.substr(0, slow_requests::key_bytes_max);
 }
 
-void describe(slow_request& record, const tracked_request& request) {
+void set_operation_and_key(slow_request& record, const tracked_request& request) {
   if (request.command.empty()) {
     record.what = request.key.empty() ? "open_session" : "get";
     record.key = request.key;
@@ -34,8 +34,8 @@ void slow_requests::tick(const raft::status& now, std::uint64_t now_ms) {
   records_this_tick_ = 0;
   constexpr std::size_t samples_max = 256;
   samples_.resize(samples_max);
-  samples_[ticks_++ % samples_.size()] = {now_ms, std::min(submitted_, now.last.index), now.durable,
-                                          now.commit};
+  samples_[tick_count_++ % samples_.size()] = {now_ms, std::min(submitted_index_, now.last.index),
+                                               now.durable, now.commit};
 }
 
 tracked_request slow_requests::track(const kv::request& request, log_index last,
@@ -48,30 +48,30 @@ tracked_request slow_requests::track(const kv::request& request, log_index last,
     out.key = truncated_key(read->key);
     return out;
   }
-  out.entry = log_index{last.value + 1};
+  out.estimated_log_index = log_index{last.value + 1};
   if (const auto* write = std::get_if<kv::write_request>(&request))
     out.command = write->command;
   return out;
 }
 
-void slow_requests::check_pending(const tracked_request& oldest, std::uint64_t now_ms) {
-  if (oldest.arrived_ms <= pending_reported_ms_ || now_ms - oldest.arrived_ms < threshold_ms_)
+void slow_requests::check_oldest_pending(const tracked_request& oldest, std::uint64_t now_ms) {
+  if (oldest.arrived_ms <= last_pending_report_ms_ || now_ms - oldest.arrived_ms < threshold_ms_)
     return;
   // Skip the other requests that are already pending: they wait for the same cause.
-  pending_reported_ms_ = now_ms;
-  add(oldest, errc::none, false, now_ms);
+  last_pending_report_ms_ = now_ms;
+  record_slow_request(oldest, errc::none, false, now_ms);
 }
 
-void slow_requests::add(const tracked_request& request, errc outcome, bool answered,
-                        std::uint64_t now_ms) {
-  ++total_;
+void slow_requests::record_slow_request(const tracked_request& request, errc outcome, bool answered,
+                                        std::uint64_t now_ms) {
+  ++total_count_;
   if (records_this_tick_++ >= records_per_tick_max)
     return;
   slow_request out;
-  out.number = total_;
-  describe(out, request);
+  out.number = total_count_;
+  set_operation_and_key(out, request);
   out.took_ms = now_ms - request.arrived_ms;
-  add_stages(out, request, now_ms);
+  add_latency_breakdown(out, request, now_ms);
   out.answered = answered;
   out.outcome = outcome;
   if (records_.size() == records_max)
@@ -79,27 +79,33 @@ void slow_requests::add(const tracked_request& request, errc outcome, bool answe
   records_.push_back(std::move(out));
 }
 
-void slow_requests::add_stages(slow_request& record, const tracked_request& request,
-                               std::uint64_t now_ms) const {
-  if (!request.entry) {
+void slow_requests::add_latency_breakdown(slow_request& record, const tracked_request& request,
+                                          std::uint64_t now_ms) const {
+  if (!request.estimated_log_index) {
     record.quorum_ms = record.took_ms; // A read writes nothing and only waits for the quorum.
     return;
   }
-  const auto submitted_ms = std::max(request.arrived_ms,
-                                     reached_ms(&sample::submitted, request.entry, now_ms));
+  const auto submitted_ms = std::max(
+    request.arrived_ms, time_when_index_reached_ms(&log_progress_sample::submitted,
+                                                   request.estimated_log_index, now_ms));
   record.queue_ms = submitted_ms - request.arrived_ms;
-  record.disk_ms = std::max(submitted_ms, reached_ms(&sample::durable, request.entry, now_ms))
+  record.disk_ms = std::max(submitted_ms,
+                            time_when_index_reached_ms(&log_progress_sample::durable,
+                                                       request.estimated_log_index, now_ms))
                    - submitted_ms;
-  record.quorum_ms = std::max(submitted_ms, reached_ms(&sample::commit, request.entry, now_ms))
+  record.quorum_ms = std::max(submitted_ms,
+                              time_when_index_reached_ms(&log_progress_sample::commit,
+                                                         request.estimated_log_index, now_ms))
                      - submitted_ms;
 }
 
 /// Returns the time of the first sample in which `part` reached the entry, or 0 if that happened
 /// before the oldest sample.
-std::uint64_t slow_requests::reached_ms(log_index sample::*part, log_index entry,
-                                        std::uint64_t now_ms) const {
-  const auto first = ticks_ - std::min(ticks_, samples_.size());
-  for (auto i = first; i < ticks_; ++i)
+std::uint64_t slow_requests::time_when_index_reached_ms(log_index log_progress_sample::*part,
+                                                        log_index entry,
+                                                        std::uint64_t now_ms) const {
+  const auto first = tick_count_ - std::min(tick_count_, samples_.size());
+  for (auto i = first; i < tick_count_; ++i)
     if (const auto& one = samples_[i % samples_.size()]; one.*part >= entry)
       return i == first && first != 0 ? 0 : one.at_ms;
   return now_ms;

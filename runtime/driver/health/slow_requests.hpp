@@ -18,10 +18,10 @@ namespace quorate::driver {
 
 /// A request that waits for its reply.
 struct tracked_request {
-  std::uint64_t arrived_ms = 0; ///< Arrival time; 0 if the request isn't tracked.
-  log_index entry{};            ///< For a write: its log index, or slightly less.
-  shared_bytes command;         ///< The command of a write.
-  std::string key;              ///< The truncated key of a read.
+  std::uint64_t arrived_ms = 0;    ///< Arrival time; 0 if the request isn't tracked.
+  log_index estimated_log_index{}; ///< For a write: its log index, or slightly less.
+  shared_bytes command;            ///< The command of a write.
+  std::string key;                 ///< The truncated key of a read.
 };
 
 /// Thread safety: not thread-safe. Complexity: O(1), and O(samples) for a slow request whose
@@ -44,8 +44,8 @@ public:
   }
 
   /// Records that the log was submitted to the disk up to this index.
-  void on_submitted(log_index to) noexcept {
-    submitted_ = to;
+  void on_log_submitted_to_disk(log_index to) noexcept {
+    submitted_index_ = to;
   }
   void tick(const raft::status& now, std::uint64_t now_ms);
 
@@ -55,15 +55,15 @@ public:
 
   void on_reply(const tracked_request& x, errc outcome, std::uint64_t now_ms) {
     if (x.arrived_ms != 0 && now_ms - x.arrived_ms >= threshold_ms_)
-      add(x, outcome, true, now_ms);
+      record_slow_request(x, outcome, true, now_ms);
   }
 
   /// Checks the oldest pending request. A slow one is reported once, so that requests that never
   /// complete are logged too.
-  void check_pending(const tracked_request& oldest, std::uint64_t now_ms);
+  void check_oldest_pending(const tracked_request& oldest, std::uint64_t now_ms);
 
-  std::uint64_t total() const noexcept {
-    return total_;
+  std::uint64_t total_count() const noexcept {
+    return total_count_;
   }
   const std::vector<slow_request>& records() const noexcept {
     return records_;
@@ -71,24 +71,27 @@ public:
 
 private:
   /// The log's progress at one tick.
-  struct sample {
+  struct log_progress_sample {
     std::uint64_t at_ms = 0;
     log_index submitted{};
     log_index durable{};
     log_index commit{};
   };
 
-  void add(const tracked_request& request, errc outcome, bool answered, std::uint64_t now_ms);
-  void add_stages(slow_request& record, const tracked_request& request, std::uint64_t now_ms) const;
-  std::uint64_t reached_ms(log_index sample::*part, log_index entry, std::uint64_t now_ms) const;
+  void record_slow_request(const tracked_request& request, errc outcome, bool answered,
+                           std::uint64_t now_ms);
+  void add_latency_breakdown(slow_request& record, const tracked_request& request,
+                             std::uint64_t now_ms) const;
+  std::uint64_t time_when_index_reached_ms(log_index log_progress_sample::*part, log_index entry,
+                                           std::uint64_t now_ms) const;
 
   const std::uint64_t threshold_ms_;
-  log_index submitted_{};
-  std::vector<sample> samples_; ///< Ring buffer of recent ticks; empty without a log.
-  std::size_t ticks_ = 0;
+  log_index submitted_index_{};
+  std::vector<log_progress_sample> samples_; ///< Ring buffer of recent ticks; empty without a log.
+  std::size_t tick_count_ = 0;
   std::size_t records_this_tick_ = 0;
-  std::uint64_t pending_reported_ms_ = 0; ///< When a pending request was last reported.
-  std::uint64_t total_ = 0;
+  std::uint64_t last_pending_report_ms_ = 0; ///< When a pending request was last reported.
+  std::uint64_t total_count_ = 0;
   std::vector<slow_request> records_;
 };
 

@@ -8,10 +8,10 @@ namespace quorate::driver {
 
 namespace {
 
-constexpr int priority_max = 4;
+constexpr int error_usefulness_max = 4;
 
 /// Ranks errors by how much they help an operator; higher is more useful.
-int priority_of(errc code) {
+int error_usefulness(errc code) {
   switch (code) {
   case errc::unreachable:
   case errc::shutting_down:
@@ -22,7 +22,7 @@ int priority_of(errc code) {
   case errc::not_leader:
     return 3;
   default:
-    return priority_max;
+    return error_usefulness_max;
   }
 }
 
@@ -36,7 +36,7 @@ std::string describe_refusal(const std::string& address, const error& refusal) {
 }
 
 /// Returns whether the reply is an error other than a redirect to the leader.
-bool is_informative(const error& refusal) {
+bool is_non_redirect_error(const error& refusal) {
   return refusal.code != errc::none && refusal.code != errc::not_leader;
 }
 
@@ -48,44 +48,46 @@ void add_sentence(std::string& text, const std::string& next) {
     text += '.';
 }
 
-std::string describe_unreached(const std::string& name, const std::string& address) {
+std::string describe_unreached_node(const std::string& name, const std::string& address) {
   return name + " at " + address + " hasn't been reached yet";
 }
 
 } // namespace
 
-bool wait_reason::is_relevant(const node_mail& incoming) noexcept {
+bool wait_reason::is_register_or_join_reply(const node_mail& incoming) noexcept {
   return std::holds_alternative<membership::register_reply>(incoming.message)
          || std::holds_alternative<membership::join_reply>(incoming.message);
 }
 
-void wait_reason::observe(const node_mail& incoming) {
+void wait_reason::record_peer_reply(const node_mail& incoming) {
   const error* refusal = nullptr;
   if (const auto* x = std::get_if<membership::register_reply>(&incoming.message))
     refusal = &x->refusal;
   else if (const auto* y = std::get_if<membership::join_reply>(&incoming.message))
     refusal = &y->refusal;
-  if (refusal == nullptr || (replies_.size() >= replies_max && replies_.count(incoming.from) == 0))
+  if (refusal == nullptr
+      || (last_refusal_by_peer_.size() >= tracked_replies_max
+          && last_refusal_by_peer_.count(incoming.from) == 0))
     return;
-  replies_[incoming.from] = *refusal;
+  last_refusal_by_peer_[incoming.from] = *refusal;
 }
 
 error wait_reason::explain(const driver& node, const options& settings,
-                           const connections& links) const {
-  if (node.halted().code != errc::none || node.stopping())
+                           const connection_results& links) const {
+  if (node.halt_reason().code != errc::none || node.stopping())
     return {};
-  if (node.restoring() != nullptr)
-    return node.restoring()->describe_wait();
+  if (node.pending_restoration() != nullptr)
+    return node.pending_restoration()->describe_awaited_peers();
   if (!node.identity().id)
     return explain_unregistered(node, settings, links);
   if (node.leader())
     return {};
-  return node.consensus() != nullptr ? explain_no_leader(node, links)
+  return node.raft_core() != nullptr ? explain_no_leader(node, links)
                                      : explain_unreachable_leader(node, settings, links);
 }
 
 error wait_reason::explain_unregistered(const driver& node, const options& settings,
-                                        const connections& links) const {
+                                        const connection_results& links) const {
   if (auto out = node.group_bootstrap().wait_reason(); out.code != errc::none) {
     for (const auto& missing : node.group_bootstrap().missing())
       if (const auto link = links.find(missing.address); link != links.end())
@@ -101,7 +103,7 @@ error wait_reason::explain_unregistered(const driver& node, const options& setti
       errc::unprovisioned,
       "The node belongs to no cluster, and has no seeds: bootstrap a cluster on it, or "
       "give it seeds.");
-  auto out = describe_attempts(addresses, links);
+  auto out = describe_contact_attempts(addresses, links);
   out.message = "The node isn't registered yet. " + out.message;
   if (out.code == errc::unprovisioned)
     add_sentence(out.message, "Bootstrap a cluster on one of them");
@@ -109,7 +111,7 @@ error wait_reason::explain_unregistered(const driver& node, const options& setti
 }
 
 error wait_reason::explain_unreachable_leader(const driver& node, const options& settings,
-                                              const connections& links) const {
+                                              const connection_results& links) const {
   std::vector<std::string> addresses;
   for (const auto& row : node.cluster_view().members)
     addresses.push_back(row.address);
@@ -118,14 +120,14 @@ error wait_reason::explain_unreachable_leader(const driver& node, const options&
       addresses.push_back(seed);
   addresses.erase(std::remove(addresses.begin(), addresses.end(), settings.address),
                   addresses.end());
-  auto out = describe_attempts(addresses, links);
+  auto out = describe_contact_attempts(addresses, links);
   out.message = "The node is registered, but can't reach a leader. " + out.message;
   return out;
 }
 
 /// Reports how many voters are reachable, including this node, and how many an election needs.
-error wait_reason::explain_no_leader(const driver& node, const connections& links) const {
-  const auto& voters = node.consensus()->active_config().voters;
+error wait_reason::explain_no_leader(const driver& node, const connection_results& links) const {
+  const auto& voters = node.raft_core()->active_config().voters;
   std::string details;
   std::size_t reachable = 0;
   std::size_t named = 0;
@@ -134,7 +136,7 @@ error wait_reason::explain_no_leader(const driver& node, const connections& link
       ++reachable;
       continue;
     }
-    const auto* row = node.state()->nodes().find(voter.id);
+    const auto* row = node.state_machine()->nodes().find(voter.id);
     const auto address = row != nullptr ? row->address : std::string{};
     const auto link = links.find(address);
     const bool connected = link != links.end() && link->second.code == errc::none;
@@ -143,7 +145,7 @@ error wait_reason::explain_no_leader(const driver& node, const connections& link
       continue;
     const auto name = row != nullptr ? row->name : to_string(voter.id);
     add_sentence(details, connected             ? name + " is connected"
-                          : link == links.end() ? describe_unreached(name, address)
+                          : link == links.end() ? describe_unreached_node(name, address)
                                                 : name + " at " + link->second.message);
   }
   const auto needed = voters.size() / 2 + 1;
@@ -157,17 +159,17 @@ error wait_reason::explain_no_leader(const driver& node, const connections& link
 }
 
 /// Describes each address's refusal or connection error, the most useful first.
-error wait_reason::describe_attempts(const std::vector<std::string>& addresses,
-                                     const connections& links) const {
+error wait_reason::describe_contact_attempts(const std::vector<std::string>& addresses,
+                                             const connection_results& links) const {
   std::vector<error> found;
   std::vector<error> untried;
-  auto left = replies_;
+  auto left = last_refusal_by_peer_;
   for (const auto& address : addresses) {
     const auto link = links.find(address);
     const auto answer = left.find(address);
     if (link != links.end() && link->second.code != errc::none)
       found.push_back(link->second);
-    else if (answer != left.end() && is_informative(answer->second))
+    else if (answer != left.end() && is_non_redirect_error(answer->second))
       found.push_back(make_error(answer->second.code, describe_refusal(address, answer->second)));
     else if (link == links.end() && answer == left.end())
       untried.push_back(make_error(errc::unreachable, address + " hasn't been reached yet"));
@@ -175,17 +177,18 @@ error wait_reason::describe_attempts(const std::vector<std::string>& addresses,
   }
   // Add hinted leaders, and peers that replied from a different address.
   for (const auto& [address, refusal] : left)
-    if (is_informative(refusal))
+    if (is_non_redirect_error(refusal))
       found.push_back(make_error(refusal.code, describe_refusal(address, refusal)));
   // After a definite refusal, the addresses that weren't tried don't matter.
-  const bool decided = std::any_of(
-    found.begin(), found.end(), [](const error& x) { return priority_of(x.code) == priority_max; });
+  const bool decided = std::any_of(found.begin(), found.end(), [](const error& x) {
+    return error_usefulness(x.code) == error_usefulness_max;
+  });
   if (!decided)
     found.insert(found.end(), untried.begin(), untried.end());
   if (found.empty())
     return make_error(errc::no_leader, "The contacted nodes haven't responded yet.");
   std::stable_sort(found.begin(), found.end(), [](const error& a, const error& b) {
-    return priority_of(a.code) > priority_of(b.code);
+    return error_usefulness(a.code) > error_usefulness(b.code);
   });
   error out;
   out.code = found.front().code;

@@ -16,7 +16,7 @@ namespace quorate::driver {
 
 /// The result of the last connection attempt to each address; `none` means connected. The map is
 /// empty if all nodes run in one process.
-using connections = std::map<std::string, error>;
+using connection_results = std::map<std::string, error>;
 
 /// Records the replies to registrations and heartbeats, which the driver acts on but doesn't keep.
 ///
@@ -25,28 +25,29 @@ using connections = std::map<std::string, error>;
 class wait_reason {
 public:
   /// Maximum number of peers whose last reply is kept: seeds, members and hinted leaders.
-  static constexpr std::size_t replies_max = 128;
+  static constexpr std::size_t tracked_replies_max = 128;
   /// Maximum number of addresses in one message, to keep it readable.
   static constexpr std::size_t listed_addresses_max = 9;
 
   /// Returns whether `observe` needs this message.
-  static bool is_relevant(const node_mail& incoming) noexcept;
-  void observe(const node_mail& incoming);
+  static bool is_register_or_join_reply(const node_mail& incoming) noexcept;
+  void record_peer_reply(const node_mail& incoming);
 
   /// Returns why the node waits, or `none`. The message has no times or growing counts, so the same
   /// situation always gives the same text.
-  error explain(const driver& node, const options& settings, const connections& links) const;
+  error explain(const driver& node, const options& settings, const connection_results& links) const;
 
 private:
   error explain_unregistered(const driver& node, const options& settings,
-                             const connections& links) const;
+                             const connection_results& links) const;
   error explain_unreachable_leader(const driver& node, const options& settings,
-                                   const connections& links) const;
-  error explain_no_leader(const driver& node, const connections& links) const;
-  error describe_attempts(const std::vector<std::string>& addresses,
-                          const connections& links) const;
+                                   const connection_results& links) const;
+  error explain_no_leader(const driver& node, const connection_results& links) const;
+  error describe_contact_attempts(const std::vector<std::string>& addresses,
+                                  const connection_results& links) const;
 
-  std::map<std::string, error> replies_; ///< Each peer's last refusal; `none` if it accepted.
+  std::map<std::string, error> last_refusal_by_peer_; ///< Each peer's last refusal; `none` if it
+                                                      ///< accepted.
 };
 
 } // namespace quorate::driver

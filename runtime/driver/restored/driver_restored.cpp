@@ -15,15 +15,16 @@ namespace {
 
 /// Returns the id of the backup that the storage was restored from, or zero if it wasn't restored
 /// or its cluster has already had a leader.
-std::uint64_t unstarted_backup_id(const raft::boot_state& log, const storage::hard_state& vote,
-                                  const machine::machine& state) {
+std::uint64_t pending_restore_backup_id(const raft::boot_state& log,
+                                        const storage::hard_state& vote,
+                                        const machine::machine& state) {
   const auto& history = state.nodes().history();
   const bool is_new = storage::is_unused(vote, log.image, log.entries) && history.size() == 1;
   return is_new ? base::backup_hash_of(history.front().op) : 0;
 }
 
 /// Returns the seeds without this node, even if it is listed under another address.
-std::vector<std::string> other_seeds(const options& settings) {
+std::vector<std::string> seeds_excluding_self(const options& settings) {
   std::vector<std::string> out;
   const auto is_own = [&settings](const std::string& address) {
     return address == settings.address
@@ -42,56 +43,56 @@ std::vector<std::string> other_seeds(const options& settings) {
 
 /// Returns true if the restored cluster must not start yet, or not at all. If the node has to probe
 /// its seeds first, it takes over `log` and `state`.
-bool driver::defer_restored_start(raft::boot_state& log, machine::machine& state) {
-  const auto backup = unstarted_backup_id(log, saved_hard_state_, state);
+bool driver::defer_start_if_restored(raft::boot_state& log, machine::machine& state) {
+  const auto backup = pending_restore_backup_id(log, saved_hard_state_, state);
   if (backup != 0 && state.auth_registry().enabled() && node_.settings.has_exposed_port) {
     halt(exposed_port_error());
     return true;
   }
-  const auto seeds = other_seeds(node_.settings);
+  const auto seeds = seeds_excluding_self(node_.settings);
   if (backup == 0 || seeds.empty())
     return false;
-  restored_.emplace(restored_cluster{
+  restored_cluster_.emplace(restored_cluster{
     {node_.marker.cluster, backup, seeds, node_.now_ms}, std::move(log), std::move(state)});
   return true;
 }
 
-void driver::peer_refused(const std::string& address, const error& reason) {
-  if (!restored_ || !is_online())
+void driver::on_handshake_refused(const std::string& address, const error& reason) {
+  if (!restored_cluster_ || !is_online())
     return;
-  restored_->discovery.on_refused(address, reason);
+  restored_cluster_->discovery.on_handshake_refused(address, reason);
   advance_restoration();
 }
 
 void driver::advance_restoration() {
-  if (!restored_)
+  if (!restored_cluster_)
     return;
-  for (const auto& address : restored_->discovery.tick(node_.now_ms))
+  for (const auto& address : restored_cluster_->discovery.tick(node_.now_ms))
     send(address, discover_request{});
-  auto next = restored_->discovery.decide(node_.now_ms);
+  auto next = restored_cluster_->discovery.decide(node_.now_ms);
   switch (next.action) {
   case restoration::decision::wait:
     return;
   case restoration::decision::start: {
-    auto begun = std::move(*restored_);
-    restored_.reset();
+    auto begun = std::move(*restored_cluster_);
+    restored_cluster_.reset();
     node_.last_leader_contact.received_ms = node_.now_ms;
     start_replica(std::move(begun.log), std::move(begun.state));
-    return halt_if_excluded();
+    return halt_if_disk_lost_or_build_old();
   }
   case restoration::decision::join:
     return discard_restore_and_join(next.address);
   case restoration::decision::refuse:
-    restored_.reset();
+    restored_cluster_.reset();
     halt(std::move(next.reason));
-    return fail_all_after_halt();
+    return fail_requests_after_halt();
   }
 }
 
 /// The cluster at `address` was restored from the same backup, so this node discards its data and
 /// registers like an empty node.
 void driver::discard_restore_and_join(const std::string& address) {
-  restored_.reset();
+  restored_cluster_.reset();
   node_.marker.id = {};
   node_.marker.cluster = {};
   saved_hard_state_.commit = {};
@@ -100,13 +101,14 @@ void driver::discard_restore_and_join(const std::string& address) {
   fresh.identity = node_.marker;
   fresh.state = saved_hard_state_;
   node_.bootstrapper = make_group_bootstrap(fresh);
-  auto batch = next_write();
+  auto batch = new_write_batch();
   batch.identity = node_.marker;
   batch.drop_log = node_.floor;
   batch.state = saved_hard_state_;
-  identity_sequence_ = drop_sequence_ = batch.sequence; // Send nothing until this is durable.
+  identity_write_sequence_ = log_drop_write_sequence_ = batch.sequence; // Send nothing until this
+                                                                        // is durable.
   outbox_.pending().writes.push_back(std::move(batch));
-  node_.outsider.search().on_hint(address, node_.now_ms);
+  node_.outsider.leader_discovery().on_leader_hint(address, node_.now_ms);
 }
 
 } // namespace quorate::driver

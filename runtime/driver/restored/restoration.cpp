@@ -14,18 +14,18 @@ namespace {
 constexpr std::uint64_t process_pause_ms_min = 4 * restoration::probe_interval_ms;
 
 /// Maximum number of addresses in one message, to keep it readable.
-constexpr std::size_t addresses_named_max = 9;
+constexpr std::size_t addresses_in_message_max = 9;
 
 } // namespace
 
 restoration::restoration(const fingerprint& cluster, std::uint64_t backup,
                          const std::vector<std::string>& addresses, std::uint64_t now_ms)
   : cluster_(cluster),
-    backup_(backup),
+    backup_id_(backup),
     last_tick_ms_(now_ms),
     next_probe_ms_(now_ms) {
   for (const auto& address : addresses)
-    contacts_[address].deadline_ms = now_ms + probe_timeout_ms;
+    probed_peers_[address].deadline_ms = now_ms + probe_timeout_ms;
 }
 
 // -- events ---------------------------------------------------------------------------------------
@@ -33,52 +33,52 @@ restoration::restoration(const fingerprint& cluster, std::uint64_t backup,
 std::vector<std::string> restoration::tick(std::uint64_t now_ms) {
   const auto since_ms = now_ms - std::exchange(last_tick_ms_, now_ms);
   if (since_ms > process_pause_ms_min)
-    for (auto& [address, contact] : contacts_)
-      contact.deadline_ms += since_ms;
+    for (auto& [address, peer] : probed_peers_)
+      peer.deadline_ms += since_ms;
   if (now_ms < next_probe_ms_)
     return {};
   next_probe_ms_ = now_ms + probe_interval_ms;
   std::vector<std::string> out;
-  out.reserve(contacts_.size());
-  for (const auto& [address, contact] : contacts_)
+  out.reserve(probed_peers_.size());
+  for (const auto& [address, peer] : probed_peers_)
     out.push_back(address);
   return out;
 }
 
 /// Finds or adds the contact. Returns null if there are too many unlisted addresses.
-restoration::contact* restoration::find_or_add_contact(const std::string& address) {
-  const auto found = contacts_.find(address);
-  if (found != contacts_.end())
+restoration::probed_peer* restoration::find_or_add_peer(const std::string& address) {
+  const auto found = probed_peers_.find(address);
+  if (found != probed_peers_.end())
     return &found->second;
-  return unlisted_addresses_++ < unlisted_addresses_max ? &contacts_[address] : nullptr;
+  return unlisted_address_count_++ < unlisted_addresses_max ? &probed_peers_[address] : nullptr;
 }
 
 /// A node may reply from a different address than the probed one.
 void restoration::on_reply(const std::string& from, const discover_reply& response,
                            std::uint64_t now_ms) {
-  auto* known = response.cluster == cluster_ ? nullptr : find_or_add_contact(from);
+  auto* known = response.cluster == cluster_ ? nullptr : find_or_add_peer(from);
   if (known == nullptr)
     return; // Clones of this storage are detected by their boot numbers.
-  auto& contact = *known;
-  contact.deadline_ms = now_ms + probe_timeout_ms;
+  auto& peer = *known;
+  peer.deadline_ms = now_ms + probe_timeout_ms;
   if (!response.cluster && !response.cluster_name.empty())
     return; // The peer is bootstrapping; wait for its fingerprint.
-  contact.replied_ms = now_ms;
-  contact.cluster = response.cluster;
-  contact.cluster_name = response.cluster_name;
+  peer.last_reply_ms = now_ms;
+  peer.cluster = response.cluster;
+  peer.cluster_name = response.cluster_name;
 }
 
 void restoration::on_probe(const std::string& from, std::uint64_t now_ms) {
-  auto* peer = find_or_add_contact(from);
-  if (peer == nullptr || std::exchange(peer->has_sent_probe, true))
+  auto* peer = find_or_add_peer(from);
+  if (peer == nullptr || std::exchange(peer->probe_received, true))
     return; // Extend the deadline only once, so that probes can't delay this node indefinitely.
   peer->deadline_ms = now_ms + probe_timeout_ms;
   next_probe_ms_ = std::min(next_probe_ms_, now_ms);
 }
 
-void restoration::on_refused(const std::string& address, const error& reason) {
-  const auto found = contacts_.find(address);
-  if (found == contacts_.end())
+void restoration::on_handshake_refused(const std::string& address, const error& reason) {
+  const auto found = probed_peers_.find(address);
+  if (found == probed_peers_.end())
     return;
   if (reason.code == errc::cluster_name_differs || reason.code == errc::foreign_cluster)
     found->second.refusal = reason.message;
@@ -89,30 +89,29 @@ void restoration::on_refused(const std::string& address, const error& reason) {
 // -- the decision ---------------------------------------------------------------------------------
 
 /// Among several restored clusters, the one with the lowest fingerprint starts.
-bool restoration::has_priority(const contact& peer) const noexcept {
+bool restoration::peer_starts_first(const probed_peer& peer) const noexcept {
   return peer.cluster
          && std::tie(peer.cluster.high, peer.cluster.low) < std::tie(cluster_.high, cluster_.low);
 }
 
 restoration::outcome restoration::decide(std::uint64_t now_ms) const {
   outcome out{decision::start, {}, {}};
-  for (const auto& [address, contact] : contacts_) {
-    const bool has_begun = contact.cluster && !contact.cluster_name.empty();
-    if (!contact.refusal.empty()
-        || (has_begun && !base::is_restored_from(contact.cluster, backup_)))
-      return {decision::refuse, address, conflict_error(address, contact)};
+  for (const auto& [address, peer] : probed_peers_) {
+    const bool has_begun = peer.cluster && !peer.cluster_name.empty();
+    if (!peer.refusal.empty() || (has_begun && !base::is_restored_from(peer.cluster, backup_id_)))
+      return {decision::refuse, address, conflict_error(address, peer)};
     if (has_begun)
       out = {decision::join, address, {}};
-    const bool has_answered = contact.replied_ms != 0
-                              && now_ms - contact.replied_ms <= reply_validity_ms;
-    if (out.action == decision::start && now_ms < contact.deadline_ms
-        && (!has_answered || has_priority(contact)))
+    const bool has_answered = peer.last_reply_ms != 0
+                              && now_ms - peer.last_reply_ms <= reply_validity_ms;
+    if (out.action == decision::start && now_ms < peer.deadline_ms
+        && (!has_answered || peer_starts_first(peer)))
       out.action = decision::wait;
   }
   return out;
 }
 
-error restoration::conflict_error(const std::string& address, const contact& peer) const {
+error restoration::conflict_error(const std::string& address, const probed_peer& peer) const {
   const auto running = peer.refusal.empty()
                          ? address + " belongs to cluster " + peer.cluster_name + " ("
                              + to_string(peer.cluster) + "), which is running. "
@@ -127,15 +126,15 @@ error restoration::conflict_error(const std::string& address, const contact& pee
         "cluster's addresses in --initial-nodes and --seeds.");
 }
 
-error restoration::describe_wait() const {
+error restoration::describe_awaited_peers() const {
   std::string silent;
   std::size_t named = 0;
-  for (const auto& [address, contact] : contacts_) {
-    if (has_priority(contact))
+  for (const auto& [address, peer] : probed_peers_) {
+    if (peer_starts_first(peer))
       return make_error(errc::no_leader,
                         "This node was restored from a backup, and so was the node at " + address
                           + ", whose cluster starts first.");
-    if (contact.replied_ms == 0 && named++ < addresses_named_max)
+    if (peer.last_reply_ms == 0 && named++ < addresses_in_message_max)
       silent += (silent.empty() ? "" : ", ") + address;
   }
   return make_error(

@@ -62,7 +62,7 @@ public:
   /// is awaited.
   void on_probe(const std::string& from, std::uint64_t now_ms);
   /// Handles a rejected handshake. Some errors prove that another cluster runs at the address.
-  void on_refused(const std::string& address, const error& reason);
+  void on_handshake_refused(const std::string& address, const error& reason);
 
   // -- the decision -------------------------------------------------------------------------------
 
@@ -72,27 +72,27 @@ public:
     return next_probe_ms_;
   }
   /// Returns a message for operators that names the awaited addresses.
-  error describe_wait() const;
+  error describe_awaited_peers() const;
 
 private:
   /// The probe state of one address.
-  struct contact {
-    std::uint64_t deadline_ms = 0; ///< Without a reply by then, the address is unused.
-    std::uint64_t replied_ms = 0;  ///< Time of the last reply; zero if there was none.
-    fingerprint cluster;           ///< Empty if the peer has no cluster.
-    std::string cluster_name;      ///< Empty if the peer's cluster hasn't started.
-    std::string refusal;           ///< The peer's handshake error, if any.
-    bool has_sent_probe = false;
+  struct probed_peer {
+    std::uint64_t deadline_ms = 0;   ///< Without a reply by then, the address is unused.
+    std::uint64_t last_reply_ms = 0; ///< Time of the last reply; zero if there was none.
+    fingerprint cluster;             ///< Empty if the peer has no cluster.
+    std::string cluster_name;        ///< Empty if the peer's cluster hasn't started.
+    std::string refusal;             ///< The peer's handshake error, if any.
+    bool probe_received = false;
   };
 
-  contact* find_or_add_contact(const std::string& address);
-  bool has_priority(const contact& peer) const noexcept;
-  error conflict_error(const std::string& address, const contact& peer) const;
+  probed_peer* find_or_add_peer(const std::string& address);
+  bool peer_starts_first(const probed_peer& peer) const noexcept;
+  error conflict_error(const std::string& address, const probed_peer& peer) const;
 
   fingerprint cluster_;
-  std::uint64_t backup_;
-  std::map<std::string, contact> contacts_; ///< Keyed by address.
-  std::size_t unlisted_addresses_ = 0;      ///< Addresses that aren't in the options.
+  std::uint64_t backup_id_;
+  std::map<std::string, probed_peer> probed_peers_; ///< Keyed by address.
+  std::size_t unlisted_address_count_ = 0;          ///< Addresses that aren't in the options.
   std::uint64_t last_tick_ms_;
   std::uint64_t next_probe_ms_;
 };

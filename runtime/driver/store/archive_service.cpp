@@ -11,7 +11,7 @@ namespace quorate::driver {
 namespace {
 
 /// Interval between archive requests to the leader, and minimum interval between compactions.
-constexpr std::uint64_t archive_upkeep_ms = 1'000;
+constexpr std::uint64_t archive_upkeep_interval_ms = 1'000;
 
 /// Minimum time for which an archive request stays valid, so that its sender can restart.
 constexpr std::uint64_t archive_request_ttl_ms_min = 60'000;
@@ -19,11 +19,11 @@ constexpr std::uint64_t archive_request_ttl_ms_min = 60'000;
 constexpr std::uint64_t archive_read_timeout_ms = 60'000;
 
 /// A chunk stores both the new and the previous value of a put; the third share allows catching up.
-constexpr std::uint64_t chunk_bytes_per_log_byte = 3;
+constexpr std::uint64_t archive_bytes_per_log_byte = 3;
 
 /// Extra write budget, such as for the values of a large deletion. It is limited because log syncs
 /// queue behind chunk writes.
-constexpr std::uint64_t chunk_bytes_per_ms = 40'000;
+constexpr std::uint64_t archive_write_bytes_per_ms = 40'000;
 
 } // namespace
 
@@ -58,7 +58,7 @@ void archive_service::on_leadership_established() {
 
 void archive_service::tick() {
   const auto now_ms = node_.now_ms();
-  active_->tick_budget_bytes = node_.settings().tick_ms * chunk_bytes_per_ms;
+  active_->tick_budget_bytes = node_.settings().tick_ms * archive_write_bytes_per_ms;
   if (!node_.has_disk_space())
     archive_.drop_all();
   archive_.trim(node_.store(), node_.log_time_ms());
@@ -71,7 +71,7 @@ void archive_service::tick() {
   const auto leader = node_.core().current().leader;
   if (leader == node_.self().id)
     active_->last_request_ms = now_ms;
-  if (active_->request_reminder.is_due(leader, node_.self().id, now_ms, archive_upkeep_ms))
+  if (active_->request_reminder.is_due(leader, node_.self().id, now_ms, archive_upkeep_interval_ms))
     node_.send(node_.address_of(leader),
                kv::archive_message{node_.cluster(), node_.self(), kv::archive_wish{}});
 }
@@ -111,7 +111,7 @@ void archive_service::propose_changes() {
   const auto request_ttl_ms = std::max(retention_ms, archive_request_ttl_ms_min);
   kv::archiving next;
   next.enabled = retention_ms != 0 && now_ms - *active_->last_request_ms < request_ttl_ms;
-  if (store.has_archive() && now_ms - active_->last_proposal_ms >= archive_upkeep_ms)
+  if (store.has_archive() && now_ms - active_->last_proposal_ms >= archive_upkeep_interval_ms)
     next.compact_to = std::min(archive_.compaction_target(node_.log_time_ms()),
                                store.readable_from());
   if (next.enabled == store.has_archive() && next.compact_to <= store.retained_from())
@@ -128,7 +128,7 @@ bool archive_service::has_chunk_to_write() const noexcept {
 /// Writes chunks in proportion to the applied log, plus one per call while the tick's budget lasts.
 void archive_service::write_chunks() {
   const std::uint64_t chunk_bytes = node_.settings().archive.chunk_bytes;
-  const auto log_bytes_per_chunk = std::max<std::uint64_t>(chunk_bytes / chunk_bytes_per_log_byte,
+  const auto log_bytes_per_chunk = std::max<std::uint64_t>(chunk_bytes / archive_bytes_per_log_byte,
                                                            1);
   auto count = active_->log_bytes / log_bytes_per_chunk;
   active_->log_bytes %= log_bytes_per_chunk;

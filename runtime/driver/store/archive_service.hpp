@@ -100,7 +100,7 @@ private:
     bool was_enabled = false;            ///< Whether archiving was enabled at the last restart.
     std::uint64_t log_bytes = 0;         ///< Applied log bytes not yet spent on a chunk.
     std::uint64_t tick_budget_bytes = 0; ///< Additional chunk bytes allowed in this tick.
-    leader_reminder request_reminder;
+    leader_resend_timer request_reminder;
     std::optional<std::uint64_t> last_request_ms; ///< When a member last requested archiving.
     log_index last_proposal{};
     std::uint64_t last_proposal_ms = 0;

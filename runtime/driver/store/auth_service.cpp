@@ -17,7 +17,7 @@ bool auth_service::can_authorize_locally(const principal& caller) const {
   if (!node_.has_applied_admission() && !mutated(mutant::new_replica_authorizes_early))
     return false;
   const auto& state = node_.state();
-  const bool is_replaying = node_.local_replica().replayed_auth.is_pending(
+  const bool is_replaying = node_.local_replica().startup_auth_replay.has_unapplied_change(
     state.applied().index, node_.core().current().last.index, state.auth_registry().enabled());
   return !is_replaying || mutated(mutant::restart_forgets_auth_change);
 }
@@ -78,7 +78,7 @@ error auth_service::check_can_enable() const {
     if (membership::supported_level(row.versions) < auth::feature_level)
       return make_error(errc::feature_level_too_low,
                         row.name + " runs a build without auth support: upgrade or remove it.");
-  return node_.settings().has_plain_port ? check_can_enable_without_tls() : error{};
+  return node_.settings().has_plaintext_port ? check_can_enable_without_tls() : error{};
 }
 
 bool auth_service::take_applied_change() noexcept {
@@ -106,7 +106,7 @@ error auth_service::check_can_enable_without_tls() const {
   constexpr std::uint64_t heartbeats = 3;
   const auto window_ms = std::max(heartbeats * node_.heartbeat_ms(), node_.election_timeout_ms());
   const auto since_ms = node_.now_ms() - std::min(node_.now_ms(), window_ms);
-  if (const auto address = exposed_peers_.find_since(since_ms); !address.empty())
+  if (const auto address = exposed_peers_.find_peer_seen_since(since_ms); !address.empty())
     return exposed("at " + address);
   for (const auto& [id, row] : node_.state().nodes().rows()) {
     if (const auto address = parse_endpoint(row.address); address && !is_loopback(*address))
@@ -121,9 +121,9 @@ error auth_service::check_can_enable_without_tls() const {
 
 /// Only the leader rejects a sender: a follower may not know yet that auth has been disabled.
 bool auth_service::reject_if_exposed(const node_mail& incoming) {
-  if (!node_.settings().has_plain_port || !node_.leads()
+  if (!node_.settings().has_plaintext_port || !node_.leads()
       || !node_.state().auth_registry().enabled()) {
-    exposed_peers_.observe(incoming, node_.now_ms());
+    exposed_peers_.record_message_sender(incoming, node_.now_ms());
     return false;
   }
   const auto* joiner = std::get_if<membership::register_request>(&incoming.message);
@@ -147,7 +147,7 @@ bool auth_service::reject_if_exposed(const node_mail& incoming) {
 bool auth_service::detect_exposed_port() {
   if (!node_.settings().has_exposed_port || !node_.has_log())
     return false;
-  auto& replay_end = node_.local_replica().replay_end;
+  auto& replay_end = node_.local_replica().startup_commit_index;
   const bool has_replayed = replay_end && *replay_end <= node_.state().applied().index;
   if (has_replayed)
     replay_end.reset();

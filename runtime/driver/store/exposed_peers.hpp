@@ -26,19 +26,19 @@ inline error exposed_port_error() {
 
 class exposed_peers {
 public:
-  void observe(const node_mail& incoming, std::uint64_t now_ms) {
+  void record_message_sender(const node_mail& incoming, std::uint64_t now_ms) {
     if (!incoming.exposed) {
       last_contact_ms_.erase(incoming.from);
       return;
     }
-    if (last_contact_ms_.size() == tracked_max && last_contact_ms_.count(incoming.from) == 0)
+    if (last_contact_ms_.size() == tracked_peers_max && last_contact_ms_.count(incoming.from) == 0)
       last_contact_ms_.erase(last_contact_ms_.begin());
     last_contact_ms_[incoming.from] = now_ms;
   }
 
   /// Returns the address of an exposed node that sent a message since `since_ms`, or an empty
   /// string.
-  std::string find_since(std::uint64_t since_ms) const {
+  std::string find_peer_seen_since(std::uint64_t since_ms) const {
     const auto found = std::find_if(last_contact_ms_.begin(), last_contact_ms_.end(),
                                     [&](const auto& peer) { return peer.second >= since_ms; });
     return found != last_contact_ms_.end() ? found->first : std::string{};
@@ -46,7 +46,7 @@ public:
 
 private:
   /// Evicting addresses is safe, because one recent address is enough to refuse enabling auth.
-  static constexpr std::size_t tracked_max = 64;
+  static constexpr std::size_t tracked_peers_max = 64;
 
   std::map<std::string, std::uint64_t> last_contact_ms_;
 };

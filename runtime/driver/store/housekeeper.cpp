@@ -10,12 +10,12 @@ namespace quorate::driver {
 namespace {
 
 /// Minimum interval between compactions, each of which is a log entry.
-constexpr std::uint64_t compact_every_ms = 1'000;
+constexpr std::uint64_t compaction_interval_ms = 1'000;
 
 /// The shorter interval applies while the history exceeds its limit by more than the tolerated
 /// surplus, because busy writers would add many times that amount in a second.
-constexpr std::uint64_t busy_compact_every_ms = 20;
-constexpr std::uint64_t tolerated_surplus_bytes = std::uint64_t{1} << 20;
+constexpr std::uint64_t urgent_compaction_interval_ms = 20;
+constexpr std::uint64_t history_excess_bytes_max = std::uint64_t{1} << 20;
 
 /// History is retained for this long after the last watch, in case its client reconnects.
 constexpr std::uint64_t watch_reconnect_grace_ms = 60'000;
@@ -60,7 +60,8 @@ revision housekeeper::take_compaction_target() {
   if (take_local_history_demand())
     record_watch_activity();
   const bool watched = is_watched();
-  const auto interval_ms = has_large_surplus(watched) ? busy_compact_every_ms : compact_every_ms;
+  const auto interval_ms = has_large_surplus(watched) ? urgent_compaction_interval_ms
+                                                      : compaction_interval_ms;
   if (node_.now_ms() - last_compaction_ms_ < interval_ms)
     return {};
   last_compaction_ms_ = node_.now_ms();
@@ -76,7 +77,7 @@ bool housekeeper::take_watched_flag(bool is_to_leader) noexcept {
 std::uint64_t housekeeper::history_limit_bytes() const noexcept {
   if (node_.elected_in())
     return bytes_to_retain(is_watched());
-  return bytes_to_retain(node_.last_leader_contact().watched || watches_.size() > 0);
+  return bytes_to_retain(node_.last_leader_contact().cluster_has_watchers || watches_.size() > 0);
 }
 
 bool housekeeper::is_watched() const noexcept {
@@ -95,7 +96,7 @@ std::uint64_t housekeeper::bytes_to_retain(bool watched) const noexcept {
 
 bool housekeeper::has_large_surplus(bool watched) const {
   return node_.has_history()
-         && node_.store().history_bytes() > tolerated_surplus_bytes + bytes_to_retain(watched);
+         && node_.store().history_bytes() > history_excess_bytes_max + bytes_to_retain(watched);
 }
 
 } // namespace quorate::driver

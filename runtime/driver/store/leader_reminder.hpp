@@ -8,7 +8,7 @@
 
 namespace quorate::driver {
 
-class leader_reminder {
+class leader_resend_timer {
 public:
   /// Returns whether to send now: immediately to a new leader, and every `every_ms` to the same
   /// leader. A leader never sends to itself.

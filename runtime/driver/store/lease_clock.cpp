@@ -15,22 +15,22 @@ constexpr std::size_t expiries_per_entry_max = 1'000;
 
 } // namespace
 
-void lease_clock::schedule_existing(const kv::leases& leases) {
-  if (existing_scheduled_)
+void lease_clock::schedule_inherited_leases(const kv::leases& leases) {
+  if (inherited_leases_scheduled_)
     return;
-  auto next = leases.by_id().upper_bound(last_scheduled_);
+  auto next = leases.by_id().upper_bound(last_scheduled_lease_);
   for (std::size_t i = 0; i < leases_scheduled_per_tick && next != leases.by_id().end();
        ++i, ++next) {
-    last_scheduled_ = next->first;
+    last_scheduled_lease_ = next->first;
     const auto ttl_ms = mutated(mutant::lease_age_inherited) ? next->second.ttl_ms / 4
                                                              : next->second.ttl_ms;
     if (expiry_by_lease_.count(next->first) == 0)
-      schedule(next->first, started_ms_ + ttl_ms);
+      schedule_expiry(next->first, started_ms_ + ttl_ms);
   }
-  existing_scheduled_ = next == leases.by_id().end();
+  inherited_leases_scheduled_ = next == leases.by_id().end();
 }
 
-void lease_clock::schedule(lease_id id, std::uint64_t due_ms) {
+void lease_clock::schedule_expiry(lease_id id, std::uint64_t due_ms) {
   const auto [it, fresh] = expiry_by_lease_.try_emplace(id, due_ms);
   if (!fresh)
     expiry_queue_.erase({std::exchange(it->second, due_ms), id});
@@ -39,9 +39,9 @@ void lease_clock::schedule(lease_id id, std::uint64_t due_ms) {
 
 void lease_clock::extend(lease_id id, std::uint64_t ttl_ms, std::uint64_t now_ms) {
   const auto known = expiry_by_lease_.find(id);
-  if (expiring_.count(id) == 0
+  if (expiring_leases_.count(id) == 0
       && (known == expiry_by_lease_.end() || known->second < now_ms + ttl_ms))
-    schedule(id, now_ms + ttl_ms);
+    schedule_expiry(id, now_ms + ttl_ms);
 }
 
 std::vector<lease_id> lease_clock::take_expired(const kv::leases& leases, std::size_t keys_max,
@@ -49,7 +49,7 @@ std::vector<lease_id> lease_clock::take_expired(const kv::leases& leases, std::s
   std::vector<lease_id> out;
   std::size_t keys = 0;
   while (!expiry_queue_.empty() && expiry_queue_.begin()->first <= now_ms
-         && now_ms >= pause_until_ms_ && out.size() < expiries_per_entry_max) {
+         && now_ms >= expiry_suspended_until_ms_ && out.size() < expiries_per_entry_max) {
     const auto id = expiry_queue_.begin()->second;
     const auto* lease = leases.find(id); // Null if the lease was revoked.
     if (lease != nullptr && !out.empty() && keys + lease->keys.size() > keys_max)
@@ -68,19 +68,19 @@ void lease_clock::on_expiry_proposed(std::vector<lease_id> expired, log_index in
                                      std::uint64_t now_ms) {
   if (!index) {
     for (const auto id : expired)
-      schedule(id, now_ms);
+      schedule_expiry(id, now_ms);
     return;
   }
-  expiring_.insert(expired.begin(), expired.end());
-  proposed_.push_back({index, std::move(expired)});
+  expiring_leases_.insert(expired.begin(), expired.end());
+  proposed_expiries_.push_back({index, std::move(expired)});
 }
 
 bool lease_clock::on_applied(log_index up_to) {
   bool ended = false;
-  while (!proposed_.empty() && proposed_.front().index <= up_to) {
-    for (const auto id : proposed_.front().leases)
-      expiring_.erase(id);
-    proposed_.pop_front();
+  while (!proposed_expiries_.empty() && proposed_expiries_.front().index <= up_to) {
+    for (const auto id : proposed_expiries_.front().leases)
+      expiring_leases_.erase(id);
+    proposed_expiries_.pop_front();
     ended = true;
   }
   return ended;

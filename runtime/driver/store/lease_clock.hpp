@@ -21,19 +21,19 @@ namespace quorate::driver {
 class lease_clock {
 public:
   /// Starts the TTL of all existing leases at `now_ms`. Called when leadership is established.
-  void begin(std::uint64_t now_ms) noexcept {
+  void start_inherited_lease_ttls(std::uint64_t now_ms) noexcept {
     started_ms_ = now_ms;
   }
 
   /// Schedules the next batch of leases that existed before this leadership. Even 250,000 are
   /// scheduled before the first can expire.
-  void schedule_existing(const kv::leases& leases);
+  void schedule_inherited_leases(const kv::leases& leases);
 
   /// Moves the lease's expiry to `now_ms + ttl_ms`, unless it is already later.
   void extend(lease_id id, std::uint64_t ttl_ms, std::uint64_t now_ms);
   /// Suspends all expiry until `ms`, because keep-alives may still be queued.
-  void pause_until(std::uint64_t ms) noexcept {
-    pause_until_ms_ = ms;
+  void suspend_expiry_until(std::uint64_t ms) noexcept {
+    expiry_suspended_until_ms_ = ms;
   }
 
   /// Removes and returns expired leases with at most `keys_max` attached keys in total; the first
@@ -47,7 +47,7 @@ public:
   bool on_applied(log_index up_to);
   /// Returns whether the lease's expiry is proposed but not yet applied.
   bool is_expiring(lease_id id) const {
-    return expiring_.count(id) != 0;
+    return expiring_leases_.count(id) != 0;
   }
 
   std::uint64_t remaining_ms(lease_id id, std::uint64_t ttl_ms, std::uint64_t now_ms) const;
@@ -58,16 +58,16 @@ private:
     std::vector<lease_id> leases;
   };
 
-  void schedule(lease_id id, std::uint64_t due_ms);
+  void schedule_expiry(lease_id id, std::uint64_t due_ms);
 
   std::uint64_t started_ms_ = 0;
-  std::uint64_t pause_until_ms_ = 0;
-  bool existing_scheduled_ = false;
-  lease_id last_scheduled_{};
+  std::uint64_t expiry_suspended_until_ms_ = 0;
+  bool inherited_leases_scheduled_ = false;
+  lease_id last_scheduled_lease_{};
   std::map<lease_id, std::uint64_t> expiry_by_lease_;
   std::set<std::pair<std::uint64_t, lease_id>> expiry_queue_;
-  std::deque<proposed_expiry> proposed_;
-  std::set<lease_id> expiring_; ///< All leases in `proposed_`.
+  std::deque<proposed_expiry> proposed_expiries_;
+  std::set<lease_id> expiring_leases_; ///< All leases in `proposed_`.
 };
 
 } // namespace quorate::driver

@@ -26,15 +26,15 @@ void lease_service::keep_alive(request_token token, std::vector<lease_id> leases
   pending_keep_alive request{token, std::move(leases), {}};
   for (const auto id : request.leases) {
     if (const auto allowed = authorizer.check_lease_keys_access(auth::mode::write, id); !allowed) {
-      request.denied.push_back(id);
-      if (request.denied.size() == request.leases.size())
+      request.denied_leases.push_back(id);
+      if (request.denied_leases.size() == request.leases.size())
         return node_.refuse(token, allowed.error());
     } else if (node_.store().leases().find(id) != nullptr) {
       // Cover only the read-index round: a deposed leader must not promise a full TTL.
       leader_->clock.extend(id, node_.election_timeout_ms(), node_.awake_ms());
     }
   }
-  std::sort(request.denied.begin(), request.denied.end());
+  std::sort(request.denied_leases.begin(), request.denied_leases.end());
   if (mutated(mutant::lease_kept_without_round))
     return renew(request);
   node_.await_read_index(token, std::move(request));
@@ -49,7 +49,8 @@ void lease_service::renew(const pending_keep_alive& request) {
     return leader_->deferred.push_back(request);
   kv::lease_reply out;
   for (const auto id : request.leases) {
-    const bool is_denied = std::binary_search(request.denied.begin(), request.denied.end(), id);
+    const bool is_denied = std::binary_search(request.denied_leases.begin(),
+                                              request.denied_leases.end(), id);
     const auto* lease = is_denied ? nullptr : node_.store().leases().find(id);
     const auto ttl_ms = lease != nullptr ? lease->ttl_ms : 0;
     if (lease != nullptr)
@@ -91,7 +92,7 @@ void lease_service::start_ttl(lease_id lease, std::uint64_t ttl_ms) {
 
 std::vector<lease_id> lease_service::take_expired() {
   const auto& leases = node_.store().leases();
-  leader_->clock.schedule_existing(leases);
+  leader_->clock.schedule_inherited_leases(leases);
   const auto now_ms = lease_time_ms();
   const auto grace_ms = mutated(mutant::lease_ends_a_tick_early)
                           ? 0
@@ -117,7 +118,7 @@ void lease_service::on_leadership_established(std::uint64_t last_led_ms) {
   const auto elapsed_ms = mutated(mutant::lease_end_outlives_leadership)
                             ? std::min(node_.awake_ms(), node_.now_ms() - last_led_ms)
                             : 0;
-  leader_->clock.begin(lease_time_ms() - elapsed_ms);
+  leader_->clock.start_inherited_lease_ttls(lease_time_ms() - elapsed_ms);
 }
 
 void lease_service::on_deposed() {
@@ -128,7 +129,7 @@ void lease_service::on_deposed() {
 
 void lease_service::on_process_resumed() {
   if (leader_ != nullptr && !mutated(mutant::lease_ends_before_waiting_mail))
-    leader_->clock.pause_until(node_.awake_ms() + node_.election_timeout_ms());
+    leader_->clock.suspend_expiry_until(node_.awake_ms() + node_.election_timeout_ms());
 }
 
 void lease_service::on_applied(log_index index, const machine::outcome& outcome) {

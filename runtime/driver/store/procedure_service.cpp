@@ -12,10 +12,10 @@ namespace quorate::driver {
 
 namespace {
 
-constexpr std::uint64_t procedure_list_interval_ms = 1'000;
+constexpr std::uint64_t procedure_list_resend_ms = 1'000;
 
 /// A peer's list expires after this time: the peer is down, or restarted without procedures.
-constexpr std::uint64_t procedure_list_ttl_ms = 3 * procedure_list_interval_ms;
+constexpr std::uint64_t procedure_list_ttl_ms = 3 * procedure_list_resend_ms;
 
 kv::write_id id_of_call(const kv::procedure_request& request) {
   return {request.session, request.sequence};
@@ -260,7 +260,7 @@ void procedure_service::announce_procedures() {
   if (catalog_.empty() || node_.state().nodes().feature_level() < kv::procedures_feature_level)
     return;
   const auto leader = node_.core().current().leader;
-  if (announcement_.is_due(leader, node_.self().id, node_.now_ms(), procedure_list_interval_ms))
+  if (announcement_.is_due(leader, node_.self().id, node_.now_ms(), procedure_list_resend_ms))
     node_.send(node_.address_of(leader),
                procedure_list{node_.cluster(), node_.self(), catalog_.names()});
 }

@@ -92,7 +92,7 @@ private:
   const auth_service& auth_;
   proposer& proposer_;
   procedures::catalog catalog_;
-  leader_reminder announcement_;
+  leader_resend_timer announcement_;
   std::unique_ptr<leader_state> leader_; ///< Null unless the node is the leader.
 };
 

@@ -45,7 +45,7 @@ void proposer::complete(request_token token, reply_body&& body) {
 }
 
 void proposer::abort(request_token token, const kv::write_id& id, reply_body&& body) {
-  pending_.unreserve(id);
+  pending_.unreserve_write_id(id);
   complete(token, std::move(body));
 }
 

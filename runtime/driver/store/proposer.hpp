@@ -25,12 +25,12 @@ public:
 
   /// Attaches a retry to the pending write with that id. Returns false if there is none.
   bool join(const kv::write_id& id, request_token retry) {
-    return pending_.join(id, retry);
+    return pending_.attach_retry(id, retry);
   }
 
   /// Registers a write that will be appended later, so that retries can join it.
   void reserve(const kv::write_id& id, request_token token) {
-    pending_.reserve(id, token);
+    pending_.reserve_write_id(id, token);
   }
 
   /// Removes and returns the write that this node proposed at the index, if any.

@@ -10,18 +10,19 @@ namespace quorate::driver {
 
 namespace {
 
-result<void> authorize_queue(const auth::authorizer& authorizer, auth::mode mode,
-                             const queues::queue_keys& keys) {
+result<void> authorize_queue_access(const auth::authorizer& authorizer, auth::mode mode,
+                                    const queues::queue_keys& keys) {
   for (const auto& folder : keys.folders())
     if (auto allowed = authorizer.check_range_access(mode, folder); !allowed)
       return allowed;
   return {};
 }
 
-result<void> authorize_poll(const auth::authorizer& authorizer, const kv::poll_request& request) {
+result<void> authorize_job_poll(const auth::authorizer& authorizer,
+                                const kv::poll_request& request) {
   const queues::queue_keys keys{request.queue};
   for (const auto mode : {auth::mode::read, auth::mode::write})
-    if (auto allowed = authorize_queue(authorizer, mode, keys); !allowed)
+    if (auto allowed = authorize_queue_access(authorizer, mode, keys); !allowed)
       return allowed;
   return authorizer.check_lease_keys_access(auth::mode::write, request.lease);
 }
@@ -70,7 +71,8 @@ void queue_service::submit(request_token token, kv::store_request&& request,
       token, node_.feature_level_error(kv::dispatch_feature_level, "these queue requests"));
   const auto authorizer = node_.state().authorizer_for(caller);
   if (auto* poll = std::get_if<kv::poll_request>(&request)) {
-    const auto allowed = is_trusted(caller) ? result<void>{} : authorize_poll(authorizer, *poll);
+    const auto allowed = is_trusted(caller) ? result<void>{}
+                                            : authorize_job_poll(authorizer, *poll);
     if (!allowed)
       return node_.refuse(token, allowed.error());
     return dispatcher_->poll(token, std::move(*poll), dispatcher_view());
@@ -79,7 +81,7 @@ void queue_service::submit(request_token token, kv::store_request&& request,
     return node_.refuse(token, allowed.error());
   auto page = dispatcher_->list(
     std::get<kv::queue_list_request>(request).from, dispatcher_view(),
-    [&](const auto& keys) { return !!authorize_queue(authorizer, auth::mode::read, keys); });
+    [&](const auto& keys) { return !!authorize_queue_access(authorizer, auth::mode::read, keys); });
   if (page)
     node_.respond(token, kv::store_reply{std::move(*page)});
   else

@@ -32,15 +32,15 @@ void read_service::submit(request_token token, kv::read_request&& request,
     if (!auth_.can_authorize_locally(caller))
       return node_.refuse(token, node_.not_leader());
     if (local.state.is_applying())
-      return local.reads.postpone(client_read{token, std::move(request.key), caller});
+      return local.reads.postpone(single_key_read{token, std::move(request.key), caller});
     return node_.respond(token, get(request.key, caller));
   }
   if (const auto expiry_ms = local.read_lease_expiry_ms(); node_.now_ms() < expiry_ms)
     return node_.respond(token, get(request.key, caller), expiry_ms);
-  node_.await_read_index(token, client_read{token, std::move(request.key), caller});
+  node_.await_read_index(token, single_key_read{token, std::move(request.key), caller});
 }
 
-void read_service::serve(const client_read& read) {
+void read_service::serve(const single_key_read& read) {
   node_.respond(read.token, get(read.key, read.caller));
 }
 
@@ -82,7 +82,7 @@ void read_service::submit(request_token token, kv::store_request&& request,
 
 void read_service::serve(const store_read& read) {
   if (const auto* download = std::get_if<kv::image_request>(&read.request)) {
-    const auto started = node_.local_replica().download.begin(download->id, node_.now_ms());
+    const auto started = node_.local_replica().backup_download.begin(download->id, node_.now_ms());
     return node_.respond(read.token,
                          started ? snapshot_part(*download) : to_store_refusal(started.error()));
   }
@@ -139,14 +139,14 @@ kv::store_state read_service::store_status() const {
 /// A new download starts with a read-index round, so the snapshot includes every acknowledged write
 /// on any replica.
 void read_service::download_snapshot(request_token token, const kv::image_request& request) {
-  if (request.offset != 0 || node_.local_replica().download.has(request.id))
+  if (request.offset != 0 || node_.local_replica().backup_download.is_current_download(request.id))
     return node_.respond(token, snapshot_part(request));
   if (!node_.local_replica().start_read(store_read{token, request}))
     node_.refuse(token, node_.not_leader());
 }
 
 kv::store_reply read_service::snapshot_part(const kv::image_request& request) {
-  auto part = node_.local_replica().download.part(request, node_.now_ms());
+  auto part = node_.local_replica().backup_download.read_part(request, node_.now_ms());
   if (!part)
     return to_store_refusal(part.error());
   part->node = node_.settings().address;

@@ -33,7 +33,7 @@ public:
   void submit(request_token token, kv::store_request&& request, const principal& caller);
 
   /// Serves a read for which the replica has applied enough of the log.
-  void serve(const client_read& read);
+  void serve(const single_key_read& read);
   void serve(const store_read& read);
 
 private:

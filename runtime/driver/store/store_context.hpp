@@ -55,7 +55,7 @@ public:
     return node_.has_history();
   }
   bool has_disk_space() const noexcept {
-    return node_.space.local() == disk_room::enough;
+    return node_.space.local_space() == disk_room::enough;
   }
   const leader_contact& last_leader_contact() const noexcept {
     return node_.last_leader_contact;
@@ -69,7 +69,7 @@ public:
 
   /// Returns the term of this node's leadership, even before it is established, or none.
   quorate::term elected_in() const noexcept {
-    return node_.leadership ? node_.leadership->elected_in() : quorate::term{};
+    return node_.leadership ? node_.leadership->elected_term() : quorate::term{};
   }
 
   /// Returns the error for a feature that needs a higher feature level. Only the leader reports

@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint64_t watch_progress_interval_ms = 10'000;
 
 /// Election timeouts without a leader after which a replica cancels its watches.
-constexpr std::uint64_t isolated_timeouts = 3;
+constexpr std::uint64_t watch_cancel_election_timeouts = 3;
 
 } // namespace
 
@@ -81,7 +81,7 @@ void watch_service::cancel_unauthorized() {
 // -- events ---------------------------------------------------------------------------------------
 
 void watch_service::tick(std::uint64_t leaderless_ms) {
-  if (leaderless_ms > isolated_timeouts * node_.election_timeout_ms()
+  if (leaderless_ms > watch_cancel_election_timeouts * node_.election_timeout_ms()
       && !mutated(mutant::watch_survives_isolation))
     cancel_all(make_error(errc::no_leader, "This node hasn't heard from a leader for "
                                              + std::to_string(leaderless_ms) + " ms."));

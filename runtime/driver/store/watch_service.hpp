@@ -18,7 +18,7 @@ public:
   watch_service(store_context node, const auth_service& auth)
     : node_(node),
       auth_(auth),
-      watches_(node.settings().keys_per_iteration) {}
+      watches_(node.settings().keys_per_loop_iteration) {}
 
   // -- requests -----------------------------------------------------------------------------------
 

@@ -31,7 +31,7 @@ const raft::peer_status* find(const std::vector<raft::peer_status>& peers,
 }
 
 bool is_lost(const process& p, node_id id) {
-  const auto* row = p.node->state()->nodes().find(id);
+  const auto* row = p.node->state_machine()->nodes().find(id);
   return row != nullptr && row->lost;
 }
 
@@ -50,7 +50,7 @@ change_checks::memory& change_checks::of(const process& p) {
 
 /// What a controller knows is as old as its last report, and the way to it.
 std::uint64_t change_checks::slack_ms(const process& p) const {
-  return 2 * p.options.report_interval_ms + 4 * p.options.tick_ms + 100;
+  return 2 * p.options.controller_report_interval_ms + 4 * p.options.tick_ms + 100;
 }
 
 void change_checks::ticked(const process& p) {
@@ -275,7 +275,7 @@ void change_checks::check_patience(const process& p, const memory& m,
             to_string(change.op.event));
   if (change.op.event != lifecycle_event::replace)
     return;
-  const auto& policy = p.node->state()->nodes().policy();
+  const auto& policy = p.node->state_machine()->nodes().policy();
   // A leader that stood still takes that time for silence of the others, and for listening.
   if (now < m.stood_still_until + ms(policy.leader_settle_ms + policy.replace_after_ms))
     return;
@@ -288,7 +288,8 @@ void change_checks::check_patience(const process& p, const memory& m,
     if (is_lost(p, who.id))
       continue; // By proof.
     if (const auto joining = without(change.config.voters, before.voters);
-        joining.size() == 1 && improves_spread(p.node->state()->nodes(), who.id, joining[0].id))
+        joining.size() == 1
+        && improves_spread(p.node->state_machine()->nodes(), who.id, joining[0].id))
       continue;
     const auto found = m.gaps.find(who.id);
     const auto heard_at = found != m.gaps.end() ? found->second.heard_at : m.leads_since;

@@ -136,7 +136,7 @@ void consensus_checks::observe_log(process& p, const raft::core& core) {
     const auto before = log.term_at(log_index{i.value - 1});
     auto [known, fresh] = entries_.try_emplace({i, x.entry_term});
     if (fresh)
-      require(p.node->state()->store().has_history() || is_known_to_old_members(x),
+      require(p.node->state_machine()->store().has_history() || is_known_to_old_members(x),
               "nothing is proposed that a member doesn't know", p.options.name, "index", i.value);
     if (fresh)
       known->second = {x.payload, before.value_or(quorate::term{}), before.has_value()};
@@ -209,15 +209,15 @@ void consensus_checks::check_on_quorum(const raft::core& core, raft::log_positio
 }
 
 void consensus_checks::observe_applied(process& p, const raft::core& core) {
-  const auto applied = p.node->state()->applied().index;
+  const auto applied = p.node->state_machine()->applied().index;
   // Whoever reads that it has no part any more stops there.
-  require(core.current().applied == applied || p.node->state()->is_applying()
+  require(core.current().applied == applied || p.node->state_machine()->is_applying()
             || !p.node->is_active(),
           "core and machine agree on what is applied", p.options.name);
   if (applied == p.seen.applied)
     return;
   require(applied > p.seen.applied, "an applied index never falls", p.options.name);
-  require(p.node->state()->state_hash() == log_.at(applied).state_hash,
+  require(p.node->state_machine()->state_hash() == log_.at(applied).state_hash,
           "equal entries make equal states", p.options.name, "applied", applied.value);
   const auto& disk = p.disk.durable();
   require(disk.last().index >= applied, "the machine never runs ahead of its disk", p.options.name,
@@ -275,13 +275,13 @@ void consensus_checks::received(const process& p, const node_mail& mail) {
   if (m != nullptr && m->request_boot.counter != 0 && !(m->request_boot == p.node->boot()))
     situations_.hit(situation::message_to_a_restarted_node);
   if (const auto* x = std::get_if<membership::register_request>(&mail.message))
-    if (log_.state().nodes().find_storage(x->storage) != nullptr && p.node->leads())
+    if (log_.state().nodes().find_storage(x->storage) != nullptr && p.node->is_established_leader())
       situations_.hit(situation::registered_again);
 }
 
 /// While one holds a lease, nobody leads in a later term.
 void consensus_checks::answered_by_lease(const process& p, const driver::reply& said) const {
-  if (said.not_after_ms == 0)
+  if (said.read_lease_expiry_ms == 0)
     return; // It came too late, and says so.
   const auto term = p.core()->current().current_term;
   require(!leaders_.empty() && leaders_.rbegin()->first == term,

@@ -37,7 +37,7 @@ void lease_checks::observe(const process& p, micros now) {
 
 /// Scans a leader's new log entries for lease expiries.
 void lease_checks::scan_leader_log(const process& p, micros now) {
-  if (p.core() == nullptr || !p.node->leads())
+  if (p.core() == nullptr || !p.node->is_established_leader())
     return;
   const auto& core = *p.core();
   const auto term = core.current().current_term;

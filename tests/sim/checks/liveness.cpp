@@ -18,7 +18,7 @@ bool is_live(const world& in, const node_record& row) {
   for (std::size_t i = 0; i < in.size(); ++i) {
     const auto& p = in.at(i);
     if (p.running() && p.storage() == row.storage)
-      return p.node->halted().code == errc::none;
+      return p.node->halt_reason().code == errc::none;
   }
   return false;
 }
@@ -27,7 +27,7 @@ bool is_live(const world& in, const node_record& row) {
 std::vector<std::string> asked_by(const process& p) {
   auto out = p.options.seeds;
   if (p.core() != nullptr)
-    for (const auto& [id, row] : p.node->state()->nodes().rows())
+    for (const auto& [id, row] : p.node->state_machine()->nodes().rows())
       out.push_back(row.address);
   return out;
 }
@@ -43,7 +43,7 @@ bool is_cut_off(const world& in, std::size_t from, std::size_t leader) {
         continue;
       for (std::size_t i = 0; i < in.size(); ++i)
         if (in.at(i).options.address == address && in.at(i).running()
-            && in.at(i).node->halted().code == errc::none)
+            && in.at(i).node->halt_reason().code == errc::none)
           asked.push_back(i);
     }
   return std::find(asked.begin(), asked.end(), leader) == asked.end();
@@ -110,10 +110,10 @@ bool has_crowded_zone(const world& in, const membership::nodes_config& nodes) {
 }
 
 std::string unsettled_process(const world& in, const process& p, const process& leader) {
-  const auto& nodes = leader.node->state()->nodes();
+  const auto& nodes = leader.node->state_machine()->nodes();
   const auto id = p.node->identity().id;
-  const auto halted = p.node->halted().code;
-  if (p.rotten || p.node->halted().code == errc::foreign_cluster)
+  const auto halted = p.node->halt_reason().code;
+  if (p.rotten || p.node->halt_reason().code == errc::foreign_cluster)
     return {}; // It says what is wrong with it, and waits for an operator.
   if (!id) {
     // A live node keeps its name; whose disk was lost, comes back.
@@ -127,8 +127,8 @@ std::string unsettled_process(const world& in, const process& p, const process& 
              : p.options.name + " was removed and runs";
   if (const auto* row = nodes.find(id); row != nullptr && row->lost)
     return halted == errc::storage_lost ? "" : p.options.name + " is lost and runs";
-  if (p.node->halted().code != errc::none)
-    return p.options.name + " halted: " + to_string(p.node->halted());
+  if (p.node->halt_reason().code != errc::none)
+    return p.options.name + " halted: " + to_string(p.node->halt_reason());
   const bool takes_part = nodes.role_of(id) != node_role::outsider;
   if (takes_part != (p.core() != nullptr))
     return p.options.name + (takes_part ? " lacks a log" : " keeps its log");
@@ -140,7 +140,7 @@ std::string unsettled_process(const world& in, const process& p, const process& 
 /// Where it is, and which build it runs.
 std::string outdated_row(const process& p, const membership::nodes_config& nodes) {
   const auto* row = nodes.find(p.node->identity().id);
-  if (row == nullptr || row->lost || p.node->halted().code != errc::none
+  if (row == nullptr || row->lost || p.node->halt_reason().code != errc::none
       || nodes.feature_level() < 2)
     return {};
   const auto& labels = nodes.labels_of(row->id);
@@ -177,7 +177,7 @@ std::string unsettled(const world& in) {
   if (!leader)
     return "nobody leads";
   const auto& l = in.at(*leader);
-  const auto& nodes = l.node->state()->nodes();
+  const auto& nodes = l.node->state_machine()->nodes();
   if (auto missing = unsettled_members(in, nodes); !missing.empty())
     return missing;
   for (std::size_t i = 0; i < in.size(); ++i) {

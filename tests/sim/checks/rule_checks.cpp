@@ -101,7 +101,7 @@ void rule_checks::ticked(const process& p, bool at_once) {
 void rule_checks::received(const process& p, const node_mail& mail) {
   auto& m = of(p);
   if (const auto* x = std::get_if<membership::join_request>(&mail.message))
-    if (x->has_log && p.node->leads())
+    if (x->has_log && p.node->is_established_leader())
       m.asked[{mail.from, x->boot.nonce}].push_back(log_.state().nodes().version());
   const auto* x = std::get_if<raft::envelope>(&mail.message);
   if (x != nullptr && p.core() != nullptr && x->to == p.core()->self())
@@ -151,7 +151,7 @@ void rule_checks::observe(const process& p) {
   if (m.in_message && m.met.before.current_term.value != 0)
     check_encounter(p, m, *core);
   check_commit(p, m, *core);
-  if (!p.node->leads())
+  if (!p.node->is_established_leader())
     m.asked.clear(); // Whoever asked gets no answer, or an old one.
   if (after_tick && now.role == raft::role_kind::leader && p.node->is_active())
     require(hears_quorum(p), "a leader without a quorum's answers steps down", p.options.name);
@@ -254,7 +254,7 @@ void rule_checks::check_match(const process& p, const raft::core& core) const {
 bool rule_checks::finds_all_voters(const process& p, const raft::configuration& active) {
   const auto voters = raft::voters_of(active);
   return std::all_of(voters.begin(), voters.end(), [&](const raft::replica& x) {
-    return p.node->state()->nodes().find(x.id) != nullptr;
+    return p.node->state_machine()->nodes().find(x.id) != nullptr;
   });
 }
 

@@ -136,7 +136,7 @@ void auth_user::check_read(std::size_t node, log_index request_index, const prin
     return;
   auto& enforced = enforced_[process.storage()];
   const auto from = std::max({request_index, enforced, admission_of(process)});
-  const auto to = std::max(from, process.node->state()->applied().index);
+  const auto to = std::max(from, process.node->state_machine()->applied().index);
   // A denial by an older state is safe.
   const auto first = outcome == errc::none ? from : std::min(request_index, from);
   bool is_right = false;

@@ -140,7 +140,7 @@ void user::forward(const std::string& to, const world::question& what, const hea
   const auto* by = world_.at(reached_).node.get();
   if (by == nullptr)
     return;
-  const auto refusal = by->check_forwarding(to, wire::peer_role::client);
+  const auto refusal = by->check_forwarding_target(to, wire::peer_role::client);
   const auto next = world_.index_of(to);
   if (refusal.code != errc::none)
     return then(refusal);

@@ -16,10 +16,10 @@ void world::touch(process& p) {
   auto e = p.node->take_effects();
   if (lines_.on())
     show(p);
-  if (p.node->state() != nullptr && p.node->state()->is_applying())
+  if (p.node->state_machine() != nullptr && p.node->state_machine()->is_applying())
     situations_.hit(situation::erasure_in_steps);
-  if (p.node->halted().code != errc::none && !std::exchange(p.seen_halted, true))
-    lines_.line(now(), p.index, "halts", to_string(p.node->halted()));
+  if (p.node->halt_reason().code != errc::none && !std::exchange(p.seen_halted, true))
+    lines_.line(now(), p.index, "halts", to_string(p.node->halt_reason()));
   perform(p, e);
   if (p.running() && p.node->stopped())
     end_in_order(p);
@@ -51,16 +51,16 @@ void world::perform(process& p, driver::effects& e) {
   // What it did until its departure counts, and so does the step that ends with it.
   if (!is_foreign(p) && !p.departed)
     checks_.observe(p, now());
-  if (!p.departed && p.node->departed())
+  if (!p.departed && p.node->has_announced_shutdown())
     p.had_successor = p.core() != nullptr && has_successor(p);
-  p.departed = p.node->departed();
+  p.departed = p.node->has_announced_shutdown();
   require(p.node->is_active() || e.messages.empty(), "a halted node is silent", p.options.name);
   for (auto& batch : e.writes) {
     if (!spend(p))
       return;
     write(p, std::move(batch));
   }
-  for (const auto& order : e.archive) {
+  for (const auto& order : e.archive_requests) {
     if (!spend(p))
       return;
     archive(p, order);
@@ -86,7 +86,7 @@ void world::perform(process& p, driver::effects& e) {
       return;
     tell(p, std::move(news));
   }
-  for (auto& input : e.controller) {
+  for (auto& input : e.controller_inputs) {
     if (!spend(p))
       return;
     to_controller(p, std::move(input));
@@ -151,7 +151,7 @@ void world::sync(process& p) {
   checks_.durable(p);
   // The word of it takes a little: a crash between leaves the disk ahead of what its node knows.
   later(p, p.disk_draw.below(conditions_.sync_word_max), [this, sequence = *done](process& x) {
-    x.node->persisted({sequence, {}});
+    x.node->on_persisted({sequence, {}});
     touch(x);
   });
 }
@@ -190,8 +190,9 @@ void world::storage_fails(process& p, const char* how) {
   situations_.hit(situation::storage_failed);
   lines_.line(now(), p.index, "disk", how);
   later(p, p.disk_draw.below(conditions_.sync_word_max), [this](process& x) {
-    x.node->persisted({{}, make_error(errc::storage_failed)});
-    require(x.node->halted().code != errc::none, "a node whose disk failed halts", x.options.name);
+    x.node->on_persisted({{}, make_error(errc::storage_failed)});
+    require(x.node->halt_reason().code != errc::none, "a node whose disk failed halts",
+            x.options.name);
     touch(x);
   });
 }

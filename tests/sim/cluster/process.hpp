@@ -106,7 +106,7 @@ struct process {
     return node != nullptr;
   }
   const raft::core* core() const noexcept {
-    return node ? node->consensus() : nullptr;
+    return node ? node->raft_core() : nullptr;
   }
   /// Its disk isn't the one that it began with.
   bool was_wiped() const noexcept {

@@ -23,7 +23,7 @@ void world::stop(std::size_t i) {
   p.stop_asked_ms = local_ms(p);
   run_on(i, p.life, [this](process& x) {
     situations_.hit(situation::graceful_stop);
-    if (x.node->leads())
+    if (x.node->is_established_leader())
       situations_.hit(situation::graceful_stop_of_the_leader);
     x.node->stop();
     touch(x);
@@ -49,7 +49,7 @@ bool world::has_successor(const process& p) const {
 void world::end_in_order(process& p) {
   const auto took_ms = local_ms(p) - *p.stop_asked_ms;
   const auto* core = p.core();
-  const bool ailing = p.node->halted().code != errc::none || p.disk_failed;
+  const bool ailing = p.node->halt_reason().code != errc::none || p.disk_failed;
   const bool leads = core != nullptr && core->current().role == raft::role_kind::leader;
   if (leads && !ailing && !core->current().joint
       && took_ms + 2 * p.options.tick_ms < election_ms(p))

@@ -87,7 +87,7 @@ void world::start(std::size_t i) {
   p.node->set_archive_wanted(p.options.archive.retention_ms != 0);
   require(!p.was_wiped() || p.storage() != p.lost_disk.identity()->storage,
           "a storage id dies with its disk", i);
-  require(!p.rotten || p.node->halted().code == errc::storage_corrupt,
+  require(!p.rotten || p.node->halt_reason().code == errc::storage_corrupt,
           "a node that can't read what was durable takes no part", i);
   p.control = std::make_unique<membership::controller>(conditions_.control);
   touch(p);
@@ -101,7 +101,7 @@ void world::crash(std::size_t i, bool forget) {
   if (!p.running())
     return;
   situations_.hit(situation::crash);
-  if (p.node->leads())
+  if (p.node->is_established_leader())
     situations_.hit(situation::leader_killed);
   const auto unsynced = p.disk.unsynced();
   if (unsynced != 0)
@@ -182,7 +182,7 @@ void world::tell_peers_down(const process& dead, base::random draw) {
     if (other->running() && draw.chance(conditions_.peer_down_percent)
         && !network_.is_cut(dead.index, other->index))
       later(*other, network_.latency(draw), [this, address](process& p) {
-        p.node->peer_down(address);
+        p.node->on_peer_down(address);
         touch(p);
       });
 }
@@ -216,17 +216,17 @@ std::uint64_t world::local_ms(process& p) const {
 /// What the node is, in its lane of the trace.
 void world::show(const process& p) {
   const auto& node = p.node;
-  lines_.lane(p.index, node == nullptr                     ? '.'
-                       : node->halted().code != errc::none ? 'h'
-                       : node->leads()                     ? 'L'
-                       : node->consensus() != nullptr      ? 'f'
-                                                           : 'o');
+  lines_.lane(p.index, node == nullptr                          ? '.'
+                       : node->halt_reason().code != errc::none ? 'h'
+                       : node->is_established_leader()          ? 'L'
+                       : node->raft_core() != nullptr           ? 'f'
+                                                                : 'o');
 }
 
 std::optional<std::size_t> world::leader() const {
   std::optional<std::size_t> best;
   for (const auto& p : processes_)
-    if (p->running() && p->node->leads() && !is_foreign(*p)
+    if (p->running() && p->node->is_established_leader() && !is_foreign(*p)
         && (!best || p->core()->current().current_term > at(*best).core()->current().current_term))
       best = p->index;
   return best;
@@ -265,9 +265,10 @@ void world::answer(process& p, driver::reply said) {
     callers_.erase(said.token); // Clients look at the fingerprint of the cluster that they reach.
     return;
   }
-  if (said.not_after_ms != 0) {
-    driver::expire(said, local_ms(p));
-    situations_.hit(said.not_after_ms != 0 ? situation::lease_read : situation::lease_expired);
+  if (said.read_lease_expiry_ms != 0) {
+    driver::fail_if_read_lease_expired(said, local_ms(p));
+    situations_.hit(said.read_lease_expiry_ms != 0 ? situation::lease_read
+                                                   : situation::lease_expired);
     checks_.answered_by_lease(p, said);
   }
   lines_.line(now(), p.index, "answers", '#', said.token.value, ' ',
@@ -346,7 +347,7 @@ void world::tick(process& p) {
 /// One, or after a pause all that it missed.
 void world::hear_ticks(process& p) {
   for (auto left = std::exchange(p.missed_ticks, 0) + 1; left > 0 && p.running(); --left) {
-    if (!p.node->departed())
+    if (!p.node->has_announced_shutdown())
       checks_.ticked(p, left > 1);
     const auto now_ms = local_ms(p);
     pass_time(p);

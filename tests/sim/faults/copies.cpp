@@ -10,7 +10,7 @@ namespace quorate::sim {
 namespace {
 
 bool halted(const process& p) {
-  return p.running() && p.node->halted().code == errc::storage_in_use;
+  return p.running() && p.node->halt_reason().code == errc::storage_in_use;
 }
 
 /// It was told that it doesn't count, or told somebody.
@@ -25,7 +25,7 @@ bool counts(const process& p) {
 /// A node that goes on counts a conflict.
 bool is_said(const world& in) {
   for (std::size_t i = 0; i < in.size(); ++i)
-    if (counts(in.at(i)) && in.at(i).node->halted().code == errc::none)
+    if (counts(in.at(i)) && in.at(i).node->halt_reason().code == errc::none)
       return true;
   return false;
 }
@@ -35,13 +35,13 @@ std::optional<std::size_t> victim(const world& in, base::random& draw) {
   const auto leader = in.leader();
   if (!leader)
     return std::nullopt;
-  const auto& nodes = in.at(*leader).node->state()->nodes();
+  const auto& nodes = in.at(*leader).node->state_machine()->nodes();
   std::vector<std::size_t> fit;
   for (std::size_t i = 0; i < in.size(); ++i) {
     const auto& p = in.at(i);
     if (p.was_lost())
       return std::nullopt;
-    if (p.running() && p.node->halted().code == errc::none
+    if (p.running() && p.node->halt_reason().code == errc::none
         && nodes.find(p.node->identity().id) != nullptr
         && (nodes.members().size() > 1 || i != *leader))
       fit.push_back(i);

@@ -16,7 +16,7 @@ void draw_timing(base::random& draw, swarm& out) {
   o.consensus.heartbeat_ticks = draw.chance(80) ? 1 : 2;
   o.heartbeat_ms = draw.between(100, 400);
   o.join_backoff_ms_max = draw.between(200, 1'000);
-  o.report_interval_ms = draw.between(50, 200);
+  o.controller_report_interval_ms = draw.between(50, 200);
   const auto election_ms = o.tick_ms * o.consensus.election_ticks;
   out.world.control.live_window_ms = 3 * o.heartbeat_ms + election_ms;
   out.world.control.hand_over_ms = 2 * election_ms;
@@ -138,7 +138,7 @@ void draw_procedures(base::random& draw, swarm& out) {
 void draw_archive(base::random& draw, swarm& out) {
   out.options.archive.retention_ms = draw.between(1'000, 15'000);
   out.options.archive.chunk_bytes = out.large_values ? 1 << 20 : draw.between(20, 1'500);
-  out.options.keys_per_iteration = draw.between(1, 4);
+  out.options.keys_per_loop_iteration = draw.between(1, 4);
   out.store_clients = out.workers == 0 ? draw.between(1, 3) : 0;
   out.watchers = draw.between(1, 2);
 }
@@ -315,7 +315,7 @@ driver::options quick_options() {
   o.join_backoff_ms_min = 50;
   o.join_backoff_ms_max = 500;
   o.discovery_timeout_ms = 200;
-  o.report_interval_ms = 100;
+  o.controller_report_interval_ms = 100;
   o.snapshot_entries = 100;
   o.queues.done_retention_ms = 2'000; // A run ends when all leases have expired.
   return o;

@@ -154,7 +154,7 @@ public:
 
   void count_halted() {
     for (std::size_t i = 0; i < world_.size(); ++i)
-      if (world_.at(i).running() && world_.at(i).node->halted().code == errc::node_removed)
+      if (world_.at(i).running() && world_.at(i).node->halt_reason().code == errc::node_removed)
         out_.situations.hit(situation::removed_node_halted);
   }
 

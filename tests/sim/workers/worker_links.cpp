@@ -98,8 +98,8 @@ void worker::deliver(const client_side::outgoing_request& request, const reply_c
   const auto next = world_.index_of(request.forward_to);
   if (node >= world_.size() || !world_.at(node).running())
     return;
-  const auto refusal = world_.at(node).node->check_forwarding(request.forward_to,
-                                                              wire::peer_role::client);
+  const auto refusal = world_.at(node).node->check_forwarding_target(request.forward_to,
+                                                                     wire::peer_role::client);
   if (refusal.code != errc::none)
     return then(refusal);
   const auto between = next < world_.size() ? world_.connect(
