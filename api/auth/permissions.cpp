@@ -19,7 +19,7 @@ bool has_same_range(const permission& a, const permission& b) {
 
 std::vector<permission> permissions_for_shards(std::string_view name) {
   return {{access_mode::read_write, prefix(sharding::processes_prefix())},
-          {access_mode::read, only(std::string{kv::own_processes_only_key})},
+          {access_mode::read, only(std::string{kv::confined_role_marker_key})},
           {access_mode::read_write, prefix(sharding::shard_keys{name}.prefix())}};
 }
 

@@ -167,11 +167,11 @@ result<std::uint64_t> queue::clear(job_state state) {
       const auto key = is_waiting ? keys.waiting(name) : keys.failed(name);
       const kv::comparison exists{
         kv::single_key(key), kv::compare_target::version, kv::relation::greater, 0, {}};
-      batch.add({{exists, queues::unchanged(keys.claim(name), {})},
+      batch.add({{exists, queues::mod_revision_equals(keys.claim(name), {})},
                  {queues::erase(key), queues::erase(keys.details(name))},
                  {}});
     }
-    const auto written = api::write_and_wait(client_, std::move(batch).take());
+    const auto written = api::write_and_wait(client_, std::move(batch).build());
     if (!written)
       return written.error();
     return static_cast<std::uint64_t>(
@@ -202,7 +202,7 @@ result<bool> queue::retry(const std::string& name) {
   if (!details.empty() && details.front().modified >= failed.front().created)
     kept.timeout_ms = queues::read_details(details.front().value).timeout_ms;
   kv::txn_block block;
-  block.conditions = {queues::unchanged(keys.failed(name), failed.front().modified)};
+  block.conditions = {queues::mod_revision_equals(keys.failed(name), failed.front().modified)};
   block.then = {queues::erase(keys.failed(name)), queues::put(keys.waiting(name), to_text(record)),
                 kept.timeout_ms != 0 ? queues::put(keys.details(name), to_text(kept))
                                      : queues::erase(keys.details(name))};

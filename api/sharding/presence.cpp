@@ -19,7 +19,7 @@ std::vector<present_process> processes_in(const watched_map& all, const std::str
   const auto prefix = sharding::processes_prefix();
   const auto entries = all.all();
   for (const auto& [key, entry] : entries) {
-    auto name = sharding::unescaped(std::string_view{key}.substr(prefix.size()));
+    auto name = sharding::unescape_name(std::string_view{key}.substr(prefix.size()));
     if (!name || *name == self)
       continue;
     const auto flag = entries.find(sharding::key_of_announcement(*name));

@@ -86,7 +86,7 @@ result<std::vector<shard_set>> list_shards(client from, const std::string& name)
   std::map<std::string, shard_set_builder> sets;
   for (const auto& entry : found->entries) {
     const auto part = entry.key.substr(root.size(), entry.key.find('/', root.size()) - root.size());
-    const auto set = sharding::unescaped(part);
+    const auto set = sharding::unescape_name(part);
     if (!set)
       continue;
     if (const auto key = sharding::shard_keys{*set}.parse(entry.key))

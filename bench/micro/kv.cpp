@@ -59,7 +59,7 @@ raft::entry entry_at(std::uint64_t index, shared_bytes payload) {
 /// A machine whose first entry opened a session, and whose next ones were so many puts.
 machine::machine machine_of(std::uint64_t puts) {
   machine::machine out;
-  out.apply(entry_at(1, kv::make_open_session()));
+  out.apply(entry_at(1, kv::make_open_session_entry()));
   for (std::uint64_t i = 1; i <= puts; ++i)
     out.apply(entry_at(i + 1, command_of(i)));
   return out;

@@ -100,7 +100,7 @@ void kv_range_100(benchmark::State& state) {
 /// Reads 100 keys at a past revision, after all keys have been overwritten.
 void kv_range_100_before(benchmark::State& state) {
   populated_store store{true};
-  const auto past = store.content().current();
+  const auto past = store.content().current_revision();
   for (std::uint64_t i = 0; i < keys; ++i)
     store.put();
   std::uint64_t iteration = 0;
@@ -122,9 +122,9 @@ void kv_compact_1000(benchmark::State& state) {
   auto& content = store.content();
   revision compact_to;
   const auto make_events = [&] {
-    compact_to = content.current();
+    compact_to = content.current_revision();
     content.execute(kv::housekeeping{compact_to, {}});
-    while (content.free_compacted(events)) {
+    while (content.free_compacted_events(events)) {
       // Free the older events.
     }
     for (std::uint64_t i = 0; i < batches * events; ++i)
@@ -132,14 +132,14 @@ void kv_compact_1000(benchmark::State& state) {
   };
   make_events(); // Outside the loop: instruction counts include paused sections.
   for (auto _ : state) {
-    if (compact_to == content.current()) {
+    if (compact_to == content.current_revision()) {
       state.PauseTiming();
       make_events();
       state.ResumeTiming();
     }
     compact_to.value += events;
     content.execute(kv::housekeeping{compact_to, {}});
-    benchmark::DoNotOptimize(content.free_compacted(events));
+    benchmark::DoNotOptimize(content.free_compacted_events(events));
   }
   state.SetItemsProcessed(state.iterations() * static_cast<std::int64_t>(events));
 }
@@ -149,7 +149,7 @@ void kv_compact_1000(benchmark::State& state) {
 /// Returns a store in which each key has been written several times.
 kv::store store_with_events(std::int64_t events) {
   kv::store out;
-  out.begin_history();
+  out.enable_history();
   for (std::int64_t i = 0; i < events; ++i)
     out.apply(kv::put{key_of(static_cast<std::uint64_t>(i % (events / 4))), payload_of(), {}});
   return out;

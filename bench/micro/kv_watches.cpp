@@ -20,7 +20,7 @@ void start_watch(kv::watches& watches, std::uint64_t number, const std::string& 
   kv::watch_begin request;
   request.id = kv::watch_id{number};
   request.keys = kv::single_key(key);
-  request.from = revision{store.current().value + 1};
+  request.from = revision{store.current_revision().value + 1};
   watches.start(kv::watcher_id{number % watchers + 1}, std::move(request), store);
 }
 
@@ -35,7 +35,7 @@ void kv_apply_watched(benchmark::State& state) {
   for (auto _ : state) {
     benchmark::DoNotOptimize(store.put_and_compact());
     watches.scan(store.content());
-    store.content().pin_events(watches.size() > 0);
+    store.content().pin_future_events(watches.size() > 0);
   }
   state.SetItemsProcessed(state.iterations());
 }
@@ -43,19 +43,19 @@ void kv_apply_watched(benchmark::State& state) {
 /// Measures a write to a key with `state.range(0)` watches, including their acknowledgements.
 void kv_fan_out(benchmark::State& state) {
   kv::store store;
-  store.begin_history();
+  store.enable_history();
   kv::watches watches;
   for (std::int64_t i = 1; i <= state.range(0); ++i)
     start_watch(watches, static_cast<std::uint64_t>(i), "key", store);
   watches.take_updates();
   for (auto _ : state) {
     store.apply(kv::put{"key", payload_of(), {}});
-    store.execute(kv::housekeeping{store.current(), {}});
+    store.execute(kv::housekeeping{store.current_revision(), {}});
     watches.scan(store);
-    store.pin_events(true);
+    store.pin_future_events(true);
     for (const auto& each : watches.take_updates())
       if (const auto* batch = std::get_if<kv::watch_batch>(&each.update))
-        watches.acknowledge(each.recipient, batch->id);
+        watches.acknowledge_batch(each.recipient, batch->id);
   }
   state.SetItemsProcessed(state.iterations() * state.range(0));
 }

@@ -34,7 +34,7 @@ shared_bytes command_of(std::uint64_t sequence) {
 populated_store::populated_store(bool with_history) {
   if (with_history) {
     constexpr std::uint64_t history_bytes = std::uint64_t{64} << 20; // The store's default.
-    store_.begin_history();
+    store_.enable_history();
     store_.execute(kv::history_limit{history_bytes});
   }
   sessions_.open(writer, log_time_ms);

@@ -123,7 +123,7 @@ result<void> authorizer::check_range_access(mode access, const kv::key_range& ra
     const auto* found = find_permitted_range(access, next);
     if (found == nullptr)
       return permission_denied(
-        access, kv::is_one_key(range)
+        access, kv::is_single_key(range)
                   ? quoted_key(range.from)
                   : "all keys from " + quoted_key(range.from)
                       + (range.to.empty() ? " on" : " up to " + quoted_key(range.to)));
@@ -177,12 +177,13 @@ bool authorizer::may_put_presence_entry(const kv::put_step& put) const {
   if (!kv::is_process_key(put.key) || !put.lease || !has_confined_role())
     return false;
   // The process's `announced` key needs the same permission as its presence entry.
-  const auto entry = put.key.substr(0, put.key.find('/', kv::process_keys.size()));
-  if (entry != put.key && put.key.substr(entry.size()) != kv::announced_suffix)
+  const auto entry = put.key.substr(0, put.key.find('/', kv::process_key_prefix.size()));
+  if (entry != put.key && put.key.substr(entry.size()) != kv::announcement_key_suffix)
     return false;
   if (owns_presence_entry(entry))
     return true;
-  const auto name = kv::unescaped(std::string_view{entry}.substr(kv::process_keys.size()));
+  const auto name = kv::unescape_name(
+    std::string_view{entry}.substr(kv::process_key_prefix.size()));
   return name && name->size() <= limits::name_bytes_max
          && process_owners::is_entry_vacant(*presence_context_.store, entry)
          && !presence_context_.is_node_name(*name)
@@ -246,7 +247,7 @@ result<void> authorizer::check(const kv::txn_step& step) const {
     return allowed && put->lease ? check_lease_keys_access(mode::write, put->lease) : allowed;
   }
   if (const auto* erase = std::get_if<kv::erase_step>(&step)) {
-    const bool is_own_process = kv::is_one_key(erase->keys)
+    const bool is_own_process = kv::is_single_key(erase->keys)
                                 && owns_presence_entry(erase->keys.from);
     auto allowed = is_own_process ? result<void>{} : check_range_access(mode::write, erase->keys);
     return allowed && erase->previous ? check_range_access(mode::read, erase->keys) : allowed;

@@ -191,10 +191,10 @@ role registry::make_role(std::vector<grant> permissions) {
   };
   const auto& grants = out.permissions;
   const auto shared = std::find_if(grants.begin(), grants.end(),
-                                   is_for(kv::prefix_range(std::string{kv::process_keys})));
+                                   is_for(kv::prefix_range(std::string{kv::process_key_prefix})));
   if (shared != grants.end() && shared->allows != mode::read
       && std::any_of(grants.begin(), grants.end(),
-                     is_for(kv::single_key(std::string{kv::own_processes_only_key})))) {
+                     is_for(kv::single_key(std::string{kv::confined_role_marker_key})))) {
     auto remaining = grants;
     remaining.erase(remaining.begin() + (shared - grants.begin()));
     out.writable_if_confined = merge_permissions(remaining, mode::write);

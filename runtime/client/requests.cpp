@@ -18,7 +18,7 @@ result<void> validate_client_request(const client_request& request) {
   if (const auto* change = std::get_if<kv::change>(&request))
     return kv::check_change(*change);
   if (const auto* run = std::get_if<kv::invocation>(&request))
-    return kv::check_invocation(*run);
+    return kv::check_procedure_invocation(*run);
   if (const auto* auth_change = std::get_if<auth::change>(&request))
     return kv::check_auth_change(*auth_change);
   if (const auto* asked = std::get_if<kv::store_request>(&request))

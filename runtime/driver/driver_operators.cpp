@@ -122,23 +122,25 @@ ops::node_status driver::status() const {
   out.snapshot = now.snapshot;
   out.snapshot_under_way = state.is_snapshotting() || disk_.is_writing_snapshot();
   out.version = state.nodes().version();
-  out.store = state.store().current();
+  out.store = state.store().current_revision();
   out.keys = state.store().size();
   out.state_hash = state.state_hash();
   using base::metric;
   append_counter(out.counters, metric::rights_enabled, state.auth_registry().enabled() ? 1U : 0U);
   append_counter(out.counters, metric::memory_bytes, machine::memory_bytes(state));
-  append_counter(out.counters, metric::kv_bytes, state.store().bytes());
-  append_counter(out.counters, metric::kv_puts_total, state.store().puts());
-  append_counter(out.counters, metric::kv_erasures_total, state.store().erasures());
+  append_counter(out.counters, metric::kv_bytes, state.store().key_value_bytes());
+  append_counter(out.counters, metric::kv_puts_total, state.store().put_count());
+  append_counter(out.counters, metric::kv_erasures_total, state.store().deletion_count());
   if (state.store().has_history()) {
     append_counter(out.counters, metric::kv_history_bytes, state.store().history_bytes());
     append_counter(out.counters, metric::kv_history_disk_bytes, archive_.disk_bytes());
     append_counter(out.counters, metric::kv_history_events,
-                   state.store().events().end() - state.store().events().first());
+                   state.store().events().end_event_number()
+                     - state.store().events().first_event_number());
     append_counter(out.counters, metric::kv_history_limit_bytes,
                    housekeeper_.history_limit_bytes());
-    const auto readable = std::max<std::uint64_t>(state.store().retained_from().value, 1);
+    const auto readable = std::max<std::uint64_t>(state.store().oldest_retained_revision().value,
+                                                  1);
     append_counter(out.counters, metric::kv_readable_revision, readable);
     append_counter(out.counters, metric::kv_leases, state.store().leases().size());
     append_counter(out.counters, metric::kv_watches, watches_.size());

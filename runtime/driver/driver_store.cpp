@@ -26,7 +26,7 @@ void driver::request(request_token token, kv::request content, const principal& 
     return reads_.submit(token, std::move(*read), caller);
   auto* write = std::get_if<kv::write_request>(&content);
   if (write == nullptr)
-    return disk_writes_.submit(token, std::nullopt, kv::make_open_session(), caller, decoded);
+    return disk_writes_.submit(token, std::nullopt, kv::make_open_session_entry(), caller, decoded);
   const auto id = kv::write_id_of(write->command);
   disk_writes_.submit(token, id, std::move(write->command), caller, decoded);
 }

@@ -29,22 +29,22 @@ write_request make_write_request(session_write payload);
 
 /// These functions encode commands that need feature level 3.
 change_request make_change_request(session_change payload);
-shared_bytes make_housekeeping(housekeeping payload);
+shared_bytes make_housekeeping_entry(housekeeping payload);
 
 /// These functions encode commands that need feature level 4.
 shared_bytes make_procedure_entry(session_procedure payload);
 shared_bytes make_auth_entry(auth::session_change payload);
-shared_bytes make_archiving(archiving payload);
+shared_bytes make_archive_entry(archiving payload);
 
 /// Needs feature level 5.
-shared_bytes make_dispatch(dispatch changes);
+shared_bytes make_job_dispatch_entry(dispatch changes);
 
 /// Prefixes `command` with the principal, so that it is authorized again when applied.
 /// `read_command` accepts commands with and without the prefix.
-shared_bytes with_principal(const principal& caller, const shared_bytes& command);
+shared_bytes prepend_principal(const principal& caller, const shared_bytes& command);
 
 /// Returns the payload of an entry that opens a session.
-shared_bytes make_open_session();
+shared_bytes make_open_session_entry();
 
 /// Decodes an untrusted write, whose value may share the request's buffer. Returns `malformed` if
 /// it isn't a write.
@@ -65,6 +65,6 @@ bool is_auth_change(const shared_bytes& command);
 
 /// Returns a view of the first key that `command` writes, decoding only its start. Returns an empty
 /// view if the command doesn't start with a write.
-std::string_view key_of(const shared_bytes& command);
+std::string_view first_written_key(const shared_bytes& command);
 
 } // namespace quorate::kv

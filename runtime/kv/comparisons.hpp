@@ -23,7 +23,7 @@ bool relation_holds(relation wanted, const T& a, const T& b) {
   return false;
 }
 
-inline bool comparison_holds(const comparison& condition, const content& current) {
+inline bool comparison_holds(const comparison& condition, const key_version& current) {
   switch (condition.target) {
   case compare_target::value:
     return current && relation_holds(condition.op, current.value.view(), condition.value.view());

@@ -17,7 +17,7 @@
 namespace quorate::kv {
 
 /// One version of a key: its value and metadata.
-struct content {
+struct key_version {
   stored_value value;
   revision modified{}; ///< Zero if the key is absent.
   revision created{};
@@ -34,7 +34,7 @@ struct content {
 using event_number = std::uint64_t;
 
 struct key_state {
-  content current;
+  key_version current;
   event_number newest_event = 0; ///< Below `history::first()` if no event is retained.
 };
 
@@ -47,17 +47,17 @@ static_assert(sizeof(key_state) <= 64);
 
 struct event {
   const key_entry* key = nullptr;
-  content before; ///< The key's content before this event.
+  key_version previous_content; ///< The key's content before this event.
   revision rev{};
   std::uint32_t key_bytes = 0; ///< Avoids a cache miss on the key when the event is freed.
-  bool erased = false;         ///< The event deleted the key.
+  bool is_deletion = false;    ///< The event deleted the key.
   /// Distance to the same key's previous event; 0 if none. 2^32 events wouldn't fit in memory.
-  std::uint32_t previous_distance = 0;
+  std::uint32_t previous_event_distance = 0;
   /// Distance to the same key's next event; 0 if none or not yet computed. Computed lazily, so that
   /// a put avoids a cache miss on the previous event.
-  mutable std::uint32_t next_distance = 0;
-  std::uint64_t hash_sum = 0; ///< Running sum of event hashes, modulo 2^64.
-  std::uint64_t byte_sum = 0;
+  mutable std::uint32_t next_event_distance = 0;
+  std::uint64_t cumulative_hash = 0; ///< Running sum of event hashes, modulo 2^64.
+  std::uint64_t cumulative_bytes = 0;
 };
 
 /// An ordered list of events. Each event stores the content that it replaced. The new content is in
@@ -67,41 +67,43 @@ struct event {
 class history {
 public:
   /// Returns the number of the oldest event, or `end()` if the history is empty.
-  event_number first() const noexcept {
-    return first_;
+  event_number first_event_number() const noexcept {
+    return first_event_number_;
   }
   /// Returns the number that the next event will get.
-  event_number end() const noexcept {
-    return end_;
+  event_number end_event_number() const noexcept {
+    return end_event_number_;
   }
   bool contains(event_number number) const noexcept {
-    return number >= first_ && number < end();
+    return number >= first_event_number_ && number < end_event_number();
   }
   const event& event_at(event_number number) const {
-    return (*blocks_[number / block_events - first_ / block_events])[number % block_events];
+    return (*blocks_[number / events_per_block
+                     - first_event_number_ / events_per_block])[number % events_per_block];
   }
 
   /// Returns the same key's previous event, which may have been dropped, or 0 if there was none.
-  event_number previous(event_number number) const {
-    const auto back = event_at(number).previous_distance;
+  event_number previous_event_of_key(event_number number) const {
+    const auto back = event_at(number).previous_event_distance;
     return back == 0 ? 0 : number - back;
   }
 
   /// Returns the key's content after the event. O(later events of the key) on the first call, then
   /// O(1).
-  const content& content_after(event_number number) const {
+  const key_version& content_after(event_number number) const {
     const auto& recorded = event_at(number);
     if (recorded.key->second.newest_event == number)
       return recorded.key->second.current;
-    if (recorded.next_distance == 0)
+    if (recorded.next_event_distance == 0)
       content_before(*recorded.key, number);
-    return event_at(number + recorded.next_distance).before;
+    return event_at(number + recorded.next_event_distance).previous_content;
   }
 
   /// Returns the key's content just before event `since`. O(later events of the key); adds their
   /// count to `steps`.
-  const content& content_before(const key_entry& key, event_number since, std::size_t& steps) const;
-  const content& content_before(const key_entry& key, event_number since) const {
+  const key_version& content_before(const key_entry& key, event_number since,
+                                    std::size_t& steps) const;
+  const key_version& content_before(const key_entry& key, event_number since) const {
     std::size_t steps = 0;
     return content_before(key, since, steps);
   }
@@ -110,26 +112,26 @@ public:
   event_number first_at_or_after(revision rev) const;
 
   /// Records a change. `key` already holds the new content, which replaced `before`.
-  void add(key_entry& key, content before, revision at);
+  void record_change(key_entry& key, key_version before, revision at);
 
   /// Adds an event from a snapshot; `key` already holds its final content. Call `recompute_sums`,
   /// which is O(events), after the last event.
-  void restore(key_entry& key, content before, revision at, bool erased);
-  void recompute_sums();
+  void restore_event(key_entry& key, key_version before, revision at, bool erased);
+  void recompute_running_sums();
 
   /// Prefetches up to `value_bytes_max` bytes of the values of `count` events. O(count).
   void prefetch(event_number from, std::size_t count, std::size_t value_bytes_max) const;
 
   /// Drops the oldest event.
-  void drop_first();
+  void drop_oldest_event();
 
   /// Return the sums over all events before `number`, including dropped events.
   std::uint64_t hash_sum_before(event_number number) const;
   std::uint64_t byte_sum_before(event_number number) const;
 
   /// Returns the size of the keys and replaced values of all retained events.
-  std::uint64_t held_bytes() const noexcept {
-    return held_bytes_;
+  std::uint64_t retained_bytes() const noexcept {
+    return retained_bytes_;
   }
   /// Upper bound of an event's memory besides key and value. Includes the rest of the command that
   /// a long value pins.
@@ -137,22 +139,22 @@ public:
 
 private:
   /// Events are allocated and freed in FIFO order, so an emptied block is reused next.
-  static constexpr std::size_t block_events = 64;
-  using block = std::array<event, block_events>;
+  static constexpr std::size_t events_per_block = 64;
+  using event_block = std::array<event, events_per_block>;
 
-  event& get(event_number number) {
+  event& mutable_event_at(event_number number) {
     return const_cast<event&>(std::as_const(*this).event_at(number));
   }
-  void append(key_entry& key, content before, revision rev, bool erased);
-  void compute_sums(event_number number, const content& now);
+  void append_event(key_entry& key, key_version before, revision rev, bool erased);
+  void compute_running_sums(event_number number, const key_version& now);
 
-  std::deque<std::unique_ptr<block>> blocks_; ///< Oldest block first.
-  std::unique_ptr<block> spare_;
-  event_number first_ = 1;
-  event_number end_ = 1;
+  std::deque<std::unique_ptr<event_block>> blocks_; ///< Oldest block first.
+  std::unique_ptr<event_block> spare_block_;
+  event_number first_event_number_ = 1;
+  event_number end_event_number_ = 1;
   std::uint64_t dropped_hash_sum_ = 0;
   std::uint64_t dropped_byte_sum_ = 0;
-  std::uint64_t held_bytes_ = 0;
+  std::uint64_t retained_bytes_ = 0;
 };
 
 } // namespace quorate::kv

@@ -8,7 +8,7 @@
 
 namespace quorate::kv::image_format {
 
-inline constexpr std::uint16_t plain = 1;
+inline constexpr std::uint16_t without_history = 1;
 inline constexpr std::uint16_t with_history = 2;
 inline constexpr std::uint16_t with_archive = 3;
 
@@ -16,7 +16,7 @@ inline constexpr std::uint16_t with_archive = 3;
 enum class record_tag : std::uint8_t { end = 0, value = 1, erased = 2 };
 
 /// Archive chunks use the same encoding.
-inline void write_content(base::encoder& out, const content& item) {
+inline void write_key_version(base::encoder& out, const key_version& item) {
   out.value(item.modified);
   if (!item)
     return;

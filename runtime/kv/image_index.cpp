@@ -24,7 +24,7 @@ image_format::record_tag read_tag(base::decoder& in) {
 }
 
 /// Skips the archive's bounds: a snapshot doesn't contain the on-disk history.
-bool skip_archive(base::decoder& in, std::uint16_t format) {
+bool skip_archive_bounds(base::decoder& in, std::uint16_t format) {
   revision unused;
   return format != image_format::with_archive || (in.value(unused) && in.value(unused));
 }
@@ -37,12 +37,14 @@ bool image_index::load(base::decoder& in) {
   if (in.value(format) && format != image_format::with_history
       && format != image_format::with_archive)
     return in.fail("a store of the format " + std::to_string(format));
-  if (!in.value(current_) || !in.value(readable_from_) || !in.value(events_from_)
-      || !in.value(history_limit) || !skip_archive(in, format) || !load_leases(in) || !load_keys(in)
-      || !load_events(in))
+  if (!in.value(current_revision_) || !in.value(oldest_readable_revision_)
+      || !in.value(first_event_revision_) || !in.value(history_limit)
+      || !skip_archive_bounds(in, format) || !load_leases(in) || !load_keys(in) || !load_events(in))
     return false;
   std::sort(values_.begin(), values_.end(), is_earlier_change);
-  const auto is_complete = [this](const event& x) { return x.erased || value_of(x) != nullptr; };
+  const auto is_complete = [this](const event& x) {
+    return x.is_deletion || find_written_value(x) != nullptr;
+  };
   return std::all_of(events_.begin(), events_.end(), is_complete)
          || in.fail("a key lacks what an event gave it");
 }
@@ -51,7 +53,7 @@ bool image_index::load_leases(base::decoder& in) {
   std::uint64_t count = 0;
   in.value(count);
   for (lease_id id; count > 0 && in.value(id); --count)
-    in.value(leases_[id]);
+    in.value(lease_ttls_ms_[id]);
   return !in.failed();
 }
 
@@ -59,7 +61,7 @@ bool image_index::load_value(base::decoder& in, std::string_view key) {
   change x{key};
   if (!in.value(x.rev) || !x.rev)
     return !in.failed();
-  if (in.read_string_view(x.value) && in.value(x.created) && in.value(x.version)
+  if (in.read_string_view(x.value) && in.value(x.create_revision) && in.value(x.version)
       && in.value(x.lease))
     values_.push_back(x);
   return !in.failed();
@@ -73,7 +75,7 @@ bool image_index::load_keys(base::decoder& in) {
 }
 
 bool image_index::load_events(base::decoder& in) {
-  auto newest = events_from_;
+  auto newest = first_event_revision_;
   for (auto kind = read_tag(in); kind != image_format::record_tag::end; kind = read_tag(in)) {
     event loaded{{}, {}, kind == image_format::record_tag::erased};
     if (!in.read_string_view(loaded.key) || !in.value(loaded.rev) || !load_value(in, loaded.key))
@@ -86,20 +88,21 @@ bool image_index::load_events(base::decoder& in) {
   return !in.failed();
 }
 
-const image_index::change* image_index::value_of(const event& put) const {
+const image_index::change* image_index::find_written_value(const event& put) const {
   const change wanted{put.key, put.rev};
   const auto found = std::lower_bound(values_.begin(), values_.end(), wanted, is_earlier_change);
   return found != values_.end() && !is_earlier_change(wanted, *found) ? &*found : nullptr;
 }
 
 void image_index::for_each(const std::function<void(const change&)>& visit) const {
-  for (auto next = values_.begin(); next != values_.end() && next->rev < events_from_; ++next)
+  for (auto next = values_.begin(); next != values_.end() && next->rev < first_event_revision_;
+       ++next)
     visit(*next);
   for (const auto& each : events_)
-    visit(each.erased ? change{each.key, each.rev} : *value_of(each));
+    visit(each.is_deletion ? change{each.key, each.rev} : *find_written_value(each));
 }
 
-revision image_index::newest_change() const noexcept {
+revision image_index::newest_change_revision() const noexcept {
   return std::max(values_.empty() ? revision{} : values_.back().rev,
                   events_.empty() ? revision{} : events_.back().rev);
 }

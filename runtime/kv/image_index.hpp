@@ -22,7 +22,7 @@ public:
   struct change {
     std::string_view key{};
     revision rev{};
-    revision created{}; ///< Zero for a deletion, as are the following fields.
+    revision create_revision{}; ///< Zero for a deletion, as are the following fields.
     std::uint64_t version = 0;
     std::string_view value{};
     lease_id lease{};
@@ -35,24 +35,24 @@ public:
   /// Visits the values that predate the history, then all events in order.
   void for_each(const std::function<void(const change&)>& visit) const;
 
-  revision current() const noexcept {
-    return current_;
+  revision current_revision() const noexcept {
+    return current_revision_;
   }
-  revision readable_from() const noexcept {
-    return readable_from_;
+  revision oldest_readable_revision() const noexcept {
+    return oldest_readable_revision_;
   }
   /// Returns zero if there are no changes.
-  revision newest_change() const noexcept;
+  revision newest_change_revision() const noexcept;
   /// Returns each lease's TTL in milliseconds.
   const std::map<lease_id, std::uint64_t>& leases() const noexcept {
-    return leases_;
+    return lease_ttls_ms_;
   }
 
 private:
   struct event {
     std::string_view key{};
     revision rev{};
-    bool erased = false;
+    bool is_deletion = false;
   };
 
   bool load_leases(base::decoder& in);
@@ -60,12 +60,12 @@ private:
   bool load_keys(base::decoder& in);
   bool load_events(base::decoder& in);
   /// Returns the value that `put` wrote, or null if it is missing.
-  const change* value_of(const event& put) const;
+  const change* find_written_value(const event& put) const;
 
-  revision current_{};
-  revision readable_from_{};
-  revision events_from_{};
-  std::map<lease_id, std::uint64_t> leases_;
+  revision current_revision_{};
+  revision oldest_readable_revision_{};
+  revision first_event_revision_{};
+  std::map<lease_id, std::uint64_t> lease_ttls_ms_;
   std::deque<change> values_; ///< Current and past values, sorted by revision and key.
   std::deque<event> events_;
 };

@@ -16,9 +16,9 @@ namespace quorate::kv {
 /// deletes and etcd reads. An empty result may point anywhere.
 template <class Map>
 auto find_range(Map& map, const key_index<key_map::iterator>& index, const key_range& keys) {
-  if (!is_one_key(keys))
+  if (!is_single_key(keys))
     return find_range(map, keys);
-  const auto found = index.find_in(map, keys.from);
+  const auto found = index.find_with_fallback(map, keys.from);
   return std::pair{found, found == map.end() ? found : std::next(found)};
 }
 

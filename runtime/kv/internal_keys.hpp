@@ -12,7 +12,7 @@ inline constexpr std::string_view internal_keys_prefix = "_quorate/";
 inline constexpr std::string_view internal_keys_v1_prefix = "_quorate/1/";
 
 /// The prefix of queued jobs, which count as user data.
-inline constexpr std::string_view job_keys = "_quorate/1/jobs/";
+inline constexpr std::string_view job_key_prefix = "_quorate/1/jobs/";
 
 /// The states, reminders, inboxes and replies of durable entities, which count as user data.
 inline constexpr std::string_view entity_keys = "_quorate/1/entities/";
@@ -21,27 +21,27 @@ inline constexpr std::string_view entity_keys = "_quorate/1/entities/";
 inline constexpr std::string_view commit_marker_keys = "_quorate/1/commits/";
 
 /// The claims of running jobs, and the markers of paused queues.
-inline constexpr std::string_view claim_keys = "_quorate/1/claims/";
+inline constexpr std::string_view job_claim_key_prefix = "_quorate/1/claims/";
 
 /// The presence entries: one key for each process that takes part in sharding or queues.
-inline constexpr std::string_view process_keys = "_quorate/1/process/";
+inline constexpr std::string_view process_key_prefix = "_quorate/1/process/";
 
 /// Appended to a process's key, names the key that records whether the process has announced
 /// itself. Release 0.3.0 ignores that key, because an escaped name has no slash.
-inline constexpr std::string_view announced_suffix = "/announced";
+inline constexpr std::string_view announcement_key_suffix = "/announced";
 
 /// Never written. A role with a permission for exactly this key is *confined*: its write permission
 /// for `process_keys` covers only its user's entries (runtime/auth/process_owners.hpp).
-inline constexpr std::string_view own_processes_only_key = "_quorate/1/own-processes-only";
+inline constexpr std::string_view confined_role_marker_key = "_quorate/1/own-processes-only";
 
 constexpr bool is_process_key(std::string_view key) noexcept {
-  return key.substr(0, process_keys.size()) == process_keys;
+  return key.substr(0, process_key_prefix.size()) == process_key_prefix;
 }
 
 /// Returns true if the key may still be written after user data has reached the memory limit.
 constexpr bool may_use_memory_reserve(std::string_view key) noexcept {
   return key.substr(0, internal_keys_prefix.size()) == internal_keys_prefix
-         && key.substr(0, job_keys.size()) != job_keys
+         && key.substr(0, job_key_prefix.size()) != job_key_prefix
          && key.substr(0, entity_keys.size()) != entity_keys;
 }
 

@@ -36,7 +36,7 @@ public:
     if (partitions_.empty())
       return std::nullopt;
     const auto& in = partitions_[to.partition_index];
-    const auto at = seek(in, to.hash, [&](Iterator entry) { return entry->first == key; });
+    const auto at = find_slot(in, to.hash, [&](Iterator entry) { return entry->first == key; });
     return at ? std::optional<Iterator>{in.entries[*at]} : std::nullopt;
   }
 
@@ -58,21 +58,21 @@ public:
     }
     for (const auto& to : hashed_keys) {
       const auto& in = partitions_[to.partition_index];
-      if (const auto at = seek(in, to.hash, [](Iterator) { return true; }))
+      if (const auto at = find_slot(in, to.hash, [](Iterator) { return true; }))
         visit(*in.entries[*at]);
     }
   }
 
   /// Finds `key`, and falls back to `map` if the index is incomplete.
   template <class Map>
-  auto find_in(Map& map, std::string_view key) const -> decltype(map.begin()) {
+  auto find_with_fallback(Map& map, std::string_view key) const -> decltype(map.begin()) {
     if (const auto known = find(key))
       return *known;
-    return is_complete() ? map.end() : map.find(key);
+    return has_all_keys() ? map.end() : map.find(key);
   }
 
   /// Returns true if every key is indexed. Otherwise a miss doesn't prove that a key is absent.
-  bool is_complete() const noexcept {
+  bool has_all_keys() const noexcept {
     return unindexed_count_ == 0;
   }
 
@@ -81,10 +81,10 @@ public:
     const hashed_key hashed{entry->first};
     partitions_.resize(partition_count);
     auto& table = partitions_[hashed.partition_index];
-    if ((table.used + 1) * 4 > table.hashes.size() * 3)
+    if ((table.used_slots + 1) * 4 > table.hashes.size() * 3)
       grow(table);
-    while (!put(table, hashed.hash, entry)) {
-      if (table.used * 4 < table.hashes.size()) { // Mostly empty, so the keys collide.
+    while (!try_insert(table, hashed.hash, entry)) {
+      if (table.used_slots * 4 < table.hashes.size()) { // Mostly empty, so the keys collide.
         ++unindexed_count_;
         return;
       }
@@ -96,7 +96,7 @@ public:
   void erase(Iterator entry) {
     const hashed_key to{entry->first};
     auto& in = partitions_[to.partition_index];
-    if (const auto at = seek(in, to.hash, [&](Iterator known) { return known == entry; }))
+    if (const auto at = find_slot(in, to.hash, [&](Iterator known) { return known == entry; }))
       return free_slot(in, *at);
     QUORATE_CHECK(unindexed_count_ > 0, "key", entry->first);
     --unindexed_count_;
@@ -120,13 +120,13 @@ private:
   struct partition {
     std::vector<std::uint32_t> hashes;
     std::vector<Iterator> entries;
-    std::size_t used = 0;
+    std::size_t used_slots = 0;
   };
 
   /// Returns the slot with `hash` whose entry satisfies `matches`.
   template <class Predicate>
-  static std::optional<std::size_t> seek(const partition& table, std::uint32_t hash,
-                                         Predicate matches) {
+  static std::optional<std::size_t> find_slot(const partition& table, std::uint32_t hash,
+                                              Predicate matches) {
     const auto steps = table.hashes.empty() ? 0 : probes_max;
     for (std::size_t i = 0; i < steps; ++i) {
       const auto at = (hash + i) & (table.hashes.size() - 1);
@@ -138,7 +138,7 @@ private:
     return std::nullopt;
   }
 
-  static bool put(partition& table, std::uint32_t hash, Iterator entry) {
+  static bool try_insert(partition& table, std::uint32_t hash, Iterator entry) {
     const auto mask = table.hashes.size() - 1;
     for (std::size_t i = 0; i < probes_max; ++i) {
       const auto at = (hash + i) & mask;
@@ -146,7 +146,7 @@ private:
         continue;
       table.hashes[at] = hash;
       table.entries[at] = entry;
-      ++table.used;
+      ++table.used_slots;
       return true;
     }
     return false;
@@ -159,7 +159,7 @@ private:
     next.hashes.resize(slots);
     next.entries.resize(slots);
     for (std::size_t at = 0; at < table.hashes.size(); ++at)
-      if (table.hashes[at] != 0 && !put(next, table.hashes[at], table.entries[at]))
+      if (table.hashes[at] != 0 && !try_insert(next, table.hashes[at], table.entries[at]))
         ++unindexed_count_;
     table = std::move(next);
   }
@@ -177,7 +177,7 @@ private:
     }
     table.hashes[hole] = 0;
     table.entries[hole] = Iterator{};
-    --table.used;
+    --table.used_slots;
   }
 
   std::vector<partition> partitions_; ///< Allocated lazily: many nodes have no keys.

@@ -4,7 +4,7 @@
 
 namespace quorate::kv {
 
-std::string escaped(std::string_view name) {
+std::string escape_name(std::string_view name) {
   std::string out;
   for (const char character : name) {
     if (character == '%')
@@ -17,7 +17,7 @@ std::string escaped(std::string_view name) {
   return out;
 }
 
-std::optional<std::string> unescaped(std::string_view part) {
+std::optional<std::string> unescape_name(std::string_view part) {
   std::string out;
   while (!part.empty()) {
     if (part.front() == '/')

@@ -10,8 +10,8 @@
 
 namespace quorate::kv {
 
-std::string escaped(std::string_view name);
+std::string escape_name(std::string_view name);
 /// Returns nullopt if `part` isn't a valid escaped name.
-std::optional<std::string> unescaped(std::string_view part);
+std::optional<std::string> unescape_name(std::string_view part);
 
 } // namespace quorate::kv

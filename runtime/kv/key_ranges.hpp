@@ -18,7 +18,7 @@ inline key_range single_key(std::string_view key) {
 }
 
 /// Returns true if the range covers exactly one key.
-inline bool is_one_key(const key_range& x) {
+inline bool is_single_key(const key_range& x) {
   return x.to.size() == x.from.size() + 1 && x.to.back() == '\0'
          && x.to.compare(0, x.from.size(), x.from) == 0;
 }

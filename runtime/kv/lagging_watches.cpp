@@ -14,11 +14,12 @@ namespace {
 watch_event archived_event_for_watch(const store& source, const archived_event& event,
                                      bool previous) {
   watch_event out;
-  out.erased = !event.after;
-  out.current = record_of(event.key, event.after);
+  out.erased = !event.new_version;
+  out.current = record_of(event.key, event.new_version);
   out.current.modified = event.position.at_revision;
-  if (previous && event.before && event.position.at_revision > source.retained_from())
-    out.previous = record_of(event.key, event.before);
+  if (previous && event.old_version
+      && event.position.at_revision > source.oldest_retained_revision())
+    out.previous = record_of(event.key, event.old_version);
   return out;
 }
 
@@ -28,7 +29,7 @@ watch_event archived_event_for_watch(const store& source, const archived_event& 
 /// history.
 void watches::mark_all_lagging(revision unseen) {
   for (auto& [id, holder] : watchers_)
-    for (auto& [which, x] : holder.active)
+    for (auto& [which, x] : holder.active_watches)
       if (!x.is_lagging) {
         mark_lagging(x, {std::max(unseen, x.spec.from), 0});
         schedule_catch_up(x);
@@ -41,49 +42,51 @@ void watches::schedule_catch_up(watch& watched) {
 }
 
 void watches::catch_up(watch& watched, const store& source, std::size_t& budget) {
-  if (watched.awaits_chunk)
+  if (watched.awaits_archive_chunk)
     return;
-  if (watched.next.at_revision < source.events_retained_from())
-    fail_watch(watched, make_error(errc::compacted), source.events_retained_from());
-  else if (watched.next.at_revision < source.events_from())
-    read_archive(watched, source, budget);
+  if (watched.resume_position.at_revision < source.oldest_watchable_revision())
+    fail_watch(watched, make_error(errc::compacted), source.oldest_watchable_revision());
+  else if (watched.resume_position.at_revision < source.oldest_event_revision())
+    catch_up_from_archive(watched, source, budget);
   else
-    read_memory(watched, source, budget);
+    catch_up_from_memory(watched, source, budget);
 }
 
 /// Suspends catch-up because the event at `next` exceeds the batch or watcher limit.
-void watches::suspend_when_full(watch& watched, history_position next) {
-  watched.next = next;
+void watches::suspend_catch_up(watch& watched, history_position next) {
+  watched.resume_position = next;
   if (watched.batch.empty())
-    watched.owner->throttled.push_back(watched.spec.id); // Too many bytes in flight.
+    watched.owner->throttled_watches.push_back(watched.spec.id); // Too many bytes in flight.
   else
-    send(watched, next.at_revision);
+    send_batch(watched, next.at_revision);
 }
 
 /// Yields to other lagging watches. A batch that ends within a revision promises more events of
 /// that revision, so it is held until that is certain.
 void watches::yield_catch_up(watch& watched, history_position next) {
-  watched.next = next;
-  if (watched.batch.empty() || watched.last_revision == next.at_revision)
+  watched.resume_position = next;
+  if (watched.batch.empty() || watched.last_batched_revision == next.at_revision)
     schedule_catch_up(watched);
   else
-    send(watched, next.at_revision);
+    send_batch(watched, next.at_revision);
 }
 
 // -- from memory ----------------------------------------------------------------------------------
 
 /// Returns the events from `watched.next` on that may match. A single-key watch follows its key's
 /// event chain instead of scanning.
-std::vector<event_number> watches::candidates(const watch& watched, const store& source,
-                                              std::size_t count_max) {
+std::vector<event_number> watches::find_events_for_catch_up(const watch& watched,
+                                                            const store& source,
+                                                            std::size_t count_max) {
   const auto& events = source.events();
-  const auto first = events.first_at_or_after(watched.next.at_revision) + watched.next.skip;
-  const auto end = source.events_end();
+  const auto first = events.first_at_or_after(watched.resume_position.at_revision)
+                     + watched.resume_position.skip;
+  const auto end = source.events_end_number();
   std::vector<event_number> out;
-  if (is_one_key(watched.spec.keys)) {
+  if (is_single_key(watched.spec.keys)) {
     const auto* key = source.find_entry(watched.spec.keys.from);
     for (auto number = key != nullptr ? key->second.newest_event : 0;
-         number >= first && events.contains(number); number = events.previous(number))
+         number >= first && events.contains(number); number = events.previous_event_of_key(number))
       if (number < end)
         out.push_back(number);
     std::reverse(out.begin(), out.end());
@@ -94,52 +97,54 @@ std::vector<event_number> watches::candidates(const watch& watched, const store&
   return out;
 }
 
-void watches::read_memory(watch& watched, const store& source, std::size_t& budget) {
-  watched.loaded_chunk.reset();
+void watches::catch_up_from_memory(watch& watched, const store& source, std::size_t& budget) {
+  watched.loaded_archive_chunk.reset();
   const auto& events = source.events();
-  const auto numbers = candidates(watched, source, budget);
+  const auto numbers = find_events_for_catch_up(watched, source, budget);
   budget -= std::min(budget, numbers.size());
   for (const auto number : numbers) {
     const auto& event = events.event_at(number);
-    if (!matches_filter(watched, event.rev, event.erased)
+    if (!passes_event_filter(watched, event.rev, event.is_deletion)
         || !in_range(watched.spec.keys, event.key->first))
       continue;
-    if (is_full(watched))
-      return suspend_when_full(watched, position_of(source, number));
-    add(watched, source, number);
+    if (is_send_limit_reached(watched))
+      return suspend_catch_up(watched, position_of(source, number));
+    add_event_to_batch(watched, source, number);
   }
-  if (!is_one_key(watched.spec.keys) && !numbers.empty()
-      && numbers.back() + 1 != source.events_end())
+  if (!is_single_key(watched.spec.keys) && !numbers.empty()
+      && numbers.back() + 1 != source.events_end_number())
     return yield_catch_up(watched, position_of(source, numbers.back() + 1));
   watched.is_lagging = false;
-  --watched.owner->lagging_count;
+  --watched.owner->lagging_watch_count;
   if (watched.batch.empty())
-    report_progress(watched);
+    try_report_progress(watched);
   else
-    send(watched, revision{scanned_revision_.value + 1});
+    send_batch(watched, revision{scanned_revision_.value + 1});
 }
 
 // -- from the archive -----------------------------------------------------------------------------
 
-void watches::read_archive(watch& watched, const store& source, std::size_t& budget) {
-  const auto from = std::exchange(watched.loaded_chunk, nullptr);
+void watches::catch_up_from_archive(watch& watched, const store& source, std::size_t& budget) {
+  const auto from = std::exchange(watched.loaded_archive_chunk, nullptr);
   if (from == nullptr) {
-    watched.awaits_chunk = true;
-    chunk_waiters_.emplace(watched.next, std::pair{watched.owner->id, watched.spec.id});
-    return chunk_requests_.push_back(watched.next);
+    watched.awaits_archive_chunk = true;
+    watches_awaiting_chunk_.emplace(watched.resume_position,
+                                    std::pair{watched.owner->id, watched.spec.id});
+    return chunk_requests_.push_back(watched.resume_position);
   }
-  const history_position memory{source.events_from(), 0};
-  for (auto archived = from->first_at_or_after(watched.next), end = from->first_at_or_after(memory);
+  const history_position memory{source.oldest_event_revision(), 0};
+  for (auto archived = from->first_at_or_after(watched.resume_position),
+            end = from->first_at_or_after(memory);
        archived < end; ++archived) {
     budget -= std::min<std::size_t>(budget, 1);
-    if (!matches_filter(watched, archived->position.at_revision, !archived->after)
+    if (!passes_event_filter(watched, archived->position.at_revision, !archived->new_version)
         || !in_range(watched.spec.keys, archived->key))
       continue;
-    if (is_full(watched))
-      return suspend_when_full(watched, archived->position);
-    add(watched, archived_event_for_watch(source, *archived, watched.spec.previous));
+    if (is_send_limit_reached(watched))
+      return suspend_catch_up(watched, archived->position);
+    add_event_to_batch(watched, archived_event_for_watch(source, *archived, watched.spec.previous));
   }
-  yield_catch_up(watched, std::min(from->name().to, memory));
+  yield_catch_up(watched, std::min(from->descriptor().to, memory));
 }
 
 std::vector<history_position> watches::take_chunk_requests() {
@@ -147,22 +152,24 @@ std::vector<history_position> watches::take_chunk_requests() {
 }
 
 /// Removes and returns the watches that wait for an archived event in [from, to).
-std::vector<watches::watch*> watches::take_chunk_waiters(const history_position& from,
-                                                         const history_position& to) {
+std::vector<watches::watch*> watches::take_watches_awaiting_chunk(const history_position& from,
+                                                                  const history_position& to) {
   std::vector<watch*> out;
-  for (auto next = chunk_waiters_.lower_bound(from);
-       next != chunk_waiters_.end() && next->first < to; next = chunk_waiters_.erase(next)) {
+  for (auto next = watches_awaiting_chunk_.lower_bound(from);
+       next != watches_awaiting_chunk_.end() && next->first < to;
+       next = watches_awaiting_chunk_.erase(next)) {
     auto* watched = find(next->second.first, next->second.second);
-    if (watched != nullptr && watched->next == next->first
-        && std::exchange(watched->awaits_chunk, false))
+    if (watched != nullptr && watched->resume_position == next->first
+        && std::exchange(watched->awaits_archive_chunk, false))
       out.push_back(watched);
   }
   return out;
 }
 
 void watches::on_chunk_found(const std::shared_ptr<const chunk>& found) {
-  for (auto* watched : take_chunk_waiters(found->name().from, found->name().to)) {
-    watched->loaded_chunk = found;
+  for (auto* watched :
+       take_watches_awaiting_chunk(found->descriptor().from, found->descriptor().to)) {
+    watched->loaded_archive_chunk = found;
     schedule_catch_up(*watched);
   }
 }
@@ -170,8 +177,9 @@ void watches::on_chunk_found(const std::shared_ptr<const chunk>& found) {
 /// Fails the waiting watches, and reports the first revision in memory, which is certain to be
 /// available.
 void watches::on_chunk_missing(const history_position& position, const store& at) {
-  for (auto* watched : take_chunk_waiters(position, {position.at_revision, position.skip + 1}))
-    fail_watch(*watched, make_error(errc::compacted), at.events_from());
+  for (auto* watched :
+       take_watches_awaiting_chunk(position, {position.at_revision, position.skip + 1}))
+    fail_watch(*watched, make_error(errc::compacted), at.oldest_event_revision());
 }
 
 } // namespace quorate::kv

@@ -10,7 +10,7 @@
 
 namespace quorate::kv {
 
-inline record record_of(const std::string& key, const content& x, bool with_value = true) {
+inline record record_of(const std::string& key, const key_version& x, bool with_value = true) {
   return {key,    with_value ? x.value.bytes() : shared_bytes{}, x.created, x.modified, x.version,
           x.lease};
 }
@@ -26,7 +26,7 @@ inline std::size_t size_of(const record& x) {
 
 /// `Content` is any type with a key's revisions and version.
 template <class Content>
-bool passes_filters(const range_query& query, const Content& item) {
+bool passes_revision_filters(const range_query& query, const Content& item) {
   const auto within = [](revision at, revision min, revision max) {
     return at >= min && (!max || at <= max);
   };

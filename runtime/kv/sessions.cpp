@@ -35,50 +35,53 @@ void sessions::open(session_id id, std::uint64_t log_time_ms, const std::string&
   QUORATE_CHECK(static_cast<bool>(id), "log_time_ms", log_time_ms);
   QUORATE_CHECK(!is_open(id), "id", id.value);
   advance_time(log_time_ms);
-  if (open_.size() == limits::sessions_max)
-    close(open_.find(by_activity_.begin()->second));
+  if (open_sessions_.size() == limits::sessions_max)
+    close(open_sessions_.find(sessions_by_last_use_.begin()->second));
   session fresh;
-  fresh.last_active = now_;
+  fresh.last_active_ms = log_time_ms_;
   fresh.owner = owner;
   if (!owner.empty())
-    newest_kind_ = reply_kind::procedure;
+    highest_reply_kind_used_ = reply_kind::procedure;
   add(id, std::move(fresh));
-  QUORATE_CHECK(open_.size() <= limits::sessions_max, "size", open_.size());
+  QUORATE_CHECK(open_sessions_.size() <= limits::sessions_max, "size", open_sessions_.size());
 }
 
 template <class Do>
 sessions::dedup_result sessions::execute_once(const write_header& command,
                                               std::uint64_t log_time_ms, Do action) {
   advance_time(log_time_ms);
-  auto found = open_.find(command.session);
-  if (found == open_.end() || (command.owner != nullptr && *command.owner != found->second.owner))
+  auto found = open_sessions_.find(command.session);
+  if (found == open_sessions_.end()
+      || (command.required_session_owner != nullptr
+          && *command.required_session_owner != found->second.owner))
     return {errc::session_expired, nullptr};
   auto& [id, state] = *found;
   hash_sum_ -= hash_of(id, state);
-  reply_bytes_ -= state.reply_bytes;
-  if (state.last_active != now_ && !mutated(mutant::session_ends_in_use)) {
-    by_activity_.erase({state.last_active, id});
-    state.last_active = now_;
-    by_activity_.insert({now_, id});
+  cached_reply_bytes_ -= state.reply_bytes;
+  if (state.last_active_ms != log_time_ms_ && !mutated(mutant::session_ends_in_use)) {
+    sessions_by_last_use_.erase({state.last_active_ms, id});
+    state.last_active_ms = log_time_ms_;
+    sessions_by_last_use_.insert({log_time_ms_, id});
   }
   const auto out = execute_once_in_session(state, command, std::move(action));
   hash_sum_ += hash_of(id, state);
-  reply_bytes_ += state.reply_bytes;
-  QUORATE_CHECK(by_activity_.size() == open_.size(), "listed", by_activity_.size(), "open",
-                open_.size());
+  cached_reply_bytes_ += state.reply_bytes;
+  QUORATE_CHECK(sessions_by_last_use_.size() == open_sessions_.size(), "listed",
+                sessions_by_last_use_.size(), "open", open_sessions_.size());
   return out;
 }
 
 template <class Do>
 sessions::dedup_result sessions::execute_once_in_session(session& state, write_header command,
                                                          Do action) {
-  if (mutated(mutant::retry_forgets_answer) && state.replies.count(command.ack_below) != 0)
-    ++command.ack_below;
-  acknowledge(state, command.ack_below);
-  if (command.sequence < state.low_water)
+  if (mutated(mutant::retry_forgets_answer)
+      && state.replies.count(command.acked_below_sequence) != 0)
+    ++command.acked_below_sequence;
+  drop_acknowledged_replies(state, command.acked_below_sequence);
+  if (command.sequence < state.lowest_accepted_sequence)
     return {errc::outcome_unknown, nullptr};
   const auto known = state.replies.find(command.sequence);
-  if (known != state.replies.end() && !command.replaces_answer
+  if (known != state.replies.end() && !command.replaces_cached_reply
       && !mutated(mutant::session_executes_again))
     return {errc::none, &known->second};
   if (std::optional<cached_reply> made = action()) {
@@ -92,7 +95,7 @@ write_result sessions::execute(session_write session_request, std::uint64_t log_
                                store& target, const write_authorization& authorization) {
   write_result out;
   const auto dedup = execute_once({session_request.session, session_request.sequence,
-                                   session_request.ack_below, authorization.owner},
+                                   session_request.ack_below, authorization.required_session_owner},
                                   log_time_ms, [&] {
                                     if (authorization.refusal == errc::none)
                                       out = target.apply(std::move(session_request.content));
@@ -100,8 +103,8 @@ write_result sessions::execute(session_write session_request, std::uint64_t log_
                                       out.outcome = authorization.refusal;
                                     return to_cached_reply(out);
                                   });
-  if (dedup.refused != errc::none)
-    out.outcome = dedup.refused;
+  if (dedup.error_code != errc::none)
+    out.outcome = dedup.error_code;
   return dedup.cached != nullptr ? to_write_result(*dedup.cached) : out;
 }
 
@@ -109,13 +112,13 @@ template <class Do>
 change_result sessions::execute_change(const write_header& command, std::uint64_t log_time_ms,
                                        Do action) {
   change_result out;
-  newest_kind_ = std::max(newest_kind_, reply_kind::change_reply);
+  highest_reply_kind_used_ = std::max(highest_reply_kind_used_, reply_kind::change_reply);
   const auto dedup = execute_once(command, log_time_ms, [&] {
     out = action();
     return to_cached_reply(out);
   });
-  if (dedup.refused != errc::none)
-    out.outcome = dedup.refused;
+  if (dedup.error_code != errc::none)
+    out.outcome = dedup.error_code;
   if (dedup.cached == nullptr)
     return out;
   auto again = base::decode<change_result>(dedup.cached->payload.view());
@@ -126,7 +129,7 @@ change_result sessions::execute(session_change session_request, std::uint64_t lo
                                 store& target, const write_authorization& authorization,
                                 std::size_t erase_batch_size) {
   return execute_change({session_request.session, session_request.sequence,
-                         session_request.ack_below, authorization.owner},
+                         session_request.ack_below, authorization.required_session_owner},
                         log_time_ms, [&] {
                           return authorization.refusal == errc::none
                                    ? target.execute(std::move(session_request.content),
@@ -137,14 +140,15 @@ change_result sessions::execute(session_change session_request, std::uint64_t lo
 
 /// The final reply is at least as large as the provisional reply, so the same replies are evicted
 /// as in a one-step execution.
-void sessions::complete(session_id id, std::uint64_t sequence, const change_result& final_result) {
-  auto& state = open_.at(id);
+void sessions::finalize_cached_reply(session_id id, std::uint64_t sequence,
+                                     const change_result& final_result) {
+  auto& state = open_sessions_.at(id);
   hash_sum_ -= hash_of(id, state);
-  reply_bytes_ -= state.reply_bytes;
+  cached_reply_bytes_ -= state.reply_bytes;
   cache_reply(state, sequence, to_cached_reply(final_result));
   enforce_cache_limits(state);
   hash_sum_ += hash_of(id, state);
-  reply_bytes_ += state.reply_bytes;
+  cached_reply_bytes_ += state.reply_bytes;
 }
 
 change_result sessions::execute(const auth::session_change& session_request,
@@ -152,7 +156,7 @@ change_result sessions::execute(const auth::session_change& session_request,
                                 const std::function<change_result()>& change,
                                 const write_authorization& authorization) {
   return execute_change({session_request.session, session_request.sequence,
-                         session_request.ack_below, authorization.owner},
+                         session_request.ack_below, authorization.required_session_owner},
                         log_time_ms, [&] {
                           return authorization.refusal == errc::none
                                    ? change()
@@ -163,8 +167,8 @@ change_result sessions::execute(const auth::session_change& session_request,
 std::optional<procedure_reply> sessions::execute(session_procedure call, log_index index,
                                                  std::uint64_t log_time_ms, store& target,
                                                  const write_authorization& authorization) {
-  newest_kind_ = reply_kind::procedure;
-  const bool is_outdated = call.computed_at < last_refused_procedure_
+  highest_reply_kind_used_ = reply_kind::procedure;
+  const bool is_outdated = call.computed_at < last_invalidation_index_
                            && !mutated(mutant::procedure_builds_on_refused_writes);
   bool has_unapplied_writes = !call.writes.blocks.empty();
   std::optional<procedure_reply> out;
@@ -177,19 +181,19 @@ std::optional<procedure_reply> sessions::execute(session_procedure call, log_ind
     has_unapplied_writes = has_unapplied_writes && refused != errc::none;
     if (refused != errc::none)
       call.output = {refused, std::string{sentence(refused)}};
-    out = procedure_reply{errc::none, target.current(), std::move(call.output)};
+    out = procedure_reply{errc::none, target.current_revision(), std::move(call.output)};
     if (mutated(mutant::procedure_answer_not_kept))
       return std::nullopt;
     return to_cached_reply(*out);
   };
-  const auto dedup = execute_once(
-    {call.session, call.sequence, call.ack_below, authorization.owner, call.replaces_reply},
-    log_time_ms, action);
+  const auto dedup = execute_once({call.session, call.sequence, call.ack_below,
+                                   authorization.required_session_owner, call.replaces_reply},
+                                  log_time_ms, action);
   // An outdated entry needn't invalidate other runs: any run that read its writes is outdated, too.
   if (has_unapplied_writes && !is_outdated)
-    last_refused_procedure_ = index;
-  if (dedup.refused != errc::none)
-    return procedure_reply{dedup.refused, {}, {}};
+    last_invalidation_index_ = index;
+  if (dedup.error_code != errc::none)
+    return procedure_reply{dedup.error_code, {}, {}};
   if (dedup.cached == nullptr)
     return out;
   if (dedup.cached->kind != reply_kind::procedure) // The client reused a sequence number.
@@ -197,14 +201,14 @@ std::optional<procedure_reply> sessions::execute(session_procedure call, log_ind
   return base::decode<procedure_reply>(dedup.cached->payload.view()).value();
 }
 
-bool sessions::belongs_to(session_id id, const std::string& owner) const {
-  const auto found = open_.find(id);
-  return found != open_.end() && found->second.owner == owner;
+bool sessions::is_owned_by_user(session_id id, const std::string& owner) const {
+  const auto found = open_sessions_.find(id);
+  return found != open_sessions_.end() && found->second.owner == owner;
 }
 
 bool sessions::would_execute(session_id id, std::uint64_t sequence) const {
-  const auto found = open_.find(id);
-  return found != open_.end() && sequence >= found->second.low_water
+  const auto found = open_sessions_.find(id);
+  return found != open_sessions_.end() && sequence >= found->second.lowest_accepted_sequence
          && found->second.replies.count(sequence) == 0;
 }
 
@@ -271,50 +275,53 @@ void sessions::cache_reply(session& state, std::uint64_t sequence, cached_reply 
 }
 
 void sessions::evict_oldest_reply(session& state) {
-  QUORATE_CHECK(!state.replies.empty(), "low_water", state.low_water);
+  QUORATE_CHECK(!state.replies.empty(), "low_water", state.lowest_accepted_sequence);
   auto first = state.replies.begin();
   state.reply_bytes -= first->second.payload.size();
   state.reply_hash_sum -= first->second.hash;
-  state.low_water = std::max(state.low_water, first->first + 1);
+  state.lowest_accepted_sequence = std::max(state.lowest_accepted_sequence, first->first + 1);
   state.replies.erase(first);
 }
 
-void sessions::acknowledge(session& state, std::uint64_t ack_below) {
+void sessions::drop_acknowledged_replies(session& state, std::uint64_t ack_below) {
   while (!state.replies.empty() && state.replies.begin()->first < ack_below)
     evict_oldest_reply(state);
-  state.low_water = std::max(state.low_water, ack_below);
+  state.lowest_accepted_sequence = std::max(state.lowest_accepted_sequence, ack_below);
 }
 
 void sessions::enforce_cache_limits(session& state) {
   // The newest reply always fits: a value is smaller than `reply_bytes_max`.
-  while (state.replies.size() > limits::session_replies_max || state.reply_bytes > reply_bytes_max)
+  while (state.replies.size() > limits::session_replies_max
+         || state.reply_bytes > reply_cache_bytes_max)
     evict_oldest_reply(state);
-  QUORATE_CHECK(!state.replies.empty(), "low_water", state.low_water);
-  QUORATE_CHECK(state.replies.begin()->first >= state.low_water, "low_water", state.low_water);
+  QUORATE_CHECK(!state.replies.empty(), "low_water", state.lowest_accepted_sequence);
+  QUORATE_CHECK(state.replies.begin()->first >= state.lowest_accepted_sequence, "low_water",
+                state.lowest_accepted_sequence);
 }
 
 // -- all sessions ---------------------------------------------------------------------------------
 
 void sessions::advance_time(std::uint64_t log_time_ms) {
-  now_ = std::max(now_, log_time_ms);
-  while (!by_activity_.empty() && now_ - by_activity_.begin()->first >= limits::session_idle_ms_max)
-    close(open_.find(by_activity_.begin()->second));
+  log_time_ms_ = std::max(log_time_ms_, log_time_ms);
+  while (!sessions_by_last_use_.empty()
+         && log_time_ms_ - sessions_by_last_use_.begin()->first >= limits::session_idle_ms_max)
+    close(open_sessions_.find(sessions_by_last_use_.begin()->second));
 }
 
-void sessions::close(map::iterator it) {
-  QUORATE_CHECK(it != open_.end(), "open", open_.size());
+void sessions::close(session_map::iterator it) {
+  QUORATE_CHECK(it != open_sessions_.end(), "open", open_sessions_.size());
   hash_sum_ -= hash_of(it->first, it->second);
-  reply_bytes_ -= it->second.reply_bytes;
-  auto listed = by_activity_.erase({it->second.last_active, it->first});
+  cached_reply_bytes_ -= it->second.reply_bytes;
+  auto listed = sessions_by_last_use_.erase({it->second.last_active_ms, it->first});
   QUORATE_CHECK(listed == 1, "id", it->first.value);
-  open_.erase(it);
+  open_sessions_.erase(it);
 }
 
 void sessions::add(session_id id, session&& content) {
   hash_sum_ += hash_of(id, content);
-  reply_bytes_ += content.reply_bytes;
-  by_activity_.insert({content.last_active, id});
-  bool added = open_.try_emplace(id, std::move(content)).second;
+  cached_reply_bytes_ += content.reply_bytes;
+  sessions_by_last_use_.insert({content.last_active_ms, id});
+  bool added = open_sessions_.try_emplace(id, std::move(content)).second;
   QUORATE_CHECK(added, "id", id.value);
 }
 
@@ -335,8 +342,8 @@ std::uint64_t sessions::hash_of(std::uint64_t sequence, const cached_reply& cach
 std::uint64_t sessions::hash_of(session_id id, const session& state) {
   base::hasher result;
   result.add(id.value);
-  result.add(state.last_active);
-  result.add(state.low_water);
+  result.add(state.last_active_ms);
+  result.add(state.lowest_accepted_sequence);
   result.add(state.replies.size());
   result.add(state.reply_hash_sum);
   if (!state.owner.empty()) // Keeps the hash compatible with 0.2.0.
@@ -347,10 +354,10 @@ std::uint64_t sessions::hash_of(session_id id, const session& state) {
 std::uint64_t sessions::state_hash() const {
   base::hasher result;
   result.add(hash_sum_);
-  result.add(open_.size());
-  result.add(now_);
-  if (last_refused_procedure_) // Keeps the hash compatible with 0.2.0.
-    result.add(last_refused_procedure_.value);
+  result.add(open_sessions_.size());
+  result.add(log_time_ms_);
+  if (last_invalidation_index_) // Keeps the hash compatible with 0.2.0.
+    result.add(last_invalidation_index_.value);
   return result.value();
 }
 

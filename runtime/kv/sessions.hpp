@@ -24,7 +24,7 @@ namespace quorate::kv {
 struct write_authorization {
   /// The required owner of the session; null accepts any owner. On a mismatch the session counts as
   /// expired, so no client can read another client's replies or use its sequence numbers.
-  const std::string* owner = nullptr;
+  const std::string* required_session_owner = nullptr;
   errc refusal = errc::none; ///< If set, the write fails with this error.
 };
 
@@ -43,7 +43,7 @@ class sessions {
 public:
   /// Cache size per session; fits two of the largest replies. A failed precondition's reply carries
   /// a value, and a transaction's reply carries up to `limits::cached_reply_bytes_max` of records.
-  static constexpr std::size_t reply_bytes_max = std::size_t{4} << 20;
+  static constexpr std::size_t reply_cache_bytes_max = std::size_t{4} << 20;
 
   /// Opens a session. `id` is the index of its log entry, and thus unique. O(log n), plus O(log n)
   /// per session that expires.
@@ -65,7 +65,8 @@ public:
                         const write_authorization& authorization = {},
                         std::size_t erase_batch_size = 0);
   /// Replaces the provisional reply of an incremental deletion with its final result. O(log n).
-  void complete(session_id id, std::uint64_t sequence, const change_result& final_result);
+  void finalize_cached_reply(session_id id, std::uint64_t sequence,
+                             const change_result& final_result);
   /// Applies the procedure entry at `index` exactly once. Returns nullopt if the run may have read
   /// writes that were later refused; then nothing is written or cached, and the call must run
   /// again.
@@ -79,42 +80,42 @@ public:
                         const write_authorization& authorization);
   /// Invalidates procedure runs computed before the entry at `index` was applied.
   void invalidate_procedure_runs(log_index index) noexcept {
-    newest_kind_ = reply_kind::procedure;
-    last_refused_procedure_ = index;
+    highest_reply_kind_used_ = reply_kind::procedure;
+    last_invalidation_index_ = index;
   }
 
   /// Returns true if the session is open and `owner` opened it. O(log n).
-  bool belongs_to(session_id id, const std::string& owner) const;
+  bool is_owned_by_user(session_id id, const std::string& owner) const;
   /// Returns true if a write with this sequence number would execute now. If not, it never will.
   /// O(log n).
   bool would_execute(session_id id, std::uint64_t sequence) const;
   /// Returns the index of the last entry that invalidated procedure runs (refused procedure writes
   /// or an auth change), or 0.
-  log_index last_refused_procedure() const noexcept {
-    return last_refused_procedure_;
+  log_index last_invalidation_index() const noexcept {
+    return last_invalidation_index_;
   }
 
   /// O(log n).
   bool is_open(session_id id) const {
-    return open_.count(id) != 0;
+    return open_sessions_.count(id) != 0;
   }
 
   /// The number of sessions. O(1).
   std::size_t size() const noexcept {
-    return open_.size();
+    return open_sessions_.size();
   }
 
   /// Estimates the memory use. Counts cached values, since a reply may hold their last reference.
   /// O(1).
   std::uint64_t memory_bytes() const noexcept {
-    return reply_bytes_ + open_.size() * session_bytes;
+    return cached_reply_bytes_ + open_sessions_.size() * session_overhead_bytes;
   }
   /// Overhead per session: two map nodes and a few replies without values.
-  static constexpr std::uint64_t session_bytes = 1'000;
+  static constexpr std::uint64_t session_overhead_bytes = 1'000;
 
   /// Returns the highest log timestamp seen. O(1).
   std::uint64_t log_time_ms() const noexcept {
-    return now_;
+    return log_time_ms_;
   }
 
   /// Returns a hash that is equal for equal session state. O(1).
@@ -133,8 +134,8 @@ public:
   static result<sessions> load(std::string_view in);
 
   /// Returns true if procedures or auth have added state that release 0.2.0 can't read.
-  bool has_third_format() const noexcept {
-    return newest_kind_ == reply_kind::procedure;
+  bool needs_snapshot_format_v3() const noexcept {
+    return highest_reply_kind_used_ == reply_kind::procedure;
   }
 
 private:
@@ -152,14 +153,14 @@ private:
   };
 
   struct session {
-    std::uint64_t last_active = 0;
-    std::uint64_t low_water = 1;                   ///< Lower sequence numbers are never executed.
+    std::uint64_t last_active_ms = 0;
+    std::uint64_t lowest_accepted_sequence = 1;    ///< Lower sequence numbers are never executed.
     std::map<std::uint64_t, cached_reply> replies; ///< By sequence number.
     std::size_t reply_bytes = 0;                   ///< Total payload size.
     std::uint64_t reply_hash_sum = 0;              ///< Modulo 2^64.
     std::string owner; ///< The user who opened the session; empty without auth.
   };
-  using map = std::map<session_id, session>;
+  using session_map = std::map<session_id, session>;
 
   static write_result to_write_result(const cached_reply& cached);
   static cached_reply to_cached_reply(const write_result& item);
@@ -169,20 +170,20 @@ private:
   static std::uint64_t hash_of(session_id id, const session& state);
   static void cache_reply(session& state, std::uint64_t sequence, cached_reply cached);
   static void evict_oldest_reply(session& state);
-  static void acknowledge(session& state, std::uint64_t ack_below);
+  static void drop_acknowledged_replies(session& state, std::uint64_t ack_below);
   static void enforce_cache_limits(session& state);
 
   /// The session fields common to all kinds of writes.
   struct write_header {
     session_id session{};
     std::uint64_t sequence = 0;
-    std::uint64_t ack_below = 0;
-    const std::string* owner = nullptr; ///< See `write_authorization::owner`.
-    bool replaces_answer = false;
+    std::uint64_t acked_below_sequence = 0;
+    const std::string* required_session_owner = nullptr; ///< See `write_authorization::owner`.
+    bool replaces_cached_reply = false;
   };
   /// Holds an error or the cached reply if the write was skipped, and neither if it was executed.
   struct dedup_result {
-    errc refused = errc::none;
+    errc error_code = errc::none;
     const cached_reply* cached = nullptr;
   };
   template <class Do>
@@ -192,21 +193,21 @@ private:
   template <class Do>
   change_result execute_change(const write_header& command, std::uint64_t log_time_ms, Do action);
   void advance_time(std::uint64_t log_time_ms);
-  void close(map::iterator it);
+  void close(session_map::iterator it);
   void add(session_id id, session&& content);
 
   static bool load_session(base::decoder& in, session& into, reply_kind newest);
   static bool load_reply(base::decoder& in, session& into, reply_kind newest);
 
-  map open_;
-  std::set<std::pair<std::uint64_t, session_id>> by_activity_; ///< Longest idle first.
-  std::uint64_t now_ = 0;
-  std::uint64_t hash_sum_ = 0;    ///< Sum of all session hashes, modulo 2^64.
-  std::uint64_t reply_bytes_ = 0; ///< Total over all sessions.
+  session_map open_sessions_;
+  std::set<std::pair<std::uint64_t, session_id>> sessions_by_last_use_; ///< Longest idle first.
+  std::uint64_t log_time_ms_ = 0;
+  std::uint64_t hash_sum_ = 0;           ///< Sum of all session hashes, modulo 2^64.
+  std::uint64_t cached_reply_bytes_ = 0; ///< Total over all sessions.
   /// Selects the snapshot format, so that older builds can read snapshots until a newer kind of
   /// write is used.
-  reply_kind newest_kind_ = reply_kind::write_reply;
-  log_index last_refused_procedure_{};
+  reply_kind highest_reply_kind_used_ = reply_kind::write_reply;
+  log_index last_invalidation_index_{};
 };
 
 } // namespace quorate::kv

@@ -17,32 +17,34 @@ namespace quorate::kv {
 
 write_result store::apply(write request) {
   QUORATE_CHECK(check_write(request), "error", to_string(check_write(request).error()));
-  const auto before = current_;
-  const auto newest = history_.end();
+  const auto before = current_revision_;
+  const auto newest = history_.end_event_number();
   write_result out;
   std::visit(
     [&](auto& content) {
-      const auto found = find(content.key);
-      const auto at = found == live_.end() ? revision{} : found->second.current.modified;
+      const auto found = find_live_key(content.key);
+      const auto at = found == live_keys_.end() ? revision{} : found->second.current.modified;
       if (!precondition_holds(content.pre, at)) {
         if (mutated(mutant::refusal_takes_revision))
-          ++current_.value;
-        out = precondition_failure(found);
+          ++current_revision_.value;
+        out = make_precondition_failure(found);
         return;
       }
       if constexpr (std::is_same_v<std::decay_t<decltype(content)>, put>) {
-        set(std::move(content.key), found, content.value, {});
-        ++current_.value;
-      } else if (found != live_.end()) {
+        put_key(std::move(content.key), found, content.value, {});
+        ++current_revision_.value;
+      } else if (found != live_keys_.end()) {
         if (!mutated(mutant::erase_keeps_value))
-          unset(found);
-        ++current_.value;
+          delete_key(found);
+        ++current_revision_.value;
       }
-      out.at = current_;
+      out.at = current_revision_;
     },
     request);
-  QUORATE_CHECK(current_.value - before.value <= 1, "before", before.value, "now", current_.value);
-  QUORATE_CHECK(out.at <= current_, "at", out.at.value, "current", current_.value);
+  QUORATE_CHECK(current_revision_.value - before.value <= 1, "before", before.value, "now",
+                current_revision_.value);
+  QUORATE_CHECK(out.at <= current_revision_, "at", out.at.value, "current",
+                current_revision_.value);
   free_compacted_after_write(newest);
   return out;
 }
@@ -60,10 +62,10 @@ bool store::precondition_holds(const precondition& pre, revision found) {
   return false;
 }
 
-write_result store::precondition_failure(key_map::const_iterator found) const {
+write_result store::make_precondition_failure(key_map::const_iterator found) const {
   write_result result;
   result.outcome = errc::precondition_failed;
-  if (found != live_.end()) {
+  if (found != live_keys_.end()) {
     result.at = found->second.current.modified;
     result.current = found->second.current.value.bytes();
   }
@@ -72,9 +74,9 @@ write_result store::precondition_failure(key_map::const_iterator found) const {
 
 read_result store::get(std::string_view key) const {
   read_result result;
-  result.store = current_;
-  const auto found = index_.find_in(live_, key);
-  if (found == live_.end())
+  result.store = current_revision_;
+  const auto found = live_key_index_.find_with_fallback(live_keys_, key);
+  if (found == live_keys_.end())
     return result;
   result.value = found->second.current.value.bytes();
   result.at = found->second.current.modified;
@@ -85,7 +87,7 @@ void store::prefetch(const std::vector<std::string_view>& keys, bool with_values
   constexpr std::size_t value_bytes_max = 256; // The hardware prefetcher loads the rest.
   std::vector<const key_entry*> found;
   found.reserve(keys.size());
-  index_.prefetch(keys, [&](const key_entry& key) {
+  live_key_index_.prefetch(keys, [&](const key_entry& key) {
     base::prefetch(&key, sizeof key);
     found.push_back(&key);
   });
@@ -98,19 +100,20 @@ void store::prefetch(const std::vector<std::string_view>& keys, bool with_values
 
 // -- writing --------------------------------------------------------------------------------------
 
-key_map::iterator store::find(std::string_view key) {
-  return index_.find_in(live_, key);
+key_map::iterator store::find_live_key(std::string_view key) {
+  return live_key_index_.find_with_fallback(live_keys_, key);
 }
 
 /// `found` is the key's entry, or `live_.end()` if the key is absent.
-void store::set(std::string&& key, key_map::iterator found, stored_value&& value, lease_id lease) {
-  content fresh;
+void store::put_key(std::string&& key, key_map::iterator found, stored_value&& value,
+                    lease_id lease) {
+  key_version fresh;
   fresh.value = std::move(value);
   fresh.modified = next_revision();
   fresh.created = fresh.modified;
   fresh.version = 1;
   fresh.lease = lease;
-  if (found == live_.end()) {
+  if (found == live_keys_.end()) {
     found = insert_entry(std::move(key));
   } else if (has_history()) { // Release 0.1.0 doesn't track versions.
     fresh.created = found->second.current.created;
@@ -119,41 +122,42 @@ void store::set(std::string&& key, key_map::iterator found, stored_value&& value
       fresh.lease = found->second.current.lease;
   }
   fresh.hash = hash_of(found->first, fresh);
-  move_to_lease(*found, fresh.lease);
-  change_content(*found, std::move(fresh));
-  ++puts_;
+  reattach_key_to_lease(*found, fresh.lease);
+  replace_content(*found, std::move(fresh));
+  ++put_count_;
 }
 
-void store::unset(key_map::iterator found) {
-  move_to_lease(*found, {});
+void store::delete_key(key_map::iterator found) {
+  reattach_key_to_lease(*found, {});
   remove_entry(found);
-  ++erasures_;
+  ++deletion_count_;
 }
 
 /// Creates a live entry for an absent key, reusing its tombstone if there is one.
 key_map::iterator store::insert_entry(std::string&& key) {
-  const auto known = tombstone_index_.find_in(tombstones_, key);
+  const auto known = tombstone_index_.find_with_fallback(tombstones_, key);
   if (known != tombstones_.end())
     tombstone_index_.erase(known);
-  const auto out = known != tombstones_.end() ? live_.insert(tombstones_.extract(known)).position
-                                              : live_.try_emplace(std::move(key)).first;
-  index_.insert(out);
-  bytes_ += out->first.size();
+  const auto out = known != tombstones_.end()
+                     ? live_keys_.insert(tombstones_.extract(known)).position
+                     : live_keys_.try_emplace(std::move(key)).first;
+  live_key_index_.insert(out);
+  key_value_bytes_ += out->first.size();
   return out;
 }
 
 void store::remove_entry(key_map::iterator found) {
-  change_content(*found, {});
-  bytes_ -= found->first.size();
-  index_.erase(found);
+  replace_content(*found, {});
+  key_value_bytes_ -= found->first.size();
+  live_key_index_.erase(found);
   if (is_recording_events()) // Ranges are deleted in key order, hence the insertion hint.
-    tombstone_index_.insert(tombstones_.insert(tombstones_.end(), live_.extract(found)));
+    tombstone_index_.insert(tombstones_.insert(tombstones_.end(), live_keys_.extract(found)));
   else
-    live_.erase(found);
+    live_keys_.erase(found);
 }
 
 /// Detaches the key from its current lease, and attaches it to `lease` unless that is zero.
-void store::move_to_lease(const key_entry& key, lease_id lease) {
+void store::reattach_key_to_lease(const key_entry& key, lease_id lease) {
   const auto before = key.second.current.lease;
   if (before == lease)
     return;
@@ -163,20 +167,20 @@ void store::move_to_lease(const key_entry& key, lease_id lease) {
     leases_.attach(lease, key.first);
 }
 
-void store::change_content(key_entry& key, content&& fresh) {
+void store::replace_content(key_entry& key, key_version&& fresh) {
   auto before = std::exchange(key.second.current, std::move(fresh));
   const auto& now = key.second.current;
-  hash_sum_ += now.hash - before.hash;
-  bytes_ += now.value.size() - before.value.size(); // Unsigned wraparound is intended.
+  key_hash_sum_ += now.hash - before.hash;
+  key_value_bytes_ += now.value.size() - before.value.size(); // Unsigned wraparound is intended.
   if (is_recording_events())
-    history_.add(key, std::move(before), next_revision());
+    history_.record_change(key, std::move(before), next_revision());
 }
 
 // -- observers ------------------------------------------------------------------------------------
 
 /// Hashes the fields unknown to 0.1.0 only if they differ from those of a newly created key, so
 /// that starting the history needs no rehash.
-std::uint64_t store::hash_of(std::string_view key, const content& item) {
+std::uint64_t store::hash_of(std::string_view key, const key_version& item) {
   base::hasher result;
   result.add(key);
   result.add(item.value.view());
@@ -191,20 +195,21 @@ std::uint64_t store::hash_of(std::string_view key, const content& item) {
 
 std::uint64_t store::state_hash() const {
   base::hasher result;
-  result.add(hash_sum_);
-  result.add(live_.size());
-  result.add(current_.value);
+  result.add(key_hash_sum_);
+  result.add(live_keys_.size());
+  result.add(current_revision_.value);
   if (!has_history())
     return result.value();
-  result.add(history_.hash_sum_before(history_.end()) - history_.hash_sum_before(first_event_));
-  result.add(compacted_.value);
-  result.add(events_from_.value);
+  result.add(history_.hash_sum_before(history_.end_event_number())
+             - history_.hash_sum_before(first_readable_event_));
+  result.add(compacted_revision_.value);
+  result.add(oldest_event_revision_.value);
   result.add(std::uint64_t{history_limit_bytes_.has_value()});
   result.add(history_limit_bytes_.value_or(0));
   result.add(leases_.hash());
-  if (archive_) { // Keeps the hash compatible with 0.2.0.
-    result.add(archive_->readable_from.value);
-    result.add(archive_->events_from.value);
+  if (archive_bounds_) { // Keeps the hash compatible with 0.2.0.
+    result.add(archive_bounds_->oldest_readable_revision.value);
+    result.add(archive_bounds_->oldest_event_revision.value);
   }
   return result.value();
 }

@@ -60,9 +60,9 @@ public:
 
   /// Starts the history at the current revision, when the cluster reaches feature level 3. An empty
   /// store moves to revision 1, as in etcd. Idempotent. O(1).
-  void begin_history();
+  void enable_history();
   bool has_history() const noexcept {
-    return static_cast<bool>(events_from_);
+    return static_cast<bool>(oldest_event_revision_);
   }
   /// Advances the revision by `count` and compacts all history. Needed when clients may have seen
   /// writes that this store is missing. O(1).
@@ -79,12 +79,12 @@ public:
 
   /// Returns true during an incremental deletion. Until it completes, no other change may execute
   /// and no key may be read. Events up to `current()` and a snapshot in progress stay valid.
-  bool is_erasing() const noexcept {
-    return erasing_.has_value();
+  bool is_erase_in_progress() const noexcept {
+    return pending_erase_.has_value();
   }
   /// Deletes up to `keys` more keys. Returns the transaction's result once complete. O(keys * log
   /// n).
-  std::optional<change_result> erase_some(std::size_t keys);
+  std::optional<change_result> continue_erase(std::size_t keys);
 
   /// Reads a range at the current or an earlier revision. Returns up to about `bytes_max` bytes,
   /// but at least one matching record. Errors: `compacted` and `future_revision`, with a revision
@@ -94,7 +94,7 @@ public:
                              std::size_t bytes_max = limits::range_page_bytes) const;
 
   /// Executes a read-only transaction. Errors: as for `range`, and `answer_too_long`.
-  result<txn_result> read(const txn& transaction) const;
+  result<txn_result> execute_read_only_txn(const txn& transaction) const;
 
   /// Returns pointers to the steps that the transaction would execute now, in all blocks. Returns
   /// no steps if a put would fail. O(steps + keys compared).
@@ -102,29 +102,29 @@ public:
 
   /// Return the oldest revision readable from memory, and the oldest whose events are all in
   /// memory.
-  revision readable_from() const noexcept {
-    return compacted_;
+  revision oldest_revision_in_memory() const noexcept {
+    return compacted_revision_;
   }
-  revision events_from() const noexcept {
-    return events_from_;
+  revision oldest_event_revision() const noexcept {
+    return oldest_event_revision_;
   }
   /// Returns true if history evicted from memory moves to the members' disks (archive/archive.hpp).
   bool has_archive() const noexcept {
-    return archive_.has_value();
+    return archive_bounds_.has_value();
   }
   /// Like `readable_from` and `events_from`, but including the archive.
-  revision retained_from() const noexcept {
-    return archive_ ? archive_->readable_from : compacted_;
+  revision oldest_retained_revision() const noexcept {
+    return archive_bounds_ ? archive_bounds_->oldest_readable_revision : compacted_revision_;
   }
-  revision events_retained_from() const noexcept {
-    return archive_ ? archive_->events_from : events_from_;
+  revision oldest_watchable_revision() const noexcept {
+    return archive_bounds_ ? archive_bounds_->oldest_event_revision : oldest_event_revision_;
   }
   const history& events() const noexcept {
     return history_;
   }
   /// Returns one past the last event of revision `current()`.
-  event_number events_end() const {
-    return erasing_ ? erasing_->first_event : history_.end();
+  event_number events_end_number() const {
+    return pending_erase_ ? pending_erase_->first_event : history_.end_event_number();
   }
   const kv::leases& leases() const noexcept {
     return leases_;
@@ -135,7 +135,7 @@ public:
     return history_limit_bytes_.value_or(limits::history_bytes_default);
   }
   /// Returns true if the history limit was set explicitly.
-  bool has_history_limit() const noexcept {
+  bool has_explicit_history_limit() const noexcept {
     return history_limit_bytes_.has_value();
   }
   /// Returns the revision to compact to so that about `bytes` of history remain, or zero if no
@@ -143,36 +143,37 @@ public:
   revision compaction_target(std::uint64_t bytes) const;
 
   /// Frees up to `steps` compacted events. Returns true if more can be freed. O(steps).
-  bool free_compacted(std::size_t steps);
+  bool free_compacted_events(std::size_t steps);
   /// If `hold` is true, pins all future events against compaction until the next call, so that
   /// up-to-date watches miss nothing. Otherwise releases the pin.
-  void pin_events(bool hold) noexcept {
-    pinned_from_ = hold ? events_end() : no_event;
+  void pin_future_events(bool hold) noexcept {
+    first_pinned_event_ = hold ? events_end_number() : no_event;
   }
   bool is_event_pinned(event_number number) const noexcept {
-    return pinned_from_ <= number;
+    return first_pinned_event_ <= number;
   }
   /// Pins the events from `from` on until they are archived; nullopt releases the pin.
-  void pin_for_archive(std::optional<event_number> from) noexcept {
-    unarchived_from_ = from.value_or(no_event);
+  void pin_events_for_archive(std::optional<event_number> from) noexcept {
+    first_unarchived_event_ = from.value_or(no_event);
   }
   /// Returns the entry of a key that exists or has a retained event, or null.
   const key_entry* find_entry(const std::string& key) const;
   /// Returns the first existing key at or after `key`, or null. O(log n).
-  const key_entry* first_at_or_after(std::string_view key) const;
+  const key_entry* first_key_at_or_after(std::string_view key) const;
 
   /// Calls `visit(entry)` for the keys from `from` on, in order, until it returns false. O(log n +
   /// visited keys).
   template <class Visitor>
-  void visit_from(std::string_view from, Visitor visit) const {
-    for (auto next = live_.lower_bound(from); next != live_.end() && visit(*next); ++next) {
+  void visit_keys_from(std::string_view from, Visitor visit) const {
+    for (auto next = live_keys_.lower_bound(from); next != live_keys_.end() && visit(*next);
+         ++next) {
       // nop
     }
   }
   /// Returns the key's current content, or null if the key is absent. O(size of the key).
-  const content* find_content(std::string_view key) const {
-    const auto found = index_.find_in(live_, key);
-    return found != live_.end() ? &found->second.current : nullptr;
+  const key_version* find_content(std::string_view key) const {
+    const auto found = live_key_index_.find_with_fallback(live_keys_, key);
+    return found != live_keys_.end() ? &found->second.current : nullptr;
   }
 
   /// Prefetches the entries of keys that are about to be accessed. O(keys).
@@ -181,9 +182,9 @@ public:
   // -- from another store's records (store_replay.cpp) ------------------------------------------------
 
   /// Sets the key's content at a revision no older than `current()`. Empty content deletes the key.
-  void replay(std::string_view key, content item, revision rev);
+  void replay_change(std::string_view key, key_version item, revision rev);
   /// Like `begin_history`, but starts at the given revision.
-  void begin_history_at(revision at);
+  void enable_history_at(revision at);
   /// Attaches keys to their leases; call after replaying all keys and granting all leases. Clears
   /// references to missing leases, and returns their number. O(n).
   std::size_t finish_replay();
@@ -191,33 +192,34 @@ public:
   // -- observers --------------------------------------------------------------------------------------
 
   /// Returns the revision of the last write that changed the store. O(1).
-  revision current() const noexcept {
-    return current_;
+  revision current_revision() const noexcept {
+    return current_revision_;
   }
 
   /// The number of keys. O(1).
   std::size_t size() const noexcept {
-    return live_.size();
+    return live_keys_.size();
   }
   /// Returns the total size of all keys and values. O(1).
-  std::uint64_t bytes() const noexcept {
-    return bytes_;
+  std::uint64_t key_value_bytes() const noexcept {
+    return key_value_bytes_;
   }
 
   /// Count puts and deletions since the store was created or loaded. Not replicated.
-  std::uint64_t puts() const noexcept {
-    return puts_;
+  std::uint64_t put_count() const noexcept {
+    return put_count_;
   }
-  std::uint64_t erasures() const noexcept {
-    return erasures_;
+  std::uint64_t deletion_count() const noexcept {
+    return deletion_count_;
   }
 
   /// Estimates the memory of the store and its next snapshot: keys and values twice, plus
   /// `key_overhead_bytes` per key. O(1).
   std::uint64_t memory_bytes() const noexcept {
-    return 2 * (std::uint64_t{bytes_} + history_.held_bytes())
-           + (live_.size() + tombstones_.size()) * key_overhead_bytes
-           + (history_.end() - history_.first()) * history::event_overhead_bytes;
+    return 2 * (std::uint64_t{key_value_bytes_} + history_.retained_bytes())
+           + (live_keys_.size() + tombstones_.size()) * key_overhead_bytes
+           + (history_.end_event_number() - history_.first_event_number())
+               * history::event_overhead_bytes;
   }
   /// Covers the map node, the index slot, and the allocation overhead of a long key and value.
   /// Short keys and values need half as much.
@@ -230,7 +232,7 @@ public:
   /// Calls `visit(key, value, revision)` for every key in ascending order of bytes. O(n).
   template <class Visitor>
   void for_each(Visitor visit) const {
-    for (auto& [key, state] : live_)
+    for (auto& [key, state] : live_keys_)
       visit(key, state.current.value.view(), state.current.modified);
   }
 
@@ -244,10 +246,10 @@ public:
   /// Returns an upper bound of the snapshot size. O(1).
   std::size_t snapshot_bytes_max() const noexcept;
   /// Starts an incremental snapshot of the current state. O(leases).
-  void begin_save();
+  void begin_snapshot();
   /// Appends about `bytes_max` more bytes, and returns true when the snapshot is complete. Requires
   /// `begin_save`. O(bytes + log n).
-  bool save_some(std::string& out, std::size_t bytes_max);
+  bool continue_snapshot(std::string& out, std::size_t bytes_max);
 
   // -- snapshots: `base::encode(store)` and `base::decode<store>(bytes)` ---------------------------
 
@@ -271,7 +273,7 @@ private:
     event_number next_event = 0;
     event_number end_event = 0; ///< The first event excluded from the snapshot.
     std::string next_key;       ///< All lower keys are already written.
-    bool keys_done = false;
+    bool all_keys_written = false;
   };
 
   /// An incremental range deletion in progress (store_txn.cpp).
@@ -283,86 +285,87 @@ private:
 
   /// The oldest revisions of the on-disk history.
   struct archive_bounds {
-    revision readable_from{};
-    revision events_from{};
+    revision oldest_readable_revision{};
+    revision oldest_event_revision{};
   };
 
   // -- writing (store.cpp)
   static bool precondition_holds(const precondition& pre, revision found);
-  static std::uint64_t hash_of(std::string_view key, const content& item);
-  write_result precondition_failure(key_map::const_iterator found) const;
+  static std::uint64_t hash_of(std::string_view key, const key_version& item);
+  write_result make_precondition_failure(key_map::const_iterator found) const;
   revision next_revision() const noexcept {
-    return revision{current_.value + 1}; // The revision of the write in progress.
+    return revision{current_revision_.value + 1}; // The revision of the write in progress.
   }
   /// Stays true while any event remains, because events point to their keys' entries.
   bool is_recording_events() const noexcept {
-    return has_history() || saving_ || history_.first() != history_.end();
+    return has_history() || snapshot_cursor_
+           || history_.first_event_number() != history_.end_event_number();
   }
-  void set(std::string&& key, key_map::iterator found, stored_value&& value, lease_id lease);
-  void unset(key_map::iterator found);
+  void put_key(std::string&& key, key_map::iterator found, stored_value&& value, lease_id lease);
+  void delete_key(key_map::iterator found);
   key_map::iterator insert_entry(std::string&& key);
   void remove_entry(key_map::iterator found);
-  void move_to_lease(const key_entry& key, lease_id lease);
-  void change_content(key_entry& key, content&& fresh);
-  key_map::iterator find(std::string_view key);
+  void reattach_key_to_lease(const key_entry& key, lease_id lease);
+  void replace_content(key_entry& key, key_version&& fresh);
+  key_map::iterator find_live_key(std::string_view key);
 
   // -- history and leases (store_history.cpp)
-  change_result run(txn& transaction, std::size_t erase_batch_size);
-  change_result run(compaction& op);
-  change_result run(history_limit& op);
-  change_result run(lease_grant& op);
-  change_result run(lease_revocation& op);
+  change_result apply_operation(txn& transaction, std::size_t erase_batch_size);
+  change_result apply_operation(compaction& op);
+  change_result apply_operation(history_limit& op);
+  change_result apply_operation(lease_grant& op);
+  change_result apply_operation(lease_revocation& op);
   void compact(revision to);
   void compact_archive(revision to);
   void free_compacted_after_write(event_number newest);
   void revoke_lease(lease_id id);
 
   // -- reading (store_ranges.cpp)
-  result<void> check_revision(revision rev) const;
+  result<void> check_revision_readable(revision rev) const;
   template <class Visit>
   void visit_range(const key_range& keys, revision at, bool descending, Visit visit) const;
   /// Reads a range step whose limits were checked before the transaction's writes. Those writes
   /// can't be undone, so a result that they have enlarged is truncated instead of refused.
   result<range_result> range_after_writes(const range_query& query) const;
   enum class over_limit { refuse, truncate };
-  result<range_result> sorted_range(const range_query& query, std::size_t bytes_max,
-                                    over_limit policy) const;
+  result<range_result> read_sorted_range(const range_query& query, std::size_t bytes_max,
+                                         over_limit policy) const;
 
   // -- snapshots (store_image.cpp)
   snapshot_cursor make_snapshot_cursor() const;
-  bool write_some(snapshot_cursor& state, std::string& out, std::size_t until) const;
-  bool write_keys(snapshot_cursor& state, std::string& out, std::size_t until) const;
-  bool load_plain(base::decoder& in);
+  bool write_snapshot_slice(snapshot_cursor& state, std::string& out, std::size_t until) const;
+  bool write_snapshot_keys(snapshot_cursor& state, std::string& out, std::size_t until) const;
+  bool load_without_history(base::decoder& in);
   bool load_with_history(base::decoder& in, bool with_archive);
-  bool load_archive(base::decoder& in);
+  bool load_archive_bounds(base::decoder& in);
   bool load_leases(base::decoder& in);
   bool load_keys(base::decoder& in);
   bool load_events(base::decoder& in);
-  bool append_loaded_key(base::decoder& in, std::string&& key, content&& fresh);
+  bool append_loaded_key(base::decoder& in, std::string&& key, key_version&& fresh);
 
   static constexpr auto no_event = std::numeric_limits<event_number>::max();
 
-  key_map live_;
-  key_map tombstones_;                 ///< Deleted keys that events still refer to.
-  key_index<key_map::iterator> index_; ///< Indexes `live_`.
+  key_map live_keys_;
+  key_map tombstones_;                          ///< Deleted keys that events still refer to.
+  key_index<key_map::iterator> live_key_index_; ///< Indexes `live_`.
   key_index<key_map::iterator> tombstone_index_;
-  revision current_{};
-  std::size_t bytes_ = 0;      ///< Total size of keys and values.
-  std::uint64_t hash_sum_ = 0; ///< Sum of all `content::hash`, modulo 2^64.
-  std::uint64_t puts_ = 0;
-  std::uint64_t erasures_ = 0;
+  revision current_revision_{};
+  std::size_t key_value_bytes_ = 0; ///< Total size of keys and values.
+  std::uint64_t key_hash_sum_ = 0;  ///< Sum of all `content::hash`, modulo 2^64.
+  std::uint64_t put_count_ = 0;
+  std::uint64_t deletion_count_ = 0;
 
   history history_;
-  revision compacted_{};
-  revision events_from_{};       ///< Zero until the history starts.
-  event_number first_event_ = 1; ///< The oldest readable event.
-  event_number pinned_from_ = no_event;
-  event_number unarchived_from_ = no_event;
-  std::optional<archive_bounds> archive_;
+  revision compacted_revision_{};
+  revision oldest_event_revision_{};      ///< Zero until the history starts.
+  event_number first_readable_event_ = 1; ///< The oldest readable event.
+  event_number first_pinned_event_ = no_event;
+  event_number first_unarchived_event_ = no_event;
+  std::optional<archive_bounds> archive_bounds_;
   std::optional<std::uint64_t> history_limit_bytes_; ///< Empty unless set explicitly.
   kv::leases leases_;
-  std::optional<snapshot_cursor> saving_;
-  std::optional<pending_erase> erasing_;
+  std::optional<snapshot_cursor> snapshot_cursor_;
+  std::optional<pending_erase> pending_erase_;
 };
 
 } // namespace quorate::kv

@@ -16,10 +16,10 @@ namespace quorate::kv {
 namespace {
 
 using image_format::record_tag;
-using image_format::write_content;
+using image_format::write_key_version;
 
-void write_tag(base::encoder& out, record_tag what) {
-  out.value(static_cast<std::uint8_t>(what));
+void write_tag(base::encoder& out, record_tag tag) {
+  out.value(static_cast<std::uint8_t>(tag));
 }
 
 bool read_value(base::decoder& in, stored_value& x) {
@@ -30,7 +30,7 @@ bool read_value(base::decoder& in, stored_value& x) {
   return true;
 }
 
-bool read_content(base::decoder& in, content& x) {
+bool read_key_version(base::decoder& in, key_version& x) {
   if (!in.value(x.modified) || !x)
     return !in.failed();
   return read_value(in, x.value) && in.value(x.created) && in.value(x.version) && in.value(x.lease)
@@ -38,11 +38,12 @@ bool read_content(base::decoder& in, content& x) {
              || in.fail("a value has revisions that don't fit"));
 }
 
-constexpr std::size_t header_bytes_max = 96;
-constexpr std::size_t lease_bytes_max = 20;
+constexpr std::size_t snapshot_header_bytes_max = 96;
+constexpr std::size_t encoded_lease_bytes_max = 20;
 constexpr std::size_t record_overhead_max = 1 + 3 + 4 + 5 * 10; // Tag, lengths and numbers.
-constexpr std::size_t skipped_keys_max = 1'000; ///< Keys newer than the snapshot, per step.
-constexpr std::size_t visited_events_max = 500; ///< Per step; each event is a cache miss.
+constexpr std::size_t skipped_keys_per_step_max = 1'000; ///< Keys newer than the snapshot, per
+                                                         ///< step.
+constexpr std::size_t visited_events_per_step_max = 500; ///< Per step; each event is a cache miss.
 constexpr event_number prefetch_batch_size = 16;
 constexpr std::size_t prefetch_bytes_max = 256; ///< The hardware prefetcher loads the rest.
 constexpr auto no_byte_limit = std::numeric_limits<std::size_t>::max();
@@ -53,38 +54,40 @@ constexpr auto no_byte_limit = std::numeric_limits<std::size_t>::max();
 
 std::size_t store::estimated_snapshot_bytes() const noexcept {
   constexpr std::size_t typical_record_overhead = 16; // Cf. `record_overhead_max`.
-  const auto events = history_.end() - history_.first();
-  return bytes_ + history_.held_bytes() + (live_.size() + events) * typical_record_overhead;
+  const auto events = history_.end_event_number() - history_.first_event_number();
+  return key_value_bytes_ + history_.retained_bytes()
+         + (live_keys_.size() + events) * typical_record_overhead;
 }
 
 std::size_t store::snapshot_bytes_max() const noexcept {
-  const auto events = history_.end() - history_.first();
-  return header_bytes_max + leases_.size() * lease_bytes_max + bytes_ + history_.held_bytes()
-         + (live_.size() + tombstones_.size() + events) * record_overhead_max;
+  const auto events = history_.end_event_number() - history_.first_event_number();
+  return snapshot_header_bytes_max + leases_.size() * encoded_lease_bytes_max + key_value_bytes_
+         + history_.retained_bytes()
+         + (live_keys_.size() + tombstones_.size() + events) * record_overhead_max;
 }
 
 /// Starts a snapshot of the current state.
 store::snapshot_cursor store::make_snapshot_cursor() const {
   snapshot_cursor out;
   out.with_history = has_history();
-  out.end_event = history_.end();
-  out.next_event = out.with_history ? first_event_ : out.end_event;
+  out.end_event = history_.end_event_number();
+  out.next_event = out.with_history ? first_readable_event_ : out.end_event;
   base::encoder head{out.header};
   if (!out.with_history) {
-    head.value(image_format::plain);
-    head.value(current_);
+    head.value(image_format::without_history);
+    head.value(current_revision_);
     // The keys aren't encoded as a list, because a store may exceed the limits meant for messages.
-    head.value(static_cast<std::uint64_t>(live_.size()));
+    head.value(static_cast<std::uint64_t>(live_keys_.size()));
     return out;
   }
-  head.value(archive_ ? image_format::with_archive : image_format::with_history);
-  head.value(current_);
-  head.value(compacted_);
-  head.value(events_from_);
+  head.value(archive_bounds_ ? image_format::with_archive : image_format::with_history);
+  head.value(current_revision_);
+  head.value(compacted_revision_);
+  head.value(oldest_event_revision_);
   head.value(history_limit_bytes_);
-  if (archive_) {
-    head.value(archive_->readable_from);
-    head.value(archive_->events_from);
+  if (archive_bounds_) {
+    head.value(archive_bounds_->oldest_readable_revision);
+    head.value(archive_bounds_->oldest_event_revision);
   }
   if (mutated(mutant::lease_not_in_snapshot)) {
     head.value(std::uint64_t{0});
@@ -99,17 +102,17 @@ store::snapshot_cursor store::make_snapshot_cursor() const {
 }
 
 /// Writes keys as of the snapshot's start. Returns true when all keys are written.
-bool store::write_keys(snapshot_cursor& state, std::string& out, std::size_t until) const {
+bool store::write_snapshot_keys(snapshot_cursor& state, std::string& out, std::size_t until) const {
   base::encoder f{out};
-  auto live = live_.lower_bound(state.next_key);
+  auto live = live_keys_.lower_bound(state.next_key);
   auto tombstone = tombstones_.lower_bound(state.next_key);
   std::size_t skipped_keys = 0;
   std::size_t visited_events = 0;
-  while (live != live_.end() || tombstone != tombstones_.end()) {
+  while (live != live_keys_.end() || tombstone != tombstones_.end()) {
     const bool is_live = tombstone == tombstones_.end()
-                         || (live != live_.end() && live->first < tombstone->first);
+                         || (live != live_keys_.end() && live->first < tombstone->first);
     const auto& key = is_live ? *live : *tombstone;
-    if (visited_events >= visited_events_max) {
+    if (visited_events >= visited_events_per_step_max) {
       state.next_key = key.first;
       return false;
     }
@@ -117,14 +120,14 @@ bool store::write_keys(snapshot_cursor& state, std::string& out, std::size_t unt
                          ? key.second.current
                          : history_.content_before(key, state.end_event, visited_events);
     skipped_keys += item ? 0 : 1;
-    if (item ? out.size() >= until : skipped_keys == skipped_keys_max) {
+    if (item ? out.size() >= until : skipped_keys == skipped_keys_per_step_max) {
       state.next_key = key.first;
       return false;
     }
     if (item && state.with_history) {
       write_tag(f, record_tag::value);
       f.value(key.first);
-      write_content(f, item);
+      write_key_version(f, item);
     } else if (item) {
       f.value(key.first);
       f.value(item.value.view());
@@ -137,11 +140,12 @@ bool store::write_keys(snapshot_cursor& state, std::string& out, std::size_t unt
   return true;
 }
 
-bool store::write_some(snapshot_cursor& state, std::string& out, std::size_t until) const {
+bool store::write_snapshot_slice(snapshot_cursor& state, std::string& out,
+                                 std::size_t until) const {
   out += std::exchange(state.header, {});
-  if (!state.keys_done && !write_keys(state, out, until))
+  if (!state.all_keys_written && !write_snapshot_keys(state, out, until))
     return false;
-  state.keys_done = true;
+  state.all_keys_written = true;
   if (!state.with_history)
     return true;
   base::encoder f{out};
@@ -152,10 +156,10 @@ bool store::write_some(snapshot_cursor& state, std::string& out, std::size_t unt
     if (state.next_event % prefetch_batch_size == 0)
       history_.prefetch(state.next_event, prefetch_batch_size, prefetch_bytes_max);
     const auto& event = history_.event_at(state.next_event);
-    write_tag(f, event.erased ? record_tag::erased : record_tag::value);
+    write_tag(f, event.is_deletion ? record_tag::erased : record_tag::value);
     f.value(event.key->first);
     f.value(event.rev);
-    write_content(f, event.before);
+    write_key_version(f, event.previous_content);
   }
   write_tag(f, record_tag::end);
   return true;
@@ -164,21 +168,21 @@ bool store::write_some(snapshot_cursor& state, std::string& out, std::size_t unt
 void store::save(base::encoder& out) const {
   auto state = make_snapshot_cursor();
   std::string bytes;
-  while (!write_some(state, bytes, no_byte_limit)) {
+  while (!write_snapshot_slice(state, bytes, no_byte_limit)) {
     // Even without a byte limit, a step ends after skipping many keys.
   }
   out.append_encoded(bytes);
 }
 
-void store::begin_save() {
-  saving_ = make_snapshot_cursor();
+void store::begin_snapshot() {
+  snapshot_cursor_ = make_snapshot_cursor();
 }
 
-bool store::save_some(std::string& out, std::size_t bytes_max) {
-  QUORATE_CHECK(saving_.has_value());
-  if (!write_some(*saving_, out, out.size() + bytes_max))
+bool store::continue_snapshot(std::string& out, std::size_t bytes_max) {
+  QUORATE_CHECK(snapshot_cursor_.has_value());
+  if (!write_snapshot_slice(*snapshot_cursor_, out, out.size() + bytes_max))
     return false;
-  saving_.reset();
+  snapshot_cursor_.reset();
   return true;
 }
 
@@ -189,24 +193,24 @@ bool store::load(base::decoder& in) {
   std::uint16_t format = 0;
   if (!in.value(format))
     return false;
-  if (format < image_format::plain || format > image_format::with_archive)
+  if (format < image_format::without_history || format > image_format::with_archive)
     return in.fail("a store of the unknown format " + std::to_string(format));
-  if (!(format == image_format::plain
-          ? loaded.load_plain(in)
+  if (!(format == image_format::without_history
+          ? loaded.load_without_history(in)
           : loaded.load_with_history(in, format == image_format::with_archive)))
     return false;
   *this = std::move(loaded);
   return true;
 }
 
-bool store::load_plain(base::decoder& in) {
+bool store::load_without_history(base::decoder& in) {
   revision last;
   std::uint64_t count = 0;
   if (!in.value(last) || !in.value(count))
     return false;
   for (std::uint64_t i = 0; i < count; ++i) {
     std::string key;
-    content item;
+    key_version item;
     if (!in.value(key) || !read_value(in, item.value) || !in.value(item.modified))
       return false;
     if (!item.modified || item.modified > last)
@@ -216,48 +220,51 @@ bool store::load_plain(base::decoder& in) {
     if (!append_loaded_key(in, std::move(key), std::move(item)))
       return false;
   }
-  current_ = last;
+  current_revision_ = last;
   return true;
 }
 
 /// Keys must arrive in ascending order.
-bool store::append_loaded_key(base::decoder& in, std::string&& key, content&& fresh) {
+bool store::append_loaded_key(base::decoder& in, std::string&& key, key_version&& fresh) {
   if (key.empty())
     return in.fail("a key is empty");
-  if (!live_.empty() && live_.rbegin()->first >= key)
+  if (!live_keys_.empty() && live_keys_.rbegin()->first >= key)
     return in.fail("the keys don't ascend");
-  const auto entry = live_.try_emplace(live_.end(), std::move(key));
+  const auto entry = live_keys_.try_emplace(live_keys_.end(), std::move(key));
   fresh.hash = hash_of(entry->first, fresh);
-  bytes_ += entry->first.size() + fresh.value.size();
-  hash_sum_ += fresh.hash;
+  key_value_bytes_ += entry->first.size() + fresh.value.size();
+  key_hash_sum_ += fresh.hash;
   entry->second.current = std::move(fresh);
-  index_.insert(entry);
+  live_key_index_.insert(entry);
   return true;
 }
 
-bool store::load_archive(base::decoder& in) {
-  auto& first = archive_.emplace(archive_bounds{});
-  if (!in.value(first.readable_from) || !in.value(first.events_from))
+bool store::load_archive_bounds(base::decoder& in) {
+  auto& first = archive_bounds_.emplace(archive_bounds{});
+  if (!in.value(first.oldest_readable_revision) || !in.value(first.oldest_event_revision))
     return false;
-  return (first.events_from && first.readable_from <= first.events_from
-          && first.readable_from <= compacted_ && first.events_from <= events_from_)
+  return (first.oldest_event_revision
+          && first.oldest_readable_revision <= first.oldest_event_revision
+          && first.oldest_readable_revision <= compacted_revision_
+          && first.oldest_event_revision <= oldest_event_revision_)
          || in.fail("the history on disks doesn't begin before that in memory");
 }
 
 bool store::load_with_history(base::decoder& in, bool with_archive) {
-  if (!in.value(current_) || !in.value(compacted_) || !in.value(events_from_)
-      || !in.value(history_limit_bytes_) || (with_archive && !load_archive(in)) || !load_leases(in)
-      || !load_keys(in))
+  if (!in.value(current_revision_) || !in.value(compacted_revision_)
+      || !in.value(oldest_event_revision_) || !in.value(history_limit_bytes_)
+      || (with_archive && !load_archive_bounds(in)) || !load_leases(in) || !load_keys(in))
     return false;
-  if (!events_from_ || compacted_ > events_from_ || events_from_.value > current_.value + 1)
+  if (!oldest_event_revision_ || compacted_revision_ > oldest_event_revision_
+      || oldest_event_revision_.value > current_revision_.value + 1)
     return in.fail("history begins where the store has never been");
   if (!load_events(in))
     return false;
-  for (const auto& [key, state] : live_) {
+  for (const auto& [key, state] : live_keys_) {
     const bool has_event = state.newest_event != 0;
     if (has_event ? history_.event_at(state.newest_event).rev != state.current.modified
-                      || history_.event_at(state.newest_event).erased
-                  : state.current.modified >= events_from_)
+                      || history_.event_at(state.newest_event).is_deletion
+                  : state.current.modified >= oldest_event_revision_)
       return in.fail("a key has what no event gave it");
     if (!state.current.lease)
       continue;
@@ -266,7 +273,7 @@ bool store::load_with_history(base::decoder& in, bool with_archive) {
     leases_.attach(state.current.lease, key);
   }
   for (const auto& [key, state] : tombstones_)
-    if (!history_.event_at(state.newest_event).erased)
+    if (!history_.event_at(state.newest_event).is_deletion)
       return in.fail("a key lacks what an event gave it");
   return true;
 }
@@ -292,10 +299,10 @@ bool store::load_keys(base::decoder& in) {
   std::uint8_t next = 0;
   while (in.value(next) && next == static_cast<std::uint8_t>(record_tag::value)) {
     std::string key;
-    content item;
-    if (!in.value(key) || !read_content(in, item))
+    key_version item;
+    if (!in.value(key) || !read_key_version(in, item))
       return false;
-    if (!item || item.modified > current_)
+    if (!item || item.modified > current_revision_)
       return in.fail("a value has a revision that the store hasn't reached");
     if (!append_loaded_key(in, std::move(key), std::move(item)))
       return false;
@@ -306,7 +313,7 @@ bool store::load_keys(base::decoder& in) {
 /// Loads the events, and checks that each event's previous content matches its key's preceding
 /// event.
 bool store::load_events(base::decoder& in) {
-  auto newest = events_from_;
+  auto newest = oldest_event_revision_;
   std::uint8_t next = 0;
   while (in.value(next) && next != static_cast<std::uint8_t>(record_tag::end)) {
     const bool erased = next == static_cast<std::uint8_t>(record_tag::erased);
@@ -314,28 +321,28 @@ bool store::load_events(base::decoder& in) {
       return in.fail("there is no such part of a store");
     std::string key;
     revision rev;
-    content before;
-    if (!in.value(key) || !in.value(rev) || !read_content(in, before))
+    key_version before;
+    if (!in.value(key) || !in.value(rev) || !read_key_version(in, before))
       return false;
-    if (key.empty() || rev < newest || rev > current_)
+    if (key.empty() || rev < newest || rev > current_revision_)
       return in.fail("an event doesn't fit those before it");
     newest = rev;
-    const auto found = find(key);
-    if (found == live_.end() && tombstones_.count(key) == 0)
+    const auto found = find_live_key(key);
+    if (found == live_keys_.end() && tombstones_.count(key) == 0)
       tombstone_index_.insert(tombstones_.try_emplace(key).first);
-    auto& entry = found != live_.end() ? *found : *tombstones_.find(key);
+    auto& entry = found != live_keys_.end() ? *found : *tombstones_.find(key);
     const auto last = entry.second.newest_event;
-    const bool fits = last == 0 ? before.modified < events_from_
-                      : history_.event_at(last).erased
+    const bool fits = last == 0 ? before.modified < oldest_event_revision_
+                      : history_.event_at(last).is_deletion
                         ? !before
                         : before.modified == history_.event_at(last).rev;
     if (!fits || (erased && !before))
       return in.fail("an event doesn't fit the one before it of its key");
     if (before)
       before.hash = hash_of(entry.first, before);
-    history_.restore(entry, std::move(before), rev, erased);
+    history_.restore_event(entry, std::move(before), rev, erased);
   }
-  history_.recompute_sums();
+  history_.recompute_running_sums();
   return !in.failed();
 }
 

@@ -18,10 +18,10 @@ namespace quorate::kv {
 /// Executes one transaction. Only `run` modifies the store.
 class txn_executor {
 public:
-  txn_executor(const store& on, const txn& what)
-    : store_(on),
-      transaction_(what),
-      branches_(what.blocks.size()) {
+  txn_executor(const store& source, const txn& transaction)
+    : store_(source),
+      transaction_(transaction),
+      selected_branches_(transaction.blocks.size()) {
     select_branches();
   }
 
@@ -29,37 +29,37 @@ public:
   /// `erase_batch_size` keys.
   void allow_incremental_erase(std::size_t erase_batch_size);
   /// After `run`, returns the range if it is only partly deleted, or null.
-  const key_range* unfinished_range() const noexcept {
-    return unfinished_range_;
+  const key_range* partly_erased_range() const noexcept {
+    return partly_erased_range_;
   }
 
   /// Checks that all selected steps can be executed.
-  result<void> check();
+  result<void> check_executable();
 
   /// Returns the selected steps, or no steps if a put would fail.
-  std::vector<const txn_step*> steps();
+  std::vector<const txn_step*> selected_steps();
 
   /// Executes the selected steps. `target` may be null if no step writes.
   txn_result run(store* target);
 
 private:
   /// The selected branch of a block. `steps` is null if the block isn't entered.
-  struct branch {
+  struct selected_branch {
     const std::vector<txn_step>* steps = nullptr;
-    bool succeeded = false;
+    bool conditions_held = false;
   };
 
   void select_branches();
-  bool holds(const comparison& x) const;
-  const content* find(const std::string& key) const;
-  result<void> check(const put_step& x);
-  result<void> check(const erase_step& x);
-  result<void> check(const range_query& query);
-  result<void> check(const block_step&) { // NOLINT: the others need the object
+  bool evaluate_comparison(const comparison& x) const;
+  const key_version* find_current_version(const std::string& key) const;
+  result<void> check_executable(const put_step& x);
+  result<void> check_executable(const erase_step& x);
+  result<void> check_executable(const range_query& query);
+  result<void> check_executable(const block_step&) { // NOLINT: the others need the object
     return {};
   }
-  std::uint64_t put_bytes_in(const key_range& keys) const;
-  result<void> check_leases() const;
+  std::uint64_t put_bytes_within_range(const key_range& keys) const;
+  result<void> check_lease_key_limits() const;
 
   txn_step_result execute_step(const put_step& x, store* target) const;
   txn_step_result execute_step(const erase_step& x, store* target);
@@ -67,12 +67,12 @@ private:
 
   const store& store_;
   const txn& transaction_;
-  std::vector<branch> branches_;
-  std::uint64_t erased_keys_ = 0; ///< Upper bound.
-  std::uint64_t reply_bytes_ = 0; ///< Upper bound.
-  std::map<lease_id, std::size_t> attached_;
+  std::vector<selected_branch> selected_branches_;
+  std::uint64_t erased_key_count_ = 0; ///< Upper bound.
+  std::uint64_t reply_bytes_ = 0;      ///< Upper bound.
+  std::map<lease_id, std::size_t> put_counts_by_lease_;
   std::size_t erase_batch_size_ = 0; ///< 0: delete all keys at once, up to the limit.
-  const key_range* unfinished_range_ = nullptr;
+  const key_range* partly_erased_range_ = nullptr;
 };
 
 /// Evaluates the comparisons of all entered blocks before any step runs. One pass suffices, because
@@ -82,31 +82,31 @@ void txn_executor::select_branches() {
     const auto& block = transaction_.blocks[number];
     const bool succeeded = std::all_of(
       block.conditions.begin(), block.conditions.end(),
-      [this](const comparison& condition) { return holds(condition); });
-    branches_[number] = {succeeded ? &block.then : &block.otherwise, succeeded};
+      [this](const comparison& condition) { return evaluate_comparison(condition); });
+    selected_branches_[number] = {succeeded ? &block.then : &block.otherwise, succeeded};
   };
   enter(0);
-  for (std::size_t i = 0; i < branches_.size(); ++i)
-    if (branches_[i].steps != nullptr)
-      for (const auto& step : *branches_[i].steps)
+  for (std::size_t i = 0; i < selected_branches_.size(); ++i)
+    if (selected_branches_[i].steps != nullptr)
+      for (const auto& step : *selected_branches_[i].steps)
         if (const auto* inner = std::get_if<block_step>(&step))
           enter(inner->block);
 }
 
-const content* txn_executor::find(const std::string& key) const {
-  const auto found = store_.index_.find_in(store_.live_, key);
-  return found != store_.live_.end() ? &found->second.current : nullptr;
+const key_version* txn_executor::find_current_version(const std::string& key) const {
+  const auto found = store_.live_key_index_.find_with_fallback(store_.live_keys_, key);
+  return found != store_.live_keys_.end() ? &found->second.current : nullptr;
 }
 
-bool txn_executor::holds(const comparison& condition) const {
+bool txn_executor::evaluate_comparison(const comparison& condition) const {
   if (mutated(mutant::comparison_ignored))
     return true;
-  const auto none = content{};
-  if (is_one_key(condition.keys)) {
-    const auto* existing = find(condition.keys.from);
+  const auto none = key_version{};
+  if (is_single_key(condition.keys)) {
+    const auto* existing = find_current_version(condition.keys.from);
     return comparison_holds(condition, existing != nullptr ? *existing : none);
   }
-  const auto [first, end] = find_range(store_.live_, condition.keys);
+  const auto [first, end] = find_range(store_.live_keys_, condition.keys);
   if (first == end)
     return comparison_holds(condition, none);
   return std::all_of(first, end, [&condition](const key_entry& each) {
@@ -118,7 +118,7 @@ bool txn_executor::holds(const comparison& condition) const {
 
 void txn_executor::allow_incremental_erase(std::size_t erase_batch_size) {
   std::size_t erasures = 0;
-  for (const auto& each : branches_)
+  for (const auto& each : selected_branches_)
     if (each.steps != nullptr)
       for (const auto& step : *each.steps) {
         const auto* erasure = std::get_if<erase_step>(&step);
@@ -130,39 +130,41 @@ void txn_executor::allow_incremental_erase(std::size_t erase_batch_size) {
   erase_batch_size_ = erasures == 1 ? erase_batch_size : 0;
 }
 
-result<void> txn_executor::check() {
-  for (const auto& each : branches_)
+result<void> txn_executor::check_executable() {
+  for (const auto& each : selected_branches_)
     if (each.steps != nullptr)
       for (const auto& step : *each.steps)
-        if (auto fits = std::visit([this](const auto& x) { return check(x); }, step); !fits)
+        if (auto fits = std::visit([this](const auto& x) { return check_executable(x); }, step);
+            !fits)
           return fits;
-  if (erased_keys_ > limits::keys_per_change_max)
+  if (erased_key_count_ > limits::keys_per_change_max)
     return make_error(errc::too_many_keys);
   if (reply_bytes_ > limits::txn_reply_bytes_max)
     return make_error(errc::answer_too_long);
-  return check_leases();
+  return check_lease_key_limits();
 }
 
-std::vector<const txn_step*> txn_executor::steps() {
+std::vector<const txn_step*> txn_executor::selected_steps() {
   std::vector<const txn_step*> out;
-  for (const auto& each : branches_)
+  for (const auto& each : selected_branches_)
     if (each.steps != nullptr)
       for (const auto& step : *each.steps) {
-        if (const auto* put = std::get_if<put_step>(&step); put != nullptr && !check(*put))
+        if (const auto* put = std::get_if<put_step>(&step);
+            put != nullptr && !check_executable(*put))
           return {};
         out.push_back(&step);
       }
-  return check_leases() ? out : std::vector<const txn_step*>{};
+  return check_lease_key_limits() ? out : std::vector<const txn_step*>{};
 }
 
-result<void> txn_executor::check(const put_step& step) {
-  const auto* existing = find(step.key);
+result<void> txn_executor::check_executable(const put_step& step) {
+  const auto* existing = find_current_version(step.key);
   if ((step.keep_value || step.keep_lease) && existing == nullptr)
     return make_error(errc::key_absent);
   if (step.lease && !step.keep_lease) {
     if (store_.leases_.find(step.lease) == nullptr)
       return make_error(errc::lease_unknown);
-    ++attached_[step.lease];
+    ++put_counts_by_lease_[step.lease];
   }
   if (step.previous && existing != nullptr)
     reply_bytes_ += size_of(record_of(step.key, *existing));
@@ -170,23 +172,23 @@ result<void> txn_executor::check(const put_step& step) {
 }
 
 /// Counts keys that are already attached twice, which matters only for a nearly full lease.
-result<void> txn_executor::check_leases() const {
-  for (const auto& [id, count] : attached_)
+result<void> txn_executor::check_lease_key_limits() const {
+  for (const auto& [id, count] : put_counts_by_lease_)
     if (store_.leases_.find(id)->keys.size() + count > limits::keys_per_change_max)
       return make_error(errc::too_many_keys);
   return {};
 }
 
-result<void> txn_executor::check(const erase_step& step) {
+result<void> txn_executor::check_executable(const erase_step& step) {
   if (erase_batch_size_ != 0)
     return {};
-  if (is_one_key(step.keys) && !step.previous) { // Avoids a cache miss on the next key.
-    erased_keys_ += find(step.keys.from) != nullptr ? 1 : 0;
+  if (is_single_key(step.keys) && !step.previous) { // Avoids a cache miss on the next key.
+    erased_key_count_ += find_current_version(step.keys.from) != nullptr ? 1 : 0;
     return {};
   }
-  for (auto [next, end] = find_range(store_.live_, store_.index_, step.keys);
-       next != end && erased_keys_ <= limits::keys_per_change_max; ++next) {
-    ++erased_keys_;
+  for (auto [next, end] = find_range(store_.live_keys_, store_.live_key_index_, step.keys);
+       next != end && erased_key_count_ <= limits::keys_per_change_max; ++next) {
+    ++erased_key_count_;
     if (step.previous)
       reply_bytes_ += size_of(record_of(next->first, next->second.current));
   }
@@ -194,9 +196,9 @@ result<void> txn_executor::check(const erase_step& step) {
 }
 
 /// Returns the bytes that the transaction puts into the range, which a later range step may return.
-std::uint64_t txn_executor::put_bytes_in(const key_range& keys) const {
+std::uint64_t txn_executor::put_bytes_within_range(const key_range& keys) const {
   std::uint64_t out = 0;
-  for (const auto& each : branches_)
+  for (const auto& each : selected_branches_)
     if (each.steps != nullptr)
       for (const auto& step : *each.steps)
         if (const auto* put = std::get_if<put_step>(&step);
@@ -205,13 +207,13 @@ std::uint64_t txn_executor::put_bytes_in(const key_range& keys) const {
   return out;
 }
 
-result<void> txn_executor::check(const range_query& query) {
+result<void> txn_executor::check_executable(const range_query& query) {
   const auto found = store_.range(query, limits::txn_reply_bytes_max);
   if (!found)
     return found.error();
   for (const auto& each : found->records)
     reply_bytes_ += size_of(each);
-  reply_bytes_ += query.count_only || query.keys_only ? 0 : put_bytes_in(query.keys);
+  reply_bytes_ += query.count_only || query.keys_only ? 0 : put_bytes_within_range(query.keys);
   return {};
 }
 
@@ -220,25 +222,26 @@ result<void> txn_executor::check(const range_query& query) {
 txn_result txn_executor::run(store* target) {
   txn_result out;
   struct block_frame {
-    std::size_t block;  ///< Index in the transaction.
-    std::size_t result; ///< Index in the result.
-    std::size_t next = 0;
+    std::size_t block_index;  ///< Index in the transaction.
+    std::size_t result_index; ///< Index in the result.
+    std::size_t next_step_index = 0;
   };
   std::vector<block_frame> entered;
   const auto enter = [&](std::size_t block) {
     entered.push_back({block, out.blocks.size()});
-    out.blocks.push_back({branches_[block].succeeded, {}});
+    out.blocks.push_back({selected_branches_[block].conditions_held, {}});
   };
   enter(0);
   while (!entered.empty()) {
     auto& now = entered.back();
-    const auto& steps = *branches_[now.block].steps;
-    if (now.next == steps.size() || (now.next == 1 && mutated(mutant::txn_partly_done))) {
+    const auto& steps = *selected_branches_[now.block_index].steps;
+    if (now.next_step_index == steps.size()
+        || (now.next_step_index == 1 && mutated(mutant::txn_partly_done))) {
       entered.pop_back();
       continue;
     }
-    const auto& step = steps[now.next++];
-    auto& done = out.blocks[now.result].steps;
+    const auto& step = steps[now.next_step_index++];
+    auto& done = out.blocks[now.result_index].steps;
     std::visit(
       [&](const auto& action) {
         if constexpr (std::is_same_v<std::decay_t<decltype(action)>, block_step>) {
@@ -256,37 +259,39 @@ txn_result txn_executor::run(store* target) {
 txn_step_result txn_executor::execute_step(const put_step& step, store* target) const {
   QUORATE_CHECK(target != nullptr, "key", step.key);
   put_done out;
-  const auto found = target->find(step.key);
-  const bool is_there = found != target->live_.end();
+  const auto found = target->find_live_key(step.key);
+  const bool is_there = found != target->live_keys_.end();
   if (step.previous && is_there)
     out.previous = record_of(step.key, found->second.current);
   auto value = step.keep_value ? found->second.current.value : stored_value{step.value};
   const auto lease = step.keep_lease ? found->second.current.lease : step.lease;
-  target->set(std::string{step.key}, found, std::move(value), lease);
+  target->put_key(std::string{step.key}, found, std::move(value), lease);
   return out;
 }
 
 txn_step_result txn_executor::execute_step(const erase_step& step, store* target) {
   QUORATE_CHECK(target != nullptr, "from", step.keys.from);
   erase_done out;
-  if (is_one_key(step.keys) && !step.previous) {
-    if (const auto found = target->find(step.keys.from); found != target->live_.end()) {
-      target->unset(found);
+  if (is_single_key(step.keys) && !step.previous) {
+    if (const auto found = target->find_live_key(step.keys.from);
+        found != target->live_keys_.end()) {
+      target->delete_key(found);
       out.count = 1;
     }
     return out;
   }
-  for (auto [next, end] = find_range(target->live_, target->index_, step.keys); next != end;) {
+  for (auto [next, end] = find_range(target->live_keys_, target->live_key_index_, step.keys);
+       next != end;) {
     const auto found = next++;
     if (mutated(mutant::range_erasure_leaves_one) && next == end && out.count > 0)
       break;
     if (erase_batch_size_ != 0 && out.count == erase_batch_size_) {
-      unfinished_range_ = &step.keys;
+      partly_erased_range_ = &step.keys;
       break;
     }
     if (step.previous)
       out.previous.push_back(record_of(found->first, found->second.current));
-    target->unset(found);
+    target->delete_key(found);
     ++out.count;
   }
   return out;
@@ -300,51 +305,51 @@ txn_step_result txn_executor::execute_step(const range_query& x, store*) const {
 
 // -- store methods --------------------------------------------------------------------------------
 
-change_result store::run(txn& transaction, std::size_t erase_batch_size) {
+change_result store::apply_operation(txn& transaction, std::size_t erase_batch_size) {
   change_result out;
   txn_executor executor{*this, transaction};
   executor.allow_incremental_erase(erase_batch_size);
-  if (auto fits = executor.check(); !fits) {
+  if (auto fits = executor.check_executable(); !fits) {
     out.outcome = fits.error().code;
-    out.at_revision = fits.error().at ? fits.error().at : current_;
+    out.at_revision = fits.error().at ? fits.error().at : current_revision_;
     return out;
   }
-  const auto before = history_.end();
+  const auto before = history_.end_event_number();
   out.results = executor.run(this);
-  out.at_revision = history_.end() != before ? next_revision() : current_;
-  if (const auto* rest = executor.unfinished_range())
-    erasing_ = pending_erase{*rest, before, out};
+  out.at_revision = history_.end_event_number() != before ? next_revision() : current_revision_;
+  if (const auto* rest = executor.partly_erased_range())
+    pending_erase_ = pending_erase{*rest, before, out};
   else
-    current_ = out.at_revision;
+    current_revision_ = out.at_revision;
   return out;
 }
 
-std::optional<change_result> store::erase_some(std::size_t keys) {
-  QUORATE_CHECK(erasing_ && keys > 0, "keys", keys);
-  auto [next, end] = find_range(live_, erasing_->keys);
+std::optional<change_result> store::continue_erase(std::size_t keys) {
+  QUORATE_CHECK(pending_erase_ && keys > 0, "keys", keys);
+  auto [next, end] = find_range(live_keys_, pending_erase_->keys);
   for (; next != end && keys > 0; --keys)
-    unset(next++);
+    delete_key(next++);
   if (next != end)
     return std::nullopt;
-  auto out = std::move(erasing_->result);
+  auto out = std::move(pending_erase_->result);
   for (auto& block : out.results.blocks)
     for (auto& step : block.steps)
       if (auto* done = std::get_if<erase_done>(&step))
-        done->count = history_.end() - erasing_->first_event;
-  erasing_.reset();
-  current_ = out.at_revision;
+        done->count = history_.end_event_number() - pending_erase_->first_event;
+  pending_erase_.reset();
+  current_revision_ = out.at_revision;
   return out;
 }
 
-result<txn_result> store::read(const txn& transaction) const {
+result<txn_result> store::execute_read_only_txn(const txn& transaction) const {
   txn_executor executor{*this, transaction};
-  if (auto fits = executor.check(); !fits)
+  if (auto fits = executor.check_executable(); !fits)
     return fits.error();
   return executor.run(nullptr);
 }
 
 std::vector<const txn_step*> store::planned_steps(const txn& transaction) const {
-  return txn_executor{*this, transaction}.steps();
+  return txn_executor{*this, transaction}.selected_steps();
 }
 
 } // namespace quorate::kv

@@ -18,28 +18,29 @@ namespace quorate::kv {
 /// Thread safety: not thread-safe. Complexity: O(size) up to `copied_max`, and O(1) beyond.
 class stored_value {
 public:
-  static constexpr std::size_t copied_max = 1'024;
+  static constexpr std::size_t copy_threshold_bytes = 1'024;
 
   stored_value() = default;
 
   // Implicit, so that bytes can be passed wherever a stored value is expected.
   stored_value(const shared_bytes& bytes) : size_(bytes.size()) {
     if (is_shared())
-      data_.shared = new shared_bytes{bytes};
+      data_.shared_buffer = new shared_bytes{bytes};
     else
-      copy(bytes.view());
+      init_with_copy(bytes.view());
   }
 
   static stored_value copy_of(std::string_view bytes) {
-    if (bytes.size() > copied_max)
+    if (bytes.size() > copy_threshold_bytes)
       return shared_bytes::copy_of(bytes);
     stored_value out;
-    out.copy(bytes);
+    out.init_with_copy(bytes);
     return out;
   }
 
   stored_value(const stored_value& other)
-    : stored_value(other.is_shared() ? stored_value{*other.data_.shared} : copy_of(other.view())) {
+    : stored_value(other.is_shared() ? stored_value{*other.data_.shared_buffer}
+                                     : copy_of(other.view())) {
     // nop
   }
   stored_value(stored_value&& other) noexcept
@@ -54,34 +55,35 @@ public:
   }
   ~stored_value() {
     if (is_shared())
-      delete data_.shared;
+      delete data_.shared_buffer;
     else if (!is_inline())
-      std::allocator<char>{}.deallocate(data_.owned, size_);
+      std::allocator<char>{}.deallocate(data_.heap_bytes, size_);
   }
 
   /// Valid until this is changed, moved or destroyed.
   std::string_view view() const noexcept {
-    return is_shared() ? data_.shared->view()
-                       : std::string_view{is_inline() ? data_.inline_bytes : data_.owned, size_};
+    return is_shared()
+             ? data_.shared_buffer->view()
+             : std::string_view{is_inline() ? data_.inline_bytes : data_.heap_bytes, size_};
   }
   std::size_t size() const noexcept {
     return size_;
   }
   /// Returns true if `bytes()` shares the buffer instead of copying it.
   bool is_shared() const noexcept {
-    return size_ > copied_max;
+    return size_ > copy_threshold_bytes;
   }
   /// Returns bytes that may outlive this object, for use in replies.
   shared_bytes bytes() const {
-    return is_shared() ? *data_.shared : shared_bytes::copy_of(view());
+    return is_shared() ? *data_.shared_buffer : shared_bytes::copy_of(view());
   }
 
 private:
   /// `size_` determines the active member.
   union representation {
     char inline_bytes[sizeof(char*)];
-    char* owned;
-    const shared_bytes* shared;
+    char* heap_bytes;
+    const shared_bytes* shared_buffer;
   };
 
   bool is_inline() const noexcept {
@@ -89,13 +91,13 @@ private:
   }
 
   /// Requires that this object is empty.
-  void copy(std::string_view bytes) {
+  void init_with_copy(std::string_view bytes) {
     const bool fits = bytes.size() <= sizeof(representation::inline_bytes);
     if (!fits)
-      data_.owned = std::allocator<char>{}.allocate(bytes.size());
+      data_.heap_bytes = std::allocator<char>{}.allocate(bytes.size());
     size_ = bytes.size();
     if (!bytes.empty())
-      std::memcpy(fits ? data_.inline_bytes : data_.owned, bytes.data(), bytes.size());
+      std::memcpy(fits ? data_.inline_bytes : data_.heap_bytes, bytes.data(), bytes.size());
   }
 
   representation data_{};

@@ -12,19 +12,19 @@ namespace quorate::txns {
 namespace {
 
 /// The encoded size of a block, condition or step without its keys and values.
-constexpr std::size_t overhead_bytes = 24;
+constexpr std::size_t element_overhead_bytes = 24;
 
 std::size_t encoded_bytes_of(const kv::txn_step& step) {
   if (const auto* written = std::get_if<kv::put_step>(&step))
-    return overhead_bytes + written->key.size() + written->value.size();
+    return element_overhead_bytes + written->key.size() + written->value.size();
   const auto* erased = std::get_if<kv::erase_step>(&step);
-  return erased != nullptr ? overhead_bytes + 2 * erased->keys.from.size() : 0;
+  return erased != nullptr ? element_overhead_bytes + 2 * erased->keys.from.size() : 0;
 }
 
 std::size_t encoded_bytes_of(const kv::txn_block& block) {
-  std::size_t out = overhead_bytes;
+  std::size_t out = element_overhead_bytes;
   for (const auto& condition : block.conditions)
-    out += overhead_bytes + 2 * condition.keys.from.size();
+    out += element_overhead_bytes + 2 * condition.keys.from.size();
   for (const auto& step : block.then)
     out += encoded_bytes_of(step);
   return out;
@@ -37,19 +37,19 @@ kv::comparison key_exists(std::string_view key) {
 }
 
 kv::comparison key_absent(std::string_view key) {
-  return created_at(key, {});
+  return create_revision_equals(key, {});
 }
 
-kv::comparison created_at(std::string_view key, revision created) {
+kv::comparison create_revision_equals(std::string_view key, revision created) {
   return {kv::single_key(key), kv::compare_target::created, kv::relation::equal, created.value, {}};
 }
 
-kv::comparison unchanged(std::string_view key, revision modified) {
+kv::comparison mod_revision_equals(std::string_view key, revision modified) {
   return {
     kv::single_key(key), kv::compare_target::modified, kv::relation::equal, modified.value, {}};
 }
 
-kv::comparison attached_to(std::string_view key, lease_id lease) {
+kv::comparison lease_equals(std::string_view key, lease_id lease) {
   return {kv::single_key(key), kv::compare_target::lease, kv::relation::equal, lease.value, {}};
 }
 
@@ -65,44 +65,44 @@ kv::txn_step erase(std::string_view key) {
   return kv::erase_step{kv::single_key(key)};
 }
 
-kv::range_query read_values(kv::key_range keys) {
+kv::range_query key_value_query(kv::key_range keys) {
   return {std::move(keys)};
 }
 
-kv::range_query read_keys(kv::key_range keys) {
-  auto out = read_values(std::move(keys));
+kv::range_query keys_only_query(kv::key_range keys) {
+  auto out = key_value_query(std::move(keys));
   out.keys_only = true;
   return out;
 }
 
-kv::txn in_one_block(kv::txn_block block) {
+kv::txn single_block_txn(kv::txn_block block) {
   kv::txn out;
   out.blocks.push_back(std::move(block));
   return out;
 }
 
-kv::txn first_match(std::vector<kv::txn_block> cases) {
+kv::txn first_match_txn(std::vector<kv::txn_block> cases) {
   for (std::uint32_t next = 1; next < cases.size(); ++next)
     cases[next - 1].otherwise = {kv::block_step{next}};
   return {std::move(cases)};
 }
 
-void txn_builder::require(kv::comparison condition) {
+void txn_builder::add_condition(kv::comparison condition) {
   transaction_.blocks.front().conditions.push_back(std::move(condition));
 }
 
 void txn_builder::add(kv::txn_step step) {
-  bytes_ += encoded_bytes_of(step);
+  estimated_bytes_ += encoded_bytes_of(step);
   transaction_.blocks.front().then.push_back(std::move(step));
 }
 
 void txn_builder::add(kv::txn_block block) {
-  append(0, std::move(block));
+  append_nested_block(0, std::move(block));
 }
 
 void txn_builder::add(kv::txn_block outer, kv::txn_block inner) {
-  append(0, std::move(outer));
-  append(transaction_.blocks.size() - 1, std::move(inner));
+  append_nested_block(0, std::move(outer));
+  append_nested_block(transaction_.blocks.size() - 1, std::move(inner));
 }
 
 bool txn_builder::has_room_for(std::size_t steps) const noexcept {
@@ -110,9 +110,9 @@ bool txn_builder::has_room_for(std::size_t steps) const noexcept {
   return std::max(root.conditions.size(), root.then.size()) + steps <= limits::txn_steps_max;
 }
 
-void txn_builder::append(std::size_t parent, kv::txn_block block) {
+void txn_builder::append_nested_block(std::size_t parent, kv::txn_block block) {
   auto& blocks = transaction_.blocks;
-  bytes_ += encoded_bytes_of(block);
+  estimated_bytes_ += encoded_bytes_of(block);
   blocks[parent].then.emplace_back(kv::block_step{static_cast<std::uint32_t>(blocks.size())});
   blocks.push_back(std::move(block));
 }

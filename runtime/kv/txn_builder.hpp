@@ -18,23 +18,23 @@ namespace quorate::txns {
 
 kv::comparison key_exists(std::string_view key);
 kv::comparison key_absent(std::string_view key);
-kv::comparison created_at(std::string_view key, revision created);
+kv::comparison create_revision_equals(std::string_view key, revision created);
 /// Holds if the key was last written at that revision. Revision zero stands for an absent key.
-kv::comparison unchanged(std::string_view key, revision modified);
+kv::comparison mod_revision_equals(std::string_view key, revision modified);
 /// Lease zero stands for a key that is absent or has no lease.
-kv::comparison attached_to(std::string_view key, lease_id lease);
+kv::comparison lease_equals(std::string_view key, lease_id lease);
 kv::comparison value_equals(std::string_view key, shared_bytes value);
 
 kv::txn_step put(std::string key, shared_bytes value, lease_id lease = {});
 kv::txn_step erase(std::string_view key);
-kv::range_query read_values(kv::key_range keys);
-kv::range_query read_keys(kv::key_range keys);
+kv::range_query key_value_query(kv::key_range keys);
+kv::range_query keys_only_query(kv::key_range keys);
 
 // -- transactions ---------------------------------------------------------------------------------
 
-kv::txn in_one_block(kv::txn_block block);
+kv::txn single_block_txn(kv::txn_block block);
 /// Runs the first case whose conditions hold, or the `otherwise` branch of the last case.
-kv::txn first_match(std::vector<kv::txn_block> cases);
+kv::txn first_match_txn(std::vector<kv::txn_block> cases);
 
 /// A transaction of independent steps and blocks, under common conditions.
 class txn_builder {
@@ -44,7 +44,7 @@ public:
   }
 
   /// Adds a condition for the whole transaction.
-  void require(kv::comparison condition);
+  void add_condition(kv::comparison condition);
   void add(kv::txn_step step);
   void add(kv::txn_block block);
   /// Adds `outer`, and `inner` as the last step of its first branch.
@@ -56,18 +56,18 @@ public:
     return transaction_.blocks.front().then.empty();
   }
   /// An estimate of the encoded size.
-  std::size_t bytes() const noexcept {
-    return bytes_;
+  std::size_t estimated_bytes() const noexcept {
+    return estimated_bytes_;
   }
-  kv::txn take() && {
+  kv::txn build() && {
     return std::move(transaction_);
   }
 
 private:
-  void append(std::size_t parent, kv::txn_block block);
+  void append_nested_block(std::size_t parent, kv::txn_block block);
 
   kv::txn transaction_;
-  std::size_t bytes_ = 0;
+  std::size_t estimated_bytes_ = 0;
 };
 
 } // namespace quorate::txns

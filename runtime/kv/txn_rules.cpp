@@ -17,58 +17,58 @@ namespace {
 
 /// Limit over all blocks. More steps would fit into an etcd request, but every replica must process
 /// them.
-constexpr std::size_t total_steps_max = 8 * limits::txn_steps_max;
+constexpr std::size_t txn_total_steps_max = 8 * limits::txn_steps_max;
 
 /// The keys that a branch may change, including both branches of its nested blocks.
 struct write_set {
-  std::vector<std::string_view> puts;    ///< Sorted and unique.
-  std::vector<std::string_view> updates; ///< The puts that need the key to exist.
-  std::vector<const key_range*> erasures;
+  std::vector<std::string_view> put_keys;        ///< Sorted and unique.
+  std::vector<std::string_view> must_exist_keys; ///< The puts that need the key to exist.
+  std::vector<const key_range*> erased_ranges;
 };
 
 /// Collects a branch's write set, and detects keys that two steps change.
 class duplicate_key_checker {
 public:
   void add(const put_step& x) {
-    puts_.emplace_back(x.key, step_);
+    put_keys_.emplace_back(x.key, step_index_);
     if (x.keep_value || x.keep_lease)
-      updates_.emplace_back(x.key, step_);
+      must_exist_keys_.emplace_back(x.key, step_index_);
   }
   void add(const erase_step& x) {
-    erasures_.emplace_back(&x.keys, step_);
+    erased_ranges_.emplace_back(&x.keys, step_index_);
   }
   void add(const write_set& inner) {
-    for (const auto key : inner.puts)
-      puts_.emplace_back(key, step_);
-    for (const auto key : inner.updates)
-      updates_.emplace_back(key, step_);
-    for (const auto* keys : inner.erasures)
-      erasures_.emplace_back(keys, step_);
+    for (const auto key : inner.put_keys)
+      put_keys_.emplace_back(key, step_index_);
+    for (const auto key : inner.must_exist_keys)
+      must_exist_keys_.emplace_back(key, step_index_);
+    for (const auto* keys : inner.erased_ranges)
+      erased_ranges_.emplace_back(keys, step_index_);
   }
   void next_step() {
-    ++step_;
+    ++step_index_;
   }
 
   result<write_set> finish() {
-    std::sort(puts_.begin(), puts_.end());
+    std::sort(put_keys_.begin(), put_keys_.end());
     write_set out;
-    out.puts.reserve(puts_.size());
-    for (const auto& [key, step] : puts_) {
-      if (!out.puts.empty() && out.puts.back() == key)
+    out.put_keys.reserve(put_keys_.size());
+    for (const auto& [key, step] : put_keys_) {
+      if (!out.put_keys.empty() && out.put_keys.back() == key)
         return duplicate_key_error(key);
-      out.puts.push_back(key);
+      out.put_keys.push_back(key);
     }
-    std::sort(updates_.begin(), updates_.end());
-    for (const auto& update : updates_)
-      out.updates.push_back(update.first);
-    for (const auto& [keys, step] : erasures_) {
-      const auto& conflicting = keys->to.empty() ? updates_ : puts_;
+    std::sort(must_exist_keys_.begin(), must_exist_keys_.end());
+    for (const auto& update : must_exist_keys_)
+      out.must_exist_keys.push_back(update.first);
+    for (const auto& [keys, step] : erased_ranges_) {
+      const auto& conflicting = keys->to.empty() ? must_exist_keys_ : put_keys_;
       auto next = std::lower_bound(conflicting.begin(), conflicting.end(),
                                    std::pair{std::string_view{keys->from}, std::size_t{0}});
       for (; next != conflicting.end() && in_range(*keys, next->first); ++next)
         if (next->second != step)
           return duplicate_key_error(next->first);
-      out.erasures.push_back(keys);
+      out.erased_ranges.push_back(keys);
     }
     return out;
   }
@@ -81,13 +81,13 @@ private:
                                              + " twice; a key may be changed only once.");
   }
 
-  std::size_t step_ = 0;
-  std::vector<std::pair<std::string_view, std::size_t>> puts_; ///< Key and step index.
-  std::vector<std::pair<std::string_view, std::size_t>> updates_;
-  std::vector<std::pair<const key_range*, std::size_t>> erasures_;
+  std::size_t step_index_ = 0;
+  std::vector<std::pair<std::string_view, std::size_t>> put_keys_; ///< Key and step index.
+  std::vector<std::pair<std::string_view, std::size_t>> must_exist_keys_;
+  std::vector<std::pair<const key_range*, std::size_t>> erased_ranges_;
 };
 
-result<void> check_range(const key_range& x) {
+result<void> check_range_key_sizes(const key_range& x) {
   const auto longest = std::max(x.from.size(), x.to.size());
   if (longest > limits::key_bytes_max + 1) // The end of a range of one key is a byte longer.
     return make_error(errc::key_too_large,
@@ -106,24 +106,24 @@ result<void> check_step(const put_step& step) {
 }
 
 result<void> check_step(const erase_step& x) {
-  return check_range(x.keys);
+  return check_range_key_sizes(x.keys);
 }
 
 result<void> check_step(const range_query& x) {
-  return check_range(x.keys);
+  return check_range_key_sizes(x.keys);
 }
 
 result<void> check_step(const block_step&) {
   return {};
 }
 
-std::size_t longest_list(const txn_block& x) {
+std::size_t largest_op_count(const txn_block& x) {
   return std::max({x.conditions.size(), x.then.size(), x.otherwise.size()});
 }
 
 /// Detects the common case, which can't have duplicate keys: one block with at most one step per
 /// branch.
-bool is_simple(const txn& transaction) {
+bool is_single_step_txn(const txn& transaction) {
   const auto has_one = [](const std::vector<txn_step>& branch) {
     return branch.empty()
            || (branch.size() == 1 && !std::holds_alternative<block_step>(branch.front()));
@@ -136,7 +136,7 @@ bool is_simple(const txn& transaction) {
 
 /// Checks the step limits, and that exactly one step of an earlier block refers to each nested
 /// block.
-result<void> check_shape(const txn& transaction) {
+result<void> check_block_structure(const txn& transaction) {
   const auto count = transaction.blocks.size();
   if (count == 0)
     return make_error(errc::invalid_argument, "A transaction needs at least one block.");
@@ -149,8 +149,8 @@ result<void> check_shape(const txn& transaction) {
     if (!named[i])
       return make_error(errc::invalid_argument, "A block of the transaction is named by no step.");
     steps += block.conditions.size() + block.then.size() + block.otherwise.size();
-    used[i] += longest_list(block);
-    if (used[i] > limits::txn_steps_max || steps > total_steps_max)
+    used[i] += largest_op_count(block);
+    if (used[i] > limits::txn_steps_max || steps > txn_total_steps_max)
       return make_error(errc::invalid_argument, "The transaction has more than "
                                                   + std::to_string(limits::txn_steps_max)
                                                   + " comparisons or steps.");
@@ -171,7 +171,7 @@ result<void> check_shape(const txn& transaction) {
 
 result<void> check_block(const txn_block& x) {
   for (const auto& each : x.conditions)
-    if (auto fits = check_range(each.keys); !fits)
+    if (auto fits = check_range_key_sizes(each.keys); !fits)
       return fits;
   for (const auto* branch : {&x.then, &x.otherwise})
     for (const auto& step : *branch)
@@ -200,8 +200,8 @@ std::size_t payload_bytes_of(const txn& transaction) {
   return out;
 }
 
-result<write_set> check_branch(const std::vector<txn_step>& steps,
-                               const std::vector<write_set>& inner) {
+result<write_set> collect_branch_writes(const std::vector<txn_step>& steps,
+                                        const std::vector<write_set>& inner) {
   duplicate_key_checker out;
   for (const auto& step : steps) {
     if (const auto* put = std::get_if<put_step>(&step))
@@ -218,7 +218,7 @@ result<write_set> check_branch(const std::vector<txn_step>& steps,
 } // namespace
 
 bool has_writes(const txn& transaction) {
-  return has_step(transaction, [](const txn_step& x) {
+  return any_step_matches(transaction, [](const txn_step& x) {
     return std::holds_alternative<put_step>(x) || std::holds_alternative<erase_step>(x);
   });
 }
@@ -226,29 +226,30 @@ bool has_writes(const txn& transaction) {
 result<void> check_txn(const txn& transaction) {
   if (auto fits = check_request_size(payload_bytes_of(transaction)); !fits)
     return fits;
-  if (is_simple(transaction))
+  if (is_single_step_txn(transaction))
     return check_block(transaction.blocks.front());
-  if (auto shape = check_shape(transaction); !shape)
+  if (auto shape = check_block_structure(transaction); !shape)
     return shape;
   std::vector<write_set> inner(transaction.blocks.size());
   for (auto i = transaction.blocks.size(); i-- > 0;) {
     const auto& block = transaction.blocks[i];
     if (auto fits = check_block(block); !fits)
       return fits;
-    auto then = check_branch(block.then, inner);
-    auto otherwise = check_branch(block.otherwise, inner);
+    auto then = collect_branch_writes(block.then, inner);
+    auto otherwise = collect_branch_writes(block.otherwise, inner);
     if (!then || !otherwise)
       return then ? otherwise.error() : then.error();
     if (i == 0)
       break; // The root block's write set isn't needed.
     auto& merged = inner[i];
-    std::set_union(then->puts.begin(), then->puts.end(), otherwise->puts.begin(),
-                   otherwise->puts.end(), std::back_inserter(merged.puts));
-    std::set_union(then->updates.begin(), then->updates.end(), otherwise->updates.begin(),
-                   otherwise->updates.end(), std::back_inserter(merged.updates));
-    merged.erasures = std::move(then->erasures);
-    merged.erasures.insert(merged.erasures.end(), otherwise->erasures.begin(),
-                           otherwise->erasures.end());
+    std::set_union(then->put_keys.begin(), then->put_keys.end(), otherwise->put_keys.begin(),
+                   otherwise->put_keys.end(), std::back_inserter(merged.put_keys));
+    std::set_union(then->must_exist_keys.begin(), then->must_exist_keys.end(),
+                   otherwise->must_exist_keys.begin(), otherwise->must_exist_keys.end(),
+                   std::back_inserter(merged.must_exist_keys));
+    merged.erased_ranges = std::move(then->erased_ranges);
+    merged.erased_ranges.insert(merged.erased_ranges.end(), otherwise->erased_ranges.begin(),
+                                otherwise->erased_ranges.end());
   }
   return {};
 }

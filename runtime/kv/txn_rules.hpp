@@ -10,7 +10,7 @@ namespace quorate::kv {
 
 /// Returns true if any step in any branch satisfies `predicate`.
 template <class Predicate>
-bool has_step(const txn& transaction, Predicate predicate) {
+bool any_step_matches(const txn& transaction, Predicate predicate) {
   return std::any_of(transaction.blocks.begin(), transaction.blocks.end(), [&](const txn_block& x) {
     return std::any_of(x.then.begin(), x.then.end(), predicate)
            || std::any_of(x.otherwise.begin(), x.otherwise.end(), predicate);

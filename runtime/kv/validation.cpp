@@ -16,7 +16,8 @@ namespace {
 
 // -- common checks --------------------------------------------------------------------------------
 
-result<void> too_large(errc code, std::string_view subject, std::size_t size, std::size_t max) {
+result<void> too_large_error(errc code, std::string_view subject, std::size_t size,
+                             std::size_t max) {
   std::string message = "The ";
   message += subject;
   message += " has " + std::to_string(size) + " bytes; at most " + std::to_string(max)
@@ -34,7 +35,7 @@ result<void> check_precondition(const precondition& pre) {
   return make_error(errc::invalid_argument, "Unknown kind of precondition.");
 }
 
-result<void> check_level(consistency level) {
+result<void> check_consistency_level(consistency level) {
   if (level != consistency::linearizable && level != consistency::local)
     return make_error(errc::invalid_argument, "Unknown consistency level.");
   return {};
@@ -51,24 +52,24 @@ result<void> check_sequence_numbers(std::uint64_t sequence, std::uint64_t ack_be
 
 // -- the alternatives of `write` and `request` ----------------------------------------------------
 
-result<void> check(const put& x, const size_limits& max_sizes) {
+result<void> check_fields(const put& x, const size_limits& max_sizes) {
   if (auto value = check_value(x.value.view(), max_sizes); !value)
     return value;
   auto key = check_key(x.key, max_sizes);
   return key ? check_precondition(x.pre) : key;
 }
 
-result<void> check(const erase& x, const size_limits& max_sizes) {
+result<void> check_fields(const erase& x, const size_limits& max_sizes) {
   auto key = check_key(x.key, max_sizes);
   return key ? check_precondition(x.pre) : key;
 }
 
-result<void> check(const open_session_request&, const size_limits&) {
+result<void> check_fields(const open_session_request&, const size_limits&) {
   return {};
 }
 
-result<void> check(const write_request& x, const size_limits& max_sizes,
-                   command* decoded = nullptr) {
+result<void> check_fields(const write_request& x, const size_limits& max_sizes,
+                          command* decoded = nullptr) {
   auto content = read_write_request(x);
   if (!content)
     return content.error();
@@ -80,28 +81,28 @@ result<void> check(const write_request& x, const size_limits& max_sizes,
   return fits;
 }
 
-result<void> check(const read_request& x, const size_limits& max_sizes) {
-  auto level = check_level(x.level);
+result<void> check_fields(const read_request& x, const size_limits& max_sizes) {
+  auto level = check_consistency_level(x.level);
   return level ? check_key(x.key, max_sizes) : level;
 }
 
 // -- the alternatives of `change` and `store_request` ---------------------------------------------
 
-result<void> check(const txn& x) {
+result<void> check_fields(const txn& x) {
   return check_txn(x);
 }
 
-result<void> check(const compaction& x) {
+result<void> check_fields(const compaction& x) {
   if (!x.up_to)
     return make_error(errc::invalid_argument, "A compaction needs a revision.");
   return {};
 }
 
-result<void> check(const history_limit&) {
+result<void> check_fields(const history_limit&) {
   return {};
 }
 
-result<void> check(const lease_grant& x) {
+result<void> check_fields(const lease_grant& x) {
   if (!x.lease)
     return make_error(errc::invalid_argument, "A lease needs an id.");
   if (x.ttl_ms > limits::lease_ttl_ms_max)
@@ -111,7 +112,7 @@ result<void> check(const lease_grant& x) {
   return {};
 }
 
-result<void> check(const lease_revocation&) {
+result<void> check_fields(const lease_revocation&) {
   return {};
 }
 
@@ -122,20 +123,20 @@ result<void> check_query(const range_query& query) {
   return check_txn(all);
 }
 
-result<void> check(const range_request& x) {
-  auto level = check_level(x.level);
+result<void> check_fields(const range_request& x) {
+  auto level = check_consistency_level(x.level);
   return level ? check_query(x.query) : level;
 }
 
-result<void> check(const txn_read_request& input) {
-  if (auto level = check_level(input.level); !level)
+result<void> check_fields(const txn_read_request& input) {
+  if (auto level = check_consistency_level(input.level); !level)
     return level;
   if (has_writes(input.transaction))
     return make_error(errc::invalid_argument, "A transaction that writes is a change.");
   return check_txn(input.transaction);
 }
 
-result<void> check(const change_request& x, command* decoded = nullptr) {
+result<void> check_fields(const change_request& x, command* decoded = nullptr) {
   if (auto fits = check_request_size(x.command.size()); !fits)
     return fits;
   auto content = read_change_request(x);
@@ -149,37 +150,37 @@ result<void> check(const change_request& x, command* decoded = nullptr) {
   return fits;
 }
 
-result<void> check(const keep_alive_request& x) {
+result<void> check_fields(const keep_alive_request& x) {
   if (x.leases.size() > limits::leases_per_keep_alive_max)
     return make_error(errc::invalid_argument, "The keep-alive request names too many leases.");
   return {};
 }
 
-result<void> check(const lease_request&) {
+result<void> check_fields(const lease_request&) {
   return {};
 }
 
-result<void> check(const store_status_request& x) {
-  return check_level(x.level);
+result<void> check_fields(const store_status_request& x) {
+  return check_consistency_level(x.level);
 }
 
-result<void> check(const image_request& x) {
+result<void> check_fields(const image_request& x) {
   if (!x.id)
     return make_error(errc::invalid_argument, "An image has an id.");
   return {};
 }
 
-result<void> check(const procedure_request& x) {
+result<void> check_fields(const procedure_request& x) {
   auto numbers = check_sequence_numbers(x.sequence, x.ack_below);
-  return numbers ? check_invocation(x.content) : numbers;
+  return numbers ? check_procedure_invocation(x.content) : numbers;
 }
 
-result<void> check(const auth::session_change& x) {
+result<void> check_fields(const auth::session_change& x) {
   auto numbers = check_sequence_numbers(x.sequence, x.ack_below);
   return numbers ? check_auth_change(x.content) : numbers;
 }
 
-result<void> check(const poll_request& input) {
+result<void> check_fields(const poll_request& input) {
   const auto invalid = [](const char* rule) { return make_error(errc::invalid_argument, rule); };
   if (input.queue.empty()
       || std::max(input.queue.size(), input.worker.size()) > limits::name_bytes_max)
@@ -196,19 +197,20 @@ result<void> check(const poll_request& input) {
     if (each.claim.name.empty() || each.claim.name.size() > limits::job_name_bytes_max)
       return invalid("A result names no valid job.");
     if (each.text.size() > limits::job_bytes_max)
-      return too_large(errc::value_too_large, "result", each.text.size(), limits::job_bytes_max);
+      return too_large_error(errc::value_too_large, "result", each.text.size(),
+                             limits::job_bytes_max);
   }
   return {};
 }
 
-result<void> check(const queue_list_request&) {
+result<void> check_fields(const queue_list_request&) {
   return {};
 }
 
-result<void> check(const auth::question& x) {
+result<void> check_fields(const auth::question& x) {
   if (x.name.size() > limits::key_bytes_max)
-    return too_large(errc::key_too_large, "name", x.name.size(), limits::key_bytes_max);
-  return check_level(x.level);
+    return too_large_error(errc::key_too_large, "name", x.name.size(), limits::key_bytes_max);
+  return check_consistency_level(x.level);
 }
 
 } // namespace
@@ -216,40 +218,41 @@ result<void> check(const auth::question& x) {
 result<void> check_key(std::string_view key, const size_limits& max_sizes) {
   if (key.empty())
     return make_error(errc::key_empty);
-  if (key.size() > max_sizes.key)
-    return too_large(errc::key_too_large, "key", key.size(), max_sizes.key);
+  if (key.size() > max_sizes.max_key_bytes)
+    return too_large_error(errc::key_too_large, "key", key.size(), max_sizes.max_key_bytes);
   return {};
 }
 
 result<void> check_value(std::string_view value, const size_limits& max_sizes) {
-  if (value.size() > max_sizes.value)
-    return too_large(errc::value_too_large, "value", value.size(), max_sizes.value);
+  if (value.size() > max_sizes.max_value_bytes)
+    return too_large_error(errc::value_too_large, "value", value.size(), max_sizes.max_value_bytes);
   return {};
 }
 
 result<void> check_request_size(std::size_t bytes) {
   if (bytes > limits::request_bytes_max && !mutated(mutant::oversized_entry_appended))
-    return too_large(errc::value_too_large, "transaction", bytes, limits::request_bytes_max);
+    return too_large_error(errc::value_too_large, "transaction", bytes, limits::request_bytes_max);
   return {};
 }
 
 result<void> check_write(const write& input, const size_limits& max_sizes) {
-  return std::visit([&](const auto& content) { return check(content, max_sizes); }, input);
+  return std::visit([&](const auto& content) { return check_fields(content, max_sizes); }, input);
 }
 
 result<void> check_request(const request& input, const size_limits& max_sizes, command* decoded) {
   if (const auto* write = std::get_if<write_request>(&input))
-    return check(*write, max_sizes, decoded);
-  return std::visit([&](const auto& content) { return check(content, max_sizes); }, input);
+    return check_fields(*write, max_sizes, decoded);
+  return std::visit([&](const auto& content) { return check_fields(content, max_sizes); }, input);
 }
 
 result<void> check_change(const change& input) {
-  return std::visit([](const auto& content) { return check(content); }, input);
+  return std::visit([](const auto& content) { return check_fields(content); }, input);
 }
 
-result<void> check_invocation(const invocation& input) {
+result<void> check_procedure_invocation(const invocation& input) {
   if (input.input.size() > limits::value_bytes_max)
-    return too_large(errc::value_too_large, "input", input.input.size(), limits::value_bytes_max);
+    return too_large_error(errc::value_too_large, "input", input.input.size(),
+                           limits::value_bytes_max);
   if (!base::is_procedure_name(input.name))
     return make_error(errc::invalid_argument, "A procedure has " + base::procedure_name_rule());
   return {};
@@ -269,8 +272,9 @@ result<void> check_auth_change(const auth::change& input) {
                + " bytes.");
   const auto& keys = input.permission.keys;
   if (std::max(keys.from.size(), keys.to.size()) > limits::permission_key_bytes_max)
-    return too_large(errc::key_too_large, "key of a permission",
-                     std::max(keys.from.size(), keys.to.size()), limits::permission_key_bytes_max);
+    return too_large_error(errc::key_too_large, "key of a permission",
+                           std::max(keys.from.size(), keys.to.size()),
+                           limits::permission_key_bytes_max);
   if (is_empty(keys))
     return bad("The end of a permission's range must come after its first key.");
   if (input.ttl_ms > limits::token_ttl_ms_max
@@ -292,8 +296,8 @@ consistency consistency_of(const store_request& input) noexcept {
 
 result<void> check_request(const store_request& input, command* decoded) {
   if (const auto* change = std::get_if<change_request>(&input))
-    return check(*change, decoded);
-  return std::visit([](const auto& content) { return check(content); }, input);
+    return check_fields(*change, decoded);
+  return std::visit([](const auto& content) { return check_fields(content); }, input);
 }
 
 } // namespace quorate::kv

@@ -16,8 +16,8 @@ namespace quorate::kv {
 
 /// The maximum sizes of keys and values.
 struct size_limits {
-  std::size_t key = limits::key_bytes_max;
-  std::size_t value = limits::value_bytes_max;
+  std::size_t max_key_bytes = limits::key_bytes_max;
+  std::size_t max_value_bytes = limits::value_bytes_max;
 };
 /// The limits while a member running 0.1.0 may have to apply the write.
 inline constexpr size_limits legacy_size_limits{limits::legacy_key_bytes_max,
@@ -47,7 +47,7 @@ result<void> check_change(const change& input);
 /// `value_too_large` if a transaction of that size doesn't fit into a log entry.
 result<void> check_request_size(std::size_t bytes);
 /// Errors: `invalid_argument` for an invalid procedure name; `value_too_large`. O(1).
-result<void> check_invocation(const invocation& input);
+result<void> check_procedure_invocation(const invocation& input);
 /// Errors: `invalid_argument`, `key_too_large`. O(1).
 result<void> check_auth_change(const auth::change& input);
 

@@ -26,13 +26,13 @@ template <class Watch>
 class watch_index {
 public:
   void add(const key_range& keys, Watch& watched) {
-    auto& in = group_of(keys);
+    auto& in = find_or_create_group(keys);
     watched.index_slot = in.size();
     in.push_back(&watched);
   }
 
   void remove(const key_range& keys, Watch& watched) {
-    auto& in = group_of(keys);
+    auto& in = find_or_create_group(keys);
     in[watched.index_slot] = in.back();
     in[watched.index_slot]->index_slot = watched.index_slot;
     in.pop_back();
@@ -42,28 +42,28 @@ public:
 
   /// Calls `visit(watch)` for each watch whose range contains `key`.
   template <class Visit>
-  void find(const std::string& key, Visit visit) const {
-    const auto visit_all = [&](const group& all) {
+  void for_each_matching_watch(const std::string& key, Visit visit) const {
+    const auto visit_all = [&](const watch_group& all) {
       for (auto* watched : all)
         visit(*watched);
     };
-    if (const auto* all = keys_.find(key))
+    if (const auto* all = single_key_watches_.find(key))
       visit_all(*all);
-    for (const auto& [length, count] : prefix_lengths_) {
+    for (const auto& [length, count] : prefix_counts_by_length_) {
       if (length > key.size())
         break;
-      if (const auto* all = prefixes_.find(std::string_view{key}.substr(0, length)))
+      if (const auto* all = prefix_watches_.find(std::string_view{key}.substr(0, length)))
         visit_all(*all);
     }
-    for (const auto& [range, all] : other_ranges_)
+    for (const auto& [range, all] : other_range_watches_)
       if (in_range(range, key))
         visit_all(all);
   }
 
 private:
-  using group = std::vector<Watch*>;
+  using watch_group = std::vector<Watch*>;
 
-  struct by_bounds {
+  struct key_range_less {
     bool operator()(const key_range& a, const key_range& b) const {
       return std::tie(a.from, a.to) < std::tie(b.from, b.to);
     }
@@ -71,64 +71,65 @@ private:
 
   /// Maps a key or prefix to its watches. Most written keys aren't watched, and such a miss reads
   /// only one cache line.
-  class group_map {
+  class watch_group_map {
   public:
     /// Returns null if there is no such group.
-    const group* find(std::string_view text) const {
-      const auto found = index_.find_in(groups_, text);
+    const watch_group* find(std::string_view text) const {
+      const auto found = index_.find_with_fallback(groups_, text);
       return found != groups_.end() ? &found->second : nullptr;
     }
-    group& find_or_create(std::string_view text) {
-      if (const auto found = index_.find_in(groups_, text); found != groups_.end())
+    watch_group& find_or_create(std::string_view text) {
+      if (const auto found = index_.find_with_fallback(groups_, text); found != groups_.end())
         return found->second;
       const auto added = groups_.try_emplace(std::string{text}).first;
       index_.insert(added);
       return added->second;
     }
     void erase(std::string_view text) {
-      const auto found = index_.find_in(groups_, text);
+      const auto found = index_.find_with_fallback(groups_, text);
       index_.erase(found);
       groups_.erase(found);
     }
 
   private:
-    using map = std::map<std::string, group, std::less<>>;
+    using map = std::map<std::string, watch_group, std::less<>>;
     map groups_;
     key_index<typename map::iterator> index_;
   };
 
-  group& group_of(const key_range& keys) {
-    if (is_one_key(keys))
-      return keys_.find_or_create(keys.from);
+  watch_group& find_or_create_group(const key_range& keys) {
+    if (is_single_key(keys))
+      return single_key_watches_.find_or_create(keys.from);
     const auto prefix = prefix_of(keys);
     if (!prefix)
-      return other_ranges_[keys];
-    auto& out = prefixes_.find_or_create(*prefix);
+      return other_range_watches_[keys];
+    auto& out = prefix_watches_.find_or_create(*prefix);
     if (out.empty())
-      ++prefix_lengths_[prefix->size()];
+      ++prefix_counts_by_length_[prefix->size()];
     return out;
   }
 
   /// Removes the group for `keys`, which must be empty.
   void remove_group(const key_range& keys) {
-    if (is_one_key(keys)) {
-      keys_.erase(keys.from);
+    if (is_single_key(keys)) {
+      single_key_watches_.erase(keys.from);
       return;
     }
     const auto prefix = prefix_of(keys);
     if (!prefix) {
-      other_ranges_.erase(keys);
+      other_range_watches_.erase(keys);
       return;
     }
-    prefixes_.erase(*prefix);
-    if (const auto length = prefix_lengths_.find(prefix->size()); --length->second == 0)
-      prefix_lengths_.erase(length);
+    prefix_watches_.erase(*prefix);
+    if (const auto length = prefix_counts_by_length_.find(prefix->size()); --length->second == 0)
+      prefix_counts_by_length_.erase(length);
   }
 
-  group_map keys_;
-  group_map prefixes_;
-  std::map<std::size_t, std::size_t> prefix_lengths_; ///< Prefix length to number of prefixes.
-  std::map<key_range, group, by_bounds> other_ranges_;
+  watch_group_map single_key_watches_;
+  watch_group_map prefix_watches_;
+  std::map<std::size_t, std::size_t> prefix_counts_by_length_; ///< Prefix length to number of
+                                                               ///< prefixes.
+  std::map<key_range, watch_group, key_range_less> other_range_watches_;
 };
 
 } // namespace quorate::kv

@@ -15,19 +15,19 @@ namespace {
 
 /// Converts a history event into a watch event. Omits a previous value that is older than the
 /// oldest readable revision.
-watch_event event_for_watch(const store& source, event_number number, bool previous) {
+watch_event make_watch_event(const store& source, event_number number, bool previous) {
   const auto& event = source.events().event_at(number);
   const auto& has = source.events().content_after(number);
   watch_event out;
-  out.erased = event.erased;
-  if (event.erased) {
+  out.erased = event.is_deletion;
+  if (event.is_deletion) {
     out.current.key = event.key->first;
     out.current.modified = event.rev;
   } else {
     out.current = record_of(event.key->first, has);
   }
-  if (previous && event.before && event.rev > source.retained_from())
-    out.previous = record_of(event.key->first, event.before);
+  if (previous && event.previous_content && event.rev > source.oldest_retained_revision())
+    out.previous = record_of(event.key->first, event.previous_content);
   return out;
 }
 
@@ -39,58 +39,58 @@ std::size_t size_of(const watch_event& x) {
 
 // -- watch lifecycle ------------------------------------------------------------------------------
 
-void watches::start(watcher_id watcher, watch_begin request, const store& source) {
+void watches::start(watcher_id subscriber, watch_begin request, const store& source) {
   QUORATE_CHECK(request.from, "watch", request.id.value);
   scan(source);
   const auto id = request.id;
-  auto& owner = find_or_add_watcher(watcher);
+  auto& owner = find_or_add_watcher(subscriber);
   if (!check_id_unused(owner, id))
     return;
-  if (count_ >= limits::watches_max)
-    return refuse(watcher, id,
+  if (watch_count_ >= limits::watches_max)
+    return refuse(subscriber, id,
                   make_error(errc::overloaded, "The node has reached its limit of watches."));
-  if (request.from < source.events_retained_from())
-    return refuse(watcher, id, make_error(errc::compacted), source.events_retained_from());
-  auto& watched = owner.active[id];
+  if (request.from < source.oldest_watchable_revision())
+    return refuse(subscriber, id, make_error(errc::compacted), source.oldest_watchable_revision());
+  auto& watched = owner.active_watches[id];
   watched.owner = &owner;
   watched.spec = std::move(request);
-  ++count_;
+  ++watch_count_;
   index_.add(watched.spec.keys, watched);
   send_update(watched, watch_begun{id, watched.spec.from});
-  if (watched.spec.from > source.current())
+  if (watched.spec.from > source.current_revision())
     return;
   mark_lagging(watched, {watched.spec.from, 0});
   schedule_catch_up(watched);
 }
 
-watches::watcher& watches::find_or_add_watcher(watcher_id watcher) {
-  auto& out = watchers_.try_emplace(watcher).first->second;
-  out.id = watcher;
+watches::watcher& watches::find_or_add_watcher(watcher_id subscriber) {
+  auto& out = watchers_.try_emplace(subscriber).first->second;
+  out.id = subscriber;
   return out;
 }
 
 /// If the id is in use, sends the watcher an error and returns false.
 bool watches::check_id_unused(watcher& owner, watch_id id) {
-  if (owner.active.count(id) == 0 && owner.pending.count(id) == 0)
+  if (owner.active_watches.count(id) == 0 && owner.pending_watches.count(id) == 0)
     return true;
   refuse(owner.id, id, make_error(errc::invalid_argument, "A watch with this id already exists."));
   return false;
 }
 
-void watches::refuse(watcher_id watcher, watch_id id, const error& reason, revision at) {
-  updates_.push_back({watcher, watch_ended{id, reason, at}});
+void watches::refuse(watcher_id subscriber, watch_id id, const error& reason, revision at) {
+  outgoing_updates_.push_back({subscriber, watch_ended{id, reason, at}});
 }
 
-watches::watch* watches::find(watcher_id watcher, watch_id id) {
-  const auto owner = watchers_.find(watcher);
+watches::watch* watches::find(watcher_id subscriber, watch_id id) {
+  const auto owner = watchers_.find(subscriber);
   if (owner == watchers_.end())
     return nullptr;
-  const auto found = owner->second.active.find(id);
-  return found != owner->second.active.end() ? &found->second : nullptr;
+  const auto found = owner->second.active_watches.find(id);
+  return found != owner->second.active_watches.end() ? &found->second : nullptr;
 }
 
-void watches::acknowledge(watcher_id watcher, watch_id id) {
-  auto* watched = find(watcher, id);
+void watches::acknowledge_batch(watcher_id subscriber, watch_id id) {
+  auto* watched = find(subscriber, id);
   if (watched == nullptr || !watched->awaits_ack)
     return;
   auto& owner = *watched->owner;
@@ -99,83 +99,85 @@ void watches::acknowledge(watcher_id watcher, watch_id id) {
   if (watched->is_lagging)
     schedule_catch_up(*watched);
   else
-    report_progress(*watched);
-  release_throttled(owner);
+    try_report_progress(*watched);
+  resume_throttled_watches(owner);
 }
 
-void watches::release_throttled(watcher& owner) {
-  for (const auto other : std::exchange(owner.throttled, {}))
+void watches::resume_throttled_watches(watcher& owner) {
+  for (const auto other : std::exchange(owner.throttled_watches, {}))
     catch_up_queue_.emplace_back(owner.id, other);
 }
 
-void watches::cancel(watcher_id watcher, watch_id id) {
-  if (auto* x = find(watcher, id))
+void watches::cancel(watcher_id subscriber, watch_id id) {
+  if (auto* x = find(subscriber, id))
     return remove(*x);
-  const auto owner = watchers_.find(watcher);
+  const auto owner = watchers_.find(subscriber);
   if (owner != watchers_.end() && !mutated(mutant::watch_ends_only_once_begun))
-    owner->second.pending.erase(id);
+    owner->second.pending_watches.erase(id);
 }
 
-void watches::request_progress(watcher_id watcher, watch_id id, revision reached) {
-  auto* x = find(watcher, id);
+void watches::request_progress(watcher_id subscriber, watch_id id, revision reached) {
+  auto* x = find(subscriber, id);
   if (x == nullptr)
-    return request_pending_progress(watcher, id, reached);
-  x->requested_progress = std::max(x->requested_progress, reached);
-  if (!report_progress(*x) && x->requested_progress > scanned_revision_)
-    progress_waiters_.emplace_back(watcher, id);
+    return defer_progress_request(subscriber, id, reached);
+  x->progress_target_revision = std::max(x->progress_target_revision, reached);
+  if (!try_report_progress(*x) && x->progress_target_revision > scanned_revision_)
+    watches_awaiting_progress_.emplace_back(subscriber, id);
 }
 
 /// Sends a batch if the requested progress is reached. Returns false if the request stays pending;
 /// it is retried after an acknowledgement, after catch-up, and on new events.
-bool watches::report_progress(watch& watched) {
-  if (!watched.requested_progress)
+bool watches::try_report_progress(watch& watched) {
+  if (!watched.progress_target_revision)
     return true;
   if (watched.awaits_ack || watched.is_lagging || !watched.batch.empty()
-      || watched.requested_progress > scanned_revision_)
+      || watched.progress_target_revision > scanned_revision_)
     return false;
-  send(watched, std::max(revision{scanned_revision_.value + 1}, watched.spec.from));
+  send_batch(watched, std::max(revision{scanned_revision_.value + 1}, watched.spec.from));
   return true;
 }
 
 void watches::remove(watch& watched) {
   index_.remove(watched.spec.keys, watched);
-  unsent_.erase(std::remove(unsent_.begin(), unsent_.end(), &watched), unsent_.end());
+  watches_with_unsent_batch_.erase(
+    std::remove(watches_with_unsent_batch_.begin(), watches_with_unsent_batch_.end(), &watched),
+    watches_with_unsent_batch_.end());
   auto& owner = *watched.owner;
   owner.bytes_in_flight -= watched.batch_bytes;
-  owner.lagging_count -= watched.is_lagging ? 1 : 0;
+  owner.lagging_watch_count -= watched.is_lagging ? 1 : 0;
   if (watched.batch_bytes != 0) // This batch will never be acknowledged.
-    release_throttled(owner);
-  --count_;
+    resume_throttled_watches(owner);
+  --watch_count_;
   const auto id = watched.spec.id;
-  owner.active.erase(id);
+  owner.active_watches.erase(id);
 }
 
-void watches::remove_watcher(watcher_id watcher) {
-  const auto found = watchers_.find(watcher);
+void watches::remove_watcher(watcher_id subscriber) {
+  const auto found = watchers_.find(subscriber);
   if (found == watchers_.end())
     return;
-  while (!found->second.active.empty())
-    remove(found->second.active.begin()->second);
+  while (!found->second.active_watches.empty())
+    remove(found->second.active_watches.begin()->second);
   watchers_.erase(found);
 }
 
 void watches::cancel_all(const error& reason) {
   for (auto& [id, owner] : watchers_) {
-    while (!owner.active.empty())
-      fail_watch(owner.active.begin()->second, reason, {});
-    for (const auto& [which, waiting] : std::exchange(owner.pending, {}))
+    while (!owner.active_watches.empty())
+      fail_watch(owner.active_watches.begin()->second, reason, {});
+    for (const auto& [which, waiting] : std::exchange(owner.pending_watches, {}))
       refuse(id, which, reason);
   }
   catch_up_queue_.clear(); // A node without a log never scans, so `has_work` would stay true.
   scan_cursor_ = 0;
-  chunk_waiters_.clear();
+  watches_awaiting_chunk_.clear();
   chunk_requests_.clear();
 }
 
 void watches::cancel_unauthorized(
   const std::function<result<void>(const watch_begin&)>& authorize) {
   for (auto& [id, owner] : watchers_)
-    for (auto next = owner.active.begin(); next != owner.active.end();) {
+    for (auto next = owner.active_watches.begin(); next != owner.active_watches.end();) {
       auto& watched = (next++)->second;
       if (const auto allowed = authorize(watched.spec); !allowed)
         fail_watch(watched, allowed.error(), {});
@@ -183,7 +185,7 @@ void watches::cancel_unauthorized(
 }
 
 void watches::send_update(const watch& watched, watch_notification update) {
-  updates_.push_back({watched.owner->id, std::move(update)});
+  outgoing_updates_.push_back({watched.owner->id, std::move(update)});
 }
 
 void watches::fail_watch(watch& watched, const error& reason, revision at) {
@@ -192,104 +194,106 @@ void watches::fail_watch(watch& watched, const error& reason, revision at) {
 }
 
 std::vector<watcher_update> watches::take_updates() {
-  return std::exchange(updates_, {});
+  return std::exchange(outgoing_updates_, {});
 }
 
 // -- new events -----------------------------------------------------------------------------------
 
 /// Returns false if unread events remain.
-bool watches::scan_new(const store& source) {
+bool watches::scan_new_events(const store& source) {
   // The store's revision restarts when a node drops its log.
-  scanned_revision_ = std::min(scanned_revision_, source.current());
-  if (source.current() == scanned_revision_)
+  scanned_revision_ = std::min(scanned_revision_, source.current_revision());
+  if (source.current_revision() == scanned_revision_)
     return true;
   const auto& events = source.events();
-  const auto end = source.events_end();
+  const auto end = source.events_end_number();
   const revision unseen{scanned_revision_.value + 1};
   auto next = std::exchange(scan_cursor_, 0);
   if (next == 0) {
     next = events.first_at_or_after(unseen);
     const bool complete = next != end && events.event_at(next).rev == unseen
-                          && (unseen >= source.events_from() || source.is_event_pinned(next));
+                          && (unseen >= source.oldest_event_revision()
+                              || source.is_event_pinned(next));
     if (!complete) {
       mark_all_lagging(unseen);
       next = end;
     }
   }
-  for (auto budget = events_per_scan_; count_ > 0 && next != end; ++next, --budget) {
+  for (auto budget = events_per_scan_; watch_count_ > 0 && next != end; ++next, --budget) {
     if (budget == 0) {
       scan_cursor_ = next;
       return false;
     }
-    dispatch(source, next);
+    dispatch_event(source, next);
   }
-  scanned_revision_ = source.current();
+  scanned_revision_ = source.current_revision();
   return true;
 }
 
 void watches::scan(const store& source) {
-  if (!scan_new(source))
+  if (!scan_new_events(source))
     return;
-  for (auto* watched : std::exchange(unsent_, {}))
-    send(*watched,
-         watched->is_lagging ? watched->next.at_revision : revision{scanned_revision_.value + 1});
-  for (const auto& [watcher, id] : std::exchange(progress_waiters_, {}))
-    if (auto* watched = find(watcher, id); watched != nullptr && !report_progress(*watched)
-                                           && watched->requested_progress > scanned_revision_)
-      progress_waiters_.emplace_back(watcher, id);
+  for (auto* watched : std::exchange(watches_with_unsent_batch_, {}))
+    send_batch(*watched, watched->is_lagging ? watched->resume_position.at_revision
+                                             : revision{scanned_revision_.value + 1});
+  for (const auto& [subscriber, id] : std::exchange(watches_awaiting_progress_, {}))
+    if (auto* watched = find(subscriber, id);
+        watched != nullptr && !try_report_progress(*watched)
+        && watched->progress_target_revision > scanned_revision_)
+      watches_awaiting_progress_.emplace_back(subscriber, id);
   auto budget = events_per_scan_;
   for (auto turns = catch_up_queue_.size(); turns > 0 && budget > 0; --turns) {
-    const auto [watcher, id] = catch_up_queue_.front();
+    const auto [subscriber, id] = catch_up_queue_.front();
     catch_up_queue_.pop_front();
-    if (auto* watched = find(watcher, id);
+    if (auto* watched = find(subscriber, id);
         watched != nullptr && watched->is_lagging && !watched->awaits_ack)
       catch_up(*watched, source, budget);
   }
 }
 
-bool watches::matches_filter(const watch& watched, revision at, bool erased) {
+bool watches::passes_event_filter(const watch& watched, revision at, bool erased) {
   return at >= watched.spec.from && (erased ? watched.spec.erasures : watched.spec.puts);
 }
 
-void watches::dispatch(const store& source, event_number number) {
+void watches::dispatch_event(const store& source, event_number number) {
   const auto& event = source.events().event_at(number);
   // Caches the event without and with the previous value, so that all watches share its bytes.
   std::array<const watch_event*, 2> made{};
-  index_.find(event.key->first, [&](watch& watched) {
-    if (watched.is_lagging || !matches_filter(watched, event.rev, event.erased))
+  index_.for_each_matching_watch(event.key->first, [&](watch& watched) {
+    if (watched.is_lagging || !passes_event_filter(watched, event.rev, event.is_deletion))
       return;
-    if (watched.awaits_ack || is_full(watched)) {
+    if (watched.awaits_ack || is_send_limit_reached(watched)) {
       if (mutated(mutant::watch_misses_while_busy))
         return;
       mark_lagging(watched, position_of(source, number));
       if (!watched.awaits_ack && watched.batch.empty())
-        watched.owner->throttled.push_back(watched.spec.id);
+        watched.owner->throttled_watches.push_back(watched.spec.id);
       return;
     }
     if (watched.batch.empty())
-      unsent_.push_back(&watched);
+      watches_with_unsent_batch_.push_back(&watched);
     auto& first = made[watched.spec.previous ? 1 : 0];
     if (first != nullptr)
-      return add(watched, *first);
-    add(watched, source, number);
+      return add_event_to_batch(watched, *first);
+    add_event_to_batch(watched, source, number);
     first = &watched.batch.back();
   });
 }
 
-void watches::add(watch& watched, const store& at, event_number number) {
-  add(watched, event_for_watch(at, number, watched.spec.previous));
+void watches::add_event_to_batch(watch& watched, const store& at, event_number number) {
+  add_event_to_batch(watched, make_watch_event(at, number, watched.spec.previous));
 }
 
-void watches::add(watch& watched, watch_event next) {
+void watches::add_event_to_batch(watch& watched, watch_event next) {
   const auto bytes = size_of(next);
   watched.batch_bytes += bytes;
   watched.owner->bytes_in_flight += bytes;
-  watched.last_revision = next.current.modified;
+  watched.last_batched_revision = next.current.modified;
   watched.batch.push_back(std::move(next));
 }
 
 /// Returns true if the batch, or the watcher's total in flight, has reached its size limit.
-bool watches::is_full(const watch& watched) {
+bool watches::is_send_limit_reached(const watch& watched) {
   return watched.batch_bytes >= limits::range_page_bytes
          || watched.owner->bytes_in_flight >= limits::watcher_inflight_bytes_max;
 }
@@ -301,35 +305,35 @@ history_position watches::position_of(const store& at, event_number number) {
 }
 
 void watches::mark_lagging(watch& watched, history_position next) {
-  watched.owner->lagging_count += watched.is_lagging ? 0 : 1;
+  watched.owner->lagging_watch_count += watched.is_lagging ? 0 : 1;
   watched.is_lagging = true;
-  watched.next = next;
+  watched.resume_position = next;
 }
 
-void watches::send(watch& watched, revision next) {
+void watches::send_batch(watch& watched, revision next) {
   watch_batch out;
   out.id = watched.spec.id;
   out.events = std::exchange(watched.batch, {});
   out.next = next;
-  out.is_complete = watched.last_revision != next;
+  out.is_complete = watched.last_batched_revision != next;
   watched.awaits_ack = true;
-  if (next > watched.requested_progress)
-    watched.requested_progress = revision{};
+  if (next > watched.progress_target_revision)
+    watched.progress_target_revision = revision{};
   send_update(watched, std::move(out));
 }
 
 void watches::notify_progress() {
   for (auto& [id, owner] : watchers_) {
     const revision next{scanned_revision_.value + 1};
-    if (owner.active.empty() || owner.notified_revision == next)
+    if (owner.active_watches.empty() || owner.last_progress_revision == next)
       continue;
-    owner.notified_revision = next;
+    owner.last_progress_revision = next;
     watch_mark out{next, {}};
-    if (owner.lagging_count > 0) // Skipping the loop keeps idle watches free of cost.
-      for (const auto& [own_id, watched] : owner.active)
+    if (owner.lagging_watch_count > 0) // Skipping the loop keeps idle watches free of cost.
+      for (const auto& [own_id, watched] : owner.active_watches)
         if (watched.is_lagging && !mutated(mutant::watch_mark_runs_ahead))
           out.lagging.push_back(own_id);
-    updates_.push_back({id, std::move(out)});
+    outgoing_updates_.push_back({id, std::move(out)});
   }
 }
 

@@ -31,7 +31,7 @@ struct watcher_update {
 struct pending_watch {
   watcher_id owner{};
   watch_id id{};
-  std::uint64_t number = 0; ///< Unique, whereas `id` may be reused after a cancellation.
+  std::uint64_t request_serial = 0; ///< Unique, whereas `id` may be reused after a cancellation.
 };
 
 /// Up-to-date watches share the replica's position, and cost nothing until their keys change. A
@@ -52,7 +52,7 @@ public:
   /// Starts a watch; `request.from` must be set. All calls must pass the same store, unless a
   /// snapshot replaced it. Replies with `watch_begun`, or with `watch_ended`: `compacted`,
   /// `overloaded` beyond the limits, or `invalid_argument` for a duplicate id.
-  void start(watcher_id watcher, watch_begin request, const store& source);
+  void start(watcher_id subscriber, watch_begin request, const store& source);
 
   /// Registers a pending watch. Follow with `start` or `refuse`, which do nothing if it was
   /// cancelled meanwhile. Without `spec.from`, the watch starts at the store's next revision at
@@ -65,13 +65,13 @@ public:
   /// Refuses a watch that isn't registered as pending.
   void refuse(watcher_id owner_id, watch_id id, const error& reason, revision at = {});
 
-  void acknowledge(watcher_id watcher, watch_id id);
+  void acknowledge_batch(watcher_id subscriber, watch_id id);
   /// Cancels an active or pending watch.
-  void cancel(watcher_id watcher, watch_id id);
+  void cancel(watcher_id subscriber, watch_id id);
   /// Sends a batch, possibly empty, as soon as all events up to `reached` have been sent.
-  void request_progress(watcher_id watcher, watch_id id, revision reached);
+  void request_progress(watcher_id subscriber, watch_id id, revision reached);
   /// Removes a disconnected watcher and all its watches.
-  void remove_watcher(watcher_id watcher);
+  void remove_watcher(watcher_id subscriber);
   /// Cancels all watches, and sends the reason.
   void cancel_all(const error& reason);
   /// Cancels the active watches for which `authorize` fails, and sends the error. O(watches).
@@ -82,7 +82,7 @@ public:
   void scan(const store& source);
   /// Returns true if the last `scan` left new events unread. Until they are read, the store must
   /// retain them and must not be replaced.
-  bool is_scanning() const noexcept {
+  bool has_unscanned_events() const noexcept {
     return scan_cursor_ != 0;
   }
   /// Sends a progress notification to each watcher whose position has changed.
@@ -97,11 +97,11 @@ public:
   std::vector<watcher_update> take_updates();
   /// Returns true if work is pending even without new events.
   bool has_work() const noexcept {
-    return !catch_up_queue_.empty() || !updates_.empty() || is_scanning();
+    return !catch_up_queue_.empty() || !outgoing_updates_.empty() || has_unscanned_events();
   }
 
   std::size_t size() const noexcept {
-    return count_;
+    return watch_count_;
   }
 
 private:
@@ -112,75 +112,78 @@ private:
     std::size_t index_slot = 0; ///< Maintained by `watch_index`.
     bool awaits_ack = false;    ///< A batch is in flight.
     bool is_lagging = false;    ///< Must catch up from `next`.
-    bool awaits_chunk = false;
-    history_position next;
-    std::shared_ptr<const chunk> loaded_chunk; ///< Read in the next catch-up round.
-    std::vector<watch_event> batch;            ///< The batch being filled.
-    std::size_t batch_bytes = 0;               ///< Size of the batch being filled or in flight.
-    revision last_revision{};                  ///< Revision of the last batched event.
-    revision requested_progress{};             ///< Zero if no progress was requested.
+    bool awaits_archive_chunk = false;
+    history_position resume_position;
+    std::shared_ptr<const chunk> loaded_archive_chunk; ///< Read in the next catch-up round.
+    std::vector<watch_event> batch;                    ///< The batch being filled.
+    std::size_t batch_bytes = 0;         ///< Size of the batch being filled or in flight.
+    revision last_batched_revision{};    ///< Revision of the last batched event.
+    revision progress_target_revision{}; ///< Zero if no progress was requested.
   };
   struct pending_request {
     watch_begin spec;
-    std::uint64_t number = 0;
-    revision requested_progress{}; ///< Zero if no progress was requested.
+    std::uint64_t request_serial = 0;
+    revision progress_target_revision{}; ///< Zero if no progress was requested.
   };
   struct watcher {
     watcher_id id{};
-    std::map<watch_id, watch> active;
-    std::map<watch_id, pending_request> pending;
+    std::map<watch_id, watch> active_watches;
+    std::map<watch_id, pending_request> pending_watches;
     std::size_t bytes_in_flight = 0;
-    std::size_t lagging_count = 0;
-    std::vector<watch_id> throttled; ///< Lagging watches blocked by the in-flight limit.
-    revision notified_revision{};
+    std::size_t lagging_watch_count = 0;
+    std::vector<watch_id> throttled_watches; ///< Lagging watches blocked by the in-flight limit.
+    revision last_progress_revision{};
   };
 
-  watch* find(watcher_id watcher, watch_id id);
-  watcher& find_or_add_watcher(watcher_id watcher);
+  watch* find(watcher_id subscriber, watch_id id);
+  watcher& find_or_add_watcher(watcher_id subscriber);
   bool check_id_unused(watcher& owner, watch_id id);
   std::optional<pending_request> take_pending(const pending_watch& pending);
-  void request_pending_progress(watcher_id owner_id, watch_id id, revision reached);
+  void defer_progress_request(watcher_id owner_id, watch_id id, revision reached);
   void remove(watch& watched);
-  void release_throttled(watcher& owner);
+  void resume_throttled_watches(watcher& owner);
   void send_update(const watch& watched, watch_notification update);
   void fail_watch(watch& watched, const error& reason, revision at);
 
-  bool scan_new(const store& source);
-  void dispatch(const store& source, event_number number);
-  static bool matches_filter(const watch& watched, revision at, bool erased);
-  static void add(watch& watched, const store& at, event_number number);
-  static void add(watch& watched, watch_event next);
-  static bool is_full(const watch& watched);
+  bool scan_new_events(const store& source);
+  void dispatch_event(const store& source, event_number number);
+  static bool passes_event_filter(const watch& watched, revision at, bool erased);
+  static void add_event_to_batch(watch& watched, const store& at, event_number number);
+  static void add_event_to_batch(watch& watched, watch_event next);
+  static bool is_send_limit_reached(const watch& watched);
   static history_position position_of(const store& at, event_number number);
   static void mark_lagging(watch& watched, history_position next);
-  void send(watch& watched, revision next);
-  bool report_progress(watch& watched);
+  void send_batch(watch& watched, revision next);
+  bool try_report_progress(watch& watched);
 
   // -- lagging watches (lagging_watches.cpp)
   void mark_all_lagging(revision unseen);
   void schedule_catch_up(watch& watched);
   void catch_up(watch& watched, const store& source, std::size_t& budget);
-  static std::vector<event_number> candidates(const watch& watched, const store& source,
-                                              std::size_t count_max);
-  void read_memory(watch& watched, const store& source, std::size_t& budget);
-  void read_archive(watch& watched, const store& source, std::size_t& budget);
-  void suspend_when_full(watch& watched, history_position next);
+  static std::vector<event_number> find_events_for_catch_up(const watch& watched,
+                                                            const store& source,
+                                                            std::size_t count_max);
+  void catch_up_from_memory(watch& watched, const store& source, std::size_t& budget);
+  void catch_up_from_archive(watch& watched, const store& source, std::size_t& budget);
+  void suspend_catch_up(watch& watched, history_position next);
   void yield_catch_up(watch& watched, history_position next);
-  std::vector<watch*> take_chunk_waiters(const history_position& from, const history_position& to);
+  std::vector<watch*> take_watches_awaiting_chunk(const history_position& from,
+                                                  const history_position& to);
 
   std::size_t events_per_scan_;
   std::map<watcher_id, watcher> watchers_;
   watch_index<watch> index_;
-  std::size_t count_ = 0;
-  std::uint64_t last_pending_number_ = 0;
+  std::size_t watch_count_ = 0;
+  std::uint64_t last_request_serial_ = 0;
   revision scanned_revision_{};  ///< Up-to-date watches have all events through this revision.
   event_number scan_cursor_ = 0; ///< The next event of an unfinished scan, or 0.
-  std::vector<watch*> unsent_;   ///< Watches with an unsent batch.
-  std::list<std::pair<watcher_id, watch_id>> catch_up_queue_;     ///< Ready for their next batch.
-  std::vector<std::pair<watcher_id, watch_id>> progress_waiters_; ///< Await future revisions.
-  std::multimap<history_position, std::pair<watcher_id, watch_id>> chunk_waiters_;
+  std::vector<watch*> watches_with_unsent_batch_;             ///< Watches with an unsent batch.
+  std::list<std::pair<watcher_id, watch_id>> catch_up_queue_; ///< Ready for their next batch.
+  std::vector<std::pair<watcher_id, watch_id>> watches_awaiting_progress_; ///< Await future
+                                                                           ///< revisions.
+  std::multimap<history_position, std::pair<watcher_id, watch_id>> watches_awaiting_chunk_;
   std::vector<history_position> chunk_requests_;
-  std::vector<watcher_update> updates_;
+  std::vector<watcher_update> outgoing_updates_;
 };
 
 } // namespace quorate::kv

@@ -48,9 +48,9 @@ result<void> read_image(std::string_view image, std::uint64_t& log_time_ms, Stor
 
 bool erases_a_range(const kv::change& change) {
   const auto* transaction = std::get_if<kv::txn>(&change);
-  return transaction != nullptr && kv::has_step(*transaction, [](const kv::txn_step& x) {
+  return transaction != nullptr && kv::any_step_matches(*transaction, [](const kv::txn_step& x) {
            const auto* erasure = std::get_if<kv::erase_step>(&x);
-           return erasure != nullptr && !kv::is_one_key(erasure->keys);
+           return erasure != nullptr && !kv::is_single_key(erasure->keys);
          });
 }
 
@@ -106,7 +106,7 @@ void machine::begin_snapshot() {
                                head_max + store_.snapshot_bytes_max() + snapshot_->tail.size());
   base::encoder head{snapshot_->bytes};
   write_header(head);
-  store_.begin_save();
+  store_.begin_snapshot();
 }
 
 std::optional<machine::snapshot_progress> machine::current_snapshot_progress() const noexcept {
@@ -117,7 +117,7 @@ std::optional<machine::snapshot_progress> machine::current_snapshot_progress() c
 
 std::optional<std::pair<log_index, std::string>> machine::continue_snapshot(std::size_t bytes_max) {
   QUORATE_CHECK(snapshot_.has_value());
-  if (!store_.save_some(snapshot_->bytes, bytes_max))
+  if (!store_.continue_snapshot(snapshot_->bytes, bytes_max))
     return std::nullopt;
   QUORATE_CHECK(snapshot_->bytes.size() + snapshot_->tail.size() <= snapshot_->bytes.capacity(),
                 "bytes", snapshot_->bytes.size(), "of", snapshot_->bytes.capacity());
@@ -140,7 +140,7 @@ result<machine> machine::load(std::string_view image, raft::log_position positio
   out.nodes_ = std::move(nodes).value();
   out.applied_ = position;
   if (mutated(mutant::history_begins_with_an_image))
-    out.store_.begin_history();
+    out.store_.enable_history();
   return out;
 }
 
@@ -149,7 +149,7 @@ void machine::prefetch(const std::vector<raft::entry>& entries, std::size_t firs
   std::vector<std::string_view> keys;
   keys.reserve(prefetch_entries_max);
   for (auto i = first; i < end; ++i)
-    if (const auto key = kv::key_of(entries[i].payload); !key.empty())
+    if (const auto key = kv::first_written_key(entries[i].payload); !key.empty())
       keys.push_back(key);
   if (keys.size() > 1)
     store_.prefetch(keys, false);
@@ -254,7 +254,7 @@ outcome machine::apply_erasure(partial_entry entry, kv::session_change change,
                                std::size_t erase_batch_size) {
   auto done = sessions_.execute(std::move(change), log_time_ms_, store_, authorization,
                                 erase_batch_size);
-  if (!store_.is_erasing())
+  if (!store_.is_erase_in_progress())
     return done;
   applying_ = entry;
   return apply_in_progress{};
@@ -262,10 +262,10 @@ outcome machine::apply_erasure(partial_entry entry, kv::session_change change,
 
 outcome machine::resume(std::size_t erase_batch_size) {
   QUORATE_CHECK(applying_.has_value(), "applied", applied_.index.value);
-  auto done = store_.erase_some(erase_batch_size);
+  auto done = store_.continue_erase(erase_batch_size);
   if (!done)
     return apply_in_progress{};
-  sessions_.complete(applying_->session, applying_->sequence, *done);
+  sessions_.finalize_cached_reply(applying_->session, applying_->sequence, *done);
   applied_ = applying_->position;
   applying_.reset();
   return std::move(*done);
@@ -277,7 +277,7 @@ kv::change_result machine::apply_auth_change(const auth::change& change, log_ind
   const auto before = auth_registry_.revision();
   kv::change_result out;
   out.outcome = auth_registry_.apply(change, log_time_ms_);
-  out.at_revision = store_.current();
+  out.at_revision = store_.current_revision();
   if (auth_registry_.revision() != before)
     sessions_.invalidate_procedure_runs(index);
   return out;
@@ -295,7 +295,7 @@ outcome machine::apply_membership(const raft::entry& next) {
   auto done = nodes_.apply(*change);
   QUORATE_CHECK(done, "index", next.index.value, to_string(done.error()));
   if (nodes_.feature_level() >= store_feature_level)
-    store_.begin_history();
+    store_.enable_history();
   out.done = std::move(done).value();
   out.done.moves = std::move(named);
   out.change = std::make_shared<const membership::delta>(std::move(change).value());
@@ -332,17 +332,18 @@ kv::image_metadata machine::snapshot_metadata() const {
   kv::image_metadata out;
   out.cluster_name = nodes_.identity().name;
   out.cluster = nodes_.identity().cluster;
-  const bool has_more_than_store = auth_registry_.revision() != 0 || sessions_.has_third_format()
-                                   || store_.has_archive() || !nodes_.labels().empty();
+  const bool has_more_than_store = auth_registry_.revision() != 0
+                                   || sessions_.needs_snapshot_format_v3() || store_.has_archive()
+                                   || !nodes_.labels().empty();
   out.feature_level = has_more_than_store ? nodes_.feature_level()
                                           : std::min(nodes_.feature_level(), store_feature_level);
   out.applied = applied_.index;
   out.state_hash = state_hash();
-  out.store_revision = store_.current();
-  out.first_readable = store_.readable_from();
+  out.store_revision = store_.current_revision();
+  out.first_readable = store_.oldest_revision_in_memory();
   out.keys = store_.size();
-  out.bytes = store_.bytes();
-  out.history_events = store_.events().end() - store_.events().first();
+  out.bytes = store_.key_value_bytes();
+  out.history_events = store_.events().end_event_number() - store_.events().first_event_number();
   out.leases = store_.leases().size();
   return out;
 }

@@ -87,15 +87,15 @@ public:
 
   /// Frees up to `steps` compacted events. Returns true if more can be freed.
   bool free_compacted(std::size_t steps) {
-    return store_.free_compacted(steps);
+    return store_.free_compacted_events(steps);
   }
 
   void pin_events(bool hold) noexcept {
-    store_.pin_events(hold);
+    store_.pin_future_events(hold);
   }
 
   void pin_for_archive(std::optional<kv::event_number> from) noexcept {
-    store_.pin_for_archive(from);
+    store_.pin_events_for_archive(from);
   }
 
   /// Estimates the size of a snapshot of the current state. O(1).

@@ -106,7 +106,7 @@ bool increases_memory(const kv::store& store, const kv::txn& transaction) {
 
 template <class Predicate>
 bool has_put(const kv::txn& transaction, Predicate is) {
-  return kv::has_step(transaction, [&is](const kv::txn_step& x) {
+  return kv::any_step_matches(transaction, [&is](const kv::txn_step& x) {
     const auto* put = std::get_if<kv::put_step>(&x);
     return put != nullptr && is(*put);
   });
@@ -133,7 +133,7 @@ constexpr std::uint64_t history_divisor = 8;
 } // namespace
 
 std::uint64_t memory_bytes(const kv::store& state) noexcept {
-  return estimate_memory(state.size(), state.bytes());
+  return estimate_memory(state.size(), state.key_value_bytes());
 }
 
 std::uint64_t memory_bytes(const machine& state) noexcept {
@@ -148,8 +148,8 @@ std::uint64_t history_bytes_to_retain(const machine& state, std::uint64_t limit,
                                       bool watched) noexcept {
   const auto& store = state.store();
   auto wanted = store.history_limit_bytes();
-  if (!watched && !store.has_history_limit())
-    wanted = std::min(wanted, std::max(store.bytes() / limits::unwatched_history_divisor,
+  if (!watched && !store.has_explicit_history_limit())
+    wanted = std::min(wanted, std::max(store.key_value_bytes() / limits::unwatched_history_divisor,
                                        limits::unwatched_history_bytes_min));
   if (limit == 0)
     return wanted;

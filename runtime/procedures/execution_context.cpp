@@ -98,7 +98,7 @@ bool execution_context::holds(const kv::comparison& condition) {
 
 /// Returns the key's content without this run's writes. The run must wait if an unapplied entry may
 /// remove the key's lease.
-const kv::content* execution_context::find_content(const std::string& key) {
+const kv::key_version* execution_context::find_content(const std::string& key) {
   const auto* content = unapplied_.find(key, applied_);
   if (content != nullptr && content->lease && !mutated(mutant::procedure_overlooks_lease_end))
     wait_for(unapplied_.uncertain().marked_until(content->lease));
@@ -108,7 +108,7 @@ const kv::content* execution_context::find_content(const std::string& key) {
 /// Returns the first stored or written key of the range at or after `from`, or null.
 const std::string* execution_context::first_key_from(const std::string& from,
                                                      const kv::key_range& keys) const {
-  const auto* stored = applied_.first_at_or_after(from);
+  const auto* stored = applied_.first_key_at_or_after(from);
   const auto* out = stored != nullptr ? &stored->first : nullptr;
   const auto consider = [&](const auto& written) {
     const auto next = written.lower_bound(from);

@@ -76,7 +76,7 @@ private:
     lease_id lease{};
   };
 
-  const kv::content* find_content(const std::string& key);
+  const kv::key_version* find_content(const std::string& key);
   const std::string* first_key_from(const std::string& from, const kv::key_range& keys) const;
   void depend_on(const kv::key_range& keys);
   void wait_for(log_index entry);

@@ -41,7 +41,7 @@ key_set writes_of_dispatch(const kv::dispatch& changes) {
 } // namespace
 
 void key_set::add(const kv::key_range& more) {
-  if (kv::is_one_key(more))
+  if (kv::is_single_key(more))
     keys.push_back(more.from);
   else
     ranges.push_back(more);

@@ -25,11 +25,11 @@ void unapplied_writes::add_known(log_index index, const kv::txn& writes, const k
   last_ = index;
   if (writes.blocks.empty())
     return;
-  newest_revision_ = revision{std::max(newest_revision_, applied.current()).value + 1};
+  newest_revision_ = revision{std::max(newest_revision_, applied.current_revision()).value + 1};
   for (const auto& step : writes.blocks.front().then) {
     const auto* put = std::get_if<kv::put_step>(&step);
     const auto& key = put != nullptr ? put->key : std::get<kv::erase_step>(step).keys.from;
-    kv::content content;
+    kv::key_version content;
     if (put != nullptr) {
       const auto* before = find(key, applied);
       content = {put->value,
@@ -49,7 +49,8 @@ void unapplied_writes::add_uncertain(log_index index, const key_set& writes) {
   uncertain_.mark(writes, index);
 }
 
-const kv::content* unapplied_writes::find(const std::string& key, const kv::store& applied) const {
+const kv::key_version* unapplied_writes::find(const std::string& key,
+                                              const kv::store& applied) const {
   if (const auto ahead = known_.find(key); ahead != known_.end())
     return ahead->second.content ? &ahead->second.content : nullptr;
   const auto* stored = applied.find_entry(key);

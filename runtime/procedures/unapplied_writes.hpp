@@ -26,7 +26,7 @@ public:
   /// A key's future content. Its revisions and version assume that the log has only procedure
   /// entries.
   struct write {
-    kv::content content;
+    kv::key_version content;
     log_index index{};
   };
   using write_map = std::map<std::string, write, std::less<>>;
@@ -49,7 +49,7 @@ public:
     return uncertain_;
   }
   /// Returns the key's content after all unapplied procedure entries, or null if the key is absent.
-  const kv::content* find(const std::string& key, const kv::store& applied) const;
+  const kv::key_version* find(const std::string& key, const kv::store& applied) const;
 
 private:
   write_map known_;

@@ -36,8 +36,8 @@ public:
   void add(txn_builder batch) {
     if (batch.empty())
       return;
-    bytes_ += batch.bytes();
-    transactions_.push_back(std::move(batch).take());
+    bytes_ += batch.estimated_bytes();
+    transactions_.push_back(std::move(batch).build());
   }
   /// Returns whether another block fits, given `pending_bytes` in unfinished batches.
   bool has_capacity(std::size_t pending_bytes = 0) const noexcept {

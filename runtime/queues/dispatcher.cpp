@@ -38,7 +38,8 @@ queue_dispatcher& dispatcher::queue(const std::string& name) {
 void dispatcher::poll(membership::request_token token, kv::poll_request request,
                       const leader_state& leader) {
   const auto refuse = [&](error reason) { replies_.push_back({token, std::move(reason)}); };
-  if (leader.store.current() < request.received) // A newer leader has answered this worker.
+  if (leader.store.current_revision() < request.received) // A newer leader has answered this
+                                                          // worker.
     return refuse(make_error(errc::no_leader));
   if (leader.store.leases().find(request.lease) == nullptr)
     return refuse(make_error(errc::lease_unknown));
@@ -60,7 +61,8 @@ void dispatcher::refuse_polls(const error& reason) {
 // -- the index ------------------------------------------------------------------------------------
 
 key_feed::receiver dispatcher::receiver(const leader_state& leader) {
-  return [this, &leader](const parsed_key& key, const kv::content& now, const kv::content* before) {
+  return [this, &leader](const parsed_key& key, const kv::key_version& now,
+                         const kv::key_version* before) {
     queue(key.queue).state().update(key, now, before, leader);
   };
 }
@@ -80,11 +82,11 @@ void dispatcher::index_changes(const leader_state& leader) {
 
 bool dispatcher::has_work(const kv::store& store) const {
   return !replies_.empty()
-         || (!store.is_erasing() && (!changed_.empty() || !feed_.is_current(store)));
+         || (!store.is_erase_in_progress() && (!changed_.empty() || !feed_.is_current(store)));
 }
 
 void dispatcher::step(const leader_state& leader, const proposer& propose) {
-  if (leader.store.is_erasing())
+  if (leader.store.is_erase_in_progress())
     return;
   index_changes(leader);
   if (!feed_.has_scanned()) {

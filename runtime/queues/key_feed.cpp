@@ -7,32 +7,32 @@
 
 namespace quorate::queues {
 
-static_assert(kv::claim_keys < kv::job_keys, "the scan starts with the claims");
+static_assert(kv::job_claim_key_prefix < kv::job_key_prefix, "the scan starts with the claims");
 
 key_feed::key_feed(const kv::store& store)
-  : next_event_(store.events_end()),
-    scan_from_(kv::claim_keys) {
+  : next_event_(store.events_end_number()),
+    scan_from_(kv::job_claim_key_prefix) {
   // nop
 }
 
 bool key_feed::feed_events(const kv::store& store, std::size_t count_max, const receiver& receive) {
   const auto& events = store.events();
-  if (next_event_ < events.first())
+  if (next_event_ < events.first_event_number())
     return false;
-  for (; count_max > 0 && next_event_ < store.events_end(); --count_max, ++next_event_) {
+  for (; count_max > 0 && next_event_ < store.events_end_number(); --count_max, ++next_event_) {
     const auto& event = events.event_at(next_event_);
     const auto key = parse_key(event.key->first);
     if (key && key->kind != key_kind::done)
-      receive(*key, event.key->second.current, &event.before);
+      receive(*key, event.key->second.current, &event.previous_content);
   }
   return true;
 }
 
 void key_feed::scan(const kv::store& store, std::size_t count_max, const receiver& receive) {
-  const auto end = kv::prefix_range(kv::job_keys).to;
+  const auto end = kv::prefix_range(kv::job_key_prefix).to;
   while (scan_from_ && count_max > 0) {
     const auto from = *std::exchange(scan_from_, std::nullopt);
-    store.visit_from(from, [&](const kv::key_entry& entry) {
+    store.visit_keys_from(from, [&](const kv::key_entry& entry) {
       if (entry.first >= end)
         return false;
       if (count_max == 0) {

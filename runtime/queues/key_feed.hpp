@@ -20,8 +20,8 @@ namespace quorate::queues {
 class key_feed {
 public:
   /// `before` is null during the scan.
-  using receiver = std::function<void(const parsed_key& key, const kv::content& now,
-                                      const kv::content* before)>;
+  using receiver = std::function<void(const parsed_key& key, const kv::key_version& now,
+                                      const kv::key_version* before)>;
 
   explicit key_feed(const kv::store& store);
 
@@ -36,7 +36,8 @@ public:
   }
   /// Whether the receiver knows the present state of the store.
   bool is_current(const kv::store& store) const {
-    return has_scanned() && !store.is_erasing() && next_event_ == store.events_end();
+    return has_scanned() && !store.is_erase_in_progress()
+           && next_event_ == store.events_end_number();
   }
 
 private:

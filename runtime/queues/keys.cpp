@@ -30,7 +30,7 @@ std::string key_in(const std::string& prefix, std::string_view shard, std::strin
   if (name.find_first_of("%/") == std::string_view::npos)
     out += name;
   else
-    out += kv::escaped(name);
+    out += kv::escape_name(name);
   return out;
 }
 
@@ -63,8 +63,8 @@ std::optional<key_kind> kind_of_folders(std::string_view folders, std::string_vi
 } // namespace
 
 queue_keys::queue_keys(std::string_view queue)
-  : jobs_(std::string{kv::job_keys} + kv::escaped(queue) + '/'),
-    claims_(std::string{kv::claim_keys} + kv::escaped(queue) + '/') {
+  : jobs_(std::string{kv::job_key_prefix} + kv::escape_name(queue) + '/'),
+    claims_(std::string{kv::job_claim_key_prefix} + kv::escape_name(queue) + '/') {
   // nop
 }
 
@@ -122,15 +122,15 @@ std::array<kv::key_range, 2> queue_keys::folders() const {
 }
 
 std::optional<parsed_key> parse_key(std::string_view key) {
-  const bool is_under_claims = remove_prefix(key, kv::claim_keys);
-  if (!is_under_claims && !remove_prefix(key, kv::job_keys))
+  const bool is_under_claims = remove_prefix(key, kv::job_claim_key_prefix);
+  if (!is_under_claims && !remove_prefix(key, kv::job_key_prefix))
     return std::nullopt;
   const auto first_slash = key.find('/');
   if (first_slash == std::string_view::npos)
     return std::nullopt;
   const auto last_slash = key.rfind('/');
-  auto queue = kv::unescaped(key.substr(0, first_slash));
-  auto name = kv::unescaped(key.substr(last_slash + 1));
+  auto queue = kv::unescape_name(key.substr(0, first_slash));
+  auto name = kv::unescape_name(key.substr(last_slash + 1));
   if (!queue || !name || queue->size() > limits::name_bytes_max
       || name->size() > limits::job_name_bytes_max)
     return std::nullopt;

@@ -120,7 +120,8 @@ void queue_dispatcher::plan_results(const leader_state& leader, base::random& rn
   poll.statuses.assign(request.results.size(), kv::result_status::postponed);
   txn_builder batch;
   std::set<std::string_view> changed; // A transaction may change a key only once.
-  for (std::size_t i = 0; i < request.results.size() && entry.has_capacity(batch.bytes()); ++i) {
+  for (std::size_t i = 0; i < request.results.size() && entry.has_capacity(batch.estimated_bytes());
+       ++i) {
     const auto& attempt = request.results[i];
     auto& status = poll.statuses[i];
     const bool holds_claim = state_.index().has_claim(attempt.claim, request.lease)
@@ -194,7 +195,7 @@ void queue_dispatcher::plan_claims(const leader_state& leader, base::random& rng
   std::size_t claim_bytes = 0;
   for (std::size_t i = 0;
        i < limits::jobs_per_batch_max && !order.empty() && index.best_ready() != nullptr
-       && entry.has_capacity(claim_bytes + poison_jobs.bytes());
+       && entry.has_capacity(claim_bytes + poison_jobs.estimated_bytes());
        ++i) {
     const auto& name = planned_.jobs.emplace_back(*index.best_ready());
     index.set_reserved(name, true, leader.wall_ms);
@@ -209,9 +210,9 @@ void queue_dispatcher::plan_claims(const leader_state& leader, base::random& rng
       poison_jobs.add(dead_letter_poison(state_.context(leader, rng), *job, request.policy));
       continue;
     }
-    claim_bytes -= chosen.batch.bytes();
+    claim_bytes -= chosen.batch.estimated_bytes();
     chosen.batch.add(claim_job(state_.keys(), name, job->modified, request.worker, request.lease));
-    claim_bytes += chosen.batch.bytes();
+    claim_bytes += chosen.batch.estimated_bytes();
     chosen.value_bytes += job->record.value.size();
     last_assigned_ = request.lease;
     order.pop_front();

@@ -19,7 +19,8 @@ bool queue_index::by_due_time::operator()(const entry* a, const entry* b) const 
 
 // -- changes of the store -------------------------------------------------------------------------
 
-void queue_index::set_job(const std::string& name, const kv::content& now, std::uint64_t wall_ms) {
+void queue_index::set_job(const std::string& name, const kv::key_version& now,
+                          std::uint64_t wall_ms) {
   const auto record = now ? read_job(now.value.view()) : std::nullopt;
   auto found = jobs_.lower_bound(name);
   const bool is_known = found != jobs_.end() && found->first == name;
@@ -44,7 +45,7 @@ void queue_index::set_job(const std::string& name, const kv::content& now, std::
   enqueue_job(*found, wall_ms);
 }
 
-void queue_index::set_claim(const std::string& name, const kv::content& now,
+void queue_index::set_claim(const std::string& name, const kv::key_version& now,
                             std::uint64_t wall_ms) {
   if (const auto old = claims_.find(name); old != claims_.end()) {
     const auto of_lease = claims_by_lease_.find(old->second.lease);
@@ -63,7 +64,7 @@ void queue_index::set_claim(const std::string& name, const kv::content& now,
   }
 }
 
-void queue_index::set_failed(const std::string& name, const kv::content& now) {
+void queue_index::set_failed(const std::string& name, const kv::key_version& now) {
   if (!now)
     name_bytes_ -= failed_.erase(name) * name.size();
   else if (failed_.insert(name).second)

@@ -33,9 +33,9 @@ public:
 
   // -- changes of the store; `now` is empty for an erased key -------------------------------------
 
-  void set_job(const std::string& name, const kv::content& now, std::uint64_t wall_ms);
-  void set_claim(const std::string& name, const kv::content& now, std::uint64_t wall_ms);
-  void set_failed(const std::string& name, const kv::content& now);
+  void set_job(const std::string& name, const kv::key_version& now, std::uint64_t wall_ms);
+  void set_claim(const std::string& name, const kv::key_version& now, std::uint64_t wall_ms);
+  void set_failed(const std::string& name, const kv::key_version& now);
 
   // -- dispatching --------------------------------------------------------------------------------
 

@@ -25,8 +25,8 @@ queue_state::queue_state(const std::string& name, zone_source zones)
   // nop
 }
 
-void queue_state::update(const parsed_key& key, const kv::content& now, const kv::content* before,
-                         const leader_state& leader) {
+void queue_state::update(const parsed_key& key, const kv::key_version& now,
+                         const kv::key_version* before, const leader_state& leader) {
   const auto& name = key.name;
   switch (key.kind) {
   case key_kind::waiting:
@@ -74,8 +74,8 @@ void queue_state::maintain(const leader_state& leader, base::random& rng, bool h
     return;
   index_.wake_delayed(leader.wall_ms, woken_jobs_max);
   txn_builder batch;
-  for (std::size_t i = 0;
-       i < limits::jobs_per_batch_max && !crashed_.empty() && entry.has_capacity(batch.bytes());
+  for (std::size_t i = 0; i < limits::jobs_per_batch_max && !crashed_.empty()
+                          && entry.has_capacity(batch.estimated_bytes());
        ++i) {
     auto crash = crashed_.extract(crashed_.begin());
     if (const auto job = find_job(leader.store, crash.key()))
@@ -85,13 +85,13 @@ void queue_state::maintain(const leader_state& leader, base::random& rng, bool h
   }
   entry.add(std::exchange(batch, txn_builder{}));
   for (std::size_t i = 0; i < checked_details_max && details_.has_due(leader.wall_ms)
-                          && entry.has_capacity(batch.bytes());
+                          && entry.has_capacity(batch.estimated_bytes());
        ++i)
     check_details(leader, batch);
   entry.add(std::exchange(batch, txn_builder{}));
   for (std::size_t i = 0;
        i < checked_schedules_max && has_worker && schedules_.has_due(leader.wall_ms)
-       && entry.has_capacity(batch.bytes());
+       && entry.has_capacity(batch.estimated_bytes());
        ++i)
     fire_schedule(leader, batch);
   entry.add(std::move(batch));
@@ -117,14 +117,14 @@ void queue_state::check_details(const leader_state& leader, txn_builder& batch) 
   const auto* waiting = leader.store.find_content(keys_.waiting(name));
   const auto* failed = leader.store.find_content(keys_.failed(name));
   const auto* job = waiting != nullptr ? waiting : failed;
-  kv::txn_block removal{{unchanged(key, details->modified)}, {erase(key)}, {}};
+  kv::txn_block removal{{mod_revision_equals(key, details->modified)}, {erase(key)}, {}};
   if (job != nullptr && job->created <= details->modified) {
     const auto expires_ms = job == failed ? read_details(details->value.view()).expires_ms : 0;
     if (expires_ms == 0)
       return details_.set(name, std::numeric_limits<std::uint64_t>::max());
     if (expires_ms > leader.wall_ms)
       return details_.set(name, expires_ms);
-    removal.conditions.push_back(unchanged(keys_.failed(name), job->modified));
+    removal.conditions.push_back(mod_revision_equals(keys_.failed(name), job->modified));
     removal.then.push_back(erase(keys_.failed(name)));
   }
   batch.add(std::move(removal));

@@ -21,7 +21,7 @@ public:
   queue_state(const std::string& name, zone_source zones);
 
   /// A key of the queue has changed; see `key_feed::receiver`.
-  void update(const parsed_key& key, const kv::content& now, const kv::content* before,
+  void update(const parsed_key& key, const kv::key_version& now, const kv::key_version* before,
               const leader_state& leader);
   /// The wall clock was set back, so the schedules' due times need another plausibility check.
   void recheck_schedules() {

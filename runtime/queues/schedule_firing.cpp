@@ -45,7 +45,7 @@ std::uint64_t schedule_firing::check(const queue_keys& keys, const schedule_stat
   const auto key = keys.schedule(name);
   kv::txn_block advance;
   if (!mutated(mutant::occurrence_fired_unchecked))
-    advance.conditions.push_back(unchanged(key, schedule.modified));
+    advance.conditions.push_back(mod_revision_equals(key, schedule.modified));
   if (first_due_ms != record->due_ms) {
     substitute_due_ms_[name] = next_ms.value_or(record->due_ms);
   } else {

@@ -49,8 +49,8 @@ void dead_letter(kv::txn_block& block, const write_context& context, stored_job 
 kv::txn_block if_unclaimed(const queue_keys& keys, std::string_view name, revision modified) {
   kv::txn_block out;
   out.conditions.reserve(2);
-  out.conditions.push_back(unchanged(keys.waiting(name), modified));
-  out.conditions.push_back(unchanged(keys.claim(name), {}));
+  out.conditions.push_back(mod_revision_equals(keys.waiting(name), modified));
+  out.conditions.push_back(mod_revision_equals(keys.claim(name), {}));
   return out;
 }
 
@@ -58,7 +58,7 @@ kv::txn_block if_unclaimed(const queue_keys& keys, std::string_view name, revisi
 
 txn_builder unless_paused(const queue_keys& keys) {
   txn_builder out;
-  out.require(unchanged(keys.paused(), {}));
+  out.add_condition(mod_revision_equals(keys.paused(), {}));
   return out;
 }
 
@@ -78,7 +78,7 @@ kv::txn_block release_job(const queue_keys& keys, const kv::job_claim& claim) {
   const auto key = keys.claim(claim.name);
   kv::txn_block out;
   if (!mutated(mutant::job_recorded_without_claim))
-    out.conditions.push_back(txns::created_at(key, claim.token));
+    out.conditions.push_back(txns::create_revision_equals(key, claim.token));
   out.then.reserve(steps_max);
   out.then.push_back(erase(key));
   return out;
@@ -148,9 +148,9 @@ kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_r
   auto waiting = keys.waiting(name);
   kv::txn_block out;
   out.conditions.reserve(3);
-  out.conditions.push_back(unchanged(waiting, {}));
-  out.conditions.push_back(unchanged(keys.done(name), {}));
-  out.conditions.push_back(unchanged(keys.failed(name), {}));
+  out.conditions.push_back(mod_revision_equals(waiting, {}));
+  out.conditions.push_back(mod_revision_equals(keys.done(name), {}));
+  out.conditions.push_back(mod_revision_equals(keys.failed(name), {}));
   out.then.push_back(put(std::move(waiting), to_text(record)));
   if (timeout_ms != 0) {
     job_details details;

@@ -28,9 +28,9 @@
 namespace quorate::queues {
 
 using txns::erase;
+using txns::mod_revision_equals;
 using txns::put;
 using txns::txn_builder;
-using txns::unchanged;
 
 /// Starts a transaction whose blocks don't run while the queue is paused.
 txn_builder unless_paused(const queue_keys& keys);

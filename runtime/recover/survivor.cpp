@@ -105,7 +105,7 @@ void describe_state(survivor& summary, const machine::machine& state) {
   summary.voters = with_names(config.voters, nodes);
   summary.outgoing = with_names(config.outgoing, nodes);
   summary.keys = state.store().size();
-  summary.store = state.store().current();
+  summary.store = state.store().current_revision();
   summary.log_time_ms = state.log_time_ms();
 }
 

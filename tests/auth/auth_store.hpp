@@ -39,7 +39,7 @@ public:
   }
 
   kv::session_id open(const principal& caller) {
-    return std::get<kv::session_opened>(apply_entry(kv::make_open_session(), caller)).session;
+    return std::get<kv::session_opened>(apply_entry(kv::make_open_session_entry(), caller)).session;
   }
   errc apply(change request, const principal& caller = {}) {
     const auto entry = kv::make_auth_entry({session, ++sequence_, 1, std::move(request)});
@@ -75,7 +75,7 @@ private:
   }
   machine::outcome apply_entry(const shared_bytes& command, const principal& caller) {
     return state.apply(
-      next_entry(is_trusted(caller) ? command : kv::with_principal(caller, command)));
+      next_entry(is_trusted(caller) ? command : kv::prepend_principal(caller, command)));
   }
 
   std::uint64_t sequence_ = 0;

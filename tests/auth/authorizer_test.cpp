@@ -125,7 +125,7 @@ TEST_F(the_authorizer, protects_root_and_enforces_the_permission_limit) {
 TEST_F(the_authorizer, entries_and_snapshots_match_the_golden_formats) {
   apply({operation::store_token, "ann", {}, "t", {}, state.auth_registry().revision(), 500});
   session = open({proof::connection, "ann", 0, false});
-  const auto entry = kv::with_principal(
+  const auto entry = kv::prepend_principal(
     ann, kv::make_auth_entry(
            {session, 1, 1, {operation::grant_keys, {}, "shop", {}, {mode::read, {"a", "b"}}}}));
   std::string golden_entry;

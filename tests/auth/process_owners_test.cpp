@@ -14,12 +14,12 @@ namespace {
 class presence_entry_owners : public testing::Test {
 protected:
   presence_entry_owners() {
-    store.begin_history();
+    store.enable_history();
     store.execute(kv::change{kv::lease_grant{lease, 60'000}});
   }
 
   static std::string key_of(int process) {
-    return std::string{kv::process_keys} + std::to_string(process);
+    return std::string{kv::process_key_prefix} + std::to_string(process);
   }
   void run(const std::string& user, const kv::txn_step& step) {
     const kv::txn transaction{{{{}, {step}, {}}}};

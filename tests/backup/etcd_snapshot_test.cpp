@@ -34,7 +34,7 @@ kv::change random_change(base::random& rng, const kv::store& store) {
   if (rng.chance(4))
     return kv::lease_revocation{lease};
   if (rng.chance(3))
-    return kv::compaction{revision{rng.between(1, store.current().value)}};
+    return kv::compaction{revision{rng.between(1, store.current_revision().value)}};
   kv::txn out;
   auto& steps = out.blocks.emplace_back().then;
   for (char key = 'h'; key >= 'a'; --key) // Not in the order of keys.
@@ -49,7 +49,7 @@ kv::change random_change(base::random& rng, const kv::store& store) {
 machine::machine random_state(std::uint64_t seed) {
   base::random rng{seed};
   kv::store out;
-  out.begin_history();
+  out.enable_history();
   for (auto left = rng.below(150); left > 0; --left) {
     out.execute(random_change(rng, out));
     if (rng.chance(1))
@@ -61,8 +61,8 @@ machine::machine random_state(std::uint64_t seed) {
 /// Lists the keys of all events from revision `first` on, in order.
 std::string events_from(const kv::store& in, revision first) {
   std::string out;
-  for (auto i = in.events().first_at_or_after(first); i != in.events().end(); ++i)
-    out += in.events().event_at(i).key->first + (in.events().event_at(i).erased ? "-" : "+");
+  for (auto i = in.events().first_at_or_after(first); i != in.events().end_event_number(); ++i)
+    out += in.events().event_at(i).key->first + (in.events().event_at(i).is_deletion ? "-" : "+");
   return out;
 }
 
@@ -95,11 +95,12 @@ TEST(an_etcd_snapshot, round_trips_every_readable_revision) {
     ASSERT_TRUE(back) << to_string(back.error());
     const auto& original = state.store();
     const auto& imported_store = back->state.store();
-    ASSERT_EQ(imported_store.current(), original.current());
-    ASSERT_EQ(imported_store.readable_from(), original.readable_from());
-    for (auto at = original.readable_from().value; at <= original.current().value; ++at)
+    ASSERT_EQ(imported_store.current_revision(), original.current_revision());
+    ASSERT_EQ(imported_store.oldest_revision_in_memory(), original.oldest_revision_in_memory());
+    for (auto at = original.oldest_revision_in_memory().value;
+         at <= original.current_revision().value; ++at)
       ASSERT_EQ(keys_at(imported_store, at), keys_at(original, at)) << at;
-    const revision after_compaction{original.readable_from().value + 1};
+    const revision after_compaction{original.oldest_revision_in_memory().value + 1};
     EXPECT_EQ(events_from(imported_store, after_compaction),
               events_from(original, after_compaction));
     EXPECT_EQ(imported_store.leases().hash(), original.leases().hash());
@@ -112,7 +113,7 @@ TEST(an_etcd_snapshot, gives_the_same_keys_without_its_history) {
   const saved_store from;
   const auto back = imported_from(export_to_etcd(from.state), {0, false}).value();
   EXPECT_EQ(keys_at(back.state.store()), keys_at(from.state.store()));
-  EXPECT_EQ(back.state.store().readable_from(), from.state.store().current());
+  EXPECT_EQ(back.state.store().oldest_revision_in_memory(), from.state.store().current_revision());
   EXPECT_EQ(back.state.store().leases().find(lease_id{7})->keys.size(), 1U);
 }
 
@@ -121,7 +122,7 @@ TEST(an_etcd_snapshot, takes_its_revision_from_a_compaction_newer_than_all_keys)
     etcd_data etcd;
     etcd.put(2, "a", "1");
     etcd.compact(meta_key, 40);
-    EXPECT_EQ(etcd.import()->state.store().current(), revision{40}) << meta_key;
+    EXPECT_EQ(etcd.import()->state.store().current_revision(), revision{40}) << meta_key;
   }
 }
 
@@ -133,7 +134,7 @@ TEST(an_etcd_snapshot, may_have_had_its_revision_bumped) {
   etcd.put(1'003, "b", "2");
   const auto found = etcd.import().value();
   EXPECT_EQ(found.state.store().size(), 2U);
-  EXPECT_EQ(found.state.store().readable_from(), revision{1'002});
+  EXPECT_EQ(found.state.store().oldest_revision_in_memory(), revision{1'002});
 }
 
 TEST(an_etcd_snapshot, keeps_a_key_whose_lease_is_missing) {
@@ -152,7 +153,8 @@ TEST(an_etcd_snapshot, imports_as_much_history_as_memory_allows) {
   const auto found = etcd.import({800'000, true}).value();
   const auto& store = found.state.store();
   EXPECT_LT(store.memory_bytes(), 300'000U);
-  EXPECT_THAT(store.readable_from().value, testing::AllOf(testing::Gt(1'900), testing::Lt(1'950)));
+  EXPECT_THAT(store.oldest_revision_in_memory().value,
+              testing::AllOf(testing::Gt(1'900), testing::Lt(1'950)));
   EXPECT_TRUE(base::decode<kv::store>(base::encode(store)));
 }
 

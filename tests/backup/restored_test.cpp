@@ -106,18 +106,20 @@ TEST(a_restored_cluster, starts_above_any_revision_that_clients_may_have_seen) {
   const saved_store from;
   const auto batch = make_restore_batch(from.header(), from.image(), make_first_node());
   const auto state = state_of(*batch);
-  EXPECT_EQ(state.store().current(), revision_after_restore(from.header(), make_first_node()));
-  EXPECT_GT(state.store().current().value, from.state.store().current().value + an_hour_ms * 1'000);
-  EXPECT_EQ(state.store().readable_from(), state.store().current());
+  EXPECT_EQ(state.store().current_revision(),
+            revision_after_restore(from.header(), make_first_node()));
+  EXPECT_GT(state.store().current_revision().value,
+            from.state.store().current_revision().value + an_hour_ms * 1'000);
+  EXPECT_EQ(state.store().oldest_revision_in_memory(), state.store().current_revision());
   EXPECT_GT(batch->image->last.index.value, from.state.applied().index.value + an_hour_ms);
   EXPECT_EQ(state.sessions().size(), 0U);
   auto later = make_first_node();
   later.now_ms += 1;
-  EXPECT_GT(revision_after_restore(from.header(), later), state.store().current());
+  EXPECT_GT(revision_after_restore(from.header(), later), state.store().current_revision());
   auto early = make_first_node();
   early.now_ms = 0; // A clock that isn't set.
   EXPECT_GT(revision_after_restore(from.header(), early).value,
-            from.state.store().current().value + 1'000'000);
+            from.state.store().current_revision().value + 1'000'000);
 }
 
 TEST(a_restored_cluster, keeps_revisions_and_history_without_later_writes) {
@@ -125,8 +127,9 @@ TEST(a_restored_cluster, keeps_revisions_and_history_without_later_writes) {
   auto node = make_first_node();
   node.no_writes_since_backup = true;
   const auto state = state_of(*make_restore_batch(from.header(), from.image(), node));
-  EXPECT_EQ(state.store().current(), from.state.store().current());
-  EXPECT_EQ(state.store().readable_from(), from.state.store().readable_from());
+  EXPECT_EQ(state.store().current_revision(), from.state.store().current_revision());
+  EXPECT_EQ(state.store().oldest_revision_in_memory(),
+            from.state.store().oldest_revision_in_memory());
   EXPECT_EQ(state.store().state_hash(), from.state.store().state_hash());
   EXPECT_EQ(state.store().history_bytes(), from.state.store().history_bytes());
 }

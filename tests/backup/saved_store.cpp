@@ -16,7 +16,7 @@ constexpr std::uint64_t log_time_ms = 1'000'000;
 
 std::string empty_image() {
   kv::store store;
-  store.begin_history();
+  store.enable_history();
   std::string out;
   base::encoder f{out};
   f.value(std::uint16_t{1});
@@ -57,7 +57,7 @@ saved_store::saved_store()
   entry.index = log_index{51};
   entry.entry_term = term{6};
   entry.kind = raft::entry_kind::command;
-  entry.payload = kv::make_open_session();
+  entry.payload = kv::make_open_session_entry();
   session_ = std::get<kv::session_opened>(state.apply(entry)).session;
   apply_change(put("a", "1"));
   apply_change(kv::lease_grant{lease_id{7}, 5'000});

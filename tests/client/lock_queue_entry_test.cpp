@@ -19,7 +19,7 @@ namespace {
 class a_lock_queue : public ::testing::Test {
 protected:
   a_lock_queue() {
-    store_.begin_history();
+    store_.enable_history();
   }
 
   /// Grants a lease, and returns a queue entry for it.
@@ -46,7 +46,7 @@ protected:
         ADD_FAILURE() << to_string(found.error());
         return lock_queue_entry::entry_lost{};
       }
-      next = entry.on_reply(*found, store_.current());
+      next = entry.on_reply(*found, store_.current_revision());
     }
     return next;
   }
@@ -68,9 +68,9 @@ TEST_F(a_lock_queue, grants_the_lock_to_the_first_entry) {
   const auto next = enter(first);
   ASSERT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(next));
   EXPECT_EQ(first.key(), "job/1f");
-  EXPECT_EQ(first.create_revision(), store_.current());
+  EXPECT_EQ(first.create_revision(), store_.current_revision());
   EXPECT_EQ(std::get<lock_queue_entry::lock_grant>(next).watch_from_revision.value,
-            store_.current().value + 1);
+            store_.current_revision().value + 1);
 }
 
 TEST_F(a_lock_queue, makes_each_entry_wait_for_its_predecessor) {
@@ -92,7 +92,7 @@ TEST_F(a_lock_queue, enqueues_idempotently) {
   auto second = make_entry(2);
   enter(first);
   static_cast<void>(store_.execute(second.make_enqueue_txn(""))); // The reply is lost.
-  const auto since = store_.current();
+  const auto since = store_.current_revision();
   auto third = make_entry(3);
   enter(third);
   EXPECT_EQ(predecessor_key(enter(second)), first.key());

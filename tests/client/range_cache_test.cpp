@@ -18,7 +18,7 @@ namespace {
 class a_range_cache : public ::testing::Test {
 protected:
   a_range_cache() {
-    store_.begin_history();
+    store_.enable_history();
     for (int i = 0; i < 10; ++i)
       put("k" + std::to_string(i), "old");
   }
@@ -35,7 +35,7 @@ protected:
     if (!found)
       return cache_.on_read_reply(found.error());
     return cache_.on_read_reply(
-      kv::store_reply{kv::range_reply{std::move(*found), store_.current()}});
+      kv::store_reply{kv::range_reply{std::move(*found), store_.current_revision()}});
   }
   std::size_t read_all() {
     std::size_t answers = 0;
@@ -64,7 +64,7 @@ TEST_F(a_range_cache, reads_all_pages_at_one_revision) {
   read();
   ASSERT_TRUE(cache_.needs_read()) << "that was all";
   EXPECT_EQ(cache_.records().size(), 0U) << "a part of it is nothing to show";
-  const auto first = store_.current();
+  const auto first = store_.current_revision();
   put("k9", "new");
   EXPECT_GT(read_all(), 1U);
   EXPECT_EQ(cache_.current_revision(), first);
@@ -95,9 +95,9 @@ TEST_F(a_range_cache, reports_missed_changes_after_a_reload) {
 TEST_F(a_range_cache, restarts_the_read_after_a_compaction_between_pages) {
   read();
   put("k0", "new");
-  store_.execute(kv::change{kv::compaction{store_.current()}});
+  store_.execute(kv::change{kv::compaction{store_.current_revision()}});
   read_all();
-  EXPECT_EQ(cache_.current_revision(), store_.current());
+  EXPECT_EQ(cache_.current_revision(), store_.current_revision());
   EXPECT_EQ(cache_.records().at("k0").value.view(), "new");
 }
 

@@ -30,7 +30,7 @@ TEST(the_largest_request, is_committed_and_one_more_byte_is_refused) {
 TEST(the_largest_request, fits_into_an_entry_with_the_longest_user_name) {
   const principal user{proof::password, std::string(limits::name_bytes_max, 'u'), UINT64_MAX, true};
   const auto request = sim::request_of_size(kv::session_id{1}, 1, limits::request_bytes_max);
-  EXPECT_LE(kv::with_principal(user, request.command).size(), limits::entry_bytes_max);
+  EXPECT_LE(kv::prepend_principal(user, request.command).size(), limits::entry_bytes_max);
 }
 
 TEST(the_largest_entry, fits_into_a_frame) {

@@ -72,7 +72,7 @@ TEST_F(a_lone_node, stamps_what_arrives_together_with_its_election_by_log_time) 
   node->request(request_token{2}, kv::request{kv::open_session_request{}});
   for (int i = 0; i < 5; ++i)
     write_all();
-  ASSERT_EQ(node->state_machine()->store().current().value, 1U) << "nothing is written";
+  ASSERT_EQ(node->state_machine()->store().current_revision().value, 1U) << "nothing is written";
   EXPECT_TRUE(node->is_established_leader());
   EXPECT_LT(node->state_machine()->log_time_ms(), 1'000U);
 }

@@ -45,7 +45,7 @@ protected:
     for (int i = 0; i < 50; ++i)
       c_.put("other", std::string(200, 'x'));
     c_.world.run_for(sim::seconds(2));
-    EXPECT_GT(store_of(c_.leader()).readable_from().value, written_at.value + 10);
+    EXPECT_GT(store_of(c_.leader()).oldest_revision_in_memory().value, written_at.value + 10);
     return written_at;
   }
 
@@ -146,7 +146,8 @@ TEST_F(archived_history, is_removed_by_compaction_and_after_its_retention) {
   c_.world.run_for(sim::seconds(6));
   for (std::size_t node = 0; node < 3; ++node) {
     EXPECT_EQ(read(node, later), "compacted");
-    EXPECT_EQ(store_of(node).retained_from(), store_of(node).readable_from());
+    EXPECT_EQ(store_of(node).oldest_retained_revision(),
+              store_of(node).oldest_revision_in_memory());
     EXPECT_LE(c_.world.at(node).archive.files.size(), 1U);
   }
 }
@@ -190,7 +191,7 @@ TEST_F(a_large_deletion, is_applied_incrementally_but_appears_atomic) {
   const auto leader = c_.leader();
   c_.world.ask(leader, erasure, [](const reply_body&) {});
   ASSERT_TRUE(c_.comes_true([&] { return store_of(leader).size() < 100; }));
-  ASSERT_TRUE(store_of(leader).is_erasing());
+  ASSERT_TRUE(store_of(leader).is_erase_in_progress());
   kv::range_request count{{kv::prefix_range("key")}, kv::consistency::local};
   const auto seen = std::get<kv::range_reply>(
     c_.ask<kv::store_reply>(leader, kv::store_request{count}).value());

@@ -62,7 +62,7 @@ TEST(a_snapshot_download, from_any_replica_includes_all_acknowledged_writes) {
       EXPECT_EQ(state.store().get("k").value, shared_bytes{value});
       EXPECT_EQ(state.state_hash(), part.metadata->state_hash);
       EXPECT_EQ(part.metadata->keys, state.store().size());
-      EXPECT_EQ(part.metadata->store_revision, state.store().current());
+      EXPECT_EQ(part.metadata->store_revision, state.store().current_revision());
       EXPECT_FALSE(part.node.empty());
       // A request at the end offset releases the snapshot for the next download.
       EXPECT_EQ(

@@ -21,13 +21,13 @@ namespace quorate::durable {
 class durable_engine : public testing::Test {
 protected:
   durable_engine() {
-    store.begin_history();
+    store.enable_history();
     restart();
   }
 
   /// Replaces the engine by one that owns all shards, under new tokens.
   void restart() {
-    subject.emplace(options, base::random{store.current().value});
+    subject.emplace(options, base::random{store.current_revision().value});
     subject->set_time(now);
     write.reset();
     watches.clear();
@@ -37,11 +37,11 @@ protected:
   }
   revision change_owner(std::uint32_t shard) {
     const auto key = sharding::shard_keys{options.set}.ownership_key(shard);
-    store.execute(kv::change{txns::in_one_block({{}, {txns::erase(key)}, {}})});
+    store.execute(kv::change{txns::single_block_txn({{}, {txns::erase(key)}, {}})});
     return put(key, "owner");
   }
   revision put(const std::string& key, const std::string& value) {
-    return store.execute(kv::change{txns::in_one_block({{}, {txns::put(key, value)}, {}})})
+    return store.execute(kv::change{txns::single_block_txn({{}, {txns::put(key, value)}, {}})})
       .at_revision;
   }
 
@@ -80,16 +80,17 @@ protected:
   kv::store_reply read(const kv::store_request& query) {
     ++reads;
     if (const auto* range = std::get_if<kv::range_request>(&query))
-      return kv::range_reply{store.range(range->query).value(), store.current()};
-    return kv::txn_read_reply{store.read(std::get<kv::txn_read_request>(query).transaction).value(),
-                              store.current()};
+      return kv::range_reply{store.range(range->query).value(), store.current_revision()};
+    return kv::txn_read_reply{
+      store.execute_read_only_txn(std::get<kv::txn_read_request>(query).transaction).value(),
+      store.current_revision()};
   }
 
   /// Executes a write and notifies the watches, without a reply to the writer.
   kv::change_result execute(const kv::change& change) {
     const auto* transaction = std::get_if<kv::txn>(&change);
     EXPECT_TRUE(transaction == nullptr || kv::check_txn(*transaction));
-    const auto before = store.current();
+    const auto before = store.current_revision();
     auto out = store.execute(change);
     for (const auto& watch : watches) {
       const auto watched = store.range({watch.keys});

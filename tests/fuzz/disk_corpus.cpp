@@ -87,7 +87,7 @@ std::vector<std::string> payload_corpus() {
   for (const auto& x : lived_entries()) {
     out.emplace_back(x.payload.view());
     if (x.kind == raft::entry_kind::command)
-      out.emplace_back(kv::with_principal(who, x.payload).view());
+      out.emplace_back(kv::prepend_principal(who, x.payload).view());
   }
   return out;
 }

@@ -128,7 +128,7 @@ void run_payload(std::string_view bytes) {
   principal who;
   if (const auto command = kv::read_command(payload, who)) {
     const shared_bytes plain{base::encode(*command)};
-    QUORATE_CHECK(plain == payload || kv::with_principal(who, plain) == payload);
+    QUORATE_CHECK(plain == payload || kv::prepend_principal(who, plain) == payload);
   }
   if (const auto change = base::decode<membership::delta>(bytes))
     QUORATE_CHECK(base::encode(*change) == bytes);

@@ -22,8 +22,8 @@ constexpr archive_settings small_chunks{60'000, 200};
 
 struct archived_store {
   explicit archived_store(std::uint64_t seed = 1) : rng(seed) {
-    reference.begin_history();
-    compacted.begin_history();
+    reference.enable_history();
+    compacted.enable_history();
     compacted.execute(archiving{});
     start();
   }
@@ -39,8 +39,8 @@ struct archived_store {
   void flush_archive() {
     while (local_archive.is_chunk_due(compacted))
       local_archive.write_chunk(compacted, now_ms, true);
-    compacted.pin_for_archive(local_archive.first_unarchived());
-    local_archive.trim(compacted, now_ms);
+    compacted.pin_events_for_archive(local_archive.first_unarchived_event());
+    local_archive.delete_old_chunks(compacted, now_ms);
     for (const auto& each : local_archive.take_disk_requests())
       disk.execute(each);
   }
@@ -72,14 +72,14 @@ struct archived_store {
   }
 
   result<chunk> chunk_at(const history_position& which) {
-    const auto* name = local_archive.find(which);
-    return chunk::read(name != nullptr ? disk.read(*name) : shared_bytes{});
+    const auto* name = local_archive.find_chunk(which);
+    return chunk::parse(name != nullptr ? disk.read(*name) : shared_bytes{});
   }
 
   range_query random_query() {
     range_query out;
     out.keys = random_range();
-    out.at_revision = revision{rng.between(1, compacted.readable_from().value - 1)};
+    out.at_revision = revision{rng.between(1, compacted.oldest_revision_in_memory().value - 1)};
     out.limit = rng.chance(50) ? 0 : rng.between(1, 8);
     out.sort_by = static_cast<ordering>(rng.chance(60) ? 1 : rng.between(1, 5));
     out.descending = rng.chance(40);
@@ -87,7 +87,7 @@ struct archived_store {
     out.count_only = rng.chance(10);
     out.with_count = rng.chance(50);
     for (auto* bound : {&out.modified_min, &out.modified_max, &out.created_max})
-      *bound = revision{rng.chance(15) ? rng.below(reference.current().value) : 0};
+      *bound = revision{rng.chance(15) ? rng.below(reference.current_revision().value) : 0};
     return out;
   }
 
@@ -107,7 +107,7 @@ struct archived_store {
           promised = batch->is_complete ? revision{} : batch->next;
           for (const auto& each : batch->events)
             out.push_back(base::encode(each));
-          registry.acknowledge(watcher_id{1}, spec.id);
+          registry.acknowledge_batch(watcher_id{1}, spec.id);
         }
     }
     return out;
@@ -128,11 +128,11 @@ TEST(archive, ranges_match_in_memory_history_during_writes) {
     for (int i = 0; i < 40; ++i) {
       const auto query = node.random_query();
       const std::size_t page_bytes = node.rng.chance(50) ? node.rng.between(1, 300) : 100'000;
-      ASSERT_TRUE(past_range::is_needed(query, node.compacted));
+      ASSERT_TRUE(past_range::needs_archive(query, node.compacted));
       past_range read{query, page_bytes};
       while (!read.is_complete(node.compacted)) {
         node.write(node.rng.chance(3) ? 1 : 0);
-        read.add_chunk(node.chunk_at(read.next_position()).value(), node.compacted);
+        read.add_chunk(node.chunk_at(read.next_event_position()).value(), node.compacted);
       }
       ASSERT_EQ(base::encode(read.finish(node.compacted).value()),
                 base::encode(node.reference.range(query, page_bytes).value()))
@@ -145,8 +145,9 @@ TEST(archive, watch_events_match_in_memory_history) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     archived_store node{seed};
     node.write(80);
-    ASSERT_LT(node.compacted.events().end() - node.compacted.events().first(),
-              node.reference.events().end() / 2);
+    ASSERT_LT(node.compacted.events().end_event_number()
+                - node.compacted.events().first_event_number(),
+              node.reference.events().end_event_number() / 2);
     for (int i = 0; i < 10; ++i) {
       watch_begin spec{watch_id{1}, node.random_range(), revision{node.rng.between(1, 40)},
                        node.rng.chance(50)};
@@ -176,8 +177,8 @@ TEST(archive, drops_compacted_expired_excess_and_foreign_chunks) {
   node.write(100);
   ASSERT_EQ(node.compacted.execute(compaction{revision{50}}).outcome, errc::none);
   node.flush_archive();
-  EXPECT_EQ(node.local_archive.find({revision{30}, 0}), nullptr);
-  EXPECT_NE(node.local_archive.find({revision{50}, 0}), nullptr);
+  EXPECT_EQ(node.local_archive.find_chunk({revision{30}, 0}), nullptr);
+  EXPECT_NE(node.local_archive.find_chunk({revision{50}, 0}), nullptr);
   EXPECT_EQ(node.compacted.execute(compaction{revision{50}}).outcome, errc::compacted);
 
   EXPECT_FALSE(node.local_archive.compaction_target(60'000));
@@ -187,7 +188,7 @@ TEST(archive, drops_compacted_expired_excess_and_foreign_chunks) {
   node.start();
   EXPECT_LE(node.disk.bytes(), node.disk.bytes_max);
   EXPECT_GT(node.disk.bytes(), node.disk.bytes_max / 2);
-  EXPECT_EQ(node.local_archive.bytes(), node.disk.bytes());
+  EXPECT_EQ(node.local_archive.used_bytes(), node.disk.bytes());
   EXPECT_GT(node.local_archive.compaction_target(0), revision{60}) << "a leader leaves some room";
 
   node.start(fingerprint{3, 4});
@@ -199,12 +200,12 @@ TEST(chunks, are_refused_if_truncated_or_modified) {
   archived_store x;
   x.write(20);
   const std::string good{x.disk.files.begin()->second.content.view()};
-  ASSERT_TRUE(chunk::read(good));
+  ASSERT_TRUE(chunk::parse(good));
   for (std::size_t i = 0; i < good.size(); ++i) {
     auto changed = good;
     changed[i] ^= 1;
-    EXPECT_FALSE(chunk::read(changed)) << i;
-    EXPECT_FALSE(chunk::read(good.substr(0, i))) << i;
+    EXPECT_FALSE(chunk::parse(changed)) << i;
+    EXPECT_FALSE(chunk::parse(good.substr(0, i))) << i;
   }
 }
 
@@ -212,12 +213,12 @@ TEST(chunk_search, tries_each_peer_for_a_locally_corrupt_chunk) {
   archived_store node;
   node.write(30);
   const history_position first{revision{2}, 0};
-  const auto name = *node.local_archive.find(first);
+  const auto name = *node.local_archive.find_chunk(first);
   const std::vector peers{node_id{2}, node_id{3}, node_id{4}};
   chunk_search search{node.local_archive, test_cluster, 1'000};
   const auto peer_queried_at = [&](std::uint64_t now_ms) {
-    search.advance(peers, now_ms);
-    const auto mail = search.take_results().to_members;
+    search.advance_searches(peers, now_ms);
+    const auto mail = search.take_results().outgoing_messages;
     return mail.empty() ? node_id{} : mail.front().recipient;
   };
   search.fetch(first);
@@ -229,15 +230,15 @@ TEST(chunk_search, tries_each_peer_for_a_locally_corrupt_chunk) {
   search.on(node_id{3}, chunk_reply{first, {}});
   EXPECT_EQ(peer_queried_at(1'001), node_id{4});
   search.on(node_id{4}, chunk_reply{first, node.disk.read(name)});
-  EXPECT_EQ(search.take_results().found.size(), 1U);
+  EXPECT_EQ(search.take_results().found_chunks.size(), 1U);
   EXPECT_TRUE(search.is_idle());
 
   search.fetch(first);
   EXPECT_EQ(peer_queried_at(2'000), node_id{4}) << "it has helped before";
   EXPECT_EQ(peer_queried_at(3'000), node_id{2});
   EXPECT_EQ(peer_queried_at(4'000), node_id{3});
-  search.advance(peers, 5'000);
-  EXPECT_EQ(search.take_results().missing, std::vector{first});
+  search.advance_searches(peers, 5'000);
+  EXPECT_EQ(search.take_results().missing_positions, std::vector{first});
 }
 
 } // namespace

@@ -13,7 +13,7 @@ namespace {
 
 store store_with_history() {
   store out;
-  out.begin_history();
+  out.enable_history();
   return out;
 }
 
@@ -40,10 +40,10 @@ const key_range all_keys{};
 
 TEST(history, starts_at_revision_1_in_an_empty_store) {
   auto s = store_with_history();
-  EXPECT_EQ(s.current(), revision{1});
+  EXPECT_EQ(s.current_revision(), revision{1});
   EXPECT_EQ(s.apply(put{"a", "1", {}}).at, revision{2});
-  s.begin_history();
-  EXPECT_EQ(s.current(), revision{2});
+  s.enable_history();
+  EXPECT_EQ(s.current_revision(), revision{2});
 }
 
 TEST(history, starts_at_the_current_revision_in_a_non_empty_store) {
@@ -52,9 +52,9 @@ TEST(history, starts_at_the_current_revision_in_a_non_empty_store) {
   s.apply(put{"a", "2", {}});
   s.apply(put{"b", "1", {}});
   const auto before = s.state_hash();
-  s.begin_history();
+  s.enable_history();
   EXPECT_NE(s.state_hash(), before);
-  EXPECT_EQ(s.current(), revision{3});
+  EXPECT_EQ(s.current_revision(), revision{3});
   const auto found = s.range(query_of(all_keys));
   ASSERT_TRUE(found);
   ASSERT_EQ(found->records.size(), 2u);
@@ -66,7 +66,7 @@ TEST(history, starts_at_the_current_revision_in_a_non_empty_store) {
   EXPECT_EQ(now.version, 2u);
   EXPECT_EQ(s.range(query_of(all_keys, 3))->records.at(0).value, "2");
   EXPECT_EQ(s.range(query_of(all_keys, 2)).error().code, errc::compacted);
-  EXPECT_EQ(s.events_from(), revision{4});
+  EXPECT_EQ(s.oldest_event_revision(), revision{4});
 }
 
 TEST(history, is_not_recorded_until_it_is_started) {
@@ -74,7 +74,7 @@ TEST(history, is_not_recorded_until_it_is_started) {
   s.apply(put{"a", "1", {}});
   s.apply(put{"a", "2", {}});
   s.apply(erase{"a", {}});
-  EXPECT_EQ(s.events().first(), s.events().end());
+  EXPECT_EQ(s.events().first_event_number(), s.events().end_event_number());
   std::string format;
   base::encoder{format}.value(std::uint16_t{1});
   EXPECT_EQ(base::encode(s).substr(0, format.size()), format);
@@ -84,7 +84,7 @@ TEST(history, skipping_revisions_compacts_all_history) {
   auto s = store_with_history();
   s.apply(put{"a", "1", {}});
   s.skip_revisions(1'000);
-  EXPECT_EQ(s.current(), revision{1'002});
+  EXPECT_EQ(s.current_revision(), revision{1'002});
   EXPECT_EQ(s.range(query_of(all_keys, 2)).error().at, revision{1'002});
   EXPECT_EQ(s.range(query_of(all_keys, 1'002))->records.at(0).modified, revision{2});
   const auto loaded = store::load(base::encode(s));
@@ -114,10 +114,10 @@ TEST(history, is_freed_incrementally) {
   s.apply(erase{"a", {}});
   const auto full = s.memory_bytes();
   EXPECT_GT(s.history_bytes(), 100'000u);
-  s.execute(housekeeping{s.current(), {}});
+  s.execute(housekeeping{s.current_revision(), {}});
   EXPECT_LT(s.history_bytes(), 1'000u);
   EXPECT_GT(s.memory_bytes(), full / 2);
-  while (s.free_compacted(100)) {
+  while (s.free_compacted_events(100)) {
     // Free all compacted events.
   }
   EXPECT_LT(s.memory_bytes(), full / 100);
@@ -139,7 +139,7 @@ TEST(history, computes_the_compaction_target_for_a_size_limit) {
 
 TEST(history, stores_an_explicit_size_limit) {
   auto s = store_with_history();
-  EXPECT_FALSE(s.has_history_limit());
+  EXPECT_FALSE(s.has_explicit_history_limit());
   EXPECT_EQ(s.history_limit_bytes(), limits::history_bytes_default);
   for (const std::uint64_t limit : {0, 1'000}) {
     s.execute(history_limit{limit});
@@ -147,7 +147,7 @@ TEST(history, stores_an_explicit_size_limit) {
   }
   const auto loaded = store::load(base::encode(s));
   ASSERT_TRUE(loaded);
-  EXPECT_TRUE(loaded->has_history_limit());
+  EXPECT_TRUE(loaded->has_explicit_history_limit());
   EXPECT_EQ(loaded->history_limit_bytes(), 1'000U);
 }
 
@@ -212,7 +212,7 @@ TEST(a_comparison, of_a_missing_key_counts_as_zero_and_has_no_value) {
                          const char* value) {
     txn transaction;
     transaction.blocks.push_back({{{single_key("none"), field, op, number, value}}, {}, {}});
-    return s.read(transaction)->blocks.at(0).succeeded;
+    return s.execute_read_only_txn(transaction)->blocks.at(0).succeeded;
   };
   for (const auto field : {compare_target::version, compare_target::created,
                            compare_target::modified, compare_target::lease}) {
@@ -232,7 +232,7 @@ TEST(a_comparison, of_a_range_holds_for_each_of_its_keys) {
     txn transaction;
     transaction.blocks.push_back(
       {{{{"a", "b"}, compare_target::value, relation::less, 0, value}}, {}, {}});
-    return s.read(transaction)->blocks.at(0).succeeded;
+    return s.execute_read_only_txn(transaction)->blocks.at(0).succeeded;
   };
   EXPECT_TRUE(holds("z"));
   EXPECT_FALSE(holds("y"));
@@ -304,7 +304,7 @@ TEST(a_lease, deletes_only_its_attached_keys_when_revoked) {
   s.apply(put{"detached", "v", {}});
   s.apply(erase{"erased", {}});
   put_with("moved", 2);
-  const auto before = s.current();
+  const auto before = s.current_revision();
   EXPECT_EQ(s.execute(lease_revocation{lease_id{1}}).at_revision.value, before.value + 1);
   EXPECT_FALSE(s.get("stays").value);
   EXPECT_TRUE(s.get("moved").value);
@@ -314,10 +314,10 @@ TEST(a_lease, deletes_only_its_attached_keys_when_revoked) {
 
 TEST(a_large_range_deletion, runs_incrementally_if_it_is_the_only_step) {
   store s;
-  s.begin_history();
+  s.enable_history();
   for (std::size_t i = 0; i <= limits::keys_per_change_max; ++i)
     s.apply(put{std::to_string(i), {}, {}});
-  const auto before = s.current();
+  const auto before = s.current_revision();
   const txn alone{{{{}, {erase_step{}}, {}}}};
   EXPECT_EQ(s.execute(alone).outcome, errc::too_many_keys) << "as members of 0.2.0 do";
   EXPECT_EQ(s.execute(txn{{{{}, {erase_step{}, range_query{}}, {}}}}, 1'000).outcome,
@@ -325,12 +325,12 @@ TEST(a_large_range_deletion, runs_incrementally_if_it_is_the_only_step) {
   EXPECT_EQ(s.execute(alone, 1'000).outcome, errc::none);
   std::optional<change_result> done;
   for (auto left = s.size(); !done; left = s.size()) {
-    ASSERT_EQ(s.current(), before);
-    done = s.erase_some(1'000);
+    ASSERT_EQ(s.current_revision(), before);
+    done = s.continue_erase(1'000);
     ASSERT_LE(left - s.size(), 1'000U);
   }
   EXPECT_EQ(done->at_revision.value, before.value + 1);
-  EXPECT_EQ(done->at_revision, s.current());
+  EXPECT_EQ(done->at_revision, s.current_revision());
   EXPECT_EQ(std::get<erase_done>(done->results.blocks[0].steps[0]).count,
             limits::keys_per_change_max + 1);
   EXPECT_EQ(s.size(), 0U);

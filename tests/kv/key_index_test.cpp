@@ -40,7 +40,7 @@ struct indexed_map {
 TEST(a_key_index, finds_nothing_while_empty) {
   const map_index nothing;
   EXPECT_FALSE(nothing.find("a"));
-  EXPECT_TRUE(nothing.is_complete());
+  EXPECT_TRUE(nothing.has_all_keys());
 }
 
 TEST(a_key_index, knows_what_its_map_has_after_any_changes) {
@@ -55,7 +55,7 @@ TEST(a_key_index, knows_what_its_map_has_after_any_changes) {
       else
         x.erase(key);
     }
-    ASSERT_TRUE(x.known.is_complete());
+    ASSERT_TRUE(x.known.has_all_keys());
     for (std::uint64_t i = 0; i < keys; ++i) {
       const auto key = std::to_string(i);
       ASSERT_EQ(x.knows(key), x.content.count(key) != 0) << "seed " << seed << ", key " << key;
@@ -67,7 +67,7 @@ TEST(a_key_index, knows_a_hundred_thousand_keys) {
   indexed_map x;
   for (int i = 0; i < 100'000; ++i)
     x.insert("key-" + std::to_string(i));
-  EXPECT_TRUE(x.known.is_complete());
+  EXPECT_TRUE(x.known.has_all_keys());
   for (int i = 0; i < 100'000; ++i)
     ASSERT_TRUE(x.knows("key-" + std::to_string(i)));
 }
@@ -91,7 +91,8 @@ TEST(a_key_index, admits_that_it_doesnt_know_keys_that_collide) {
   indexed_map x;
   for (const auto& key : keys)
     x.insert(key);
-  EXPECT_FALSE(x.known.is_complete()) << "or each search would take as long as there are such keys";
+  EXPECT_FALSE(x.known.has_all_keys())
+    << "or each search would take as long as there are such keys";
   std::size_t known = 0;
   for (const auto& key : keys)
     known += x.knows(key) ? 1 : 0;
@@ -99,7 +100,7 @@ TEST(a_key_index, admits_that_it_doesnt_know_keys_that_collide) {
   EXPECT_LT(known, keys.size());
   for (const auto& key : keys)
     x.erase(key);
-  EXPECT_TRUE(x.known.is_complete());
+  EXPECT_TRUE(x.known.has_all_keys());
   for (const auto& key : keys)
     EXPECT_FALSE(x.knows(key));
 }

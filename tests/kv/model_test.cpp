@@ -90,7 +90,7 @@ TEST(kv_model, agrees_with_the_store) {
       auto result = fast.apply(what);
       ASSERT_TRUE(same(result, slow.apply(what)))
         << "seed " << seed << ' ' << base::describe_fields(what);
-      ASSERT_EQ(fast.current().value, slow.current) << "seed " << seed;
+      ASSERT_EQ(fast.current_revision().value, slow.current) << "seed " << seed;
       ASSERT_EQ(fast.state_hash(), hash_from_scratch(slow)) << "seed " << seed;
       if (draw.chance(10))
         fast = base::decode<store>(base::encode(fast)).value();

@@ -16,7 +16,7 @@ namespace {
 class random_history {
 public:
   explicit random_history(std::uint64_t seed) : rng_(seed) {
-    store_.begin_history();
+    store_.enable_history();
   }
 
   void step() {
@@ -37,15 +37,17 @@ public:
   }
 
   void compare() {
-    ASSERT_EQ(store_.current().value, model_.current());
+    ASSERT_EQ(store_.current_revision().value, model_.current());
     for (int i = 0; i < 4; ++i) {
       const auto query = random_query();
       const auto found = store_.range(query);
       if (query.at_revision
-          && (query.at_revision < store_.readable_from() || query.at_revision > store_.current())) {
+          && (query.at_revision < store_.oldest_revision_in_memory()
+              || query.at_revision > store_.current_revision())) {
         ASSERT_FALSE(found);
-        ASSERT_EQ(found.error().at,
-                  query.at_revision > store_.current() ? store_.current() : store_.readable_from());
+        ASSERT_EQ(found.error().at, query.at_revision > store_.current_revision()
+                                      ? store_.current_revision()
+                                      : store_.oldest_revision_in_memory());
         continue;
       }
       ASSERT_TRUE(found) << to_string(found.error());
@@ -185,10 +187,10 @@ private:
 
   void compact() {
     const revision to{rng_.between(1, model_.current())};
-    const auto before = store_.readable_from();
+    const auto before = store_.oldest_revision_in_memory();
     const auto done = store_.execute(compaction{to});
     ASSERT_EQ(done.outcome, to > before ? errc::none : errc::compacted);
-    ASSERT_EQ(store_.readable_from(), std::max(to, before));
+    ASSERT_EQ(store_.oldest_revision_in_memory(), std::max(to, before));
   }
 
   /// Saves incrementally between writes, and checks that the snapshot has the state from its start.
@@ -197,8 +199,8 @@ private:
     const auto expected = base::encode(store_);
     std::string bytes;
     const auto most = store_.snapshot_bytes_max();
-    store_.begin_save();
-    while (!store_.save_some(bytes, rng_.between(1, 60)))
+    store_.begin_snapshot();
+    while (!store_.continue_snapshot(bytes, rng_.between(1, 60)))
       write_one();
     ASSERT_EQ(bytes, expected);
     ASSERT_LE(bytes.size(), most);
@@ -215,13 +217,13 @@ private:
   /// Checks that each revision's events transform the previous state into the model's state.
   void compare_events() {
     const auto& events = store_.events();
-    auto next = events.first_at_or_after(store_.events_from());
-    for (auto rev = store_.events_from().value; rev <= model_.current(); ++rev) {
+    auto next = events.first_at_or_after(store_.oldest_event_revision());
+    for (auto rev = store_.oldest_event_revision().value; rev <= model_.current(); ++rev) {
       auto then = rev == 1 ? naive_store::table{} : model_.at_revision(rev - 1);
-      for (; next != events.end() && events.event_at(next).rev.value == rev; ++next) {
+      for (; next != events.end_event_number() && events.event_at(next).rev.value == rev; ++next) {
         const auto& has = events.content_after(next);
         const auto& key = events.event_at(next).key->first;
-        ASSERT_EQ(!has, events.event_at(next).erased);
+        ASSERT_EQ(!has, events.event_at(next).is_deletion);
         if (has) {
           then[key] = {key, has.value.bytes(), has.created, has.modified, has.version, has.lease};
         } else {

@@ -23,11 +23,11 @@ void write_something(store& s, base::random& draw, std::uint64_t keys) {
 std::string saved_while_writing(store& s, base::random& draw, std::uint64_t writes,
                                 std::size_t step_bytes) {
   std::string out;
-  s.begin_save();
+  s.begin_snapshot();
   for (int steps = 0; steps < 10'000; ++steps) {
     for (std::uint64_t i = 0; i < writes; ++i)
       write_something(s, draw, 60);
-    if (s.save_some(out, step_bytes))
+    if (s.continue_snapshot(out, step_bytes))
       return out;
   }
   ADD_FAILURE() << "it never ends";
@@ -55,9 +55,9 @@ TEST(saving, an_empty_store_is_one_step) {
   store s;
   const auto expected = base::encode(s);
   std::string out;
-  s.begin_save();
+  s.begin_snapshot();
   s.apply(put{"k", "v", {}});
-  EXPECT_TRUE(s.save_some(out, 1));
+  EXPECT_TRUE(s.continue_snapshot(out, 1));
   EXPECT_EQ(out, expected);
 }
 
@@ -67,10 +67,10 @@ TEST(saving, that_keeps_nothing_mixes_two_moments) {
   s.apply(put{"a", "1", {}});
   s.apply(put{"b", "1", {}});
   const auto expected = base::encode(s);
-  s.begin_save();
+  s.begin_snapshot();
   s.apply(put{"b", "2", {}});
   std::string out;
-  EXPECT_TRUE(s.save_some(out, 1'000));
+  EXPECT_TRUE(s.continue_snapshot(out, 1'000));
   base::set_mutant(base::mutant::none);
   EXPECT_NE(out, expected);
 }

@@ -111,17 +111,17 @@ TEST_F(kv_sessions, keep_as_many_answers_as_a_client_may_wait_for) {
     execute(i, put_of("a", std::to_string(i)));
   EXPECT_EQ(execute(1, put_of("a", "again")).outcome, errc::outcome_unknown);
   EXPECT_EQ(execute(2, put_of("a", "again")).at, revision{2});
-  EXPECT_EQ(store_.current().value, most + 1);
+  EXPECT_EQ(store_.current_revision().value, most + 1);
 }
 
 TEST_F(kv_sessions, keep_large_values_in_answers_within_bounds) {
   store_.apply(put_of("a", std::string(limits::value_bytes_max, 'v')));
-  constexpr auto fit = sessions::reply_bytes_max / limits::value_bytes_max;
+  constexpr auto fit = sessions::reply_cache_bytes_max / limits::value_bytes_max;
   for (std::uint64_t i = 1; i <= fit + 1; ++i)
     execute(i, put_of("a", "", if_absent));
   EXPECT_EQ(execute(1, put_of("a", "", if_absent)).outcome, errc::outcome_unknown);
   EXPECT_EQ(execute(2, put_of("a", "", if_absent)).outcome, errc::precondition_failed);
-  EXPECT_LT(base::encode(sessions_).size(), sessions::reply_bytes_max + 1'000);
+  EXPECT_LT(base::encode(sessions_).size(), sessions::reply_cache_bytes_max + 1'000);
 }
 
 TEST_F(kv_sessions, take_the_highest_sequence_number) {
@@ -139,7 +139,7 @@ TEST_F(kv_sessions, end_after_being_idle_in_log_time) {
   auto next = last + limits::session_idle_ms_max;
   EXPECT_EQ(execute(1, put_of("a", "1"), 0, next).outcome, errc::session_expired);
   EXPECT_EQ(sessions_.size(), 0u);
-  EXPECT_EQ(store_.current(), revision{1});
+  EXPECT_EQ(store_.current_revision(), revision{1});
 }
 
 TEST_F(kv_sessions, are_kept_by_a_retry) {

@@ -40,7 +40,7 @@ public:
 };
 
 TEST_F(kv_store, starts_empty_at_revision_zero) {
-  EXPECT_EQ(store_.current(), revision{});
+  EXPECT_EQ(store_.current_revision(), revision{});
   EXPECT_EQ(store_.size(), 0u);
   EXPECT_EQ(store_.get("a").value, std::nullopt);
   EXPECT_EQ(store_.get("a").at, revision{});
@@ -60,7 +60,7 @@ TEST_F(kv_store, raises_the_revision_with_every_put) {
 TEST_F(kv_store, raises_the_revision_with_an_erase_of_a_value) {
   put("a", "1");
   expect_done(erase("a"), 2);
-  EXPECT_EQ(store_.current(), revision{2});
+  EXPECT_EQ(store_.current_revision(), revision{2});
   EXPECT_EQ(store_.get("a").value, std::nullopt);
 }
 
@@ -75,7 +75,7 @@ TEST_F(kv_store, changes_nothing_when_an_absent_key_is_erased) {
 TEST_F(kv_store, puts_an_absent_key_once_if_it_has_to_be_absent) {
   expect_done(put("a", "1", if_absent), 1);
   expect_refused(put("a", "2", if_absent), 1, "1");
-  EXPECT_EQ(store_.current(), revision{1});
+  EXPECT_EQ(store_.current_revision(), revision{1});
 }
 
 TEST_F(kv_store, compares_the_revision_of_the_key_not_of_the_store) {
@@ -111,12 +111,12 @@ TEST_F(kv_store, counts_the_puts_and_erasures_that_it_has_done) {
   store_.apply(kv::put{"a", "refused", if_absent});
   store_.apply(kv::erase{"a", {}});
   store_.apply(kv::erase{"a", {}});
-  EXPECT_EQ(store_.puts(), 2U);
-  EXPECT_EQ(store_.erasures(), 1U);
+  EXPECT_EQ(store_.put_count(), 2U);
+  EXPECT_EQ(store_.deletion_count(), 1U);
 }
 
 TEST_F(kv_store, shares_long_values_without_copies) {
-  const shared_bytes value{std::string(stored_value::copied_max + 1, 'v')};
+  const shared_bytes value{std::string(stored_value::copy_threshold_bytes + 1, 'v')};
   store_.apply(kv::put{"a", value, {}});
   EXPECT_EQ(store_.get("a").value->view().data(), value.view().data());
 }
@@ -198,7 +198,7 @@ TEST(kv_store_snapshot, keeps_content_and_hash) {
   auto loaded = store::load(base::encode(x));
   ASSERT_TRUE(loaded) << to_string(loaded.error());
   EXPECT_EQ(loaded->state_hash(), x.state_hash());
-  EXPECT_EQ(loaded->current(), revision{3});
+  EXPECT_EQ(loaded->current_revision(), revision{3});
   EXPECT_EQ(loaded->get("b").value, x.get("b").value);
   EXPECT_TRUE(same(loaded->apply(put_of("c", "")), x.apply(put_of("c", ""))));
   EXPECT_EQ(loaded->state_hash(), x.state_hash());

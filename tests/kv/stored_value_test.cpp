@@ -12,7 +12,7 @@ namespace {
 
 /// Sizes on both sides of each threshold between representations.
 constexpr std::size_t stored_sizes[] = {
-  0, 1, 8, 9, stored_value::copied_max, stored_value::copied_max + 1};
+  0, 1, 8, 9, stored_value::copy_threshold_bytes, stored_value::copy_threshold_bytes + 1};
 
 std::string letters_of(std::size_t size) {
   std::string out;
@@ -46,10 +46,12 @@ TEST(a_stored_value, is_assignable_across_all_sizes) {
 }
 
 TEST(a_stored_value, shares_the_command_buffer_only_if_long) {
-  const shared_bytes command{letters_of(2 * stored_value::copied_max)};
+  const shared_bytes command{letters_of(2 * stored_value::copy_threshold_bytes)};
   for (const auto size : stored_sizes) {
     const stored_value part{command.share(command.view().substr(0, size))};
-    EXPECT_EQ(part.view().data() == command.view().data(), size > stored_value::copied_max) << size;
+    EXPECT_EQ(part.view().data() == command.view().data(),
+              size > stored_value::copy_threshold_bytes)
+      << size;
   }
 }
 

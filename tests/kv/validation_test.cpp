@@ -68,7 +68,7 @@ TEST(kv_validation, refuses_sequence_numbers_that_no_client_counts) {
 TEST(kv_validation, refuses_bytes_that_are_no_write) {
   EXPECT_EQ(refusal(write_request{}), errc::malformed);
   EXPECT_EQ(refusal(write_request{"garbage"}), errc::malformed);
-  EXPECT_EQ(refusal(write_request{make_open_session()}), errc::malformed);
+  EXPECT_EQ(refusal(write_request{make_open_session_entry()}), errc::malformed);
   const auto whole = make_write_request({session_id{1}, 1, 0, put_of("k", "v")});
   EXPECT_EQ(refusal(write_request{std::string{whole.command.view()} + '!'}), errc::malformed);
 }

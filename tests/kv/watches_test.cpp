@@ -34,7 +34,7 @@ using change = std::tuple<std::uint64_t, std::string, std::string>;
 class watched_store : public testing::Test {
 public:
   watched_store() {
-    kv_store.begin_history();
+    kv_store.enable_history();
   }
 
   void write(const std::string& key, const std::string& value) {
@@ -45,12 +45,12 @@ public:
     } else {
       kv_store.apply(kv::put{key, value, {}});
     }
-    all_changes.emplace_back(kv_store.current().value, key, value);
+    all_changes.emplace_back(kv_store.current_revision().value, key, value);
   }
 
   void scan_and_deliver() {
     registry.scan(kv_store);
-    kv_store.pin_events(registry.size() > 0);
+    kv_store.pin_future_events(registry.size() > 0);
     for (auto& x : registry.take_updates()) {
       if (auto* batch = std::get_if<watch_batch>(&x.update))
         receive_batch(*batch);
@@ -71,7 +71,7 @@ public:
 
   void acknowledge(std::uint64_t id) {
     in_flight[id] = false;
-    registry.acknowledge(test_watcher, watch_id{id});
+    registry.acknowledge_batch(test_watcher, watch_id{id});
   }
 
   std::vector<change> expected(const key_range& keys, std::uint64_t from) const {
@@ -93,7 +93,7 @@ public:
 
 TEST_F(watched_store, delivers_writes_made_after_the_watch_started) {
   write("a", "old");
-  registry.start(test_watcher, watch_of(1, single_key("a"), kv_store.current().value + 1),
+  registry.start(test_watcher, watch_of(1, single_key("a"), kv_store.current_revision().value + 1),
                  kv_store);
   write("a", "1");
   write("b", "1");
@@ -125,10 +125,10 @@ TEST_F(watched_store, delivers_compacted_events_to_an_up_to_date_watch) {
   registry.start(test_watcher, watch_of(1, single_key("a"), 2), kv_store);
   scan_and_deliver();
   write("a", "1");
-  kv_store.execute(compaction{kv_store.current()});
+  kv_store.execute(compaction{kv_store.current_revision()});
   write("a", "2");
-  kv_store.execute(compaction{kv_store.current()});
-  while (kv_store.free_compacted(10)) {
+  kv_store.execute(compaction{kv_store.current_revision()});
+  while (kv_store.free_compacted_events(10)) {
     // Free all events that aren't pinned.
   }
   scan_and_deliver();
@@ -142,14 +142,14 @@ TEST_F(watched_store, reports_the_oldest_revision_to_a_compacted_watch) {
   write("a", "2"); // A batch is in flight, so the watch starts to lag.
   scan_and_deliver();
   write("a", "3");
-  kv_store.execute(compaction{kv_store.current()});
+  kv_store.execute(compaction{kv_store.current_revision()});
   acknowledge(1);
   registry.scan(kv_store);
   const auto updates = registry.take_updates();
   ASSERT_EQ(updates.size(), 1u);
   const auto& over = std::get<watch_ended>(updates[0].update);
   EXPECT_EQ(over.reason.code, errc::compacted);
-  EXPECT_EQ(over.at_revision, kv_store.current());
+  EXPECT_EQ(over.at_revision, kv_store.current_revision());
   registry.start(test_watcher, watch_of(2, single_key("a"), 3), kv_store);
   registry.start(test_watcher, watch_of(3, single_key("a"), over.at_revision.value), kv_store);
   scan_and_deliver();
@@ -201,7 +201,7 @@ TEST_F(watched_store, excludes_lagging_watches_from_progress_notifications) {
   const auto updates = registry.take_updates();
   ASSERT_EQ(updates.size(), 1u);
   const auto& mark = std::get<watch_mark>(updates[0].update);
-  EXPECT_EQ(mark.next.value, kv_store.current().value + 1);
+  EXPECT_EQ(mark.next.value, kv_store.current_revision().value + 1);
   EXPECT_EQ(mark.lagging, std::vector<watch_id>{watch_id{1}});
   registry.notify_progress();
   EXPECT_TRUE(registry.take_updates().empty()) << "nothing is new";
@@ -231,7 +231,7 @@ TEST_F(watched_store, reports_progress_of_a_slow_watch_after_it_catches_up) {
   write("a", "2");
   write("b", "1");
   scan_and_deliver();
-  registry.request_progress(test_watcher, watch_id{1}, kv_store.current());
+  registry.request_progress(test_watcher, watch_id{1}, kv_store.current_revision());
   scan_and_deliver();
   EXPECT_EQ(received[1].size(), 1u);
   acknowledge(1);
@@ -256,7 +256,7 @@ TEST_F(watched_store, resumes_watches_after_a_snapshot_is_installed) {
   acknowledge(1);
   write("d", "4");
   write("e", "5");
-  kv_store.execute(compaction{kv_store.current()});
+  kv_store.execute(compaction{kv_store.current_revision()});
   kv_store = store::load(base::encode(kv_store)).value();
   scan_and_deliver();
   EXPECT_EQ(end_reasons[1], errc::compacted);
@@ -268,7 +268,7 @@ TEST_F(watched_store, delivers_events_after_a_reset_to_a_lower_revision) {
     write("a", value);
   scan_and_deliver();
   kv_store = store{};
-  kv_store.begin_history();
+  kv_store.enable_history();
   all_changes.clear();
   registry.start(test_watcher, watch_of(1, single_key("a"), 2), kv_store);
   scan_and_deliver();
@@ -351,7 +351,7 @@ TEST_F(watched_store, has_no_gaps_or_duplicates_under_random_operations) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     base::random rng{seed};
     kv_store = store{};
-    kv_store.begin_history();
+    kv_store.enable_history();
     registry = watches{};
     all_changes.clear();
     received.clear();
@@ -368,7 +368,8 @@ TEST_F(watched_store, has_no_gaps_or_duplicates_under_random_operations) {
               rng.chance(30) ? "-" : std::to_string(i));
       } else if (dice < 12) {
         const auto range = rng.below(ranges.size());
-        const auto from = rng.between(kv_store.events_from().value, kv_store.current().value + 2);
+        const auto from = rng.between(kv_store.oldest_event_revision().value,
+                                      kv_store.current_revision().value + 2);
         registry.start(test_watcher, watch_of(++next_id, ranges[range], from), kv_store);
         began[next_id] = {range, from};
       } else if (dice < 15 && next_id > 0) {
@@ -376,10 +377,11 @@ TEST_F(watched_store, has_no_gaps_or_duplicates_under_random_operations) {
           acknowledge(id);
       } else if (dice == 17 && next_id > 0) {
         const auto id = rng.between(1, next_id);
-        requested[id] = std::max(requested[id], rng.between(1, kv_store.current().value + 2));
+        requested[id] = std::max(requested[id],
+                                 rng.between(1, kv_store.current_revision().value + 2));
         registry.request_progress(test_watcher, watch_id{id}, revision{requested[id]});
       } else if (dice == 15 && rng.chance(20)) {
-        kv_store.execute(compaction{revision{rng.between(1, kv_store.current().value)}});
+        kv_store.execute(compaction{revision{rng.between(1, kv_store.current_revision().value)}});
       } else if (dice == 16 && rng.chance(30)) {
         kv_store = store::load(base::encode(kv_store)).value();
       } else {
@@ -393,7 +395,8 @@ TEST_F(watched_store, has_no_gaps_or_duplicates_under_random_operations) {
           acknowledge(id);
     }
     for (const auto& [id, reached] : requested) {
-      const bool is_due = end_reasons.count(id) == 0 && reached <= kv_store.current().value;
+      const bool is_due = end_reasons.count(id) == 0
+                          && reached <= kv_store.current_revision().value;
       ASSERT_TRUE(!is_due || reported_next[id] > reached) << "watch " << id;
     }
     for (const auto& [id, what] : began) {

@@ -54,7 +54,7 @@ kv::txn sample_txn() {
 /// Returns sample commands in log order, starting with format 1.
 std::vector<std::pair<std::string, shared_bytes>> commands(bool with_history) {
   std::vector<std::pair<std::string, shared_bytes>> out{
-    {"open_session", kv::make_open_session()},
+    {"open_session", kv::make_open_session_entry()},
     {"put", write(1, kv::put{"a", std::string{"1"}, {}})},
     {"put_once_more", write(2, kv::put{"gone", std::string{"1"}, {kv::condition::absent, {}}})},
     {"erase", write(3, kv::erase{"gone", {}})},
@@ -67,7 +67,7 @@ std::vector<std::pair<std::string, shared_bytes>> commands(bool with_history) {
   out.emplace_back("compaction", change(7, kv::compaction{revision{3}}));
   out.emplace_back("other_lease", change(8, kv::lease_grant{lease_id{78}, 60'000}));
   out.emplace_back("lease_revocation", change(9, kv::lease_revocation{lease_id{78}}));
-  out.emplace_back("housekeeping", kv::make_housekeeping({revision{2}, {lease_id{79}}}));
+  out.emplace_back("housekeeping", kv::make_housekeeping_entry({revision{2}, {lease_id{79}}}));
   return out;
 }
 
@@ -117,8 +117,8 @@ machine state(std::uint16_t level, bool with_procedures = false) {
 /// Returns a state with the archive enabled and most history compacted from memory.
 machine state_with_archive() {
   auto out = state(4);
-  for (const auto& payload :
-       {kv::make_archiving({}), kv::make_housekeeping({out.store().current(), {}})})
+  for (const auto& payload : {kv::make_archive_entry({}),
+                              kv::make_housekeeping_entry({out.store().current_revision(), {}})})
     out.apply({log_index{out.applied().index.value + 1}, term{1}, raft::entry_kind::command,
                payload, nullptr, 1'000});
   return out;
@@ -128,10 +128,13 @@ machine state_with_archive() {
 shared_bytes chunk_of(const kv::store& from) {
   const auto& events = from.events();
   kv::chunk_writer out{0};
-  for (auto next = events.first_at_or_after(from.events_from()); next != events.end(); ++next)
+  for (auto next = events.first_at_or_after(from.oldest_event_revision());
+       next != events.end_event_number(); ++next)
     out.add(events.event_at(next), events.content_after(next));
-  return out.finish(
-    {fingerprint{1, 2}, {from.events_from(), 0}, {revision{from.current().value + 1}, 0}, 1'000});
+  return out.finish({fingerprint{1, 2},
+                     {from.oldest_event_revision(), 0},
+                     {revision{from.current_revision().value + 1}, 0},
+                     1'000});
 }
 
 samples current_encodings() {
@@ -143,9 +146,10 @@ samples current_encodings() {
   out["state_of_level_4"] = base::hexadecimal(state(4).image());
   out["procedure"] = base::hexadecimal(procedure_entries().front().second.view());
   out["state_with_procedures"] = base::hexadecimal(state(4, true).image());
-  out["archiving"] = base::hexadecimal(kv::make_archiving({true, revision{5}}).view());
+  out["archiving"] = base::hexadecimal(kv::make_archive_entry({true, revision{5}}).view());
   const kv::txn erasure{{{{}, {kv::erase_step{{"a", "b"}, false}}, {}}}};
-  out["dispatch"] = base::hexadecimal(kv::make_dispatch({{lease_id{7}, 100}, {erasure}}).view());
+  out["dispatch"] = base::hexadecimal(
+    kv::make_job_dispatch_entry({{lease_id{7}, 100}, {erasure}}).view());
   out["state_with_archive"] = base::hexadecimal(state_with_archive().image());
   out["chunk"] = base::hexadecimal(chunk_of(state(4).store()).view());
   return out;
@@ -179,7 +183,7 @@ TEST(formats, golden_snapshots_load_to_the_same_state) {
     EXPECT_EQ(read->state_hash(), before.state_hash());
     EXPECT_EQ(read->store().get("a").value, level == 2 ? "1" : "2");
     EXPECT_EQ(read->store().leases().size(), level == 2 ? 0U : 1U);
-    EXPECT_EQ(read->store().events_from(), revision{level == 2 ? 0U : 3U});
+    EXPECT_EQ(read->store().oldest_event_revision(), revision{level == 2 ? 0U : 3U});
   }
 }
 
@@ -189,10 +193,10 @@ TEST(formats, preserve_the_archive_bounds) {
   const auto read = machine::load(image, before.applied());
   ASSERT_TRUE(read) << to_string(read.error());
   EXPECT_EQ(read->state_hash(), before.state_hash());
-  EXPECT_EQ(read->store().retained_from(), revision{3});
-  EXPECT_EQ(read->store().readable_from(), before.store().current());
+  EXPECT_EQ(read->store().oldest_retained_revision(), revision{3});
+  EXPECT_EQ(read->store().oldest_revision_in_memory(), before.store().current_revision());
   EXPECT_TRUE(view_snapshot(image)) << "a snapshot for etcd is made of it";
-  const auto chunk = kv::chunk::read(base::from_hexadecimal(golden()["chunk"]));
+  const auto chunk = kv::chunk::parse(base::from_hexadecimal(golden()["chunk"]));
   ASSERT_TRUE(chunk) << to_string(chunk.error());
   EXPECT_EQ(chunk->events().front().position.at_revision, revision{3});
 }
@@ -203,7 +207,7 @@ TEST(formats, preserve_the_last_refused_procedure_index) {
                                   before.applied());
   ASSERT_TRUE(read) << to_string(read.error());
   EXPECT_EQ(read->state_hash(), before.state_hash());
-  EXPECT_EQ(read->sessions().last_refused_procedure(), log_index{14});
+  EXPECT_EQ(read->sessions().last_invalidation_index(), log_index{14});
   EXPECT_FALSE(read->sessions().would_execute(session, 10));
   EXPECT_TRUE(read->sessions().would_execute(session, 11)) << "it has to run again";
   EXPECT_EQ(read->store().get("c").value, "4");

@@ -58,7 +58,7 @@ public:
     first.payload = shared_bytes{base::encode(bootstrap)};
     first.config = std::make_shared<const raft::configuration>(bootstrap.config);
     apply(std::move(first));
-    session_ = std::get<kv::session_opened>(apply(kv::make_open_session())).session;
+    session_ = std::get<kv::session_opened>(apply(kv::make_open_session_entry())).session;
   }
 
   shared_bytes command(kv::txn request) {
@@ -93,8 +93,8 @@ public:
 
   /// Counts keys and values twice, plus the per-key overhead and the session.
   std::uint64_t used_bytes() const {
-    return 2 * state.store().bytes() + kv::store::key_overhead_bytes * state.store().size()
-           + state.sessions().memory_bytes();
+    return 2 * state.store().key_value_bytes()
+           + kv::store::key_overhead_bytes * state.store().size() + state.sessions().memory_bytes();
   }
 
   machine state;

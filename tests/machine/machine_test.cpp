@@ -40,7 +40,7 @@ public:
   }
 
   outcome open(std::uint64_t stamp_ms) {
-    return command(kv::make_open_session(), stamp_ms);
+    return command(kv::make_open_session_entry(), stamp_ms);
   }
 
   kv::write_result write(kv::session_id session, std::uint64_t sequence, std::uint64_t stamp_ms,
@@ -168,7 +168,7 @@ TEST(a_retry, after_an_image_was_installed_gets_the_first_answer) {
   const auto again = log.write(session, 1, 1'000, put_of("1"));
   EXPECT_EQ(again.outcome, errc::none);
   EXPECT_EQ(again.at, first.at);
-  EXPECT_EQ(log.now.store().current(), first.at) << "it wasn't executed again";
+  EXPECT_EQ(log.now.store().current_revision(), first.at) << "it wasn't executed again";
 }
 
 TEST(a_retry, after_an_image_without_the_sessions_isnt_recognised) {

@@ -89,8 +89,8 @@ TEST(the_dispatcher, rebuilds_its_index_if_the_store_drops_unseen_events) {
   leader.store.execute(kv::txn{{{{}, {erase(leader.keys.waiting("gone"))}, {}}}});
   for (const auto* name : {"a", "b"})
     leader.store.execute(kv::txn{{add_job(leader.keys, name, {0, 0, 0, "x"}, 0)}});
-  leader.store.execute(kv::compaction{leader.store.current()});
-  leader.store.free_compacted(100);
+  leader.store.execute(kv::compaction{leader.store.current_revision()});
+  leader.store.free_compacted_events(100);
   auto worker = leader.new_worker("w", 5);
   EXPECT_EQ(names_in(leader.poll_and_wait(worker)), "a b");
 }

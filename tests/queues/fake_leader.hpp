@@ -15,7 +15,7 @@ namespace quorate::queues {
 class fake_leader {
 public:
   fake_leader() {
-    store.begin_history();
+    store.enable_history();
     elect();
   }
 

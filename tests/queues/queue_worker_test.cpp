@@ -61,8 +61,8 @@ private:
     if (const auto* range = std::get_if<kv::range_request>(&read))
       return answer(kv::store_reply{kv::range_reply{leader.store.range(range->query).value(), {}}});
     if (const auto* reads = std::get_if<kv::txn_read_request>(&read))
-      return answer(
-        kv::store_reply{kv::txn_read_reply{leader.store.read(reads->transaction).value(), {}}});
+      return answer(kv::store_reply{
+        kv::txn_read_reply{leader.store.execute_read_only_txn(reads->transaction).value(), {}}});
     if (!GetParam())
       return answer(make_error(errc::feature_level_too_low));
     polls_[leader.send(std::get<kv::poll_request>(read))] = id;

@@ -88,7 +88,7 @@ TEST(a_forced_cluster, keeps_keys_revisions_log_time_and_what_clients_were_answe
   retry.payload = kv::make_write_request({session, 1, 0, kv::put{"a", "1", {}}}).command;
   const auto again = std::get<kv::write_result>(state.apply(retry));
   EXPECT_EQ(again.at, first.at);
-  EXPECT_EQ(state.store().current(), first.at) << "it wasn't executed again";
+  EXPECT_EQ(state.store().current_revision(), first.at) << "it wasn't executed again";
 }
 
 TEST(a_forced_cluster, removes_every_other_node_but_those_that_an_operator_has_parked) {

@@ -45,7 +45,7 @@ left_disk::left_disk(const membership::situations::written_cluster& cluster, std
 kv::session_id left_disk::open_session() {
   raft::entry x;
   x.kind = raft::entry_kind::command;
-  x.payload = kv::make_open_session();
+  x.payload = kv::make_open_session_entry();
   add(std::move(x));
   return kv::session_id{now.applied().index.value};
 }

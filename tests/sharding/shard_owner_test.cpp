@@ -19,7 +19,7 @@ protected:
   static constexpr std::uint64_t callback_timeout_ms = 1'000;
 
   a_shard_owner() {
-    store_.begin_history();
+    store_.enable_history();
     store_.execute(kv::change{kv::lease_grant{lease_id{5}, 100'000}});
     owner_.set_lease(lease_id{5}, name_registration_state::registered, 0);
     serve_requests(0); // Joins the set.
@@ -49,8 +49,8 @@ protected:
     store_.apply(kv::put{key, {}, {}});
     kv::record added;
     added.key = key;
-    added.created = added.modified = store_.current();
-    owner_.on_assignments_changed({{key, added}}, store_.current(), now_ms);
+    added.created = added.modified = store_.current_revision();
+    owner_.on_assignments_changed({{key, added}}, store_.current_revision(), now_ms);
   }
   bool is_held(std::uint32_t number) const {
     return store_.get(keys_.ownership_key(number)).value.has_value();

@@ -149,7 +149,7 @@ void process::finish_callback(const participant::user_callback& x, bool failed) 
 // -- the world ------------------------------------------------------------------------------------
 
 world::world(std::uint64_t seed, world_options options) : options_(options), rng_(seed) {
-  store_.begin_history();
+  store_.enable_history();
 }
 
 process& world::start(const std::string& name, std::uint32_t weight) {
@@ -215,9 +215,9 @@ store_response world::execute_now(const request& sent) {
   const auto& query = std::get<kv::store_request>(sent.content);
   if (const auto* range = std::get_if<kv::range_request>(&query)) {
     auto found = store_.range(range->query);
-    return found
-             ? store_response{kv::store_reply{kv::range_reply{std::move(*found), store_.current()}}}
-             : store_response{found.error()};
+    return found ? store_response{kv::store_reply{
+             kv::range_reply{std::move(*found), store_.current_revision()}}}
+                 : store_response{found.error()};
   }
   kv::lease_reply out;
   for (const auto id : std::get<kv::keep_alive_request>(query).leases) {
@@ -256,7 +256,7 @@ void world::deliver_watch_events() {
              [update = std::move(notification.update)](process& member) {
                if (const auto* batch = std::get_if<kv::watch_batch>(&update)) {
                  member.participant_.on_watch_event(batch->id, *batch, member.world_.now_ms());
-                 member.world_.watches_.acknowledge(member.watcher_, batch->id);
+                 member.world_.watches_.acknowledge_batch(member.watcher_, batch->id);
                  member.world_.deliver_watch_events();
                } else if (const auto* ended = std::get_if<kv::watch_ended>(&update)) {
                  member.participant_.on_watch_event(ended->id, ended->reason,
@@ -268,7 +268,7 @@ void world::deliver_watch_events() {
 }
 
 void world::write(kv::txn_step step) {
-  EXPECT_TRUE(execute({kv::change{txns::in_one_block({{}, {std::move(step)}, {}})}}));
+  EXPECT_TRUE(execute({kv::change{txns::single_block_txn({{}, {std::move(step)}, {}})}}));
   deliver_watch_events();
 }
 

@@ -29,7 +29,7 @@ kv::key_range durable_range(const durable::set_keys& keys, durable::folder kind,
 /// Reads one response, which the store limits to about 1 MiB.
 result<kv::range_reply> read_durable_page(const client& store, kv::key_range keys,
                                           std::uint64_t limit) {
-  auto page = txns::read_values(std::move(keys));
+  auto page = txns::key_value_query(std::move(keys));
   page.limit = limit;
   return api::request_and_wait<kv::range_reply>(
     store, kv::store_request{kv::range_request{std::move(page)}});
@@ -75,7 +75,7 @@ result<std::vector<durable_set_info>> list_durable_sets(client store) {
     const auto& key = first->found.records.front().key;
     const auto slash = key.find('/', kv::entity_keys.size());
     rest.from = slash != key.npos ? kv::prefix_range(key.substr(0, slash + 1)).to : key + '\0';
-    const auto name = kv::unescaped(key.substr(0, slash).substr(kv::entity_keys.size()));
+    const auto name = kv::unescape_name(key.substr(0, slash).substr(kv::entity_keys.size()));
     if (!name || slash == key.npos)
       continue;
     auto counted = count_durable_keys(store, *name);
@@ -145,7 +145,7 @@ result<std::uint64_t> retry_dead_letters(const client& store, const std::string&
         continue;
       const auto letter = deliveries_in(folder::dead, record.value).front();
       const auto id = record.key.substr(record.key.rfind('/') + 1);
-      batch.add({{txns::unchanged(record.key, record.modified)},
+      batch.add({{txns::mod_revision_equals(record.key, record.modified)},
                  {txns::erase(record.key), txns::put(keys.key(folder::inbox, *receiver, id),
                                                      durable::write_record(durable::delivery{
                                                        letter.reminder, 0, 0, letter.message}))},
@@ -153,7 +153,7 @@ result<std::uint64_t> retry_dead_letters(const client& store, const std::string&
     }
     if (batch.empty())
       continue;
-    const auto written = api::write_and_wait(store, std::move(batch).take());
+    const auto written = api::write_and_wait(store, std::move(batch).build());
     if (!written)
       return written.error();
     for (std::size_t block = 1; block < written->blocks.size(); ++block)

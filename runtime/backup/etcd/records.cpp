@@ -19,7 +19,7 @@ std::string encode_permission(const auth::grant& grant) {
   std::string out;
   protobuf::append_varint_field(out, 1, static_cast<std::uint64_t>(grant.allows) - 1);
   protobuf::append_bytes_field(out, 2, grant.keys.from.empty() ? zero_byte : grant.keys.from);
-  if (grant.keys.from.empty() || !kv::is_one_key(grant.keys))
+  if (grant.keys.from.empty() || !kv::is_single_key(grant.keys))
     protobuf::append_bytes_field(out, 3, grant.keys.to.empty() ? zero_byte : grant.keys.to);
   return out;
 }

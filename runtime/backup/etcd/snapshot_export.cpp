@@ -9,11 +9,12 @@ namespace {
 void write_key_bucket(const kv::image_index& from, const bolt::record_sink& record_sink) {
   revision_key last;
   from.for_each([&](const kv::image_index::change& change) {
-    const bool erases = !change.created;
+    const bool erases = !change.create_revision;
     last = {change.rev, change.rev == last.main_revision ? last.sub_revision + 1 : 0, erases};
-    record_sink(encode_record(last), encode_record(key_value{
-                                       change.key, change.created, erases ? revision{} : change.rev,
-                                       change.version, change.value, change.lease}));
+    record_sink(
+      encode_record(last),
+      encode_record(key_value{change.key, change.create_revision, erases ? revision{} : change.rev,
+                              change.version, change.value, change.lease}));
   });
 }
 
@@ -21,9 +22,10 @@ void write_key_bucket(const kv::image_index& from, const bolt::record_sink& reco
 void write_meta_bucket(const kv::image_index& from, log_index applied,
                        const bolt::record_sink& put) {
   put(names::consistent_index, encode_big_endian(applied.value));
-  const bool revision_would_regress = from.current().value > 1
-                                      && from.newest_change() < from.current();
-  if (const auto compacted = revision_would_regress ? from.current() : from.readable_from())
+  const bool revision_would_regress = from.current_revision().value > 1
+                                      && from.newest_change_revision() < from.current_revision();
+  if (const auto compacted = revision_would_regress ? from.current_revision()
+                                                    : from.oldest_readable_revision())
     for (const auto* name : {names::finished_compaction, names::scheduled_compaction})
       put(name, encode_record(revision_key{compacted}));
 }

@@ -60,7 +60,8 @@ public:
   result<void> apply_record(std::string_view name, std::string_view record) {
     const auto record_key = read_revision_key(name);
     if (!record_key || !record_key->main_revision || record_key->main_revision > revision_max)
-      return error_at_revision(errc::malformed, store_.current(), "The next revision is damaged.");
+      return error_at_revision(errc::malformed, store_.current_revision(),
+                               "The next revision is damaged.");
     const auto rev = record_key->main_revision;
     if (record.empty() && rev <= compacted_revision_) // Left by `etcdutl snapshot restore
                                                       // --bump-revision`.
@@ -69,7 +70,7 @@ public:
     if (!parsed || parsed->key.empty()
         || (!record_key->is_tombstone && !is_valid_put_record(rev, *parsed)))
       return error_at_revision(errc::malformed, rev, "A key is damaged.");
-    kv::content content;
+    kv::key_version content;
     if (!record_key->is_tombstone)
       content = {kv::stored_value::copy_of(parsed->value),
                  rev,
@@ -83,13 +84,13 @@ public:
     if (!fits)
       return error_at_revision(fits.error().code, rev, fits.error().message + compaction_advice);
     if (options_.with_history && rev > compacted_revision_)
-      store_.begin_history_at(compacted_revision_);
-    store_.replay(parsed->key, std::move(content), rev);
+      store_.enable_history_at(compacted_revision_);
+    store_.replay_change(parsed->key, std::move(content), rev);
     return enforce_memory_limits();
   }
 
   kv::store finish() {
-    store_.begin_history_at(std::max(compacted_revision_, store_.current()));
+    store_.enable_history_at(std::max(compacted_revision_, store_.current_revision()));
     return std::move(store_);
   }
 
@@ -107,12 +108,12 @@ private:
       oldest.compact_to = store_.compaction_target(history_bytes_max_ / 8 * 7); // Compact in
                                                                                 // batches.
       store_.execute(oldest);
-      store_.free_compacted(std::numeric_limits<std::size_t>::max());
+      store_.free_compacted_events(std::numeric_limits<std::size_t>::max());
     }
     const auto limit = options_.memory_limit_bytes;
     if (limit == 0 || machine::memory_bytes(store_) <= limit)
       return {};
-    return error_at_revision(errc::memory_full, store_.current(),
+    return error_at_revision(errc::memory_full, store_.current_revision(),
                              "Its " + std::to_string(store_.size())
                                + " keys need more memory than the limit of " + std::to_string(limit)
                                + " bytes." + compaction_advice);

@@ -243,13 +243,13 @@ void engine::send_reads() {
     if (query.kind == folder::state) {
       kv::txn_block both;
       for (const auto kind : {folder::state, folder::reminders})
-        both.then.emplace_back(txns::read_values(kv::single_key(keys_.key(kind, key))));
-      content = kv::txn_read_request{txns::in_one_block(std::move(both))};
+        both.then.emplace_back(txns::key_value_query(kv::single_key(keys_.key(kind, key))));
+      content = kv::txn_read_request{txns::single_block_txn(std::move(both))};
     } else if (query.kind == folder::reply) {
-      content = kv::range_request{
-        txns::read_values(kv::single_key(keys_.key(folder::reply, key, query.idempotency_key)))};
+      content = kv::range_request{txns::key_value_query(
+        kv::single_key(keys_.key(folder::reply, key, query.idempotency_key)))};
     } else {
-      auto page = txns::read_values(kv::prefix_range(keys_.key(folder::inbox, key, {})));
+      auto page = txns::key_value_query(kv::prefix_range(keys_.key(folder::inbox, key, {})));
       page.limit = inbox_page_max;
       content = kv::range_request{std::move(page)};
     }

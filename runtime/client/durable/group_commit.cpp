@@ -58,7 +58,7 @@ public:
   }
 
   kv::txn to_txn(kv::txn_block root, lease_id lease) const {
-    auto out = txns::in_one_block(std::move(root));
+    auto out = txns::single_block_txn(std::move(root));
     auto& blocks = out.blocks;
     const auto nest = [&blocks](std::size_t parent, kv::txn_block block) {
       blocks[parent].then.emplace_back(kv::block_step{static_cast<std::uint32_t>(blocks.size())});
@@ -145,7 +145,7 @@ std::optional<sharding::request> group_commit::next_request(std::uint64_t now_ms
   is_in_flight_ = true;
   if (phase_ == phase::idle)
     return sharding::request{start_batch(now_ms)};
-  return sharding::request{kv::change{txns::in_one_block(fenced_block(marker_aborted))}};
+  return sharding::request{kv::change{txns::single_block_txn(fenced_block(marker_aborted))}};
 }
 
 kv::change group_commit::start_batch(std::uint64_t now_ms) {
@@ -181,12 +181,12 @@ kv::txn_block group_commit::fenced_block(const char* marker_value) const {
                               batch_clock_.value + 1,
                               {}});
   out.then.push_back(txns::put(marker, marker_value));
-  out.otherwise.emplace_back(txns::read_values(kv::single_key(marker)));
+  out.otherwise.emplace_back(txns::key_value_query(kv::single_key(marker)));
   for (const auto& [shard, token] : batch_shards_) {
     const auto owner_key = shard_keys_.ownership_key(shard);
     if (!mutated(mutant::durable_former_owner_writes))
-      out.conditions.push_back(txns::created_at(owner_key, token));
-    out.otherwise.emplace_back(txns::read_keys(kv::single_key(owner_key)));
+      out.conditions.push_back(txns::create_revision_equals(owner_key, token));
+    out.otherwise.emplace_back(txns::keys_only_query(kv::single_key(owner_key)));
   }
   return out;
 }

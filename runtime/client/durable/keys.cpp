@@ -25,8 +25,8 @@ bool has_position(folder kind) {
 } // namespace
 
 set_keys::set_keys(std::string_view set)
-  : prefix_(std::string{kv::entity_keys} + kv::escaped(set) + '/'),
-    markers_(std::string{kv::commit_marker_keys} + kv::escaped(set) + '/') {
+  : prefix_(std::string{kv::entity_keys} + kv::escape_name(set) + '/'),
+    markers_(std::string{kv::commit_marker_keys} + kv::escape_name(set) + '/') {
   // nop
 }
 
@@ -39,12 +39,12 @@ std::string set_keys::key(folder kind, std::string_view entity) const {
   auto out = prefix(kind);
   if (has_position(kind))
     out += fixed_hex(sharding::hash_position_of(entity), position_digits) + '/';
-  out += kv::escaped(entity);
+  out += kv::escape_name(entity);
   return out;
 }
 
 std::string set_keys::key(folder kind, std::string_view entity, std::string_view id) const {
-  return key(kind, entity) + '/' + kv::escaped(id);
+  return key(kind, entity) + '/' + kv::escape_name(id);
 }
 
 std::string set_keys::layout(std::string_view type, std::uint64_t version) const {
@@ -64,7 +64,7 @@ std::optional<std::string> set_keys::entity_of(folder kind, std::string_view sto
   if (store_key.size() <= start)
     return std::nullopt;
   store_key = store_key.substr(0, store_key.find('/', start));
-  auto entity = kv::unescaped(store_key.substr(start));
+  auto entity = kv::unescape_name(store_key.substr(start));
   return entity && key(kind, *entity) == store_key ? entity : std::nullopt;
 }
 

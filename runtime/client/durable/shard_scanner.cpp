@@ -39,7 +39,7 @@ std::optional<sharding::request> shard_scanner::next_request(std::uint64_t now_m
   is_reading_ = true;
   current_ = std::move(scans_.front());
   scans_.pop_front();
-  auto page = txns::read_values(current_->rest);
+  auto page = txns::key_value_query(current_->rest);
   page.keys_only = current_->kind == folder::inbox;
   page.limit = page_keys_max;
   return sharding::request{kv::store_request{kv::range_request{std::move(page)}}};

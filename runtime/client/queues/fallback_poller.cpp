@@ -138,7 +138,7 @@ fallback_poller::request_or_result fallback_poller::record_results() {
                                 poll_.is_store_full ? 0 : limits::job_error_text_bytes_max};
     batch.add(job ? fail_job(context, *job, first, poll_.poll.worker, poll_.poll.policy)
                   : release_job(keys_, first.claim));
-    return start_phase(phase::record_results, kv::change{std::move(batch).take()});
+    return start_phase(phase::record_results, kv::change{std::move(batch).build()});
   }
   if (!completed_jobs_lease_ || poll_.now_ms >= done_lease_rotation_ms_)
     return start_phase(
@@ -156,7 +156,7 @@ fallback_poller::request_or_result fallback_poller::record_results() {
                                poll_.is_store_full ? shared_bytes{} : attempt.text,
                                completed_jobs_lease_, true));
   }
-  return start_phase(phase::record_results, kv::change{std::move(batch).take()});
+  return start_phase(phase::record_results, kv::change{std::move(batch).build()});
 }
 
 fallback_poller::request_or_result fallback_poller::on_results_recorded(
@@ -212,10 +212,10 @@ fallback_poller::request_or_result fallback_poller::on_job_page_read(const kv::r
   for (const auto& record : page.records) {
     const auto key = parse_key(record.key);
     if (key && key->kind == key_kind::schedule && fired < blocks_per_txn_max) {
-      const auto bytes = occurrences.bytes();
+      const auto bytes = occurrences.estimated_bytes();
       schedule_firing_.check(keys_, {key->name, record.value.view(), record.modified, {}, false},
                              poll_.wall_ms, occurrences);
-      fired += occurrences.bytes() != bytes ? 1 : 0;
+      fired += occurrences.estimated_bytes() != bytes ? 1 : 0;
     } else if (key && key->kind == key_kind::waiting && poll_.claimed_names.count(key->name) == 0) {
       if (const auto job = read_job(record.value.view()); job && job->due_ms <= poll_.wall_ms)
         ready.emplace(-std::int64_t{job->priority}, record.created, key->name, record.modified);
@@ -228,14 +228,14 @@ fallback_poller::request_or_result fallback_poller::on_job_page_read(const kv::r
                                   poll_.poll.lease));
   if (occurrences.empty())
     return claim_jobs();
-  return start_phase(phase::fire_schedules, kv::change{std::move(occurrences).take()});
+  return start_phase(phase::fire_schedules, kv::change{std::move(occurrences).build()});
 }
 
 fallback_poller::request_or_result fallback_poller::claim_jobs() {
   if (poll_.claim_txn.empty())
     return finish_poll();
   return start_phase(phase::claim_jobs,
-                     kv::change{std::exchange(poll_.claim_txn, txn_builder{}).take()});
+                     kv::change{std::exchange(poll_.claim_txn, txn_builder{}).build()});
 }
 
 /// Reads the jobs of the oldest token. If a leader of level 5 has claimed more under that token

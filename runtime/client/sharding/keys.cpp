@@ -34,7 +34,7 @@ std::optional<std::string_view> without_prefix(std::string_view text, std::strin
 }
 
 std::optional<shard_key> parse_process_key(shard_key_kind kind, std::string_view part) {
-  auto name = unescaped(part);
+  auto name = unescape_name(part);
   return name ? std::optional{shard_key{kind, std::move(*name), 0}} : std::nullopt;
 }
 
@@ -43,8 +43,8 @@ std::optional<shard_key> parse_unreachable_report_key(std::string_view part) {
   const auto slash = part.find('/');
   if (slash == std::string_view::npos)
     return std::nullopt;
-  auto reporter = unescaped(part.substr(0, slash));
-  auto process = unescaped(part.substr(slash + 1));
+  auto reporter = unescape_name(part.substr(0, slash));
+  auto process = unescape_name(part.substr(slash + 1));
   if (!reporter || !process)
     return std::nullopt;
   return shard_key{shard_key_kind::unreachable, std::move(*process), 0, std::move(*reporter)};
@@ -55,21 +55,21 @@ std::optional<shard_key> parse_unreachable_report_key(std::string_view part) {
 // -- names ----------------------------------------------------------------------------------------
 
 std::string processes_prefix() {
-  return std::string{kv::process_keys};
+  return std::string{kv::process_key_prefix};
 }
 
 std::string key_of_process(std::string_view name) {
-  return processes_prefix() + escaped(name);
+  return processes_prefix() + escape_name(name);
 }
 
 std::string key_of_announcement(std::string_view name) {
-  return key_of_process(name) + std::string{kv::announced_suffix};
+  return key_of_process(name) + std::string{kv::announcement_key_suffix};
 }
 
 // -- shards ---------------------------------------------------------------------------------------
 
 shard_keys::shard_keys(std::string_view name)
-  : prefix_(std::string{kv::internal_keys_v1_prefix} + "shards/" + escaped(name) + '/') {
+  : prefix_(std::string{kv::internal_keys_v1_prefix} + "shards/" + escape_name(name) + '/') {
   // nop
 }
 

@@ -14,8 +14,8 @@
 
 namespace quorate::sharding {
 
-using kv::escaped;
-using kv::unescaped;
+using kv::escape_name;
+using kv::unescape_name;
 
 /// Returns the prefix of the live processes' keys. Each key is attached to its process's lease.
 std::string processes_prefix();
@@ -64,28 +64,28 @@ public:
     return prefix_ + "member/";
   }
   std::string member_key(std::string_view process) const {
-    return members_prefix() + escaped(process);
+    return members_prefix() + escape_name(process);
   }
   std::string successor_key(std::string_view process) const {
-    return prefix_ + "heir/" + escaped(process);
+    return prefix_ + "heir/" + escape_name(process);
   }
   std::string death_count_key(std::string_view process) const {
-    return prefix_ + "deaths/" + escaped(process);
+    return prefix_ + "deaths/" + escape_name(process);
   }
   std::string assignments_prefix(std::string_view process) const {
-    return prefix_ + "assigned/" + escaped(process) + '/';
+    return prefix_ + "assigned/" + escape_name(process) + '/';
   }
   std::string assignment_key(std::string_view process, std::uint32_t number) const;
   std::string quota_key(std::string_view process) const {
-    return prefix_ + "quota/" + escaped(process);
+    return prefix_ + "quota/" + escape_name(process);
   }
   std::string eviction_key(std::string_view process) const {
-    return prefix_ + "evicted/" + escaped(process);
+    return prefix_ + "evicted/" + escape_name(process);
   }
   /// Without `process`, the prefix of all reports of `reporter`.
   std::string unreachable_report_key(std::string_view reporter,
                                      std::string_view process = {}) const {
-    return prefix_ + "unreachable/" + escaped(reporter) + '/' + escaped(process);
+    return prefix_ + "unreachable/" + escape_name(reporter) + '/' + escape_name(process);
   }
   std::string ownership_prefix() const {
     return prefix_ + "held/";

@@ -47,7 +47,7 @@ public:
       out.add(found != report_values_.end() ? txns::put(key, found->second, lease)
                                             : txns::erase(key));
     }
-    return std::move(out).take();
+    return std::move(out).build();
   }
 
   void on_write_completed(bool succeeded) {

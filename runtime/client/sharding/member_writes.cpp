@@ -8,14 +8,14 @@
 
 namespace quorate::sharding {
 
-using txns::attached_to;
-using txns::created_at;
+using txns::create_revision_equals;
 using txns::erase;
-using txns::in_one_block;
 using txns::key_absent;
+using txns::key_value_query;
+using txns::keys_only_query;
+using txns::lease_equals;
 using txns::put;
-using txns::read_keys;
-using txns::read_values;
+using txns::single_block_txn;
 
 kv::txn_step member_txn_factory::make_member_put_step(const member_value& member) const {
   return put(keys_.member_key(process_), to_text(member), lease_);
@@ -30,14 +30,14 @@ kv::txn member_txn_factory::make_join_txn(const shard_layout& layout,
                                           const member_value& member) const {
   const auto put_layout = put(keys_.layout_key(), to_text(layout));
   const auto erase_successor = erase(keys_.successor_key(process_));
-  const auto joined = read_keys(kv::single_key(keys_.member_key(process_)));
+  const auto joined = keys_only_query(kv::single_key(keys_.member_key(process_)));
   const kv::erase_step no_assignments{kv::prefix_range(keys_.prefix() + "assigned/")};
   const kv::comparison has_no_members{kv::prefix_range(keys_.members_prefix()),
                                       kv::compare_target::created,
                                       kv::relation::equal,
                                       0,
                                       {}};
-  return txns::first_match({
+  return txns::first_match_txn({
     {{key_absent(keys_.layout_key())},
      {put_layout, make_member_put_step(member), erase_successor, joined},
      {}},
@@ -46,39 +46,41 @@ kv::txn member_txn_factory::make_join_txn(const shard_layout& layout,
      {}},
     {{has_no_members},
      {put_layout, no_assignments, make_member_put_step(member), erase_successor, joined},
-     {read_values(kv::single_key(keys_.layout_key()))}},
+     {key_value_query(kv::single_key(keys_.layout_key()))}},
   });
 }
 
 kv::txn member_txn_factory::make_register_successor_txn() const {
-  auto members = read_keys(kv::prefix_range(keys_.members_prefix()));
+  auto members = keys_only_query(kv::prefix_range(keys_.members_prefix()));
   members.limit = 2;
   kv::txn_block out;
-  out.then = {read_values(kv::single_key(keys_.layout_key())), members,
+  out.then = {key_value_query(kv::single_key(keys_.layout_key())), members,
               put(keys_.successor_key(process_), {}, lease_)};
-  return in_one_block(std::move(out));
+  return single_block_txn(std::move(out));
 }
 
 kv::txn_block member_txn_factory::make_drain_block(revision joined,
                                                    const member_value& member) const {
-  return {{created_at(keys_.member_key(process_), joined)}, {make_member_put_step(member)}, {}};
+  return {{create_revision_equals(keys_.member_key(process_), joined)},
+          {make_member_put_step(member)},
+          {}};
 }
 
 kv::txn member_txn_factory::make_leave_txn() const {
   kv::txn_block out;
-  out.conditions = {attached_to(keys_.member_key(process_), lease_)};
+  out.conditions = {lease_equals(keys_.member_key(process_), lease_)};
   out.then = {erase(keys_.member_key(process_))};
   append_report_deletions(out);
-  return in_one_block(std::move(out));
+  return single_block_txn(std::move(out));
 }
 
 kv::txn member_txn_factory::make_verify_ownership_txn() const {
   kv::txn_block out;
-  out.conditions = {attached_to(keys_.member_key(process_), lease_)};
-  out.then = {read_keys(kv::single_key(keys_.member_key(process_))),
-              read_keys(kv::prefix_range(keys_.ownership_prefix()))};
+  out.conditions = {lease_equals(keys_.member_key(process_), lease_)};
+  out.then = {keys_only_query(kv::single_key(keys_.member_key(process_))),
+              keys_only_query(kv::prefix_range(keys_.ownership_prefix()))};
   append_report_deletions(out);
-  return in_one_block(std::move(out));
+  return single_block_txn(std::move(out));
 }
 
 kv::txn_block member_txn_factory::make_claim_block(std::uint32_t number) const {
@@ -88,7 +90,8 @@ kv::txn_block member_txn_factory::make_claim_block(std::uint32_t number) const {
   if (!mutated(mutant::held_shard_taken))
     out.conditions = {txns::key_exists(assigned), key_absent(held)};
   out.then = {put(held, process_, lease_)};
-  out.otherwise = {read_keys(kv::single_key(held)), read_keys(kv::single_key(assigned))};
+  out.otherwise = {keys_only_query(kv::single_key(held)),
+                   keys_only_query(kv::single_key(assigned))};
   return out;
 }
 
@@ -96,7 +99,7 @@ kv::txn_block member_txn_factory::make_release_block(std::uint32_t number, revis
   const auto held = keys_.ownership_key(number);
   const auto no_assignment = erase(keys_.assignment_key(process_, number));
   kv::txn_block out;
-  out.conditions = {token ? created_at(held, token) : attached_to(held, lease_)};
+  out.conditions = {token ? create_revision_equals(held, token) : lease_equals(held, lease_)};
   out.then = {erase(held), no_assignment};
   out.otherwise = {no_assignment};
   return out;

@@ -109,12 +109,12 @@ kv::txn process_entry::registration_txn() const {
     put(key, announced_value_.value_or(""), lease_),
     put(key_of_announcement(options_.name),
         std::string{announced_value_ ? "yes" : not_announced_value}, lease_),
-    read_keys(kv::single_key(key))};
-  std::vector<kv::txn_block> cases{{{attached_to(key, {})}, steps, {}},
-                                   {{attached_to(key, lease_)}, steps, {}}};
+    keys_only_query(kv::single_key(key))};
+  std::vector<kv::txn_block> cases{{{lease_equals(key, {})}, steps, {}},
+                                   {{lease_equals(key, lease_)}, steps, {}}};
   if (entry_create_revision_)
-    cases.push_back({{created_at(key, entry_create_revision_)}, steps, {}});
-  return first_match(std::move(cases));
+    cases.push_back({{create_revision_equals(key, entry_create_revision_)}, steps, {}});
+  return first_match_txn(std::move(cases));
 }
 
 // -- replies --------------------------------------------------------------------------------------

@@ -203,11 +203,11 @@ std::optional<request> shard_coordinator::next_request(std::uint64_t now_ms) {
     return std::nullopt;
   using namespace txns;
   txn_builder write;
-  write.require(created_at(keys_.member_key(own_process_name_), join_revision_));
+  write.add_condition(create_revision_equals(keys_.member_key(own_process_name_), join_revision_));
   if (!mutated(mutant::plan_of_outdated_copy))
-    write.require(plan_version_ == 0
-                    ? key_absent(keys_.plan_version_key())
-                    : value_equals(keys_.plan_version_key(), std::to_string(plan_version_)));
+    write.add_condition(plan_version_ == 0
+                          ? key_absent(keys_.plan_version_key())
+                          : value_equals(keys_.plan_version_key(), std::to_string(plan_version_)));
   add_death_counts_to_txn(write, now_ms);
   for (const auto& each : changes)
     add_shard_move_to_txn(write, each);
@@ -216,7 +216,7 @@ std::optional<request> shard_coordinator::next_request(std::uint64_t now_ms) {
   written_plan_version_ = plan_version_ + 1;
   write.add(put(keys_.plan_version_key(), std::to_string(written_plan_version_)));
   request_in_flight_ = true;
-  return request{kv::change{std::move(write).take()}, never};
+  return request{kv::change{std::move(write).build()}, never};
 }
 
 /// A draining process releases its shards by itself. An evicted or unreachable process must be
@@ -385,7 +385,7 @@ void shard_coordinator::add_shard_move_to_txn(txns::txn_builder& write, const sh
   if (move.new_owner == no_member)
     return write.add(txns::erase(keys_.assignment_key(moved.assignee, move.shard_number)));
   const auto& to = member_names_[move.new_owner];
-  write.require(txns::key_absent(keys_.ownership_key(move.shard_number)));
+  write.add_condition(txns::key_absent(keys_.ownership_key(move.shard_number)));
   write.add(txns::put(keys_.assignment_key(to, move.shard_number), {}));
   for (const auto& former : {moved.assignee, moved.duplicate_assignee})
     if (!former.empty() && former != to)

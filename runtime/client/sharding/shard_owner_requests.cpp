@@ -47,7 +47,7 @@ std::optional<request> shard_owner::next_request(std::uint64_t now_ms) {
   if (is_draining_ && !drain_published_ && shards_to_release_.empty())
     return publish_drain_at_ms_ == 0 || has_no_shards() ? std::optional{start_request(
              request_kind::publish_drain,
-             txns::in_one_block(txn_factory().make_drain_block(
+             txns::single_block_txn(txn_factory().make_drain_block(
                join_revision_, {0, options_.address, options_.user_data})))}
                                                         : std::nullopt;
   if (!is_draining_ && std::exchange(needs_ownership_check_, false))
@@ -106,7 +106,7 @@ kv::txn shard_owner::build_claim_release_txn() {
   if (batch_publishes_drain_)
     out.add(
       txn_factory().make_drain_block(join_revision_, {0, options_.address, options_.user_data}));
-  return std::move(out).take();
+  return std::move(out).build();
 }
 
 // -- replies --------------------------------------------------------------------------------------

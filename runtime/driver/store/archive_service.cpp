@@ -36,13 +36,13 @@ void archive_service::on_log_started() {
 
 void archive_service::on_log_dropped() {
   active_.reset();
-  archive_.stop();
+  archive_.stop_and_delete_chunks();
 }
 
 void archive_service::restart() {
   active_->was_enabled = node_.store().has_archive();
   archive_.start(node_.store(), node_.cluster());
-  node_.local_replica().state.pin_for_archive(archive_.first_unarchived());
+  node_.local_replica().state.pin_for_archive(archive_.first_unarchived_event());
 }
 
 void archive_service::on_applied() {
@@ -60,12 +60,12 @@ void archive_service::tick() {
   const auto now_ms = node_.now_ms();
   active_->tick_budget_bytes = node_.settings().tick_ms * archive_write_bytes_per_ms;
   if (!node_.has_disk_space())
-    archive_.drop_all();
-  archive_.trim(node_.store(), node_.log_time_ms());
+    archive_.drop_all_chunks();
+  archive_.delete_old_chunks(node_.store(), node_.log_time_ms());
   auto& reads = active_->reads;
   for (; !reads.empty() && reads.front().deadline_ms <= now_ms; reads.pop_front())
     node_.refuse(reads.front().token, make_error(errc::deadline_exceeded));
-  if (!is_wanted_ || !archive_.is_usable()
+  if (!is_wanted_ || !archive_.is_configured()
       || node_.state().nodes().feature_level() < machine::archive_feature_level)
     return;
   const auto leader = node_.core().current().leader;
@@ -113,11 +113,11 @@ void archive_service::propose_changes() {
   next.enabled = retention_ms != 0 && now_ms - *active_->last_request_ms < request_ttl_ms;
   if (store.has_archive() && now_ms - active_->last_proposal_ms >= archive_upkeep_interval_ms)
     next.compact_to = std::min(archive_.compaction_target(node_.log_time_ms()),
-                               store.readable_from());
-  if (next.enabled == store.has_archive() && next.compact_to <= store.retained_from())
+                               store.oldest_revision_in_memory());
+  if (next.enabled == store.has_archive() && next.compact_to <= store.oldest_retained_revision())
     return;
   active_->last_proposal_ms = now_ms;
-  if (const auto position = node_.propose(kv::make_archiving(next)))
+  if (const auto position = node_.propose(kv::make_archive_entry(next)))
     active_->last_proposal = position->index;
 }
 
@@ -138,7 +138,7 @@ void archive_service::write_chunks() {
   }
   for (; count > 0 && archive_.is_chunk_due(node_.store()); --count) {
     archive_.write_chunk(node_.store(), node_.state().log_time_ms(), node_.has_disk_space());
-    node_.local_replica().state.pin_for_archive(archive_.first_unarchived());
+    node_.local_replica().state.pin_for_archive(archive_.first_unarchived_event());
   }
 }
 
@@ -150,7 +150,7 @@ void archive_service::read_range(request_token token, kv::range_query query) {
     return node_.refuse(token, make_error(errc::overloaded));
   reads.push_back(
     {token, kv::past_range{std::move(query)}, node_.now_ms() + archive_read_timeout_ms});
-  active_->search.fetch(reads.back().range.next_position());
+  active_->search.fetch(reads.back().range.next_event_position());
 }
 
 void archive_service::fail_reads(errc code) {
@@ -170,9 +170,10 @@ void archive_service::fetch_chunks() {
       if (peer.id != node_.self().id)
         peers.push_back(peer.id);
   const auto now_ms = node_.now_ms();
-  for (search.advance(peers, now_ms); search.has_results(); search.advance(peers, now_ms)) {
+  for (search.advance_searches(peers, now_ms); search.has_results();
+       search.advance_searches(peers, now_ms)) {
     auto results = search.take_results();
-    for (auto& [recipient, content] : results.to_members)
+    for (auto& [recipient, content] : results.outgoing_messages)
       node_.send(node_.address_of(recipient),
                  kv::archive_message{node_.cluster(), node_.self(), std::move(content)});
     watches_.on_chunks(results);
@@ -184,18 +185,18 @@ void archive_service::fetch_chunks() {
 bool archive_service::try_complete(range_read& read, const kv::chunk_search::results& results) {
   const auto& store = node_.store();
   auto& range = read.range;
-  const auto& missing = results.missing;
-  if (std::count(missing.begin(), missing.end(), range.next_position()) != 0
-      || range.query().at_revision < store.retained_from()) {
+  const auto& missing = results.missing_positions;
+  if (std::count(missing.begin(), missing.end(), range.next_event_position()) != 0
+      || range.query().at_revision < store.oldest_retained_revision()) {
     // Let the store produce the `compacted` error.
     node_.respond(read.token, to_range_reply(store.range(range.query()), store));
     return true;
   }
-  for (const auto& chunk : results.found)
-    if (!range.is_complete(store) && chunk->name().contains(range.next_position()))
+  for (const auto& chunk : results.found_chunks)
+    if (!range.is_complete(store) && chunk->descriptor().contains(range.next_event_position()))
       range.add_chunk(*chunk, store);
   if (!range.is_complete(store)) {
-    active_->search.fetch(range.next_position());
+    active_->search.fetch(range.next_event_position());
     return false;
   }
   node_.respond(read.token, to_range_reply(range.finish(store), store));

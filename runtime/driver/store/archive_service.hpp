@@ -36,10 +36,10 @@ public:
   }
 
   bool is_wanted_but_unusable() const noexcept {
-    return is_wanted_ && !archive_.is_usable();
+    return is_wanted_ && !archive_.is_configured();
   }
   std::uint64_t disk_bytes() const noexcept {
-    return archive_.bytes();
+    return archive_.used_bytes();
   }
   bool has_disk_requests() const noexcept {
     return archive_.has_disk_requests();

@@ -24,7 +24,7 @@ bool auth_service::can_authorize_locally(const principal& caller) const {
 
 bool auth_service::may_use_session(const principal& caller, kv::session_id session) const {
   const auto* owner = auth::required_session_owner(node_.state().auth_registry(), caller);
-  return owner == nullptr || node_.state().sessions().belongs_to(session, *owner);
+  return owner == nullptr || node_.state().sessions().is_owned_by_user(session, *owner);
 }
 
 result<auth_service::approval> auth_service::authorize_write(const std::optional<kv::write_id>& id,
@@ -42,7 +42,7 @@ result<auth_service::approval> auth_service::authorize_write(const std::optional
   const auto allowed = state.authorizer_for(caller).check_command(command);
   if (allowed)
     return approved;
-  if (id && state.sessions().belongs_to(id->session, auth::owner_of_new_session(caller))
+  if (id && state.sessions().is_owned_by_user(id->session, auth::owner_of_new_session(caller))
       && !state.sessions().would_execute(id->session, id->sequence))
     return approval::provisional;
   node_.count_refusal(allowed.error().code);

@@ -51,7 +51,7 @@ void housekeeper::propose() {
   if (!entry.compact_to && entry.expired_leases.empty())
     return;
   auto expired = entry.expired_leases;
-  const auto position = node_.propose(kv::make_housekeeping(std::move(entry)));
+  const auto position = node_.propose(kv::make_housekeeping_entry(std::move(entry)));
   leases_.on_expiry_proposed(std::move(expired), position ? position->index : log_index{});
 }
 

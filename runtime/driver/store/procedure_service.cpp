@@ -91,7 +91,7 @@ void procedure_service::record_start(procedures::waiting_call call) {
 
 void procedure_service::discard_applied_writes() {
   const auto& state = node_.state();
-  leader_->unapplied.on_applied(state.applied().index, state.sessions().last_refused_procedure());
+  leader_->unapplied.on_applied(state.applied().index, state.sessions().last_invalidation_index());
 }
 
 /// Records the keys that unapplied entries may write. The entries are decoded only here, so a
@@ -126,7 +126,7 @@ void procedure_service::run(procedures::waiting_call call) {
     return postpone(std::move(call), until);
   }
   if (writes.blocks.empty() && mutated(mutant::procedure_answers_without_entry)) {
-    const kv::procedure_reply reply{errc::none, node_.store().current(), output};
+    const kv::procedure_reply reply{errc::none, node_.store().current_revision(), output};
     return proposer_.abort(call.token, id_of_call(call.request), kv::store_reply{reply});
   }
   propose(std::move(call), writes, std::move(output));

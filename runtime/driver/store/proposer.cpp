@@ -19,7 +19,7 @@ result<log_index> proposer::append(request_token token, const std::optional<kv::
   }
   const bool changes_auth = kv::is_auth_change(command);
   if (!is_trusted(caller) && state.auth_registry().revision() != 0)
-    command = kv::with_principal(caller, command);
+    command = kv::prepend_principal(caller, command);
   const auto position = node_.propose(std::move(command));
   if (!position)
     return position.error();

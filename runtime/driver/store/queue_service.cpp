@@ -97,7 +97,7 @@ bool queue_service::dispatch() {
     if (auto refusal = node_.check_disk_space(); refusal.code != errc::none)
       return refusal;
     const auto grant = changes.done_lease;
-    const auto position = node_.propose(kv::make_dispatch(std::move(changes)));
+    const auto position = node_.propose(kv::make_job_dispatch_entry(std::move(changes)));
     if (!position)
       return position.error();
     if (grant.lease)

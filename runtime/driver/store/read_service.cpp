@@ -13,12 +13,12 @@ namespace {
 /// A client that lists keys may request the next page at the same revision, or watch from it.
 bool needs_history(const kv::store_request& request) {
   const auto* range = std::get_if<kv::range_request>(&request);
-  return range != nullptr && (range->query.at_revision || !kv::is_one_key(range->query.keys));
+  return range != nullptr && (range->query.at_revision || !kv::is_single_key(range->query.keys));
 }
 
 bool needs_archive(const kv::store_request& request, const kv::store& store) {
   const auto* range = std::get_if<kv::range_request>(&request);
-  return range != nullptr && kv::past_range::is_needed(range->query, store);
+  return range != nullptr && kv::past_range::needs_archive(range->query, store);
 }
 
 } // namespace
@@ -109,10 +109,10 @@ kv::store_reply read_service::evaluate(const kv::store_request& request,
   if (const auto* range = std::get_if<kv::range_request>(&request))
     return to_range_reply(store.range(range->query), store);
   if (const auto* read = std::get_if<kv::txn_read_request>(&request)) {
-    auto found = store.read(read->transaction);
+    auto found = store.execute_read_only_txn(read->transaction);
     if (!found)
       return to_store_refusal(found.error());
-    return kv::txn_read_reply{std::move(found).value(), store.current()};
+    return kv::txn_read_reply{std::move(found).value(), store.current_revision()};
   }
   if (const auto* query = std::get_if<kv::lease_request>(&request))
     return leases_.describe(*query);
@@ -122,11 +122,11 @@ kv::store_reply read_service::evaluate(const kv::store_request& request,
 kv::store_state read_service::store_status() const {
   const auto& store = node_.store();
   kv::store_state out;
-  out.current = store.current();
-  out.first_readable = store.retained_from();
+  out.current = store.current_revision();
+  out.first_readable = store.oldest_retained_revision();
   out.keys = store.size();
-  out.bytes = store.bytes();
-  out.history_events = store.events().end() - store.events().first();
+  out.bytes = store.key_value_bytes();
+  out.history_events = store.events().end_event_number() - store.events().first_event_number();
   out.history_bytes = store.history_bytes();
   out.history_bytes_max = housekeeper_.history_limit_bytes();
   out.leases = store.leases().size();

@@ -50,7 +50,7 @@ kv::store_reply to_store_refusal(const error& reason) {
 kv::store_reply to_range_reply(result<kv::range_result> found, const kv::store& store) {
   if (!found)
     return to_store_refusal(found.error());
-  return kv::range_reply{std::move(found).value(), store.current()};
+  return kv::range_reply{std::move(found).value(), store.current_revision()};
 }
 
 } // namespace quorate::driver

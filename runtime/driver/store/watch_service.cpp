@@ -24,7 +24,7 @@ constexpr std::uint64_t watch_cancel_election_timeouts = 3;
 
 void watch_service::handle(kv::watcher_id watcher, kv::watch_request&& request) {
   if (const auto* ack = std::get_if<kv::watch_acknowledge>(&request))
-    return watches_.acknowledge(watcher, ack->id);
+    return watches_.acknowledge_batch(watcher, ack->id);
   if (const auto* cancellation = std::get_if<kv::watch_end>(&request))
     return watches_.cancel(watcher, cancellation->id);
   if (const auto* progress = std::get_if<kv::watch_request_progress>(&request))
@@ -41,7 +41,7 @@ void watch_service::admit(kv::watcher_id watcher, kv::watch_begin&& request) {
     return refuse(watcher, request.id,
                   make_error(errc::invalid_argument, "The watched range is empty."));
   record_history_demand(); // The watch may be paused before the next report to the leader.
-  const revision next{node_.store().current().value + 1};
+  const revision next{node_.store().current_revision().value + 1};
   if (request.from >= next && authorize(request))
     return watches_.start(watcher, std::move(request), node_.store());
   // Get the leader's commit index first. Then a watch from "now" misses no write, a watch from the
@@ -94,7 +94,7 @@ void watch_service::tick(std::uint64_t leaderless_ms) {
 void watch_service::collect_updates(std::vector<kv::watcher_update>& out) {
   if (node_.has_history()) {
     watches_.scan(node_.store());
-    if (!watches_.is_scanning())
+    if (!watches_.has_unscanned_events())
       node_.local_replica().state.pin_events(watches_.size() > 0);
   }
   auto updates = watches_.take_updates();
@@ -102,7 +102,7 @@ void watch_service::collect_updates(std::vector<kv::watcher_update>& out) {
 }
 
 void watch_service::finish_scan() {
-  while (watches_.is_scanning())
+  while (watches_.has_unscanned_events())
     watches_.scan(node_.store());
 }
 
@@ -118,9 +118,9 @@ void watch_service::request_chunks(kv::chunk_search& search) {
 }
 
 void watch_service::on_chunks(const kv::chunk_search::results& results) {
-  for (const auto& chunk : results.found)
+  for (const auto& chunk : results.found_chunks)
     watches_.on_chunk_found(chunk);
-  for (const auto& position : results.missing)
+  for (const auto& position : results.missing_positions)
     watches_.on_chunk_missing(position, node_.store());
 }
 

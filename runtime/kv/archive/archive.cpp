@@ -13,7 +13,7 @@ namespace {
 
 /// The leader compacts when less than 1/8 of its disk quota is free, so that members with equal
 /// disks never have to drop uncompacted chunks.
-constexpr std::uint64_t headroom_divisor = 8;
+constexpr std::uint64_t quota_headroom_divisor = 8;
 /// Events are rarely in the CPU cache, so they are prefetched in batches.
 constexpr std::size_t prefetch_event_count = 16;
 constexpr std::size_t prefetch_value_bytes = 256;
@@ -25,8 +25,8 @@ std::uint64_t age_of(const stored_chunk& x, std::uint64_t log_time_ms) {
 } // namespace
 
 void archive::open(archive_contents found) {
-  bytes_max_ = found.bytes_max;
-  found_on_disk_ = std::move(found.chunks);
+  disk_quota_bytes_ = found.bytes_max;
+  unindexed_chunks_ = std::move(found.chunks);
 }
 
 std::vector<archive_io_request> archive::take_disk_requests() {
@@ -37,17 +37,17 @@ std::vector<archive_io_request> archive::take_disk_requests() {
 
 void archive::start(const store& source, const fingerprint& cluster) {
   cluster_ = cluster;
-  for (const auto& each : std::exchange(found_on_disk_, {}))
-    add(each);
-  next_.reset();
-  if (source.has_archive() && is_usable())
-    next_ = cursor{source.events().first_at_or_after(source.events_from()),
-                   {source.events_from(), 0}};
+  for (const auto& each : std::exchange(unindexed_chunks_, {}))
+    add_chunk_to_index(each);
+  write_cursor_.reset();
+  if (source.has_archive() && is_configured())
+    write_cursor_ = event_cursor{source.events().first_at_or_after(source.oldest_event_revision()),
+                                 {source.oldest_event_revision(), 0}};
 }
 
 /// Indexes a chunk. Drops chunks of other clusters, and redundant chunks: chunks from different
 /// incarnations may overlap.
-void archive::add(const stored_chunk& next) {
+void archive::add_chunk_to_index(const stored_chunk& next) {
   const auto& name = next.name;
   const auto around = chunks_.lower_bound(name.to);
   const bool is_known = around != chunks_.end() && !(name.from < around->second.name.from);
@@ -57,27 +57,27 @@ void archive::add(const stored_chunk& next) {
        other != chunks_.end() && !(name.to < other->first);)
     other = other->second.name.from < name.from ? std::next(other) : erase(other);
   chunks_.emplace(name.to, next);
-  bytes_ += next.bytes;
+  used_bytes_ += next.bytes;
 }
 
 bool archive::is_chunk_due(const store& source) const {
-  if (!next_ || next_->number == source.events_end())
+  if (!write_cursor_ || write_cursor_->number == source.events_end_number())
     return false;
   const auto& events = source.events();
-  const auto count = source.events_end() - next_->number;
-  const auto waiting = events.byte_sum_before(source.events_end())
-                       - events.byte_sum_before(next_->number)
+  const auto count = source.events_end_number() - write_cursor_->number;
+  const auto waiting = events.byte_sum_before(source.events_end_number())
+                       - events.byte_sum_before(write_cursor_->number)
                        - count * history::event_overhead_bytes;
   constexpr std::uint64_t numbers_bytes = 16;
-  return next_->position.at_revision <= source.readable_from()
+  return write_cursor_->position.at_revision <= source.oldest_revision_in_memory()
          || waiting + count * numbers_bytes >= settings_.chunk_bytes;
 }
 
 void archive::advance_cursor(const store& source) {
   const auto& events = source.events();
-  auto& [number, position] = *next_;
+  auto& [number, position] = *write_cursor_;
   const auto rev = events.event_at(number++).rev;
-  if (number != source.events_end() && events.event_at(number).rev == rev)
+  if (number != source.events_end_number() && events.event_at(number).rev == rev)
     position = {rev, rev == position.at_revision && !mutated(mutant::chunk_misnumbers_events)
                        ? position.skip + 1
                        : 1};
@@ -87,27 +87,29 @@ void archive::advance_cursor(const store& source) {
 
 void archive::write_chunk(const store& source, std::uint64_t log_time_ms, bool has_disk_space) {
   QUORATE_CHECK(is_chunk_due(source), "log_time_ms", log_time_ms);
-  const auto from = next_->position;
-  if (const auto* known = find(from)) { // Already archived before a restart replayed the log.
-    while (next_->number != source.events_end() && next_->position < known->to)
+  const auto from = write_cursor_->position;
+  if (const auto* known = find_chunk(from)) { // Already archived before a restart replayed the log.
+    while (write_cursor_->number != source.events_end_number()
+           && write_cursor_->position < known->to)
       advance_cursor(source);
     return;
   }
   const auto& events = source.events();
   chunk_writer out{settings_.chunk_bytes + settings_.chunk_bytes / 16};
-  while (next_->number != source.events_end() && out.size() < settings_.chunk_bytes) {
-    if (next_->number % prefetch_event_count == 0)
-      events.prefetch(next_->number, prefetch_event_count, prefetch_value_bytes);
-    if (!mutated(mutant::chunk_omits_an_event) || !events.event_at(next_->number).erased
-        || next_->position == from)
-      out.add(events.event_at(next_->number), events.content_after(next_->number));
+  while (write_cursor_->number != source.events_end_number()
+         && out.size() < settings_.chunk_bytes) {
+    if (write_cursor_->number % prefetch_event_count == 0)
+      events.prefetch(write_cursor_->number, prefetch_event_count, prefetch_value_bytes);
+    if (!mutated(mutant::chunk_omits_an_event)
+        || !events.event_at(write_cursor_->number).is_deletion || write_cursor_->position == from)
+      out.add(events.event_at(write_cursor_->number), events.content_after(write_cursor_->number));
     advance_cursor(source);
   }
-  const chunk_name name{cluster_, from, next_->position, log_time_ms};
-  if (!has_disk_space || !(history_position{source.events_retained_from(), 0} < name.to))
+  const chunk_name name{cluster_, from, write_cursor_->position, log_time_ms};
+  if (!has_disk_space || !(history_position{source.oldest_watchable_revision(), 0} < name.to))
     return;
   auto content = out.finish(name);
-  add({name, content.size()});
+  add_chunk_to_index({name, content.size()});
   disk_requests_.push_back({archive_io_request::operation::write, name, std::move(content)});
 }
 
@@ -115,10 +117,10 @@ void archive::write_chunk(const store& source, std::uint64_t log_time_ms, bool h
 
 revision archive::compaction_target(std::uint64_t log_time_ms) const {
   revision out;
-  auto left = bytes_;
+  auto left = used_bytes_;
   for (const auto& [end, each] : chunks_) {
     if (age_of(each, log_time_ms) <= settings_.retention_ms
-        && left <= bytes_max_ - bytes_max_ / headroom_divisor)
+        && left <= disk_quota_bytes_ - disk_quota_bytes_ / quota_headroom_divisor)
       break;
     left -= each.bytes;
     out = revision{end.at_revision.value + (end.skip != 0 ? 1 : 0)};
@@ -126,42 +128,42 @@ revision archive::compaction_target(std::uint64_t log_time_ms) const {
   return out;
 }
 
-void archive::trim(const store& source, std::uint64_t log_time_ms) {
-  const history_position first{source.events_retained_from(), 0};
+void archive::delete_old_chunks(const store& source, std::uint64_t log_time_ms) {
+  const history_position first{source.oldest_watchable_revision(), 0};
   for (auto oldest = chunks_.begin();
        oldest != chunks_.end()
-       && (!(first < oldest->first) || bytes_ > bytes_max_
+       && (!(first < oldest->first) || used_bytes_ > disk_quota_bytes_
            || age_of(oldest->second, log_time_ms) >= 2 * settings_.retention_ms);)
     oldest = erase(oldest);
 }
 
-void archive::stop() {
-  next_.reset();
-  drop_all();
+void archive::stop_and_delete_chunks() {
+  write_cursor_.reset();
+  drop_all_chunks();
 }
 
-void archive::drop_all() {
-  for (const auto& each : std::exchange(found_on_disk_, {}))
+void archive::drop_all_chunks() {
+  for (const auto& each : std::exchange(unindexed_chunks_, {}))
     disk_requests_.push_back({archive_io_request::operation::drop, each.name, {}});
   while (!chunks_.empty())
     erase(chunks_.begin());
 }
 
-void archive::drop(const chunk_name& name) {
+void archive::drop_chunk(const chunk_name& name) {
   const auto found = chunks_.find(name.to);
   if (found != chunks_.end() && found->second.name.from == name.from)
     erase(found);
 }
 
-archive::chunks::iterator archive::erase(chunks::iterator it) {
+archive::chunk_map::iterator archive::erase(chunk_map::iterator it) {
   disk_requests_.push_back({archive_io_request::operation::drop, it->second.name, {}});
-  bytes_ -= it->second.bytes;
+  used_bytes_ -= it->second.bytes;
   return chunks_.erase(it);
 }
 
 // -- reading --------------------------------------------------------------------------------------
 
-const chunk_name* archive::find(const history_position& position) const {
+const chunk_name* archive::find_chunk(const history_position& position) const {
   const auto found = chunks_.upper_bound(position);
   return found != chunks_.end() && found->second.name.contains(position) ? &found->second.name
                                                                          : nullptr;

@@ -36,8 +36,8 @@ public:
   /// Registers the chunks found on disk. Must be called first, or nothing is written. O(chunks).
   void open(archive_contents found);
   /// Returns true if this node has both disk space and a retention time for the archive.
-  bool is_usable() const noexcept {
-    return bytes_max_ != 0 && settings_.retention_ms != 0;
+  bool is_configured() const noexcept {
+    return disk_quota_bytes_ != 0 && settings_.retention_ms != 0;
   }
 
   // -- writing ------------------------------------------------------------------------------------
@@ -46,8 +46,8 @@ public:
   /// disabled.
   void start(const store& source, const fingerprint& cluster);
   /// Returns the first event that the store must retain for archiving, or nullopt if not archiving.
-  std::optional<event_number> first_unarchived() const noexcept {
-    return next_ ? std::optional{next_->number} : std::nullopt;
+  std::optional<event_number> first_unarchived_event() const noexcept {
+    return write_cursor_ ? std::optional{write_cursor_->number} : std::nullopt;
   }
   /// Returns true if enough events for a chunk have accumulated, or unarchived events were
   /// compacted.
@@ -63,27 +63,27 @@ public:
   revision compaction_target(std::uint64_t log_time_ms) const;
   /// Deletes compacted chunks. Also deletes uncompacted chunks that exceed the disk quota or twice
   /// the retention time.
-  void trim(const store& source, std::uint64_t log_time_ms);
+  void delete_old_chunks(const store& source, std::uint64_t log_time_ms);
   /// Deletes all chunks, and writes no more until `start`.
-  void stop();
-  void drop_all();
+  void stop_and_delete_chunks();
+  void drop_all_chunks();
   /// Drops a chunk that is corrupt or missing.
-  void drop(const chunk_name& name);
+  void drop_chunk(const chunk_name& name);
 
   // -- reading ------------------------------------------------------------------------------------
 
   /// Returns the local chunk that contains `position`, or null.
-  const chunk_name* find(const history_position& position) const;
+  const chunk_name* find_chunk(const history_position& position) const;
   /// Returns true if the event will be in a future chunk of this node.
   bool will_archive(const history_position& position) const {
-    return next_ && !(position < next_->position);
+    return write_cursor_ && !(position < write_cursor_->position);
   }
-  void read(const chunk_name& name) {
+  void request_chunk_read(const chunk_name& name) {
     disk_requests_.push_back({archive_io_request::operation::read, name, {}});
   }
 
-  std::uint64_t bytes() const noexcept {
-    return bytes_;
+  std::uint64_t used_bytes() const noexcept {
+    return used_bytes_;
   }
   bool has_disk_requests() const noexcept {
     return !disk_requests_.empty();
@@ -92,23 +92,23 @@ public:
 
 private:
   /// Identifies an event by its local number and by its cluster-wide position.
-  struct cursor {
+  struct event_cursor {
     event_number number = 0;
     history_position position;
   };
-  using chunks = std::map<history_position, stored_chunk>;
+  using chunk_map = std::map<history_position, stored_chunk>;
 
-  void add(const stored_chunk& next);
-  chunks::iterator erase(chunks::iterator it);
+  void add_chunk_to_index(const stored_chunk& next);
+  chunk_map::iterator erase(chunk_map::iterator it);
   void advance_cursor(const store& source);
 
   archive_settings settings_;
   fingerprint cluster_;
-  std::uint64_t bytes_max_ = 0;
-  std::uint64_t bytes_ = 0;
-  chunks chunks_;                           ///< Keyed by end position. No chunk contains another.
-  std::vector<stored_chunk> found_on_disk_; ///< Not indexed until the cluster is known.
-  std::optional<cursor> next_;
+  std::uint64_t disk_quota_bytes_ = 0;
+  std::uint64_t used_bytes_ = 0;
+  chunk_map chunks_; ///< Keyed by end position. No chunk contains another.
+  std::vector<stored_chunk> unindexed_chunks_; ///< Not indexed until the cluster is known.
+  std::optional<event_cursor> write_cursor_;
   std::vector<archive_io_request> disk_requests_;
 };
 

@@ -23,7 +23,7 @@ std::string checksum_of(std::string_view bytes) {
   return out;
 }
 
-bool read_archived_content(base::decoder& in, archived_content& x) {
+bool read_archived_key_version(base::decoder& in, archived_key_version& x) {
   if (!in.value(x.modified) || !x)
     return !in.failed();
   return in.read_string_view(x.value) && in.value(x.created) && in.value(x.version)
@@ -32,13 +32,13 @@ bool read_archived_content(base::decoder& in, archived_content& x) {
 
 /// Numbers the events within each revision. Returns false if they are inconsistent or outside the
 /// range in `name`.
-bool assign_positions(const chunk_name& name, std::vector<archived_event>& events) {
+bool assign_event_positions(const chunk_name& name, std::vector<archived_event>& events) {
   auto next = name.from;
   for (auto& archived : events) {
     const auto rev = archived.position.at_revision;
-    if (rev < next.at_revision || archived.before.modified > rev
-        || (!archived.before && !archived.after)
-        || (archived.after && archived.after.modified != rev))
+    if (rev < next.at_revision || archived.old_version.modified > rev
+        || (!archived.old_version && !archived.new_version)
+        || (archived.new_version && archived.new_version.modified != rev))
       return false;
     archived.position.skip = rev == next.at_revision ? next.skip : 0;
     next = {rev, archived.position.skip + 1};
@@ -48,12 +48,12 @@ bool assign_positions(const chunk_name& name, std::vector<archived_event>& event
 
 } // namespace
 
-record record_of(std::string_view key, const archived_content& x, bool with_value) {
+record record_of(std::string_view key, const archived_key_version& x, bool with_value) {
   auto value = with_value ? shared_bytes::copy_of(x.value) : shared_bytes{};
   return {std::string{key}, std::move(value), x.created, x.modified, x.version, x.lease};
 }
 
-result<chunk> chunk::read(shared_bytes content) {
+result<chunk> chunk::parse(shared_bytes content) {
   chunk out;
   out.content_ = std::move(content);
   const auto all = out.content_.view();
@@ -64,10 +64,10 @@ result<chunk> chunk::read(shared_bytes content) {
   if (std::uint16_t format = 0; in.value(format) && format != chunk_format)
     in.fail("a chunk of the unknown format " + std::to_string(format));
   for (archived_event next; in.read_string_view(next.key) && !next.key.empty(); next = {})
-    if (in.value(next.position.at_revision) && read_archived_content(in, next.before)
-        && read_archived_content(in, next.after))
+    if (in.value(next.position.at_revision) && read_archived_key_version(in, next.old_version)
+        && read_archived_key_version(in, next.new_version))
       out.events_.push_back(next);
-  if (in.value(out.name_) && !assign_positions(out.name_, out.events_))
+  if (in.value(out.descriptor_) && !assign_event_positions(out.descriptor_, out.events_))
     in.fail("the events of a chunk aren't those that it names");
   if (auto whole = in.finish(); !whole)
     return whole.error();
@@ -86,12 +86,12 @@ chunk_writer::chunk_writer(std::size_t bytes_expected) {
   base::encoder{bytes_}.value(chunk_format);
 }
 
-void chunk_writer::add(const event& next, const content& after) {
+void chunk_writer::add(const event& next, const key_version& after) {
   base::encoder out{bytes_};
   out.value(next.key->first);
   out.value(next.rev);
-  image_format::write_content(out, next.before);
-  image_format::write_content(out, after);
+  image_format::write_key_version(out, next.previous_content);
+  image_format::write_key_version(out, after);
 }
 
 shared_bytes chunk_writer::finish(const chunk_name& name) {

@@ -18,7 +18,7 @@
 namespace quorate::kv {
 
 /// One version of a key. `value` points into the chunk's bytes.
-struct archived_content {
+struct archived_key_version {
   std::string_view value;
   revision modified{}; ///< Zero if the key is absent.
   revision created{};
@@ -34,20 +34,20 @@ struct archived_content {
 struct archived_event {
   history_position position;
   std::string_view key;
-  archived_content before;
-  archived_content after;
+  archived_key_version old_version;
+  archived_key_version new_version;
 };
 
 /// Copies the value, so that the record doesn't pin the chunk in memory.
-record record_of(std::string_view key, const archived_content& x, bool with_value = true);
+record record_of(std::string_view key, const archived_key_version& x, bool with_value = true);
 
 class chunk {
 public:
   /// Parses untrusted input. Errors: `malformed`.
-  static result<chunk> read(shared_bytes content);
+  static result<chunk> parse(shared_bytes content);
 
-  const chunk_name& name() const noexcept {
-    return name_;
+  const chunk_name& descriptor() const noexcept {
+    return descriptor_;
   }
   const std::vector<archived_event>& events() const noexcept {
     return events_;
@@ -58,7 +58,7 @@ public:
 
 private:
   shared_bytes content_;
-  chunk_name name_;
+  chunk_name descriptor_;
   std::vector<archived_event> events_;
 };
 
@@ -66,7 +66,7 @@ class chunk_writer {
 public:
   explicit chunk_writer(std::size_t bytes_expected);
 
-  void add(const event& next, const content& after);
+  void add(const event& next, const key_version& after);
   std::size_t size() const noexcept {
     return bytes_.size();
   }

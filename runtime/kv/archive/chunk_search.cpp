@@ -7,37 +7,39 @@
 namespace quorate::kv {
 
 void chunk_search::fetch(const history_position& position) {
-  if (requested_.insert(position).second)
-    queue_.push_back(position);
+  if (requested_positions_.insert(position).second)
+    queued_positions_.push_back(position);
 }
 
 void chunk_search::on(chunk_read from_disk) {
   const auto& name = from_disk.name;
-  reading_.erase(name.to);
-  auto read = chunk::read(from_disk.content);
-  if (!read || read->name().cluster != cluster_ || !(read->name().from == name.from)
-      || !(read->name().to == name.to))
-    return local_archive_.drop(name);
-  const auto answered = [&](const request& each) {
-    if (name.contains(each.from))
-      results_.to_members.push_back({each.requester, chunk_reply{each.from, from_disk.content}});
-    return name.contains(each.from);
+  disk_reads_in_flight_.erase(name.to);
+  auto read = chunk::parse(from_disk.content);
+  if (!read || read->descriptor().cluster != cluster_ || !(read->descriptor().from == name.from)
+      || !(read->descriptor().to == name.to))
+    return local_archive_.drop_chunk(name);
+  const auto answered = [&](const peer_request& each) {
+    if (name.contains(each.position))
+      results_.outgoing_messages.push_back(
+        {each.requester, chunk_reply{each.position, from_disk.content}});
+    return name.contains(each.position);
   };
-  requests_.erase(std::remove_if(requests_.begin(), requests_.end(), answered), requests_.end());
+  peer_requests_.erase(std::remove_if(peer_requests_.begin(), peer_requests_.end(), answered),
+                       peer_requests_.end());
   complete_searches(std::move(read).value());
 }
 
 void chunk_search::on(node_id from, const chunk_request& message, std::uint64_t now_ms) {
-  if (requests_.size() < requests_max)
-    requests_.push_back({from, message.from, now_ms + timeout_ms_});
+  if (peer_requests_.size() < peer_requests_max)
+    peer_requests_.push_back({from, message.from, now_ms + timeout_ms_});
 }
 
 void chunk_search::on(node_id from, chunk_reply message) {
   const auto it = searches_.find(message.from);
   if (it == searches_.end())
     return;
-  auto read = chunk::read(std::move(message.content));
-  if (read && read->name().cluster == cluster_ && read->name().contains(message.from)) {
+  auto read = chunk::parse(std::move(message.content));
+  if (read && read->descriptor().cluster == cluster_ && read->descriptor().contains(message.from)) {
     preferred_peer_ = from;
     complete_searches(std::move(read).value());
   } else if (it->second.awaited_peer == from) {
@@ -46,22 +48,24 @@ void chunk_search::on(node_id from, chunk_reply message) {
 }
 
 void chunk_search::complete_searches(chunk found) {
-  const auto& name = found.name();
-  requested_.erase(requested_.lower_bound(name.from), requested_.lower_bound(name.to));
+  const auto& name = found.descriptor();
+  requested_positions_.erase(requested_positions_.lower_bound(name.from),
+                             requested_positions_.lower_bound(name.to));
   searches_.erase(searches_.lower_bound(name.from), searches_.lower_bound(name.to));
-  results_.found.push_back(std::make_shared<const chunk>(std::move(found)));
+  results_.found_chunks.push_back(std::make_shared<const chunk>(std::move(found)));
 }
 
 /// Returns true if the local archive has or will have the event. Starts the disk read if possible.
 bool chunk_search::try_local_archive(const history_position& position) {
-  const auto* name = local_archive_.find(position);
-  if (name != nullptr && reading_.size() < searches_max && reading_.insert(name->to).second)
-    local_archive_.read(*name);
+  const auto* name = local_archive_.find_chunk(position);
+  if (name != nullptr && disk_reads_in_flight_.size() < concurrent_searches_max
+      && disk_reads_in_flight_.insert(name->to).second)
+    local_archive_.request_chunk_read(*name);
   return name != nullptr || local_archive_.will_archive(position);
 }
 
 /// Returns false if all peers have been tried.
-bool chunk_search::try_next_peer(const history_position& position, search& state,
+bool chunk_search::try_next_peer(const history_position& position, search_state& state,
                                  const std::vector<node_id>& peers, std::uint64_t now_ms) {
   node_id next{};
   for (const auto each : peers)
@@ -72,23 +76,25 @@ bool chunk_search::try_next_peer(const history_position& position, search& state
   state.tried_peers.insert(next);
   state.awaited_peer = next;
   state.deadline_ms = now_ms + timeout_ms_;
-  results_.to_members.push_back({next, chunk_request{position}});
+  results_.outgoing_messages.push_back({next, chunk_request{position}});
   return true;
 }
 
-void chunk_search::advance(const std::vector<node_id>& peers, std::uint64_t now_ms) {
-  const auto is_over = [&](const request& pending) {
+void chunk_search::advance_searches(const std::vector<node_id>& peers, std::uint64_t now_ms) {
+  const auto is_over = [&](const peer_request& pending) {
     if (now_ms >= pending.deadline_ms)
       return true;
-    if (try_local_archive(pending.from))
+    if (try_local_archive(pending.position))
       return false;
-    results_.to_members.push_back({pending.requester, chunk_reply{pending.from, {}}});
+    results_.outgoing_messages.push_back({pending.requester, chunk_reply{pending.position, {}}});
     return true;
   };
-  requests_.erase(std::remove_if(requests_.begin(), requests_.end(), is_over), requests_.end());
-  for (; !queue_.empty() && searches_.size() < searches_max; queue_.pop_front())
-    if (requested_.count(queue_.front()) != 0)
-      searches_.try_emplace(queue_.front());
+  peer_requests_.erase(std::remove_if(peer_requests_.begin(), peer_requests_.end(), is_over),
+                       peer_requests_.end());
+  for (; !queued_positions_.empty() && searches_.size() < concurrent_searches_max;
+       queued_positions_.pop_front())
+    if (requested_positions_.count(queued_positions_.front()) != 0)
+      searches_.try_emplace(queued_positions_.front());
   for (auto next = searches_.begin(); next != searches_.end();) {
     auto& [position, state] = *next;
     if (now_ms < state.deadline_ms || try_local_archive(position)
@@ -96,8 +102,8 @@ void chunk_search::advance(const std::vector<node_id>& peers, std::uint64_t now_
       ++next;
       continue;
     }
-    results_.missing.push_back(position);
-    requested_.erase(position);
+    results_.missing_positions.push_back(position);
+    requested_positions_.erase(position);
     next = searches_.erase(next);
   }
 }

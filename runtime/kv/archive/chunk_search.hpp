@@ -23,18 +23,18 @@ namespace quorate::kv {
 class chunk_search {
 public:
   /// Kept low so that chunk reads barely delay log syncs.
-  static constexpr std::size_t searches_max = 2;
+  static constexpr std::size_t concurrent_searches_max = 2;
   /// Queued requests from other members: enough for all members to search at once.
-  static constexpr std::size_t requests_max = 32;
+  static constexpr std::size_t peer_requests_max = 32;
 
   struct outgoing_message {
     node_id recipient{};
     std::variant<archive_wish, chunk_request, chunk_reply> content;
   };
   struct results {
-    std::vector<std::shared_ptr<const chunk>> found;
-    std::vector<history_position> missing; ///< No responding member has these events.
-    std::vector<outgoing_message> to_members;
+    std::vector<std::shared_ptr<const chunk>> found_chunks;
+    std::vector<history_position> missing_positions; ///< No responding member has these events.
+    std::vector<outgoing_message> outgoing_messages;
   };
 
   /// `timeout_ms` limits the wait for each member's reply.
@@ -52,40 +52,43 @@ public:
   void on(node_id from, chunk_reply message);
 
   bool is_idle() const noexcept {
-    return requested_.empty() && requests_.empty() && !has_results();
+    return requested_positions_.empty() && peer_requests_.empty() && !has_results();
   }
   bool has_results() const noexcept {
-    return !results_.found.empty() || !results_.missing.empty() || !results_.to_members.empty();
+    return !results_.found_chunks.empty() || !results_.missing_positions.empty()
+           || !results_.outgoing_messages.empty();
   }
   /// Sends the next request, to the disk or to a peer, for each search that isn't awaiting a reply.
-  void advance(const std::vector<node_id>& peers, std::uint64_t now_ms);
+  void advance_searches(const std::vector<node_id>& peers, std::uint64_t now_ms);
   results take_results();
 
 private:
-  struct search {
+  struct search_state {
     std::set<node_id> tried_peers;
     node_id awaited_peer{};
     std::uint64_t deadline_ms = 0;
   };
-  struct request {
+  struct peer_request {
     node_id requester{};
-    history_position from;
+    history_position position;
     std::uint64_t deadline_ms = 0;
   };
 
   bool try_local_archive(const history_position& position);
-  bool try_next_peer(const history_position& position, search& state,
+  bool try_next_peer(const history_position& position, search_state& state,
                      const std::vector<node_id>& peers, std::uint64_t now_ms);
   void complete_searches(chunk found);
 
   archive& local_archive_;
   fingerprint cluster_;
   std::uint64_t timeout_ms_;
-  std::set<history_position> requested_;
-  std::deque<history_position> queue_; ///< In request order; may contain resolved positions.
-  std::map<history_position, search> searches_;
-  std::set<history_position> reading_; ///< End positions of the chunks being read from disk.
-  std::vector<request> requests_;
+  std::set<history_position> requested_positions_;
+  std::deque<history_position> queued_positions_; ///< In request order; may contain resolved
+                                                  ///< positions.
+  std::map<history_position, search_state> searches_;
+  std::set<history_position> disk_reads_in_flight_; ///< End positions of the chunks being read from
+                                                    ///< disk.
+  std::vector<peer_request> peer_requests_;
   node_id preferred_peer_{}; ///< Supplied the last chunk, so it is tried first.
   results results_;
 };

@@ -33,63 +33,65 @@ past_range::past_range(range_query spec, std::size_t bytes_max)
   : query_(std::move(spec)),
     bytes_max_(query_.sort_by == ordering::key ? bytes_max
                                                : std::max(bytes_max, limits::txn_reply_bytes_max)),
-    next_{revision{query_.at_revision.value + 1}, 0} {
+    next_event_position_{revision{query_.at_revision.value + 1}, 0} {
   // nop
 }
 
 void past_range::add_chunk(const chunk& from, const store& source) {
-  QUORATE_CHECK(from.name().contains(next_), "at", next_.at_revision.value);
-  const history_position memory{revision{source.readable_from().value + 1}, 0};
-  for (auto archived = from.first_at_or_after(next_), end = from.first_at_or_after(memory);
+  QUORATE_CHECK(from.descriptor().contains(next_event_position_), "at",
+                next_event_position_.at_revision.value);
+  const history_position memory{revision{source.oldest_revision_in_memory().value + 1}, 0};
+  for (auto archived = from.first_at_or_after(next_event_position_),
+            end = from.first_at_or_after(memory);
        archived < end; ++archived) {
     if (!in_range(query_.keys, archived->key))
       continue;
     if (!mutated(mutant::past_range_miscounts))
-      key_count_delta_ += (archived->before ? 1 : 0) - (archived->after ? 1 : 0);
-    const auto& was = archived->before;
+      key_count_delta_ += (archived->old_version ? 1 : 0) - (archived->new_version ? 1 : 0);
+    const auto& was = archived->old_version;
     const bool existed = was
                          && (was.modified <= query_.at_revision
                              || mutated(mutant::past_range_takes_later_value));
-    if (existed && !query_.count_only && passes_filters(query_, was))
-      found_.push_back(record_of(archived->key, was, needs_values(query_)));
+    if (existed && !query_.count_only && passes_revision_filters(query_, was))
+      records_.push_back(record_of(archived->key, was, needs_values(query_)));
   }
-  next_ = std::min(from.name().to, memory);
+  next_event_position_ = std::min(from.descriptor().to, memory);
   has_more_ = truncate_to_page() || has_more_;
 }
 
 /// Sorts the records and truncates them to one reply. Returns true if any were dropped.
 bool past_range::truncate_to_page() {
-  std::sort(found_.begin(), found_.end(),
+  std::sort(records_.begin(), records_.end(),
             [this](const record& a, const record& b) { return precedes_in_reply(query_, a, b); });
   std::size_t kept = 0;
   for (std::size_t bytes = 0;
-       kept < found_.size() && bytes < bytes_max_ && (query_.limit == 0 || kept < query_.limit);)
-    bytes += size_of(found_[kept++]);
-  const bool had_more = kept < found_.size();
-  found_.resize(kept);
+       kept < records_.size() && bytes < bytes_max_ && (query_.limit == 0 || kept < query_.limit);)
+    bytes += size_of(records_[kept++]);
+  const bool had_more = kept < records_.size();
+  records_.resize(kept);
   return had_more;
 }
 
 /// Each input list is either complete or fills a page, so the merged page has no gaps.
 result<range_result> past_range::finish(const store& source) {
-  QUORATE_CHECK(is_complete(source), "at", next_.at_revision.value);
+  QUORATE_CHECK(is_complete(source), "at", next_event_position_.at_revision.value);
   auto unchanged = query_;
-  unchanged.at_revision = source.readable_from();
+  unchanged.at_revision = source.oldest_revision_in_memory();
   unchanged.keys_only = !needs_values(query_);
   unchanged.modified_max = query_.modified_max ? std::min(query_.modified_max, query_.at_revision)
                                                : query_.at_revision;
   auto out = source.range(unchanged, bytes_max_);
   if (!out)
     return out;
-  std::move(out->records.begin(), out->records.end(), std::back_inserter(found_));
+  std::move(out->records.begin(), out->records.end(), std::back_inserter(records_));
   out->more = truncate_to_page() || has_more_ || out->more;
   const bool is_sorted = query_.sort_by != ordering::key;
-  if (is_sorted && out->more && (query_.limit == 0 || found_.size() < query_.limit))
+  if (is_sorted && out->more && (query_.limit == 0 || records_.size() < query_.limit))
     return sorted_range_too_large_error();
-  for (auto& each : found_)
+  for (auto& each : records_)
     if (query_.keys_only)
       each.value = {};
-  out->records = std::move(found_);
+  out->records = std::move(records_);
   const bool is_counted = is_sorted || query_.with_count || !out->more;
   out->count = is_counted ? out->count + static_cast<std::uint64_t>(key_count_delta_) : 0;
   return out;

@@ -21,9 +21,9 @@ namespace quorate::kv {
 class past_range {
 public:
   /// Returns true if the queried revision is in the archive but no longer in memory.
-  static bool is_needed(const range_query& spec, const store& source) noexcept {
-    return spec.at_revision && spec.at_revision < source.readable_from()
-           && spec.at_revision >= source.retained_from();
+  static bool needs_archive(const range_query& spec, const store& source) noexcept {
+    return spec.at_revision && spec.at_revision < source.oldest_revision_in_memory()
+           && spec.at_revision >= source.oldest_retained_revision();
   }
 
   explicit past_range(range_query spec, std::size_t bytes_max = limits::range_page_bytes);
@@ -32,14 +32,14 @@ public:
     return query_;
   }
   /// Returns the position of the next event needed.
-  const history_position& next_position() const noexcept {
-    return next_;
+  const history_position& next_event_position() const noexcept {
+    return next_event_position_;
   }
   /// Processes a chunk, which must contain `next_position()`.
   void add_chunk(const chunk& from, const store& source);
   /// Returns true once the scan has reached the in-memory history.
   bool is_complete(const store& source) const noexcept {
-    return next_.at_revision > source.readable_from();
+    return next_event_position_.at_revision > source.oldest_revision_in_memory();
   }
   /// Returns the result that `store::range` would have returned. Call once, after `is_complete`.
   result<range_result> finish(const store& source);
@@ -49,8 +49,8 @@ private:
 
   range_query query_;
   std::size_t bytes_max_;
-  history_position next_;
-  std::vector<record> found_;
+  history_position next_event_position_;
+  std::vector<record> records_;
   bool has_more_ = false;            ///< `found_` was truncated.
   std::int64_t key_count_delta_ = 0; ///< Keys at the queried revision minus keys at `next_`.
 };

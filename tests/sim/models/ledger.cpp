@@ -37,7 +37,7 @@ void ledger::commit(const raft::entry& x, quorate::term in) {
   }
   require(x.index.value == last().value + 1, "entries are committed in order", "index",
           x.index.value, "last", last().value);
-  const auto before = machine_.store().current();
+  const auto before = machine_.store().current_revision();
   const auto config_before = x.kind == raft::entry_kind::membership
                                ? std::optional{machine_.nodes()}
                                : std::nullopt;
@@ -51,12 +51,12 @@ void ledger::commit(const raft::entry& x, quorate::term in) {
   if (machine_.store().has_history())
     model_.begin_history();
   const auto& store = machine_.store();
-  require(store.current() == model_.current() && store.size() == model_.now().size()
+  require(store.current_revision() == model_.current() && store.size() == model_.now().size()
             && store.leases().size() == model_.leases().size()
-            && store.readable_from() == model_.readable_from()
-            && store.retained_from() == model_.retained_from(),
+            && store.oldest_revision_in_memory() == model_.readable_from()
+            && store.oldest_retained_revision() == model_.retained_from(),
           "the store is what was written", "index", x.index.value, "revision",
-          store.current().value, "expected", model_.current().value, "keys", store.size(),
+          store.current_revision().value, "expected", model_.current().value, "keys", store.size(),
           "expected", model_.now().size());
   if (const auto* change = std::get_if<machine::config_changed>(&what))
     membership_.applied(*config_before, machine_.nodes(), *change->change, x);
@@ -141,7 +141,7 @@ void ledger::check_session(const raft::entry& x, kv::session_id session, errc ou
 void ledger::wrote(const raft::entry& x, const kv::session_write& asked,
                    const kv::write_result& result, revision before) {
   const write_key key{asked.session, asked.sequence};
-  const auto now = machine_.store().current();
+  const auto now = machine_.store().current_revision();
   const bool changed = now != before;
   require(forbidden_.count(key) == 0, "what failed never happens", "session", asked.session.value,
           "sequence", asked.sequence, "index", x.index.value);
@@ -197,7 +197,7 @@ void ledger::check_condition(const kv::write& asked, const kv::write_result& res
                                                                  : found == x.pre.expected);
       require(holds == (result.outcome == errc::none), "a condition decides", x.key, "found",
               found.value, "expected", x.pre.expected.value);
-      require(holds || (result.at == found && machine_.store().current() == before),
+      require(holds || (result.at == found && machine_.store().current_revision() == before),
               "a write whose condition doesn't hold changes nothing", x.key);
     },
     asked);
@@ -224,7 +224,7 @@ void ledger::forbid_value(const std::string& key, const std::string& value) {
 }
 
 void ledger::require_read(const std::string& key, const kv::read_result& found) const {
-  require(found.store <= machine_.store().current(), "a read sees what is committed", key);
+  require(found.store <= machine_.store().current_revision(), "a read sees what is committed", key);
   const auto newest = model_.find(key, found.store);
   const auto value = newest ? std::optional{newest->value} : std::nullopt;
   const auto at = newest ? newest->modified : revision{};

@@ -41,7 +41,7 @@ void ledger::changed(const raft::entry& entry, const kv::session_change& request
   const write_key key{request.session, request.sequence};
   require(forbidden_.count(key) == 0, "what failed never happens", "session", request.session.value,
           "sequence", request.sequence, "index", entry.index.value);
-  const bool wrote = machine_.store().current() != before;
+  const bool wrote = machine_.store().current_revision() != before;
   const bool refused = result.outcome == errc::outcome_unknown
                        || result.outcome == errc::session_expired;
   const auto known = changes_.find(key);

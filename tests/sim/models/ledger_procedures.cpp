@@ -31,7 +31,8 @@ void ledger::called(const raft::entry& x, const kv::session_procedure& entry,
   const auto* first = find_call(input);
   const bool is_refused = reply == nullptr || reply->outcome != errc::none;
   if (is_refused || first != nullptr) {
-    require(machine_.store().current() == before, "a call takes effect once", "index", index);
+    require(machine_.store().current_revision() == before, "a call takes effect once", "index",
+            index);
     require(is_refused || base::encode(*reply) == base::encode(*first),
             "a repeated call gets the first answer", "index", index);
     situations_.hit(reply == nullptr ? situation::procedure_outdated

@@ -15,7 +15,7 @@ std::string revision_text(revision x) {
 }
 
 std::string range_text(const kv::key_range& x) {
-  return kv::is_one_key(x) ? x.from : '[' + x.from + ".." + x.to + ')';
+  return kv::is_single_key(x) ? x.from : '[' + x.from + ".." + x.to + ')';
 }
 
 struct change_text {

@@ -91,7 +91,7 @@ void worker_jobs::maintain_schedule() {
   const queues::schedule_record record{
     first_wall_ms_ + now_ms() + 500, "every 1s", true, false, 0, value};
   if (!exists && !quiescing_)
-    write({{queues::unchanged(key, {})}, {queues::put(key, to_text(record))}, {}});
+    write({{queues::mod_revision_equals(key, {})}, {queues::put(key, to_text(record))}, {}});
   if (exists && quiescing_)
     write({{}, {queues::erase(key)}, {}});
 }
