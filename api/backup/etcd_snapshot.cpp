@@ -115,7 +115,7 @@ file_header make_header(const machine::machine& state, std::string_view sum,
   out.source_metadata.state_hash = part(2);
   out.source_metadata.feature_level = state.auth_registry().revision() != 0
                                         ? auth::feature_level
-                                        : machine::store_feature_level;
+                                        : machine::history_feature_level;
   return out;
 }
 

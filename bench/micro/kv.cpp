@@ -91,7 +91,7 @@ void snapshot_image(benchmark::State& state) {
 }
 
 void snapshot_load(benchmark::State& state) {
-  const auto image = machine_of(static_cast<std::uint64_t>(state.range(0))).image();
+  const auto image = machine_of(static_cast<std::uint64_t>(state.range(0))).encode_snapshot();
   const raft::log_position at{log_index{static_cast<std::uint64_t>(state.range(0)) + 1}, term{1}};
   for (auto _ : state) {
     auto loaded = machine::machine::load(image, at);

@@ -94,9 +94,9 @@ result<membership::nodes_config> make_nodes_config(const file_header& header,
 
 std::uint64_t restore_revision_jump(const file_header& header, std::uint64_t now_ms) noexcept {
   if (header.is_etcd_snapshot && header.created_ms == 0)
-    return machine::revisions_skipped + undated_revision_jump(now_ms);
+    return machine::recovery_revision_jump + undated_revision_jump(now_ms);
   const auto age_ms = now_ms - std::min(now_ms, header.created_ms);
-  return machine::revisions_skipped + age_ms * writes_per_ms_max;
+  return machine::recovery_revision_jump + age_ms * writes_per_ms_max;
 }
 
 revision revision_after_restore(const file_header& header,
@@ -128,10 +128,10 @@ result<storage::write_batch> make_restore_batch(const file_header& header, machi
   auto snapshot = std::make_shared<raft::snapshot>();
   snapshot->last = {log_index{header.source_metadata.applied.value + jump}, term{1}};
   snapshot->config = nodes->configuration();
-  state.begin_cluster(std::move(*nodes), snapshot->last,
-                      revision_after_restore(header, node).value
-                        - header.source_metadata.store_revision.value);
-  snapshot->image = shared_bytes{state.image()};
+  state.reset_for_new_cluster(std::move(*nodes), snapshot->last,
+                              revision_after_restore(header, node).value
+                                - header.source_metadata.store_revision.value);
+  snapshot->image = shared_bytes{state.encode_snapshot()};
 
   storage::write_batch out;
   out.sequence = storage::write_sequence{1};

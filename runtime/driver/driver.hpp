@@ -255,7 +255,7 @@ private:
   void handle_raft_ready(raft::ready& ready);
   void install_snapshot(const raft::snapshot& image);
   void apply(const raft::entry& entry);
-  void on_applied(machine::outcome& outcome);
+  void on_applied(machine::apply_outcome& outcome);
   void resume_partly_applied_entry();
   void serve_confirmed_reads();
   void on_config_changed(const machine::config_changed& change);

@@ -133,7 +133,7 @@ void driver::check_disk_stall() {
 
 void driver::process_raft_ready() {
   if (node_.replica != nullptr) {
-    if (node_.replica->state.is_applying() && is_active())
+    if (node_.replica->state.has_partly_applied_entry() && is_active())
       resume_partly_applied_entry();
     outbox_.stats().count_bytes_encoded(node_.replica->continue_snapshot(node_.now_ms));
     // Start the snapshot even if there is nothing to apply.
@@ -159,7 +159,7 @@ bool driver::has_pending_work() const noexcept {
   return is_online() && node_.replica != nullptr
          && (procedures_.has_calls_due()
              || node_.replica->snapshot_bytes_to_encode(node_.now_ms) != 0
-             || node_.replica->state.is_applying() || archive_.has_chunk_to_write()
+             || node_.replica->state.has_partly_applied_entry() || archive_.has_chunk_to_write()
              || queues_.has_work());
 }
 
@@ -167,7 +167,7 @@ void driver::handle_raft_ready(raft::ready& ready) {
   if (ready.install != nullptr)
     install_snapshot(*ready.install);
   for (std::size_t i = 0; i < ready.committed.size() && is_active(); ++i) {
-    if (node_.replica->state.is_applying()) {
+    if (node_.replica->state.has_partly_applied_entry()) {
       node_.replica->unapplied_entries.push_back(std::move(ready.committed[i]));
       continue;
     }
@@ -190,7 +190,7 @@ void driver::handle_raft_ready(raft::ready& ready) {
 }
 
 void driver::serve_confirmed_reads() {
-  if (node_.replica->state.is_applying())
+  if (node_.replica->state.has_partly_applied_entry())
     return;
   const auto applied = mutated(mutant::read_before_applied)
                          ? log_index{std::numeric_limits<std::uint64_t>::max()}
@@ -205,12 +205,12 @@ void driver::serve_confirmed_reads() {
 /// waited for it.
 void driver::resume_partly_applied_entry() {
   auto& state = node_.replica->state;
-  auto outcome = state.resume(node_.settings.keys_per_loop_iteration);
-  if (state.is_applying())
+  auto outcome = state.continue_apply(node_.settings.keys_per_loop_iteration);
+  if (state.has_partly_applied_entry())
     return;
   on_applied(outcome);
   for (auto& waiting = node_.replica->unapplied_entries;
-       !waiting.empty() && !state.is_applying() && is_active(); waiting.pop_front())
+       !waiting.empty() && !state.has_partly_applied_entry() && is_active(); waiting.pop_front())
     apply(waiting.front());
   serve_confirmed_reads();
   update_leadership();
@@ -241,11 +241,11 @@ void driver::apply(const raft::entry& entry) {
   if (const auto changed = node_.replica->state.auth_registry().revision();
       changed != auth_revision)
     outbox_.pending().auth_changes.push_back({entry.index, changed, entry.payload});
-  if (!node_.replica->state.is_applying())
+  if (!node_.replica->state.has_partly_applied_entry())
     on_applied(outcome);
 }
 
-void driver::on_applied(machine::outcome& outcome) {
+void driver::on_applied(machine::apply_outcome& outcome) {
   const auto entry = node_.replica->state.applied();
   enforce_auth_change();
   archive_.on_applied();
@@ -258,8 +258,8 @@ void driver::on_applied(machine::outcome& outcome) {
 
 void driver::on_config_changed(const machine::config_changed& change) {
   const auto& nodes = node_.replica->state.nodes();
-  outbox_.stats().count(change.done.event);
-  outbox_.pending().membership_transitions.push_back(change.done);
+  outbox_.stats().count(change.applied_transition.event);
+  outbox_.pending().membership_transitions.push_back(change.applied_transition);
   if (nodes.version() >= node_.outsider.cluster_view().version) {
     node_.outsider.set_cluster_view(
       membership::make_view(nodes, node_.marker.id, node_.outsider.cluster_view().leader));
@@ -270,10 +270,10 @@ void driver::on_config_changed(const machine::config_changed& change) {
       membership::delta_applied{change.change, node_.awake_ms});
   halt_if_disk_lost_or_build_old();
   node_.space.prune_removed_peers(node_.replica->core.active_config());
-  if (change.done.event == lifecycle_event::update)
-    for (auto id : change.done.nodes)
+  if (change.applied_transition.event == lifecycle_event::update)
+    for (auto id : change.applied_transition.nodes)
       node_.replica->peer_addresses.erase(id); // The updated row has the newer address.
-  for (const auto& m : change.moves) {
+  for (const auto& m : change.node_moves) {
     if (m.id == node_.marker.id && m.from != m.to)
       node_.outsider.leader_discovery().request_now(node_.now_ms); // A demoted node asks whether to
                                                                    // drop its log.

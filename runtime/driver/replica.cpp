@@ -74,7 +74,7 @@ void replica::begin_snapshot_if_due(std::uint64_t now_ms) {
   const bool due = applied.value >= snapshot_index.value + settings.snapshot_entries
                    && log_bytes_since_snapshot
                         >= settings.snapshot_log_ratio * state.estimated_snapshot_bytes();
-  if (state.is_snapshotting() || state.is_applying()
+  if (state.is_snapshotting() || state.has_partly_applied_entry()
       || (!due && !snapshot_wanted && !backup_download.needs_new_snapshot()))
     return;
   snapshot_index = applied;
@@ -99,7 +99,7 @@ std::size_t replica::snapshot_bytes_to_encode(std::uint64_t now_ms) const noexce
                        + step_max * (age_ms / settings.tick_ms);
   const auto in_time = image->bytes_max * age_ms / settings.snapshot_duration_ms_max;
   const auto wanted = std::max(by_pace, in_time);
-  const auto due = wanted - std::min<std::uint64_t>(wanted, image->bytes);
+  const auto due = wanted - std::min<std::uint64_t>(wanted, image->written_bytes);
   return due > step_max / snapshot_min_step_divisor ? std::min(step_max, due) : 0;
 }
 

@@ -18,31 +18,32 @@ namespace quorate::machine {
 namespace {
 
 /// The base snapshot format: log time, store, sessions and nodes table.
-constexpr std::uint16_t image_format = 1;
+constexpr std::uint16_t base_snapshot_format = 1;
 /// Appends the auth state. Used after the first auth change.
-constexpr std::uint16_t format_with_auth = 2;
+constexpr std::uint16_t snapshot_format_with_auth = 2;
 /// Appends the owners of presence entries after the auth state. Used while any entry has an owner.
-constexpr std::uint16_t format_with_owners = 3;
+constexpr std::uint16_t format_with_process_owners = 3;
 
 /// The snapshot sections that only some formats contain.
-struct auth_parts {
+struct auth_snapshot_sections {
   auth::registry& users;
-  auth::process_owners& owners;
+  auth::process_owners& process_key_owners;
 };
 
 template <class Store>
-result<void> read_image(std::string_view image, std::uint64_t& log_time_ms, Store& store,
-                        kv::sessions& sessions, membership::nodes_table& table, auth_parts auth) {
+result<void> decode_snapshot(std::string_view image, std::uint64_t& log_time_ms, Store& store,
+                             kv::sessions& sessions, membership::nodes_table& table,
+                             auth_snapshot_sections auth) {
   base::decoder f{image};
   std::uint16_t format = 0;
-  if (f.value(format) && (format < image_format || format > format_with_owners))
+  if (f.value(format) && (format < base_snapshot_format || format > format_with_process_owners))
     return make_error(errc::malformed, "the snapshot has format " + std::to_string(format)
                                          + ", and this build knows formats up to "
-                                         + std::to_string(format_with_owners));
+                                         + std::to_string(format_with_process_owners));
   // The decoder notes a failure, and `finish` returns it.
   static_cast<void>(f.value(log_time_ms) && f.value(store) && f.value(sessions) && f.value(table)
-                    && (format == image_format || auth.users.load(f))
-                    && (format != format_with_owners || auth.owners.load(f)));
+                    && (format == base_snapshot_format || auth.users.load(f))
+                    && (format != format_with_process_owners || auth.process_key_owners.load(f)));
   return f.finish();
 }
 
@@ -62,21 +63,21 @@ result<snapshot_view> view_snapshot(std::string_view image) {
   kv::sessions sessions;
   membership::nodes_table table;
   auth::process_owners owners;
-  if (auto whole = read_image(image, log_time_ms, out.store, sessions, table,
-                              {out.auth_registry, owners});
+  if (auto whole = decode_snapshot(image, log_time_ms, out.store, sessions, table,
+                                   {out.auth_registry, owners});
       !whole)
     return whole.error();
   return out;
 }
 
-void machine::write_header(base::encoder& f) const {
-  f.value(!process_owners_.empty()         ? format_with_owners
-          : auth_registry_.revision() != 0 ? format_with_auth
-                                           : image_format);
+void machine::write_snapshot_header(base::encoder& f) const {
+  f.value(!process_owners_.empty()         ? format_with_process_owners
+          : auth_registry_.revision() != 0 ? snapshot_format_with_auth
+                                           : base_snapshot_format);
   f.value(log_time_ms_);
 }
 
-void machine::write_tail(base::encoder& f) const {
+void machine::write_sections_after_store(base::encoder& f) const {
   f.value(mutated(mutant::sessions_not_in_snapshot) ? kv::sessions{} : sessions_);
   f.value(nodes_.table());
   if (auth_registry_.revision() != 0)
@@ -85,60 +86,64 @@ void machine::write_tail(base::encoder& f) const {
     process_owners_.save(f);
 }
 
-std::string machine::image() const {
+std::string machine::encode_snapshot() const {
   std::string out;
   base::encoder f{out};
-  write_header(f);
+  write_snapshot_header(f);
   f.value(store_);
-  write_tail(f);
+  write_sections_after_store(f);
   return out;
 }
 
 void machine::begin_snapshot() {
   constexpr std::size_t head_max = 32;
-  QUORATE_CHECK(!applying_, "applied", applied_.index.value);
-  snapshot_.emplace();
-  snapshot_->index = applied_.index;
-  base::encoder tail{snapshot_->tail};
-  write_tail(tail);
+  QUORATE_CHECK(!partly_applied_entry_, "applied", applied_position_.index.value);
+  snapshot_in_progress_.emplace();
+  snapshot_in_progress_->index = applied_position_.index;
+  base::encoder tail{snapshot_in_progress_->sections_after_store};
+  write_sections_after_store(tail);
   // Reserve up front: reallocating 100 MB takes as long as a thousand writes.
-  base::reserve_in_large_pages(snapshot_->bytes,
-                               head_max + store_.snapshot_bytes_max() + snapshot_->tail.size());
-  base::encoder head{snapshot_->bytes};
-  write_header(head);
+  base::reserve_in_large_pages(snapshot_in_progress_->bytes,
+                               head_max + store_.snapshot_bytes_max()
+                                 + snapshot_in_progress_->sections_after_store.size());
+  base::encoder head{snapshot_in_progress_->bytes};
+  write_snapshot_header(head);
   store_.begin_snapshot();
 }
 
 std::optional<machine::snapshot_progress> machine::current_snapshot_progress() const noexcept {
-  return snapshot_
-           ? std::optional{snapshot_progress{snapshot_->bytes.size(), snapshot_->bytes.capacity()}}
-           : std::nullopt;
+  return snapshot_in_progress_ ? std::optional{snapshot_progress{
+           snapshot_in_progress_->bytes.size(), snapshot_in_progress_->bytes.capacity()}}
+                               : std::nullopt;
 }
 
 std::optional<std::pair<log_index, std::string>> machine::continue_snapshot(std::size_t bytes_max) {
-  QUORATE_CHECK(snapshot_.has_value());
-  if (!store_.continue_snapshot(snapshot_->bytes, bytes_max))
+  QUORATE_CHECK(snapshot_in_progress_.has_value());
+  if (!store_.continue_snapshot(snapshot_in_progress_->bytes, bytes_max))
     return std::nullopt;
-  QUORATE_CHECK(snapshot_->bytes.size() + snapshot_->tail.size() <= snapshot_->bytes.capacity(),
-                "bytes", snapshot_->bytes.size(), "of", snapshot_->bytes.capacity());
-  snapshot_->bytes += snapshot_->tail;
-  std::pair<log_index, std::string> out{snapshot_->index, std::move(snapshot_->bytes)};
-  snapshot_.reset();
+  QUORATE_CHECK(
+    snapshot_in_progress_->bytes.size() + snapshot_in_progress_->sections_after_store.size()
+      <= snapshot_in_progress_->bytes.capacity(),
+    "bytes", snapshot_in_progress_->bytes.size(), "of", snapshot_in_progress_->bytes.capacity());
+  snapshot_in_progress_->bytes += snapshot_in_progress_->sections_after_store;
+  std::pair<log_index, std::string> out{snapshot_in_progress_->index,
+                                        std::move(snapshot_in_progress_->bytes)};
+  snapshot_in_progress_.reset();
   return out;
 }
 
 result<machine> machine::load(std::string_view image, raft::log_position position) {
   machine out;
   membership::nodes_table table;
-  if (auto whole = read_image(image, out.log_time_ms_, out.store_, out.sessions_, table,
-                              {out.auth_registry_, out.process_owners_});
+  if (auto whole = decode_snapshot(image, out.log_time_ms_, out.store_, out.sessions_, table,
+                                   {out.auth_registry_, out.process_owners_});
       !whole)
     return whole.error();
   auto nodes = membership::nodes_config::load(table);
   if (!nodes)
     return nodes.error();
   out.nodes_ = std::move(nodes).value();
-  out.applied_ = position;
+  out.applied_position_ = position;
   if (mutated(mutant::history_begins_with_an_image))
     out.store_.enable_history();
   return out;
@@ -155,11 +160,11 @@ void machine::prefetch(const std::vector<raft::entry>& entries, std::size_t firs
     store_.prefetch(keys, false);
 }
 
-outcome machine::apply(const raft::entry& next, std::size_t erase_batch_size) {
-  QUORATE_CHECK(next.index.value == applied_.index.value + 1, "next", next.index.value, "applied",
-                applied_.index.value);
-  QUORATE_CHECK(next.entry_term >= applied_.entry_term, "index", next.index.value);
-  outcome out;
+apply_outcome machine::apply(const raft::entry& next, std::size_t erase_batch_size) {
+  QUORATE_CHECK(next.index.value == applied_position_.index.value + 1, "next", next.index.value,
+                "applied", applied_position_.index.value);
+  QUORATE_CHECK(next.entry_term >= applied_position_.entry_term, "index", next.index.value);
+  apply_outcome out;
   switch (next.kind) {
   case raft::entry_kind::noop:
     break;
@@ -170,12 +175,12 @@ outcome machine::apply(const raft::entry& next, std::size_t erase_batch_size) {
     out = apply_membership(next);
     break;
   }
-  if (!applying_)
-    applied_ = {next.index, next.entry_term};
+  if (!partly_applied_entry_)
+    applied_position_ = {next.index, next.entry_term};
   return out;
 }
 
-outcome machine::apply_command(const raft::entry& next, std::size_t erase_batch_size) {
+apply_outcome machine::apply_command(const raft::entry& next, std::size_t erase_batch_size) {
   const auto time_before_ms = log_time_ms_;
   principal caller;
   auto command = kv::read_command(next.payload, caller);
@@ -195,7 +200,7 @@ outcome machine::apply_command(const raft::entry& next, std::size_t erase_batch_
     return sessions_.execute(std::move(*write), log_time_ms_, store_, authorization);
   QUORATE_CHECK(store_.has_history(), "index", next.index.value);
   if (auto* change = std::get_if<kv::session_change>(&command->content)) {
-    const auto claimable = claimable_processes(caller, change->content);
+    const auto claimable = claimable_process_keys(caller, change->content);
     auto done = apply_change(next, std::move(*change), authorization, time_before_ms,
                              erase_batch_size);
     for (const auto& key : claimable)
@@ -205,7 +210,7 @@ outcome machine::apply_command(const raft::entry& next, std::size_t erase_batch_
   if (auto* call = std::get_if<kv::session_procedure>(&command->content)) {
     auto done = sessions_.execute(std::move(*call), next.index, log_time_ms_, store_,
                                   authorization);
-    return done ? outcome{std::move(*done)} : procedure_outdated{};
+    return done ? apply_outcome{std::move(*done)} : procedure_outdated{};
   }
   if (const auto* auth_change = std::get_if<auth::session_change>(&command->content))
     return sessions_.execute(
@@ -220,18 +225,18 @@ outcome machine::apply_command(const raft::entry& next, std::size_t erase_batch_
   return {};
 }
 
-outcome machine::apply_change(const raft::entry& next, kv::session_change change,
-                              const kv::write_authorization& authorization,
-                              std::uint64_t time_before_ms, std::size_t erase_batch_size) {
+apply_outcome machine::apply_change(const raft::entry& next, kv::session_change change,
+                                    const kv::write_authorization& authorization,
+                                    std::uint64_t time_before_ms, std::size_t erase_batch_size) {
   if (!erases_a_range(change.content) || nodes_.feature_level() < archive_feature_level)
     return sessions_.execute(std::move(change), log_time_ms_, store_, authorization);
-  const partial_entry entry{
+  const partly_applied_entry entry{
     {next.index, next.entry_term}, change.session, change.sequence, state_hash_at(time_before_ms)};
-  return apply_erasure(entry, std::move(change), authorization, erase_batch_size);
+  return apply_range_deletion(entry, std::move(change), authorization, erase_batch_size);
 }
 
-std::vector<std::string> machine::claimable_processes(const principal& caller,
-                                                      const kv::change& change) const {
+std::vector<std::string> machine::claimable_process_keys(const principal& caller,
+                                                         const kv::change& change) const {
   const auto* transaction = std::get_if<kv::txn>(&change);
   if (transaction == nullptr || caller.user.empty() || auth_registry_.revision() == 0
       || nodes_.feature_level() < auth::process_owners_feature_level)
@@ -249,25 +254,26 @@ auth::authorizer machine::authorizer_for(const principal& caller) const {
   return {auth_registry_, store_.leases(), caller, {&process_owners_, &store_, is_node_name}};
 }
 
-outcome machine::apply_erasure(partial_entry entry, kv::session_change change,
-                               const kv::write_authorization& authorization,
-                               std::size_t erase_batch_size) {
+apply_outcome machine::apply_range_deletion(partly_applied_entry entry, kv::session_change change,
+                                            const kv::write_authorization& authorization,
+                                            std::size_t erase_batch_size) {
   auto done = sessions_.execute(std::move(change), log_time_ms_, store_, authorization,
                                 erase_batch_size);
   if (!store_.is_erase_in_progress())
     return done;
-  applying_ = entry;
+  partly_applied_entry_ = entry;
   return apply_in_progress{};
 }
 
-outcome machine::resume(std::size_t erase_batch_size) {
-  QUORATE_CHECK(applying_.has_value(), "applied", applied_.index.value);
+apply_outcome machine::continue_apply(std::size_t erase_batch_size) {
+  QUORATE_CHECK(partly_applied_entry_.has_value(), "applied", applied_position_.index.value);
   auto done = store_.continue_erase(erase_batch_size);
   if (!done)
     return apply_in_progress{};
-  sessions_.finalize_cached_reply(applying_->session, applying_->sequence, *done);
-  applied_ = applying_->position;
-  applying_.reset();
+  sessions_.finalize_cached_reply(partly_applied_entry_->session, partly_applied_entry_->sequence,
+                                  *done);
+  applied_position_ = partly_applied_entry_->position;
+  partly_applied_entry_.reset();
   return std::move(*done);
 }
 
@@ -283,47 +289,47 @@ kv::change_result machine::apply_auth_change(const auth::change& change, log_ind
   return out;
 }
 
-outcome machine::apply_membership(const raft::entry& next) {
+apply_outcome machine::apply_membership(const raft::entry& next) {
   auto change = base::decode<membership::delta>(next.payload.view());
   QUORATE_CHECK(change, "index", next.index.value, to_string(change.error()));
   QUORATE_CHECK(next.config != nullptr && *next.config == change->config, "index",
                 next.index.value);
   log_time_ms_ = std::max(log_time_ms_, change->log_time_ms);
   config_changed out;
-  out.moves = nodes_.moves_of(*change);
-  auto named = membership::with_node_names(out.moves, nodes_, *change);
+  out.node_moves = nodes_.moves_of(*change);
+  auto named = membership::with_node_names(out.node_moves, nodes_, *change);
   auto done = nodes_.apply(*change);
   QUORATE_CHECK(done, "index", next.index.value, to_string(done.error()));
-  if (nodes_.feature_level() >= store_feature_level)
+  if (nodes_.feature_level() >= history_feature_level)
     store_.enable_history();
-  out.done = std::move(done).value();
-  out.done.moves = std::move(named);
+  out.applied_transition = std::move(done).value();
+  out.applied_transition.moves = std::move(named);
   out.change = std::make_shared<const membership::delta>(std::move(change).value());
   return out;
 }
 
-void machine::replace_nodes(membership::nodes_config nodes, raft::log_position position) {
-  QUORATE_CHECK(position.index.value == applied_.index.value + 1, "at", position.index.value,
-                "applied", applied_.index.value);
-  QUORATE_CHECK(position.entry_term > applied_.entry_term, "at", position.index.value);
-  QUORATE_CHECK(nodes.version() > nodes_.version() && !snapshot_.has_value(), "version",
+void machine::force_nodes_config(membership::nodes_config nodes, raft::log_position position) {
+  QUORATE_CHECK(position.index.value == applied_position_.index.value + 1, "at",
+                position.index.value, "applied", applied_position_.index.value);
+  QUORATE_CHECK(position.entry_term > applied_position_.entry_term, "at", position.index.value);
+  QUORATE_CHECK(nodes.version() > nodes_.version() && !snapshot_in_progress_.has_value(), "version",
                 nodes.version().value);
   nodes_ = std::move(nodes);
-  applied_ = position;
+  applied_position_ = position;
   if (store_.has_history())
-    store_.skip_revisions(revisions_skipped);
+    store_.skip_revisions(recovery_revision_jump);
 }
 
-void machine::begin_cluster(membership::nodes_config nodes, raft::log_position position,
-                            std::uint64_t revision_jump) {
-  QUORATE_CHECK(position.index > applied_.index && !snapshot_.has_value(), "at",
-                position.index.value);
+void machine::reset_for_new_cluster(membership::nodes_config nodes, raft::log_position position,
+                                    std::uint64_t revision_jump) {
+  QUORATE_CHECK(position.index > applied_position_.index && !snapshot_in_progress_.has_value(),
+                "at", position.index.value);
   QUORATE_CHECK(nodes.identity().cluster != nodes_.identity().cluster);
   nodes_ = std::move(nodes);
   sessions_ = {};
   auth_registry_.revoke_all_tokens();
   store_.execute(kv::archiving{false, {}}); // The archive stayed on the old cluster's disks.
-  applied_ = position;
+  applied_position_ = position;
   if (revision_jump != 0 && store_.has_history())
     store_.skip_revisions(revision_jump);
 }
@@ -336,8 +342,8 @@ kv::image_metadata machine::snapshot_metadata() const {
                                    || sessions_.needs_snapshot_format_v3() || store_.has_archive()
                                    || !nodes_.labels().empty();
   out.feature_level = has_more_than_store ? nodes_.feature_level()
-                                          : std::min(nodes_.feature_level(), store_feature_level);
-  out.applied = applied_.index;
+                                          : std::min(nodes_.feature_level(), history_feature_level);
+  out.applied = applied_position_.index;
   out.state_hash = state_hash();
   out.store_revision = store_.current_revision();
   out.first_readable = store_.oldest_revision_in_memory();
@@ -349,12 +355,13 @@ kv::image_metadata machine::snapshot_metadata() const {
 }
 
 std::uint64_t machine::state_hash() const {
-  return applying_ ? applying_->hash_before : state_hash_at(log_time_ms_);
+  return partly_applied_entry_ ? partly_applied_entry_->state_hash_before_entry
+                               : state_hash_at(log_time_ms_);
 }
 
 std::uint64_t machine::state_hash_at(std::uint64_t log_time_ms) const {
   base::hasher sum;
-  sum.add(applied_.index.value);
+  sum.add(applied_position_.index.value);
   sum.add(log_time_ms);
   sum.add(store_.state_hash());
   sum.add(sessions_.state_hash());

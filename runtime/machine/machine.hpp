@@ -34,8 +34,8 @@ namespace quorate::machine {
 /// A membership entry took effect.
 struct config_changed {
   std::shared_ptr<const membership::delta> change;
-  std::vector<membership::move> moves;
-  transition done;
+  std::vector<membership::move> node_moves;
+  transition applied_transition;
 };
 
 /// The entry of a procedure did nothing, and its call has to run again.
@@ -45,19 +45,19 @@ struct procedure_outdated {};
 struct apply_in_progress {};
 
 /// The result of applying one entry. A leader's initial no-op yields `std::monostate`.
-using outcome = std::variant<std::monostate, kv::session_opened, kv::write_result,
-                             kv::change_result, kv::procedure_reply, procedure_outdated,
-                             config_changed, apply_in_progress>;
+using apply_outcome = std::variant<std::monostate, kv::session_opened, kv::write_result,
+                                   kv::change_result, kv::procedure_reply, procedure_outdated,
+                                   config_changed, apply_in_progress>;
 
 /// The feature level that enables history and the requests in messages/store.hpp.
-inline constexpr std::uint16_t store_feature_level = 3;
+inline constexpr std::uint16_t history_feature_level = 3;
 
 /// The feature level that enables on-disk history and deletions of unlimited size.
 inline constexpr std::uint16_t archive_feature_level = 4;
 
 /// The revision jump when writes that clients have seen may be lost. Exceeds the number of such
 /// writes.
-inline constexpr std::uint64_t revisions_skipped = 1'000'000'000;
+inline constexpr std::uint64_t recovery_revision_jump = 1'000'000'000;
 
 /// A view of the user data in a snapshot image, which must outlive the view.
 struct snapshot_view {
@@ -83,18 +83,18 @@ public:
 
   /// Returns a complete snapshot image of the applied state. O(state). `begin_snapshot` produces
   /// the same bytes incrementally.
-  std::string image() const;
+  std::string encode_snapshot() const;
 
   /// Frees up to `steps` compacted events. Returns true if more can be freed.
-  bool free_compacted(std::size_t steps) {
+  bool free_compacted_events(std::size_t steps) {
     return store_.free_compacted_events(steps);
   }
 
-  void pin_events(bool hold) noexcept {
+  void pin_future_events(bool hold) noexcept {
     store_.pin_future_events(hold);
   }
 
-  void pin_for_archive(std::optional<kv::event_number> from) noexcept {
+  void pin_events_for_archive(std::optional<kv::event_number> from) noexcept {
     store_.pin_events_for_archive(from);
   }
 
@@ -105,11 +105,11 @@ public:
   /// Starts an incremental snapshot of the current state. O(sessions + rows).
   void begin_snapshot();
   bool is_snapshotting() const noexcept {
-    return snapshot_.has_value();
+    return snapshot_in_progress_.has_value();
   }
   /// The bytes of a snapshot written so far, and an upper bound of its size.
   struct snapshot_progress {
-    std::size_t bytes = 0;
+    std::size_t written_bytes = 0;
     std::size_t bytes_max = 0;
   };
   std::optional<snapshot_progress> current_snapshot_progress() const noexcept;
@@ -120,14 +120,14 @@ public:
   /// Replaces the nodes config without consensus, as if by an entry at `position`, which must be
   /// the next index. Only for recovery from quorum loss (runtime/recover). Keeps store, sessions
   /// and log time; history restarts `revisions_skipped` revisions higher.
-  void replace_nodes(membership::nodes_config nodes, raft::log_position position);
+  void force_nodes_config(membership::nodes_config nodes, raft::log_position position);
 
   /// Turns this state into the initial state of a new cluster, at an index above `applied()`. Only
   /// for restoring backups (runtime/backup). Keeps store and log time, but drops the sessions,
   /// whose clients may have continued elsewhere. A nonzero `revision_jump` advances the revision
   /// and restarts the history.
-  void begin_cluster(membership::nodes_config nodes, raft::log_position position,
-                     std::uint64_t revision_jump);
+  void reset_for_new_cluster(membership::nodes_config nodes, raft::log_position position,
+                             std::uint64_t revision_jump);
 
   /// Entries per prefetch: few enough for their data to fit into the fastest CPU caches.
   static constexpr std::size_t prefetch_entries_max = 16;
@@ -137,17 +137,17 @@ public:
 
   /// Applies the next committed entry, and aborts if that is impossible. `erase_batch_size` doesn't
   /// affect the final state.
-  outcome apply(const raft::entry& next, std::size_t erase_batch_size = SIZE_MAX);
+  apply_outcome apply(const raft::entry& next, std::size_t erase_batch_size = SIZE_MAX);
   /// Returns true while an entry is partly applied. Meanwhile `applied` and `state_hash` report the
   /// previous state, and the caller must not apply entries, start a snapshot or read keys.
-  bool is_applying() const noexcept {
-    return applying_.has_value();
+  bool has_partly_applied_entry() const noexcept {
+    return partly_applied_entry_.has_value();
   }
   /// Continues the partly applied entry.
-  outcome resume(std::size_t erase_batch_size);
+  apply_outcome continue_apply(std::size_t erase_batch_size);
 
   raft::log_position applied() const noexcept {
-    return applied_;
+    return applied_position_;
   }
   const kv::store& store() const noexcept {
     return store_;
@@ -178,39 +178,41 @@ private:
   struct partial_snapshot {
     log_index index;
     std::string bytes;
-    std::string tail; ///< The sections after the store; small enough to encode up front.
+    std::string sections_after_store; ///< The sections after the store; small enough to encode up
+                                      ///< front.
   };
 
-  struct partial_entry {
+  struct partly_applied_entry {
     raft::log_position position;
     kv::session_id session{};
     std::uint64_t sequence = 0;
-    std::uint64_t hash_before = 0;
+    std::uint64_t state_hash_before_entry = 0;
   };
 
   std::uint64_t state_hash_at(std::uint64_t log_time_ms) const;
-  void write_header(base::encoder& f) const;
-  void write_tail(base::encoder& f) const;
-  outcome apply_command(const raft::entry& next, std::size_t erase_batch_size);
-  outcome apply_erasure(partial_entry entry, kv::session_change change,
-                        const kv::write_authorization& authorization, std::size_t erase_batch_size);
-  outcome apply_change(const raft::entry& next, kv::session_change change,
-                       const kv::write_authorization& authorization, std::uint64_t time_before_ms,
-                       std::size_t erase_batch_size);
-  std::vector<std::string> claimable_processes(const principal& caller,
-                                               const kv::change& change) const;
+  void write_snapshot_header(base::encoder& f) const;
+  void write_sections_after_store(base::encoder& f) const;
+  apply_outcome apply_command(const raft::entry& next, std::size_t erase_batch_size);
+  apply_outcome apply_range_deletion(partly_applied_entry entry, kv::session_change change,
+                                     const kv::write_authorization& authorization,
+                                     std::size_t erase_batch_size);
+  apply_outcome apply_change(const raft::entry& next, kv::session_change change,
+                             const kv::write_authorization& authorization,
+                             std::uint64_t time_before_ms, std::size_t erase_batch_size);
+  std::vector<std::string> claimable_process_keys(const principal& caller,
+                                                  const kv::change& change) const;
   kv::change_result apply_auth_change(const auth::change& change, log_index index);
-  outcome apply_membership(const raft::entry& next);
+  apply_outcome apply_membership(const raft::entry& next);
 
-  raft::log_position applied_;
+  raft::log_position applied_position_;
   std::uint64_t log_time_ms_ = 0;
   kv::store store_;
   kv::sessions sessions_;
   auth::registry auth_registry_;
   auth::process_owners process_owners_;
   membership::nodes_config nodes_;
-  std::optional<partial_snapshot> snapshot_;
-  std::optional<partial_entry> applying_;
+  std::optional<partial_snapshot> snapshot_in_progress_;
+  std::optional<partly_applied_entry> partly_applied_entry_;
 };
 
 } // namespace quorate::machine

@@ -36,7 +36,7 @@ kv::txn as_transaction(kv::put request) {
 }
 
 /// Returns the command's writes as a transaction, or nullopt if its kind can't put keys.
-std::optional<kv::txn> writes_of(kv::command&& command) {
+std::optional<kv::txn> writes_as_transaction(kv::command&& command) {
   if (auto* write = std::get_if<kv::session_write>(&command.content)) {
     auto* put = std::get_if<kv::put>(&write->content);
     return put != nullptr ? std::optional{as_transaction(std::move(*put))} : std::nullopt;
@@ -54,7 +54,7 @@ constexpr std::uint64_t estimate_memory(std::uint64_t keys, std::uint64_t conten
 }
 
 /// Returns the change in memory use that a put causes; negative if it frees memory.
-std::int64_t bytes_added_by(const kv::store& store, const kv::put_step& step) {
+std::int64_t memory_delta_of_put(const kv::store& store, const kv::put_step& step) {
   if (step.keep_value) // The key exists with the same size, or the put fails.
     return 0;
   const auto found = store.get(step.key);
@@ -97,7 +97,7 @@ bool increases_memory(const kv::store& store, const kv::txn& transaction) {
   std::vector<const kv::key_range*> erased;
   for (const auto* step : store.planned_steps(transaction))
     if (const auto* put = std::get_if<kv::put_step>(step))
-      added += bytes_added_by(store, *put);
+      added += memory_delta_of_put(store, *put);
     else if (const auto* erasure = std::get_if<kv::erase_step>(step))
       erased.push_back(&erasure->keys);
   return added > 0
@@ -105,7 +105,7 @@ bool increases_memory(const kv::store& store, const kv::txn& transaction) {
 }
 
 template <class Predicate>
-bool has_put(const kv::txn& transaction, Predicate is) {
+bool any_put_matches(const kv::txn& transaction, Predicate is) {
   return kv::any_step_matches(transaction, [&is](const kv::txn_step& x) {
     const auto* put = std::get_if<kv::put_step>(&x);
     return put != nullptr && is(*put);
@@ -113,22 +113,23 @@ bool has_put(const kv::txn& transaction, Predicate is) {
 }
 
 /// Returns true if the transaction may be proposed while the data is `excess` bytes above `limit`.
-bool is_allowed_over_limit(std::uint64_t limit, std::uint64_t excess, const kv::store& store,
-                           const kv::txn& transaction) {
-  if (!has_put(transaction, [&](const kv::put_step& x) { return bytes_added_by(store, x) > 0; }))
+bool is_allowed_over_memory_limit(std::uint64_t limit, std::uint64_t excess, const kv::store& store,
+                                  const kv::txn& transaction) {
+  if (!any_put_matches(transaction,
+                       [&](const kv::put_step& x) { return memory_delta_of_put(store, x) > 0; }))
     return true;
-  const bool is_internal = !has_put(
+  const bool is_internal = !any_put_matches(
     transaction, [](const kv::put_step& x) { return !kv::may_use_memory_reserve(x.key); });
-  if (is_internal && excess < internal_keys_reserve(limit))
+  if (is_internal && excess < internal_keys_reserve_bytes(limit))
     return true;
   return excess < limits::memory_overshoot_bytes_max && !increases_memory(store, transaction);
 }
 
 /// An empty node needs a third of this, and retains 32 MiB or more of log for lagging followers.
-constexpr std::uint64_t program_bytes = std::uint64_t{96} << 20;
+constexpr std::uint64_t process_overhead_bytes = std::uint64_t{96} << 20;
 
 /// History gets at most 1/8 of the memory limit, or 1/4 including its copy in a snapshot.
-constexpr std::uint64_t history_divisor = 8;
+constexpr std::uint64_t history_memory_divisor = 8;
 
 } // namespace
 
@@ -141,7 +142,7 @@ std::uint64_t memory_bytes(const machine& state) noexcept {
 }
 
 std::uint64_t cap_history_bytes(std::uint64_t limit, std::uint64_t wanted) noexcept {
-  return limit == 0 ? wanted : std::min(wanted, limit / history_divisor);
+  return limit == 0 ? wanted : std::min(wanted, limit / history_memory_divisor);
 }
 
 std::uint64_t history_bytes_to_retain(const machine& state, std::uint64_t limit,
@@ -163,15 +164,15 @@ error check_memory_limit(const machine& state, const shared_bytes& command, std:
   if (limit == 0 || used_bytes < limit)
     return {};
   auto content = kv::read_command(command);
-  const auto puts = content ? writes_of(std::move(*content)) : std::nullopt;
-  if (!puts || is_allowed_over_limit(limit, used_bytes - limit, state.store(), *puts))
+  const auto puts = content ? writes_as_transaction(std::move(*content)) : std::nullopt;
+  if (!puts || is_allowed_over_memory_limit(limit, used_bytes - limit, state.store(), *puts))
     return {};
   return make_error(errc::memory_full, "the data uses " + std::to_string(used_bytes)
                                          + " bytes of memory, and the limit is "
                                          + std::to_string(limit) + '.');
 }
 
-std::uint64_t internal_keys_reserve(std::uint64_t limit) noexcept {
+std::uint64_t internal_keys_reserve_bytes(std::uint64_t limit) noexcept {
   return std::max(limit / limits::internal_keys_memory_divisor,
                   limits::internal_keys_memory_bytes_min);
 }
@@ -180,7 +181,7 @@ std::uint64_t default_memory_limit(std::optional<std::uint64_t> process_memory) 
   if (!process_memory)
     return 0;
   const auto all = *process_memory;
-  return std::min(std::max(all / 4, (all - std::min(all, program_bytes)) / 4 * 3),
+  return std::min(std::max(all / 4, (all - std::min(all, process_overhead_bytes)) / 4 * 3),
                   limits::memory_limit_bytes_max);
 }
 

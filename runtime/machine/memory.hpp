@@ -31,7 +31,7 @@ std::uint64_t memory_bytes(const kv::store& state) noexcept;
 error check_memory_limit(const machine& state, const shared_bytes& command, std::uint64_t limit);
 
 /// Returns the number of bytes by which internal keys may exceed `limit`.
-std::uint64_t internal_keys_reserve(std::uint64_t limit) noexcept;
+std::uint64_t internal_keys_reserve_bytes(std::uint64_t limit) noexcept;
 
 /// Returns how much history to retain: at most an eighth of `limit`, and none when memory is
 /// scarce. Without watches or an explicit history limit, retains a quarter of the data size or a

@@ -215,7 +215,8 @@ plan plan_of(const examined_disk& from) {
   out.steps = steps_of(out);
   if (from.replayed->store().has_history())
     out.steps.push_back(
-      "Revisions continue at " + std::to_string(out.from.store.value + machine::revisions_skipped)
+      "Revisions continue at "
+      + std::to_string(out.from.store.value + machine::recovery_revision_jump)
       + ", because clients may have seen writes that this node lacks. Earlier revisions "
         "are compacted.");
   return out;
@@ -243,8 +244,8 @@ result<storage::write_batch> make_recovery_batch(examined_disk from, const finge
   snapshot->last = {log_index{from.summary.last.value + 1}, term_after_recovery(from)};
   snapshot->config = nodes->configuration();
   auto& state = *from.replayed;
-  state.replace_nodes(std::move(nodes).value(), snapshot->last);
-  snapshot->image = shared_bytes{state.image()};
+  state.force_nodes_config(std::move(nodes).value(), snapshot->last);
+  snapshot->image = shared_bytes{state.encode_snapshot()};
 
   storage::write_batch out;
   out.sequence = storage::write_sequence{1};

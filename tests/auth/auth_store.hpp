@@ -73,7 +73,7 @@ private:
     out.log_time_ms = 1'000;
     return out;
   }
-  machine::outcome apply_entry(const shared_bytes& command, const principal& caller) {
+  machine::apply_outcome apply_entry(const shared_bytes& command, const principal& caller) {
     return state.apply(
       next_entry(is_trusted(caller) ? command : kv::prepend_principal(caller, command)));
   }

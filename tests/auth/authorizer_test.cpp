@@ -132,7 +132,7 @@ TEST_F(the_authorizer, entries_and_snapshots_match_the_golden_formats) {
   std::string golden_image;
   std::ifstream{QUORATE_AUTH_TESTS "/formats.txt"} >> golden_entry >> golden_image;
   EXPECT_EQ(base::hexadecimal(entry.view()), golden_entry);
-  EXPECT_EQ(base::hexadecimal(state.image()), golden_image);
+  EXPECT_EQ(base::hexadecimal(state.encode_snapshot()), golden_image);
   const auto read = machine::machine::load(base::from_hexadecimal(golden_image), state.applied());
   ASSERT_TRUE(read) << to_string(read.error());
   EXPECT_EQ(read->state_hash(), state.state_hash());

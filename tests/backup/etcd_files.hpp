@@ -38,7 +38,7 @@ inline std::string file_of(const database& from, std::size_t page_bytes = 4'096)
 }
 
 inline std::string export_to_etcd(const machine::machine& from, std::size_t page_bytes = 4'096) {
-  const auto image = from.image();
+  const auto image = from.encode_snapshot();
   const auto outline = machine::view_snapshot(image);
   QUORATE_CHECK(outline, "error", to_string(outline.error()));
   return file_of(etcd::buckets_of(*outline, log_index{9}, 0), page_bytes);

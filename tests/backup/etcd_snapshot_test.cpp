@@ -209,7 +209,8 @@ TEST(an_etcd_snapshot, advances_revisions_by_its_age_if_quorate_saved_it) {
   about.created_ms = imported_from(
                        file_of(etcd::buckets_of(outline, log_index{9}, saved_ms), 4'096))
                        ->saved_at_ms;
-  EXPECT_EQ(restore_revision_jump(about, saved_ms + 1'000), machine::revisions_skipped + 1'000'000);
+  EXPECT_EQ(restore_revision_jump(about, saved_ms + 1'000),
+            machine::recovery_revision_jump + 1'000'000);
 }
 
 TEST(an_etcd_snapshot, without_a_date_keeps_revisions_within_14_digits_until_2039) {
@@ -220,7 +221,7 @@ TEST(an_etcd_snapshot, without_a_date_keeps_revisions_within_14_digits_until_203
   EXPECT_EQ(restore_revision_jump(about, in_2039_ms + 1'000)
               - restore_revision_jump(about, in_2039_ms),
             100'000U);
-  EXPECT_EQ(restore_revision_jump(about, 0), machine::revisions_skipped);
+  EXPECT_EQ(restore_revision_jump(about, 0), machine::recovery_revision_jump);
 }
 
 TEST(an_etcd_snapshot, starts_at_a_higher_revision_when_restored_later) {

@@ -21,7 +21,7 @@ public:
 
   file_header header() const;
   std::string image() const {
-    return state.image();
+    return state.encode_snapshot();
   }
   /// Returns the backup file, with parts of `part_bytes` bytes.
   std::string file(std::size_t part_bytes = 100) const;

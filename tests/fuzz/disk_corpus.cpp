@@ -74,10 +74,10 @@ std::vector<std::string> mark_corpus() {
 }
 
 std::vector<std::string> image_corpus() {
-  std::vector<std::string> out{machine::machine{}.image()};
+  std::vector<std::string> out{machine::machine{}.encode_snapshot()};
   for (std::size_t i = 0; i < lived().world.size(); ++i)
     if (const auto* state = lived().world.at(i).node->state_machine(); state != nullptr)
-      out.push_back(state->image());
+      out.push_back(state->encode_snapshot());
   return out;
 }
 

@@ -116,8 +116,8 @@ void run_image(std::string_view bytes) {
   const auto loaded = machine::machine::load(bytes, {log_index{100}, term{3}});
   if (!loaded)
     return;
-  QUORATE_CHECK(loaded->image() == bytes);
-  const auto again = machine::machine::load(loaded->image(), {log_index{100}, term{3}});
+  QUORATE_CHECK(loaded->encode_snapshot() == bytes);
+  const auto again = machine::machine::load(loaded->encode_snapshot(), {log_index{100}, term{3}});
   QUORATE_CHECK(again && again->state_hash() == loaded->state_hash());
 }
 

@@ -98,7 +98,7 @@ machine state(std::uint16_t level, bool with_procedures = false) {
   first.payload = shared_bytes{base::encode(bootstrap)};
   first.config = std::make_shared<const raft::configuration>(bootstrap.config);
   out.apply(first);
-  auto all = commands(level >= store_feature_level);
+  auto all = commands(level >= history_feature_level);
   if (with_procedures)
     for (auto& each : procedure_entries())
       all.push_back(std::move(each));
@@ -141,16 +141,16 @@ samples current_encodings() {
   samples out;
   for (const auto& [name, payload] : commands(true))
     out[name] = base::hexadecimal(payload.view());
-  out["state_of_level_2"] = base::hexadecimal(state(2).image());
-  out["state_of_level_3"] = base::hexadecimal(state(3).image());
-  out["state_of_level_4"] = base::hexadecimal(state(4).image());
+  out["state_of_level_2"] = base::hexadecimal(state(2).encode_snapshot());
+  out["state_of_level_3"] = base::hexadecimal(state(3).encode_snapshot());
+  out["state_of_level_4"] = base::hexadecimal(state(4).encode_snapshot());
   out["procedure"] = base::hexadecimal(procedure_entries().front().second.view());
-  out["state_with_procedures"] = base::hexadecimal(state(4, true).image());
+  out["state_with_procedures"] = base::hexadecimal(state(4, true).encode_snapshot());
   out["archiving"] = base::hexadecimal(kv::make_archive_entry({true, revision{5}}).view());
   const kv::txn erasure{{{{}, {kv::erase_step{{"a", "b"}, false}}, {}}}};
   out["dispatch"] = base::hexadecimal(
     kv::make_job_dispatch_entry({{lease_id{7}, 100}, {erasure}}).view());
-  out["state_with_archive"] = base::hexadecimal(state_with_archive().image());
+  out["state_with_archive"] = base::hexadecimal(state_with_archive().encode_snapshot());
   out["chunk"] = base::hexadecimal(chunk_of(state(4).store()).view());
   return out;
 }
@@ -175,7 +175,7 @@ TEST(formats, match_the_golden_encodings) {
 }
 
 TEST(formats, golden_snapshots_load_to_the_same_state) {
-  for (const std::uint16_t level : {std::uint16_t{2}, store_feature_level, std::uint16_t{4}}) {
+  for (const std::uint16_t level : {std::uint16_t{2}, history_feature_level, std::uint16_t{4}}) {
     const auto image = golden()["state_of_level_" + std::to_string(level)];
     const auto before = state(level);
     const auto read = machine::load(base::from_hexadecimal(image), before.applied());

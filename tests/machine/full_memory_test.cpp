@@ -72,7 +72,7 @@ public:
       .command;
   }
 
-  outcome apply(shared_bytes payload) {
+  apply_outcome apply(shared_bytes payload) {
     raft::entry next;
     next.kind = raft::entry_kind::command;
     next.payload = std::move(payload);
@@ -100,7 +100,7 @@ public:
   machine state;
 
 private:
-  outcome apply(raft::entry next) {
+  apply_outcome apply(raft::entry next) {
     next.index = log_index{state.applied().index.value + 1};
     next.entry_term = term{1};
     next.log_time_ms = 1'000;
@@ -262,9 +262,9 @@ TEST_F(full_memory, refuses_every_growing_put_far_above_the_limit) {
 
 TEST(internal_keys_reserve, scales_with_the_limit_from_4_mib) {
   constexpr std::uint64_t mib = 1 << 20;
-  EXPECT_EQ(internal_keys_reserve(16 * mib), 4 * mib);
-  EXPECT_EQ(internal_keys_reserve(256 * mib), 4 * mib);
-  EXPECT_EQ(internal_keys_reserve(1'024 * mib), 16 * mib);
+  EXPECT_EQ(internal_keys_reserve_bytes(16 * mib), 4 * mib);
+  EXPECT_EQ(internal_keys_reserve_bytes(256 * mib), 4 * mib);
+  EXPECT_EQ(internal_keys_reserve_bytes(1'024 * mib), 16 * mib);
 }
 
 } // namespace

@@ -39,7 +39,7 @@ public:
     change(membership::make_provision({fingerprint{1, 2}, "home"}, self, {}).value());
   }
 
-  outcome open(std::uint64_t stamp_ms) {
+  apply_outcome open(std::uint64_t stamp_ms) {
     return command(kv::make_open_session_entry(), stamp_ms);
   }
 
@@ -68,7 +68,7 @@ public:
   std::vector<raft::entry> entries;
 
 private:
-  outcome command(shared_bytes payload, std::uint64_t stamp_ms) {
+  apply_outcome command(shared_bytes payload, std::uint64_t stamp_ms) {
     raft::entry x;
     x.kind = raft::entry_kind::command;
     x.payload = std::move(payload);
@@ -84,7 +84,7 @@ private:
     add(std::move(x));
   }
 
-  outcome add(raft::entry x) {
+  apply_outcome add(raft::entry x) {
     x.index = log_index{entries.size() + 1};
     x.entry_term = term{1};
     entries.push_back(x);
@@ -132,10 +132,10 @@ TEST(an_image, of_any_index_goes_on_to_the_same_state) {
   const auto log = of_many_entries();
   for (std::size_t at = 1; at <= log.entries.size(); ++at) {
     const auto before = replayed(log, at);
-    auto loaded = machine::load(before.image(), before.applied());
+    auto loaded = machine::load(before.encode_snapshot(), before.applied());
     ASSERT_TRUE(loaded) << at;
     ASSERT_EQ(loaded->state_hash(), before.state_hash()) << at;
-    ASSERT_EQ(loaded->image(), before.image()) << at;
+    ASSERT_EQ(loaded->encode_snapshot(), before.encode_snapshot()) << at;
     for (std::size_t i = at; i < log.entries.size(); ++i)
       loaded->apply(log.entries[i]);
     ASSERT_EQ(loaded->state_hash(), log.now.state_hash()) << at;
@@ -146,7 +146,7 @@ TEST(an_image, without_the_sessions_goes_on_to_another_state) {
   const auto log = of_many_entries();
   planted bug{base::mutant::sessions_not_in_snapshot};
   const auto before = replayed(log, log.entries.size());
-  auto loaded = machine::load(before.image(), before.applied());
+  auto loaded = machine::load(before.encode_snapshot(), before.applied());
   ASSERT_TRUE(loaded);
   EXPECT_NE(loaded->state_hash(), log.now.state_hash());
 }
@@ -164,7 +164,7 @@ TEST(a_retry, after_an_image_was_installed_gets_the_first_answer) {
   written_log log;
   const auto session = std::get<kv::session_opened>(log.open(1'000)).session;
   const auto first = log.write(session, 1, 1'000, put_of("1"));
-  log.now = machine::load(log.now.image(), log.now.applied()).value();
+  log.now = machine::load(log.now.encode_snapshot(), log.now.applied()).value();
   const auto again = log.write(session, 1, 1'000, put_of("1"));
   EXPECT_EQ(again.outcome, errc::none);
   EXPECT_EQ(again.at, first.at);
@@ -176,7 +176,7 @@ TEST(a_retry, after_an_image_without_the_sessions_isnt_recognised) {
   written_log log;
   const auto session = std::get<kv::session_opened>(log.open(1'000)).session;
   log.write(session, 1, 1'000, put_of("1"));
-  log.now = machine::load(log.now.image(), log.now.applied()).value();
+  log.now = machine::load(log.now.encode_snapshot(), log.now.applied()).value();
   EXPECT_EQ(log.write(session, 1, 1'000, put_of("1")).outcome, errc::session_expired);
 }
 
@@ -192,7 +192,7 @@ TEST(a_session, ends_at_the_same_entry_on_every_replica) {
   EXPECT_EQ(late.outcome, errc::session_expired);
   for (std::size_t at = 1; at <= log.entries.size(); ++at) {
     auto other = replayed(log, at);
-    other = machine::load(other.image(), other.applied()).value();
+    other = machine::load(other.encode_snapshot(), other.applied()).value();
     for (std::size_t i = at; i < log.entries.size(); ++i)
       other.apply(log.entries[i]);
     EXPECT_EQ(other.state_hash(), log.now.state_hash()) << at;
@@ -203,7 +203,7 @@ TEST(a_session, ends_at_the_same_entry_on_every_replica) {
 TEST(a_parked_node, stays_parked_in_an_image) {
   written_log log;
   log.register_parked(2);
-  const auto loaded = machine::load(log.now.image(), log.now.applied()).value();
+  const auto loaded = machine::load(log.now.encode_snapshot(), log.now.applied()).value();
   const auto* row = loaded.nodes().find(node_id{2});
   ASSERT_NE(row, nullptr);
   EXPECT_EQ(row->state, node_state::standby);

@@ -60,7 +60,7 @@ TEST(a_survivor, with_entries_that_its_snapshot_covers_applies_none_of_them_twic
   halfway->apply(disk.found.entries[0]);
   halfway->apply(disk.found.entries[1]);
   image->config = halfway->nodes().configuration();
-  image->image = shared_bytes{halfway->image()};
+  image->image = shared_bytes{halfway->encode_snapshot()};
   disk.found.image = image;
   const auto x = examine("d", disk.found);
   ASSERT_TRUE(x.replayed) << to_string(x.summary.unusable);

@@ -42,7 +42,7 @@ void archive_service::on_log_dropped() {
 void archive_service::restart() {
   active_->was_enabled = node_.store().has_archive();
   archive_.start(node_.store(), node_.cluster());
-  node_.local_replica().state.pin_for_archive(archive_.first_unarchived_event());
+  node_.local_replica().state.pin_events_for_archive(archive_.first_unarchived_event());
 }
 
 void archive_service::on_applied() {
@@ -138,7 +138,7 @@ void archive_service::write_chunks() {
   }
   for (; count > 0 && archive_.is_chunk_due(node_.store()); --count) {
     archive_.write_chunk(node_.store(), node_.state().log_time_ms(), node_.has_disk_space());
-    node_.local_replica().state.pin_for_archive(archive_.first_unarchived_event());
+    node_.local_replica().state.pin_events_for_archive(archive_.first_unarchived_event());
   }
 }
 
@@ -161,7 +161,7 @@ void archive_service::fail_reads(errc code) {
 void archive_service::fetch_chunks() {
   auto& search = active_->search;
   watches_.request_chunks(search);
-  if (search.is_idle() || node_.state().is_applying())
+  if (search.is_idle() || node_.state().has_partly_applied_entry())
     return;
   std::vector<node_id> peers;
   const auto& config = node_.core().active_config();

@@ -33,14 +33,14 @@ void housekeeper::on_elected() {
 }
 
 void housekeeper::tick() {
-  node_.local_replica().state.free_compacted(events_freed_per_tick);
+  node_.local_replica().state.free_compacted_events(events_freed_per_tick);
 }
 
 void housekeeper::propose() {
   if (!node_.leads() || !node_.has_history() || last_run_ms_ == node_.now_ms())
     return;
   last_run_ms_ = node_.now_ms();
-  if (node_.state().is_applying())
+  if (node_.state().has_partly_applied_entry())
     return; // Keep-alives are blocked until the entry is applied.
   if (node_.check_disk_space().code != errc::none)
     return; // No client could write the keys that an expiry would free.

@@ -132,7 +132,7 @@ void lease_service::on_process_resumed() {
     leader_->clock.suspend_expiry_until(node_.awake_ms() + node_.election_timeout_ms());
 }
 
-void lease_service::on_applied(log_index index, const machine::outcome& outcome) {
+void lease_service::on_applied(log_index index, const machine::apply_outcome& outcome) {
   if (!node_.leads())
     return;
   const auto* granted = std::get_if<kv::change_result>(&outcome);

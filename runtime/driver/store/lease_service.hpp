@@ -51,7 +51,7 @@ public:
   /// Suspends expiry for an election timeout, because keep-alives may have queued up in the pause.
   void on_process_resumed();
 
-  void on_applied(log_index index, const machine::outcome& outcome);
+  void on_applied(log_index index, const machine::apply_outcome& outcome);
 
 private:
   struct leader_state {

@@ -69,7 +69,7 @@ void procedure_service::schedule(procedures::waiting_call call) {
   }
   if (!has_started && node_.settings().procedures_without_retry.count(name) != 0)
     return record_start(std::move(call));
-  const log_index readable{applied.value + (state.is_applying() ? 1 : 0)};
+  const log_index readable{applied.value + (state.has_partly_applied_entry() ? 1 : 0)};
   const auto until = std::max(
     {call.awaited_index, leader_->backlog.blocked_until(call.reads), readable});
   if (until > applied || !catalog_.has_time_budget(name))

@@ -57,7 +57,7 @@ queues::leader_state queue_service::dispatcher_view() const {
   if (const auto limit = node_.settings().memory_limit_bytes; limit != 0) {
     const auto used = machine::memory_bytes(state);
     // Job results may take half of the reserve. Processes and shards need the other half.
-    const auto output_limit = limit + machine::internal_keys_reserve(limit) / 2;
+    const auto output_limit = limit + machine::internal_keys_reserve_bytes(limit) / 2;
     out.is_store_full = used >= limit;
     out.output_budget_bytes = output_limit - std::min(output_limit, used);
   }

@@ -31,7 +31,7 @@ void read_service::submit(request_token token, kv::read_request&& request,
   if (request.level == kv::consistency::local) {
     if (!auth_.can_authorize_locally(caller))
       return node_.refuse(token, node_.not_leader());
-    if (local.state.is_applying())
+    if (local.state.has_partly_applied_entry())
       return local.reads.postpone(single_key_read{token, std::move(request.key), caller});
     return node_.respond(token, get(request.key, caller));
   }
@@ -87,7 +87,7 @@ void read_service::serve(const store_read& read) {
                          started ? snapshot_part(*download) : to_store_refusal(started.error()));
   }
   const auto& state = node_.state();
-  if (state.is_applying())
+  if (state.has_partly_applied_entry())
     return node_.local_replica().reads.postpone(read);
   if (needs_archive(read.request, state.store())
       && (is_trusted(read.caller) || state.authorizer_for(read.caller).check_request(read.request)))

@@ -20,7 +20,7 @@ error store_context::feature_level_error(std::uint16_t needed, const char* featu
 }
 
 error store_context::no_history_error() const {
-  return feature_level_error(machine::store_feature_level,
+  return feature_level_error(machine::history_feature_level,
                              "ranges, transactions, watches and leases");
 }
 

@@ -95,7 +95,7 @@ void watch_service::collect_updates(std::vector<kv::watcher_update>& out) {
   if (node_.has_history()) {
     watches_.scan(node_.store());
     if (!watches_.has_unscanned_events())
-      node_.local_replica().state.pin_events(watches_.size() > 0);
+      node_.local_replica().state.pin_future_events(watches_.size() > 0);
   }
   auto updates = watches_.take_updates();
   std::move(updates.begin(), updates.end(), std::back_inserter(out));

@@ -45,7 +45,7 @@ void write_service::submit_auth_change(request_token token, auth::session_change
   submit(token, id, kv::make_auth_entry(std::move(change)), caller, decoded);
 }
 
-void write_service::on_applied(const raft::log_position& entry, machine::outcome& outcome) {
+void write_service::on_applied(const raft::log_position& entry, machine::apply_outcome& outcome) {
   const auto pending = proposer_.take(entry.index);
   if (!pending)
     return;

@@ -30,7 +30,7 @@ public:
                           const principal& caller);
 
   /// Replies to the request that waits for the applied entry, if any. May move from `outcome`.
-  void on_applied(const raft::log_position& entry, machine::outcome& outcome);
+  void on_applied(const raft::log_position& entry, machine::apply_outcome& outcome);
 
 private:
   store_context node_;

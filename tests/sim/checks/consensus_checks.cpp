@@ -211,7 +211,7 @@ void consensus_checks::check_on_quorum(const raft::core& core, raft::log_positio
 void consensus_checks::observe_applied(process& p, const raft::core& core) {
   const auto applied = p.node->state_machine()->applied().index;
   // Whoever reads that it has no part any more stops there.
-  require(core.current().applied == applied || p.node->state_machine()->is_applying()
+  require(core.current().applied == applied || p.node->state_machine()->has_partly_applied_entry()
             || !p.node->is_active(),
           "core and machine agree on what is applied", p.options.name);
   if (applied == p.seen.applied)

@@ -16,7 +16,7 @@ void world::touch(process& p) {
   auto e = p.node->take_effects();
   if (lines_.on())
     show(p);
-  if (p.node->state_machine() != nullptr && p.node->state_machine()->is_applying())
+  if (p.node->state_machine() != nullptr && p.node->state_machine()->has_partly_applied_entry())
     situations_.hit(situation::erasure_in_steps);
   if (p.node->halt_reason().code != errc::none && !std::exchange(p.seen_halted, true))
     lines_.line(now(), p.index, "halts", to_string(p.node->halt_reason()));

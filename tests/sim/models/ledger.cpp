@@ -80,7 +80,7 @@ const raft::configuration& ledger::config_at(log_index index) const {
 
 // -- writes ---------------------------------------------------------------------------------------------------------
 
-void ledger::applied(const raft::entry& x, const machine::outcome& what, revision before) {
+void ledger::applied(const raft::entry& x, const machine::apply_outcome& what, revision before) {
   if (const auto* opened = std::get_if<kv::session_opened>(&what))
     sessions_[opened->session] = machine_.log_time_ms();
   if (x.kind != raft::entry_kind::command)

@@ -116,7 +116,7 @@ public:
   }
 
 private:
-  void applied(const raft::entry& x, const machine::outcome& what, revision before);
+  void applied(const raft::entry& x, const machine::apply_outcome& what, revision before);
   void check_condition(const kv::write& asked, const kv::write_result& result,
                        revision before) const;
   void check_session(const raft::entry& x, kv::session_id session, errc outcome);
