@@ -269,7 +269,7 @@ result<nodes_page> membership_client::find_nodes(const nodes_filter& wanted) {
   auto whole = nodes_of(state_->handle());
   if (!whole)
     return whole.error();
-  return membership::page_of(std::move(*whole), wanted);
+  return membership::make_nodes_page(std::move(*whole), wanted);
 }
 
 /// The leader replies immediately, so the client has to wait for the members itself.

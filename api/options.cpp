@@ -87,8 +87,8 @@ driver::options driver_options(const Options& from) {
 template <class Options>
 membership::controller_settings controller_settings(const Options& from) {
   membership::controller_settings to;
-  to.live_window_ms = std::max(3 * in_ms(from.heartbeat), election_timeout_ms(from));
-  to.hand_over_ms = election_timeout_ms(from);
+  to.liveness_window_ms = std::max(3 * in_ms(from.heartbeat), election_timeout_ms(from));
+  to.leader_transfer_timeout_ms = election_timeout_ms(from);
   return to;
 }
 

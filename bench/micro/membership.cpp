@@ -14,8 +14,8 @@ namespace {
 /// A config of so many rows, of which the first is the founder's.
 membership::nodes_config config_of(std::int64_t rows, const membership::observations& seen) {
   membership::nodes_config config;
-  QUORATE_CHECK(config.apply(*membership::make_provision({fingerprint{1, 2}, "bench"},
-                                                         {"n1", "a1", {0, 1}, {1, 1}, {}}, {})),
+  QUORATE_CHECK(config.apply(*membership::make_bootstrap_delta(
+                  {fingerprint{1, 2}, "bench"}, {"n1", "a1", {0, 1}, {1, 1}, {}}, {})),
                 "rows", rows);
   for (std::int64_t row = 2; row <= rows; ++row) {
     membership::proposal want;
@@ -42,7 +42,7 @@ void membership_transition(benchmark::State& state) {
     membership::proposal want;
     want.event = parked ? lifecycle_event::activate : lifecycle_event::park;
     want.initiated_by = initiator::operator_;
-    want.subjects = {node_id{2}};
+    want.target_nodes = {node_id{2}};
     auto planned = membership::make_plan(config, want, seen);
     const auto bytes = base::encode(planned->change);
     QUORATE_CHECK(config.apply(*base::decode<membership::delta>(bytes)), "bytes", bytes.size());

@@ -66,17 +66,17 @@ result<membership::nodes_config> make_nodes_config(const file_header& header,
   versions.feature_level = header.source_metadata.feature_level;
   const membership::initial_member founder{node.name, node.address, node.storage,
                                            boot_number{node.boot_count, node.boot_nonce},
-                                           membership::reported_versions(versions)};
+                                           membership::versions_to_report(versions)};
   auto policy = state.nodes().policy();
   if (policy.target_members < node.initial_node_count)
     policy.target_members = node.initial_node_count | (policy.allow_even ? 0U : 1U);
-  const auto first = membership::make_provision({node.cluster, name}, founder, policy);
+  const auto first = membership::make_bootstrap_delta({node.cluster, name}, founder, policy);
   if (!first)
     return first.error();
   membership::nodes_config config;
   if (auto done = config.apply(*first); !done)
     return done.error();
-  auto table = config.table();
+  auto table = config.to_table();
   table.log_time_ms = state.log_time_ms();
   auto& transition = table.history.back();
   transition.log_time_ms = table.log_time_ms;
@@ -123,7 +123,7 @@ result<storage::write_batch> make_restore_batch(const file_header& header, machi
   auto nodes = make_nodes_config(header, state, node);
   if (!nodes)
     return nodes.error();
-  nodes->check_all();
+  nodes->check_invariants();
   const auto jump = restore_revision_jump(header, node.now_ms);
   auto snapshot = std::make_shared<raft::snapshot>();
   snapshot->last = {log_index{header.source_metadata.applied.value + jump}, term{1}};
@@ -148,7 +148,8 @@ std::optional<earlier_restoration> find_earlier_restoration(const file_header& h
   if (disk.image == nullptr)
     return std::nullopt;
   const auto state = machine::machine::load(disk.image->image.view(), disk.image->last);
-  if (!state || state->nodes().find_op(base::restore_op_id(hash_of(header))) == nullptr)
+  if (!state
+      || state->nodes().find_transition_by_op(base::restore_op_id(hash_of(header))) == nullptr)
     return std::nullopt;
   return earlier_restoration{state->nodes().identity().name,
                              !storage::is_unused(disk.state, disk.image, disk.entries)};

@@ -287,7 +287,7 @@ std::uint64_t driver::next_tick_due_ms() const noexcept {
   const auto due_ms = solo_bootstrap_     ? node_.now_ms + node_.settings.tick_ms
                       : restored_cluster_ ? restored_cluster_->discovery.due_ms()
                                           : node_.outsider.leader_discovery().next_request_ms();
-  return std::max<std::uint64_t>(std::min({due_ms, node_.bootstrapper.due_ms(), disk_ms}), 1);
+  return std::max<std::uint64_t>(std::min({due_ms, node_.bootstrapper.next_tick_ms(), disk_ms}), 1);
 }
 
 /// A node that only waits for its disk needs ticks just to detect a stall, so it requests few. When

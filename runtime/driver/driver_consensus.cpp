@@ -223,7 +223,7 @@ void driver::install_snapshot(const raft::snapshot& image) {
     return halt(installed.error());
   archive_.restart();
   enforce_auth_change();
-  node_.outsider.set_cluster_view(membership::make_view(
+  node_.outsider.set_cluster_view(membership::make_outsider_view(
     node_.replica->state.nodes(), node_.marker.id, node_.outsider.cluster_view().leader));
   halt_if_disk_lost_or_build_old();
   proposer_.on_snapshot_installed(image.last.index);
@@ -262,7 +262,7 @@ void driver::on_config_changed(const machine::config_changed& change) {
   outbox_.pending().membership_transitions.push_back(change.applied_transition);
   if (nodes.version() >= node_.outsider.cluster_view().version) {
     node_.outsider.set_cluster_view(
-      membership::make_view(nodes, node_.marker.id, node_.outsider.cluster_view().leader));
+      membership::make_outsider_view(nodes, node_.marker.id, node_.outsider.cluster_view().leader));
     node_.outsider.leader_discovery().on_cluster_view(node_.outsider.cluster_view());
   }
   if (is_established_leader())

@@ -89,7 +89,7 @@ void driver::write_first_log_entry() {
                                               solo_bootstrap_->cluster_name()};
   auto batch = solo_bootstrap_->make_first_entry_batch(
     identity, {node_.settings.name, node_.settings.address, node_.marker.storage, boot_number_,
-               membership::reported_versions(node_.settings.versions)});
+               membership::versions_to_report(node_.settings.versions)});
   if (!batch)
     return finish_solo_bootstrap({batch.error(), false, {}});
   node_.marker.cluster = identity.cluster;
@@ -161,7 +161,7 @@ bool driver::is_own_node_record_outdated() const {
 
 membership::node_news driver::local_node_info() const {
   return {node_.marker.id,        boot_number_,
-          node_.settings.address, membership::reported_versions(node_.settings.versions),
+          node_.settings.address, membership::versions_to_report(node_.settings.versions),
           node_.settings.zone,    node_.settings.client_url};
 }
 
@@ -208,7 +208,7 @@ void driver::on(const std::string& from, membership::register_reply& m) {
   node_.outsider.leader_discovery().on_reply(from, node_.now_ms, 0);
   node_.marker.id = m.id;
   node_.marker.cluster = m.cluster;
-  node_.bootstrapper.joined(m.cluster);
+  node_.bootstrapper.on_joined_cluster(m.cluster);
   node_.outsider.clear_local_node_record();
   write_identity();
   node_.outsider.leader_discovery().request_now(node_.now_ms); // Sent once the identity is durable.

@@ -43,7 +43,7 @@ void mark_learners_awaiting_promotion(std::vector<membership::replica_seen>& rep
   const auto stored = state.store().get(membership::added_members_key).value;
   if (!stored)
     return;
-  const auto added = membership::added_learners(state.nodes(), stored->view());
+  const auto added = membership::manually_added_learners(state.nodes(), stored->view());
   for (auto& replica : replicas)
     replica.awaits_promotion = added.count(replica.id) != 0;
 }
@@ -85,7 +85,7 @@ void driver::establish_leadership() {
   node_.leadership->establish(node_.log_time_ms(), node_.now_ms);
   leases_.on_leadership_established(last_led_ms_);
   auto table = std::make_shared<const membership::nodes_table>(
-    node_.replica->state.nodes().table());
+    node_.replica->state.nodes().to_table());
   outbox_.pending().controller_inputs.push_back(
     membership::leadership_gained{node_.leadership->elected_term(), node_.marker.id,
                                   std::move(table), node_.awake_ms, node_.log_time_ms()});
@@ -104,7 +104,7 @@ void driver::end_leadership(membership::leadership_lost reason) {
 
 /// Proposes leaving a committed joint configuration, even if an earlier leader entered it.
 void driver::leave_joint_config() {
-  if (!is_established_leader() || !node_.replica->state.nodes().joint())
+  if (!is_established_leader() || !node_.replica->state.nodes().is_joint())
     return;
   const auto now = node_.replica->core.current();
   const bool settled = now.joint && now.active_config == node_.replica->state.nodes().version();
@@ -112,7 +112,7 @@ void driver::leave_joint_config() {
     return;
   // The proposal fails only while leadership is lost or transferred. The next report retries it.
   static_cast<void>(
-    propose_membership_change(membership::make_leave(node_.replica->state.nodes())));
+    propose_membership_change(membership::make_leave_joint_delta(node_.replica->state.nodes())));
 }
 
 result<raft::log_position> driver::propose_membership_change(membership::delta change) {

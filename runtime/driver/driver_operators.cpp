@@ -61,7 +61,7 @@ void driver::request(request_token token, membership::provision_request wanted) 
   if (node_.settings.versions.kind == node_kind::worker)
     return outbox_.respond(token, ops::provision_reply{make_error(errc::is_worker), false, {}});
   if (!solo_bootstrap_
-      && (node_.bootstrapper.has_list() || node_.bootstrapper.has_undecided_entry())) {
+      && (node_.bootstrapper.has_initial_node_list() || node_.bootstrapper.has_undecided_entry())) {
     auto reason = node_.bootstrapper.wait_reason();
     if (reason.code == errc::none)
       reason = make_error(errc::peer_has_cluster);
@@ -181,7 +181,7 @@ nodes_view driver::applied_nodes_config() const {
   out.cluster_name = nodes.identity().name;
   out.cluster = nodes.identity().cluster;
   out.policy = nodes.policy();
-  out.joint = nodes.joint();
+  out.joint = nodes.is_joint();
   out.pause = nodes.pause();
   out.log_time_ms = is_established_leader() ? node_.log_time_ms()
                                             : node_.replica->state.log_time_ms();

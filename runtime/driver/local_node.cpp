@@ -26,7 +26,7 @@ std::string local_node::address_of(node_id id) const {
   if (const auto* row = outsider.find_member(id))
     return row->address;
   // Until the first entry is applied, only the bootstrap state knows the members.
-  if (const auto& first = bootstrapper.accepted())
+  if (const auto& first = bootstrapper.accepted_entry())
     for (const auto& row : first->members())
       if (row.id == id)
         return row.address;

@@ -68,7 +68,7 @@ membership::register_request outsider::make_register_request(const storage::mark
   out.address = options_.address;
   out.storage = self.storage;
   out.boot = boot;
-  out.versions = membership::reported_versions(options_.versions);
+  out.versions = membership::versions_to_report(options_.versions);
   out.parked = options_.parked && !self.cluster; // Applies to the first registration only.
   return out;
 }
@@ -80,12 +80,12 @@ membership::join_request outsider::make_heartbeat(const storage::marker& self, b
   out.boot = boot;
   out.cluster = self.cluster;
   out.address = options_.address;
-  out.versions = membership::reported_versions(options_.versions);
+  out.versions = membership::versions_to_report(options_.versions);
   // A leader of an earlier release knows no workers, but never admits a node with an outdated view.
   const bool hides_view = options_.versions.kind == node_kind::worker
                           && (!cluster_view_.own
                               || cluster_view_.own->versions.feature_level
-                                   < membership::worker_feature_level);
+                                   < membership::worker_role_feature_level);
   out.known = hides_view ? config_version{} : cluster_view_.version;
   out.wants_join = !cluster_view_.own || cluster_view_.own->state != node_state::standby;
   out.has_log = has_log;

@@ -68,7 +68,7 @@ bool is_impersonating(const node_mail& incoming, const fingerprint& own_cluster,
     const auto* row = nodes->find(claimed.node.id);
     if (row != nullptr && (row->name != name || row->storage == claimed.node.storage))
       return row->name != name;
-    row = nodes->find_storage(claimed.node.storage);
+    row = nodes->find_by_storage_id(claimed.node.storage);
     if (row != nullptr)
       return row->name != name;
   }
@@ -159,7 +159,7 @@ void peer_processes::clear_shutdown_if_restarted(const storage_id& disk, const b
 std::vector<node_id> peer_processes::collect_stopped_nodes(const membership::nodes_config& nodes) {
   std::vector<node_id> out;
   for (auto it = stopped_processes_.begin(); it != stopped_processes_.end();) {
-    const auto* row = nodes.find_storage(it->first);
+    const auto* row = nodes.find_by_storage_id(it->first);
     if (row == nullptr) {
       it = stopped_processes_.erase(it);
       continue;

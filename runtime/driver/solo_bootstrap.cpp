@@ -50,7 +50,7 @@ solo_bootstrap::discovery_outcome solo_bootstrap::on_reply(const std::string& fr
 
 result<storage::write_batch> solo_bootstrap::make_first_entry_batch(
   const membership::cluster_identity& identity, const membership::initial_member& self) {
-  auto change = membership::make_provision(identity, self, request_.policy);
+  auto change = membership::make_bootstrap_delta(identity, self, request_.policy);
   if (!change)
     return change.error();
   first_entry_.index = log_index{1};

@@ -79,7 +79,7 @@ void machine::write_snapshot_header(base::encoder& f) const {
 
 void machine::write_sections_after_store(base::encoder& f) const {
   f.value(mutated(mutant::sessions_not_in_snapshot) ? kv::sessions{} : sessions_);
-  f.value(nodes_.table());
+  f.value(nodes_.to_table());
   if (auth_registry_.revision() != 0)
     auth_registry_.save(f);
   if (!process_owners_.empty())
@@ -249,7 +249,7 @@ auth::authorizer machine::authorizer_for(const principal& caller) const {
       || nodes_.feature_level() < auth::process_owners_feature_level)
     return {auth_registry_, store_.leases(), caller};
   const auto is_node_name = [this](const std::string& name) {
-    return nodes_.find_name(name) != nullptr;
+    return nodes_.find_by_name(name) != nullptr;
   };
   return {auth_registry_, store_.leases(), caller, {&process_owners_, &store_, is_node_name}};
 }

@@ -18,7 +18,7 @@ std::string_view take_token(std::string_view& text, char separator) {
   return token;
 }
 
-bool has_url_of(std::string_view urls, const std::string& address) {
+bool urls_contain_address(std::string_view urls, const std::string& address) {
   while (!urls.empty()) {
     const auto url = take_token(urls, ' ');
     const auto scheme_end = url.find("://");
@@ -30,7 +30,7 @@ bool has_url_of(std::string_view urls, const std::string& address) {
 
 } // namespace
 
-std::set<node_id> added_learners(const nodes_config& config, std::string_view value) {
+std::set<node_id> manually_added_learners(const nodes_config& config, std::string_view value) {
   const auto& cluster = config.identity().cluster;
   const auto cluster_id = cluster.high != cluster.low ? cluster.high ^ cluster.low : cluster.high;
   std::set<node_id> found;
@@ -45,7 +45,7 @@ std::set<node_id> added_learners(const nodes_config& config, std::string_view va
       continue;
     take_token(line, ' '); // The address before a `member update`.
     for (const auto id : config.learners())
-      if (node == "0" ? has_url_of(line, config.find(id)->address)
+      if (node == "0" ? urls_contain_address(line, config.find(id)->address)
                       : node == std::to_string(id.value))
         found.insert(id);
   }

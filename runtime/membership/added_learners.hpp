@@ -17,6 +17,6 @@ inline constexpr std::string_view added_members_key = "_quorate/1/etcd/members";
 
 /// Returns the learners of `config` that the key's value lists as learners, by id or by peer URL.
 /// Ignores invalid lines, and a value that was restored from another cluster.
-std::set<node_id> added_learners(const nodes_config& config, std::string_view value);
+std::set<node_id> manually_added_learners(const nodes_config& config, std::string_view value);
 
 } // namespace quorate::membership

@@ -20,20 +20,20 @@ const node_record* find_if(const std::vector<node_record>& rows, Is predicate) {
 
 } // namespace
 
-const node_record* bootstrap_entry::find(const storage_id& storage) const noexcept {
+const node_record* bootstrap_entry::find_by_storage_id(const storage_id& storage) const noexcept {
   return find_if(members(), [&](const node_record& row) { return row.storage == storage; });
 }
 
-const node_record* bootstrap_entry::find_name(const std::string& name) const noexcept {
+const node_record* bootstrap_entry::find_by_name(const std::string& name) const noexcept {
   return find_if(members(), [&](const node_record& row) { return row.name == name; });
 }
 
-raft::entry bootstrap_entry::entry() const {
+raft::entry bootstrap_entry::to_raft_entry() const {
   raft::entry out;
   out.index = log_index{1};
-  out.entry_term = attempt;
+  out.entry_term = attempt_term;
   out.kind = raft::entry_kind::membership;
-  out.payload = change;
+  out.payload = encoded_delta;
   out.config = std::make_shared<const raft::configuration>(content.config);
   return out;
 }
@@ -58,8 +58,8 @@ result<bootstrap_entry> decode_bootstrap_entry(quorate::term attempt, shared_byt
           return other.id != row.id && (other.storage == row.storage || other.name == row.name);
         }))
       return refusal;
-  const auto expected = make_provision(*content->identity, initial_members, *content->policy,
-                                       content->op.forced);
+  const auto expected = make_bootstrap_delta(*content->identity, initial_members, *content->policy,
+                                             content->op.forced);
   if (!expected || base::encode(*expected) != change.view())
     return refusal;
   return bootstrap_entry{attempt, std::move(change), std::move(*content)};

@@ -15,8 +15,8 @@ namespace quorate::membership {
 /// Thread safety: plain values.
 struct bootstrap_entry {
   /// The number of the bootstrap attempt; a later attempt supersedes an earlier one.
-  quorate::term attempt{};
-  shared_bytes change; ///< The encoding of `content`, as stored in the log.
+  quorate::term attempt_term{};
+  shared_bytes encoded_delta; ///< The encoding of `content`, as stored in the log.
   delta content;
 
   const fingerprint& cluster() const noexcept {
@@ -29,15 +29,15 @@ struct bootstrap_entry {
     return content.changed.front();
   }
   /// An operator has declared the other initial nodes lost.
-  bool forced() const noexcept {
+  bool is_forced() const noexcept {
     return content.op.forced;
   }
 
   /// Finds a member by storage id or by name. Returns null if there is none.
-  const node_record* find(const storage_id& storage) const noexcept;
-  const node_record* find_name(const std::string& name) const noexcept;
+  const node_record* find_by_storage_id(const storage_id& storage) const noexcept;
+  const node_record* find_by_name(const std::string& name) const noexcept;
 
-  raft::entry entry() const;
+  raft::entry to_raft_entry() const;
 };
 
 /// Decodes and validates untrusted bytes. Errors: `malformed`.

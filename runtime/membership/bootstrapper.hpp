@@ -60,98 +60,100 @@ public:
   void on(const std::string& from, const founder_word& m);
   void on(const std::string& from, first_entry& m);
   /// Reports that the write returned by `take_write` is durable.
-  void written();
+  void on_write_durable();
   /// The node has got an id from an existing cluster.
-  void joined(const fingerprint& cluster);
+  void on_joined_cluster(const fingerprint& cluster);
   /// Bootstraps without the unresponsive nodes, which an operator has declared to hold no data.
   /// Errors: `initial_nodes_missing` if no majority responds, `initial_nodes_differ`,
   /// `peer_has_cluster`.
-  result<void> force();
+  result<void> force_bootstrap();
 
   /// Returns whether this node proposed the cluster and a majority of the members has started its
   /// log, so that an election can succeed.
-  bool may_lead() const;
+  bool may_start_first_election() const;
 
   // -- outputs ------------------------------------------------------------------------------------
 
   std::vector<outgoing_message> take_messages();
   /// Returns the next write, or null. Returns no further write until `written` is called.
-  const bootstrap_write* take_write();
+  const bootstrap_write* take_pending_write();
 
   // -- observers ----------------------------------------------------------------------------------
 
-  bool has_list() const noexcept {
+  bool has_initial_node_list() const noexcept {
     return !config_.nodes.empty();
   }
   /// Returns whether the node has accepted, or is writing, an undecided entry. Such a node must not
   /// register with a cluster.
   bool has_undecided_entry() const noexcept {
-    return !cluster_ && (accepted_ || write_);
+    return !cluster_ && (accepted_entry_ || pending_write_);
   }
   /// The entry that the node has accepted, or has begun its log with.
-  const std::optional<bootstrap_entry>& accepted() const noexcept {
-    return accepted_;
+  const std::optional<bootstrap_entry>& accepted_entry() const noexcept {
+    return accepted_entry_;
   }
   /// Returns when `tick` is next needed; the maximum value means never.
-  std::uint64_t due_ms() const noexcept;
+  std::uint64_t next_tick_ms() const noexcept;
   /// Returns why the cluster doesn't exist yet; `errc::none` if it exists or the node has no list.
   error wait_reason() const;
   /// Returns the other initial nodes that don't respond.
-  std::vector<initial_node> missing() const;
+  std::vector<initial_node> unresponsive_nodes() const;
 
 private:
-  struct contact {
+  struct peer_state {
     founder_word status;
     std::string address; ///< The source address of the node's last message.
     std::uint64_t last_contact_ms = 0;
   };
 
   // -- messages
-  bool record_status(const std::string& from, const founder_word& m);
-  bool is_responsive(const contact& peer) const noexcept;
+  bool record_peer_status(const std::string& from, const founder_word& m);
+  bool is_responsive(const peer_state& peer) const noexcept;
   founder_word local_status(bool wants_reply) const;
   std::string address_of(const node_record& member) const;
   void send_reply(const std::string& from, const founder_word& m);
   void send(std::string to, node_message message);
   void send_first_entry(std::string to, bool decided);
-  void query_all();
+  void query_all_peers();
 
   // -- decisions
-  void proceed();
-  bool adopt_peer_outcome();
-  bool decide();
+  void advance_bootstrap();
+  bool resolve_entry_from_peers();
+  bool decide_if_all_accepted();
   bool is_proposer() const noexcept;
-  bool has_accepted(const std::string& name) const;
-  bool should_abandon() const;
-  void propose();
-  std::vector<initial_member> participants() const;
+  bool peer_has_accepted(const std::string& name) const;
+  bool should_abandon_entry() const;
+  void propose_first_entry();
+  std::vector<initial_member> available_initial_members() const;
   bool matches_config(const bootstrap_config& peer_config) const noexcept;
-  bool is_listed(const std::string& name) const noexcept;
+  bool is_initial_node(const std::string& name) const noexcept;
   bool entry_matches_config(const bootstrap_entry& next) const;
   bool is_valid_proposal(const bootstrap_entry& next, const founder_word& sender) const;
-  bool proposer_has_abandoned() const;
-  bool may_supersede(const bootstrap_entry& next) const;
-  void write(bootstrap_write::kind action, bootstrap_entry entry);
+  bool proposer_abandoned_entry() const;
+  bool may_replace_accepted_entry(const bootstrap_entry& next) const;
+  void schedule_write(bootstrap_write::kind action, bootstrap_entry entry);
 
   // -- diagnostics
-  error config_mismatch(const contact& other) const;
-  std::string describe_missing() const;
+  error config_mismatch(const peer_state& other) const;
+  std::string describe_unresponsive_nodes() const;
 
   bootstrap_config config_;
   initial_member self_;
   base::random rng_;
-  fingerprint cluster_;                     ///< This node's cluster; unset until a cluster exists.
-  std::optional<bootstrap_entry> accepted_; ///< The entry that is on this node's disk.
-  quorate::term attempt_{}; ///< The number of the latest entry that was ever accepted on this disk.
-  quorate::term highest_attempt_{}; ///< The highest attempt number that any node has reported.
-  std::optional<bootstrap_write> write_;
-  bool write_in_flight_ = false; ///< `write_` is being written to disk.
-  bool forced_ = false;          ///< An operator has forced the bootstrap since this node started.
-  std::map<std::string, contact> contacts_; ///< The other nodes, by name.
-  std::vector<outgoing_message> outgoing_;
+  fingerprint cluster_; ///< This node's cluster; unset until a cluster exists.
+  std::optional<bootstrap_entry> accepted_entry_; ///< The entry that is on this node's disk.
+  quorate::term last_accepted_attempt_{}; ///< The number of the latest entry that was ever accepted
+                                          ///< on this disk.
+  quorate::term highest_seen_attempt_{}; ///< The highest attempt number that any node has reported.
+  std::optional<bootstrap_write> pending_write_;
+  bool write_in_flight_ = false;     ///< `write_` is being written to disk.
+  bool is_bootstrap_forced_ = false; ///< An operator has forced the bootstrap since this node
+                                     ///< started.
+  std::map<std::string, peer_state> peers_; ///< The other nodes, by name.
+  std::vector<outgoing_message> outgoing_messages_;
   std::uint64_t now_ms_;
   /// When the entry was accepted or this node started, whichever is later.
-  std::uint64_t accepted_ms_;
+  std::uint64_t entry_accepted_at_ms_;
   std::uint64_t next_query_ms_ = 0;
   std::uint64_t backoff_ms_ = 0;
 };

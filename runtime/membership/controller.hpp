@@ -33,10 +33,10 @@ namespace quorate::membership {
 
 struct controller_settings {
   /// A node is live if its last contact is within this window, which spans a few heartbeats.
-  std::uint64_t live_window_ms = 3'000;
+  std::uint64_t liveness_window_ms = 3'000;
   /// How long a leader waits for a leadership transfer before it proceeds anyway: one election
   /// timeout.
-  std::uint64_t hand_over_ms = 2'000;
+  std::uint64_t leader_transfer_timeout_ms = 2'000;
 };
 
 class controller {
@@ -46,30 +46,30 @@ public:
   /// Takes one input, and appends the outputs that it causes to `out`.
   void handle(const controller_input& input, std::vector<controller_output>& out);
 
-  bool active() const noexcept {
+  bool is_active() const noexcept {
     return active_;
   }
-  bool in_flight() const noexcept {
-    return in_flight_.has_value();
+  bool has_change_in_flight() const noexcept {
+    return change_in_flight_.has_value();
   }
   const nodes_config& config() const noexcept {
     return config_;
   }
-  const observations& observed() const noexcept {
-    return observed_;
+  const observations& node_observations() const noexcept {
+    return observations_;
   }
 
 private:
   using outputs = std::vector<controller_output>;
 
-  struct waiting_intent {
+  struct queued_operator_request {
     request_token token{};
     reconfigure_request request;
   };
   /// The change in flight, and the requesters to reply to once it is applied.
   struct pending_change {
     delta change;
-    std::optional<request_token> intent;
+    std::optional<request_token> intent_token;
     /// The request of `intent`, which is evaluated again if the proposal is refused.
     reconfigure_request request;
     std::vector<waiting_registration> registrations;
@@ -86,18 +86,18 @@ private:
   void on(const question_received& x, outputs& out);
   void on(const controller_tick& event, outputs& out);
 
-  void advance(outputs& out);
-  bool try_intent(outputs& out);
-  bool try_registrations(outputs& out);
-  bool try_reregistration(outputs& out);
-  bool try_node_updates(outputs& out);
-  bool try_policy(outputs& out);
-  bool hand_over_first(const delta& change, outputs& out);
+  void start_next_change(outputs& out);
+  bool process_next_intent(outputs& out);
+  bool try_propose_registrations(outputs& out);
+  bool try_propose_reregistration(outputs& out);
+  bool try_propose_node_updates(outputs& out);
+  bool try_propose_automatic_change(outputs& out);
+  bool transfer_leadership_if_needed(const delta& change, outputs& out);
   void propose(pending_change next, outputs& out);
-  void reply_to_pending(outputs& out);
+  void complete_change_in_flight(outputs& out);
   void accept_registration(const std::string& reply_to, const node_record& row, outputs& out);
   void refuse_registration(const std::string& reply_to, error reason, outputs& out);
-  std::string describe_in_flight() const;
+  std::string describe_change_in_flight() const;
   ops::question_reply reply_to_query(const ops::explain_request& query) const;
   ops::question_reply reply_to_query(const ops::plan_request& query) const;
   ops::question_reply reply_to_query(const ops::dry_run_request& query) const;
@@ -106,26 +106,26 @@ private:
   ops::question_reply reply_to_query(const ops::refusals_request& query) const;
   ops::question_reply reply_to_query(const ops::page_request& query) const;
   ops::question_reply reply_to_query(const question_received& event) const;
-  std::string wait_reason(std::size_t index) const;
+  std::string intent_wait_reason(std::size_t index) const;
   void reply_to_intent(request_token token, reconfigure_reply reply, outputs& out);
-  void refuse(refused refusal, outputs& out);
-  void refuse(const reconfigure_request& request, const error& reason, outputs& out);
+  void record_refusal(refused refusal, outputs& out);
+  void record_refusal(const reconfigure_request& request, const error& reason, outputs& out);
 
   controller_settings options_;
   bool active_ = false;
   quorate::term term_{}; ///< The term of the current leadership.
   nodes_config config_;
-  observations observed_;
-  std::deque<waiting_intent> intents_;
+  observations observations_;
+  std::deque<queued_operator_request> operator_requests_;
   registration_queue registrations_;
   std::map<node_id, node_news> node_updates_; ///< Nodes' self-reports that differ from their rows.
   bool has_new_updates_ = false; ///< Some updates haven't been considered by a plan yet.
-  std::optional<pending_change> in_flight_;
-  std::optional<std::uint64_t> hand_over_until_ms_; ///< Set while a successor is awaited.
-  std::uint64_t policy_due_ms_ = 0;                 ///< When the policy is next evaluated.
-  refusal_ring refusals_;                           ///< Refusals during the current leadership.
+  std::optional<pending_change> change_in_flight_;
+  std::optional<std::uint64_t> leader_transfer_deadline_ms_; ///< Set while a successor is awaited.
+  std::uint64_t next_policy_run_ms_ = 0;                     ///< When the policy is next evaluated.
+  recent_refusals refusals_; ///< Refusals during the current leadership.
   /// The leadership transfer timed out, so the first intent proceeds without it.
-  bool hand_over_failed_ = false;
+  bool leader_transfer_timed_out_ = false;
 };
 
 } // namespace quorate::membership

@@ -23,7 +23,7 @@ void controller::on(const registration_received& event, outputs& out) {
   if (registrations_.size() >= limits::registrations_waiting_max)
     return refuse_registration(event.reply_to, make_error(errc::overloaded), out);
   if (registrations_.push_back({event.reply_to, event.request}))
-    advance(out);
+    start_next_change(out);
   // Tell a queued node to wait; otherwise thousands of nodes would keep retrying.
   if (!registrations_.empty())
     refuse_registration(event.reply_to, make_error(errc::transition_in_flight), out);
@@ -31,7 +31,7 @@ void controller::on(const registration_received& event, outputs& out) {
 
 /// A node repeats its update until its row matches, so a leader change loses no update.
 void controller::on(const node_news& update, outputs& out) {
-  if (!active_ || !updated_row(config_, update))
+  if (!active_ || !row_updated_from_report(config_, update))
     return;
   const auto known = node_updates_.find(update.id);
   if (known != node_updates_.end() && known->second.boot == update.boot
@@ -40,10 +40,10 @@ void controller::on(const node_news& update, outputs& out) {
     return; // The same update is already queued.
   node_updates_[update.id] = update;
   has_new_updates_ = true;
-  advance(out);
+  start_next_change(out);
 }
 
-bool controller::try_registrations(outputs& out) {
+bool controller::try_propose_registrations(outputs& out) {
   if (registrations_.empty())
     return false;
   pending_change batch;
@@ -51,39 +51,39 @@ bool controller::try_registrations(outputs& out) {
   proposed.event = lifecycle_event::register_node;
   proposed.initiated_by = initiator::node;
   proposed.reason = "registered";
-  new_nodes rows;
+  registration_batch rows;
   while (!registrations_.empty()
          && proposed.registrations.size() < limits::registrations_per_entry_max) {
     if (is_reregistration(config_, registrations_.front().request)) {
       if (!proposed.registrations.empty())
         break; // A re-registration needs a separate entry, which comes next.
-      if (try_reregistration(out))
+      if (try_propose_reregistration(out))
         return true;
       continue;
     }
-    auto waiting = registrations_.take();
-    const auto* row = config_.find_storage(waiting.request.storage);
+    auto waiting = registrations_.take_front();
+    const auto* row = config_.find_by_storage_id(waiting.request.storage);
     if (row != nullptr && row->name == waiting.request.name
         && !mutated(mutant::registration_retry_refused)) {
       accept_registration(waiting.reply_to, *row, out);
       continue;
     }
-    const auto same = rows.storages.find(waiting.request.storage);
-    if (same != rows.storages.end() && same->second == waiting.request.name) {
+    const auto same = rows.names_by_storage.find(waiting.request.storage);
+    if (same != rows.names_by_storage.end() && same->second == waiting.request.name) {
       // A retry gets the same reply as the original.
       batch.registrations.push_back(std::move(waiting));
       continue;
     }
     // Check each registration separately, so that one refusal doesn't fail the whole batch.
     if (auto added = add_registration(config_, waiting.request, rows); !added) {
-      refuse({lifecycle_event::register_node,
-              added.error(),
-              proposed.initiated_by,
-              {},
-              {},
-              waiting.request.name,
-              0},
-             out);
+      record_refusal({lifecycle_event::register_node,
+                      added.error(),
+                      proposed.initiated_by,
+                      {},
+                      {},
+                      waiting.request.name,
+                      0},
+                     out);
       refuse_registration(waiting.reply_to, added.error(), out);
       continue;
     }
@@ -92,7 +92,7 @@ bool controller::try_registrations(outputs& out) {
   }
   if (proposed.registrations.empty())
     return false;
-  auto planned = make_plan(config_, proposed, observed_);
+  auto planned = make_plan(config_, proposed, observations_);
   QUORATE_CHECK(planned, to_string(planned.error()));
   batch.change = std::move(planned->change);
   propose(std::move(batch), out);
@@ -101,16 +101,16 @@ bool controller::try_registrations(outputs& out) {
 
 /// Handles the first queued registration, whose node has lost its disk: assigns a new id, or
 /// refuses the node.
-bool controller::try_reregistration(outputs& out) {
-  auto waiting = registrations_.take();
+bool controller::try_propose_reregistration(outputs& out) {
+  auto waiting = registrations_.take_front();
   proposal proposed;
   proposed.event = lifecycle_event::re_register;
   proposed.initiated_by = initiator::node;
   proposed.reason = "came back with an empty disk";
   proposed.registrations = {waiting.request};
-  auto planned = make_plan(config_, proposed, observed_);
+  auto planned = make_plan(config_, proposed, observations_);
   if (!planned) {
-    refuse(
+    record_refusal(
       {proposed.event, planned.error(), proposed.initiated_by, {}, {}, waiting.request.name, 0},
       out);
     refuse_registration(waiting.reply_to, planned.error(), out);
@@ -125,7 +125,7 @@ bool controller::try_reregistration(outputs& out) {
 
 /// Batches the pending node updates into one entry. Members and learners come first, because the
 /// `update` transition is enabled once all of them report a build that supports it.
-bool controller::try_node_updates(outputs& out) {
+bool controller::try_propose_node_updates(outputs& out) {
   if (!has_new_updates_)
     return false;
   has_new_updates_ = false;
@@ -135,8 +135,8 @@ bool controller::try_node_updates(outputs& out) {
   proposed.reason = "moved, or runs another build";
   std::vector<node_news> outsider_updates;
   for (auto it = node_updates_.begin(); it != node_updates_.end();) {
-    const auto row = updated_row(config_, it->second);
-    auto valid = row ? check_update(config_, *row) : result<void>{};
+    const auto row = row_updated_from_report(config_, it->second);
+    auto valid = row ? check_node_update(config_, *row) : result<void>{};
     if (row && valid) {
       auto& to = config_.role_of(it->first) == node_role::outsider ? outsider_updates
                                                                    : proposed.updates;
@@ -145,13 +145,14 @@ bool controller::try_node_updates(outputs& out) {
       continue;
     }
     if (!valid)
-      refuse({proposed.event, valid.error(), proposed.initiated_by, {}, it->first, {}, 0}, out);
+      record_refusal({proposed.event, valid.error(), proposed.initiated_by, {}, it->first, {}, 0},
+                     out);
     it = node_updates_.erase(it);
   }
   for (auto& update : outsider_updates)
     if (proposed.updates.size() < limits::registrations_per_entry_max)
       proposed.updates.push_back(std::move(update));
-  auto planned = make_plan(config_, proposed, observed_);
+  auto planned = make_plan(config_, proposed, observations_);
   if (!planned || planned->is_noop)
     return false; // `update` isn't enabled yet; wait for the other nodes' reports.
   has_new_updates_ = proposed.updates.size() < node_updates_.size();
@@ -180,7 +181,8 @@ ops::question_reply controller::reply_to_query(const question_received& event) c
   return std::visit(
     [&](const auto& query) -> ops::question_reply {
       if constexpr (std::is_same_v<std::decay_t<decltype(query)>, ops::health_request>)
-        return ops::health_reply{{}, health_of(config_, observed_.leader(), event.log)};
+        return ops::health_reply{{},
+                                 make_health_report(config_, observations_.leader(), event.log)};
       else
         return reply_to_query(query);
     },
@@ -188,55 +190,55 @@ ops::question_reply controller::reply_to_query(const question_received& event) c
 }
 
 /// Describes the operation that blocks new changes; empty if there is none.
-std::string controller::describe_in_flight() const {
-  if (in_flight_)
-    return std::string{to_string(in_flight_->change.op.event)} + " is in flight, to version "
-           + std::to_string(in_flight_->change.version().value);
-  if (hand_over_until_ms_)
+std::string controller::describe_change_in_flight() const {
+  if (change_in_flight_)
+    return std::string{to_string(change_in_flight_->change.op.event)} + " is in flight, to version "
+           + std::to_string(change_in_flight_->change.version().value);
+  if (leader_transfer_deadline_ms_)
     return "leadership is being transferred";
   return {};
 }
 
 ops::question_reply controller::reply_to_query(const ops::explain_request& query) const {
-  auto outcome = explain(config_, observed_, query.node, describe_in_flight());
+  auto outcome = explain(config_, observations_, query.node, describe_change_in_flight());
   if (!outcome)
     return ops::explain_reply{outcome.error(), {}};
   return ops::explain_reply{{}, std::move(outcome).value()};
 }
 
 /// Returns why the intent at `index` in the queue hasn't been proposed.
-std::string controller::wait_reason(std::size_t index) const {
+std::string controller::intent_wait_reason(std::size_t index) const {
   if (index != 0)
     return "earlier requests";
-  if (auto first = describe_in_flight(); !first.empty())
+  if (auto first = describe_change_in_flight(); !first.empty())
     return first;
-  if (config_.joint())
+  if (config_.is_joint())
     return "a joint change must complete first";
-  if (evaluate_intent(config_, observed_, intents_[index].request).deferred)
-    return deferral_text(config_, observed_);
+  if (evaluate_intent(config_, observations_, operator_requests_[index].request).deferred)
+    return describe_intent_deferral(config_, observations_);
   return "the next tick";
 }
 
 ops::question_reply controller::reply_to_query(const ops::plan_request&) const {
-  auto plan = next_steps(config_, observed_);
-  if (in_flight_)
-    plan.in_flight = preview(config_, in_flight_->change, {});
+  auto plan = describe_policy_plan(config_, observations_);
+  if (change_in_flight_)
+    plan.in_flight = make_change_preview(config_, change_in_flight_->change, {});
   plan.registrations_waiting = registrations_.size();
-  for (std::size_t i = 0; i < intents_.size(); ++i)
-    plan.intents.push_back(
-      {event_of(intents_[i].request.want), intents_[i].request.op, wait_reason(i)});
-  if (auto first = describe_in_flight(); !first.empty())
+  for (std::size_t i = 0; i < operator_requests_.size(); ++i)
+    plan.intents.push_back({event_of(operator_requests_[i].request.want),
+                            operator_requests_[i].request.op, intent_wait_reason(i)});
+  if (auto first = describe_change_in_flight(); !first.empty())
     plan.summary = std::move(first) + "; then: " + plan.summary;
   return ops::plan_reply{{}, std::move(plan)};
 }
 
 ops::question_reply controller::reply_to_query(const ops::dry_run_request& query) const {
-  auto outcome = dry_run(config_, observed_, query.request);
+  auto outcome = dry_run(config_, observations_, query.request);
   if (!outcome)
     return ops::dry_run_reply{outcome.error(), {}};
   auto preview = std::move(outcome).value();
-  auto first = describe_in_flight();
-  if (first.empty() && !intents_.empty())
+  auto first = describe_change_in_flight();
+  if (first.empty() && !operator_requests_.empty())
     first = "earlier requests";
   // The preview uses the current config, which may change before the intent is processed.
   if (!first.empty())
@@ -258,11 +260,11 @@ ops::question_reply controller::reply_to_query(const ops::op_request& query) con
     out.event = event;
     out.sentence = std::move(waits_for);
   };
-  if (in_flight_ && in_flight_->change.op.op == query.op) {
-    mark_pending(in_flight_->change.op.event, describe_in_flight());
+  if (change_in_flight_ && change_in_flight_->change.op.op == query.op) {
+    mark_pending(change_in_flight_->change.op.event, describe_change_in_flight());
     return ops::op_reply{{}, std::move(out)};
   }
-  if (const auto* done = config_.find_op(query.op)) {
+  if (const auto* done = config_.find_transition_by_op(query.op)) {
     out.state = op_state::done;
     out.event = done->event;
     out.version = done->version;
@@ -270,9 +272,9 @@ ops::question_reply controller::reply_to_query(const ops::op_request& query) con
     out.sentence = done->why;
     return ops::op_reply{{}, std::move(out)};
   }
-  for (std::size_t i = 0; i < intents_.size(); ++i)
-    if (intents_[i].request.op == query.op) {
-      mark_pending(event_of(intents_[i].request.want), wait_reason(i));
+  for (std::size_t i = 0; i < operator_requests_.size(); ++i)
+    if (operator_requests_[i].request.op == query.op) {
+      mark_pending(event_of(operator_requests_[i].request.want), intent_wait_reason(i));
       return ops::op_reply{{}, std::move(out)};
     }
   if (const auto* refused = refusals_.find(query.op)) {
@@ -294,7 +296,7 @@ ops::question_reply controller::reply_to_query(const ops::refusals_request&) con
 }
 
 ops::question_reply controller::reply_to_query(const ops::page_request& query) const {
-  auto page = page_of(config_, observed_, query.filter);
+  auto page = make_nodes_page(config_, observations_, query.filter);
   if (!page)
     return ops::page_reply{page.error(), {}};
   return ops::page_reply{{}, std::move(page).value()};

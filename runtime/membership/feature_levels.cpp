@@ -8,9 +8,9 @@ namespace {
 
 /// The level of release 0.1.0. Up to this level, a row records its node's level regardless of the
 /// cluster's.
-constexpr std::uint16_t first_released_level = 2;
+constexpr std::uint16_t first_release_feature_level = 2;
 
-const node_record* row_in(const std::vector<node_record>& rows, node_id id) {
+const node_record* find_row_by_id(const std::vector<node_record>& rows, node_id id) {
   const auto found = std::find_if(rows.begin(), rows.end(),
                                   [id](const node_record& x) { return x.id == id; });
   return found != rows.end() ? &*found : nullptr;
@@ -18,46 +18,48 @@ const node_record* row_in(const std::vector<node_record>& rows, node_id id) {
 
 } // namespace
 
-node_versions reported_versions(const node_versions& build) {
+node_versions versions_to_report(const node_versions& build) {
   auto out = build;
-  out.format = build.feature_level > first_released_level ? build.feature_level : std::uint16_t{1};
-  out.feature_level = std::min(build.feature_level, first_released_level);
+  out.format = build.feature_level > first_release_feature_level ? build.feature_level
+                                                                 : std::uint16_t{1};
+  out.feature_level = std::min(build.feature_level, first_release_feature_level);
   return out;
 }
 
-std::uint16_t supported_level(const node_versions& x) noexcept {
+std::uint16_t supported_feature_level(const node_versions& x) noexcept {
   return std::max(x.format, x.feature_level);
 }
 
-node_versions recorded_versions(node_versions reported, std::uint16_t level) {
-  reported.feature_level = std::min(supported_level(reported),
-                                    std::max(level, first_released_level));
+node_versions versions_to_record(node_versions reported, std::uint16_t level) {
+  reported.feature_level = std::min(supported_feature_level(reported),
+                                    std::max(level, first_release_feature_level));
   return reported;
 }
 
-std::uint16_t reachable_level(const nodes_config& config, const std::vector<node_record>& changed) {
+std::uint16_t highest_common_feature_level(const nodes_config& config,
+                                           const std::vector<node_record>& changed) {
   const auto now = config.feature_level();
-  if (config.joint())
+  if (config.is_joint())
     return now;
   std::uint16_t lowest = UINT16_MAX;
   for (const auto* ids : {&config.members(), &config.learners()})
     for (auto id : *ids) {
-      const auto* row = row_in(changed, id);
-      lowest = std::min(lowest,
-                        supported_level((row != nullptr ? *row : *config.find(id)).versions));
+      const auto* row = find_row_by_id(changed, id);
+      lowest = std::min(
+        lowest, supported_feature_level((row != nullptr ? *row : *config.find(id)).versions));
     }
   return lowest != UINT16_MAX ? std::max(now, lowest) : now;
 }
 
-void align_levels(const nodes_config& config, std::vector<node_record>& changed) {
-  const auto level = reachable_level(config, changed);
-  if (level > config.feature_level() && level > first_released_level)
+void set_row_feature_levels(const nodes_config& config, std::vector<node_record>& changed) {
+  const auto level = highest_common_feature_level(config, changed);
+  if (level > config.feature_level() && level > first_release_feature_level)
     for (const auto* ids : {&config.members(), &config.learners()})
       for (auto id : *ids)
-        if (row_in(changed, id) == nullptr)
+        if (find_row_by_id(changed, id) == nullptr)
           changed.push_back(*config.find(id));
   for (auto& row : changed)
-    row.versions = recorded_versions(row.versions, level);
+    row.versions = versions_to_record(row.versions, level);
 }
 
 /// The cause is either the --feature-level option or an old build; the message gives the matching
@@ -73,11 +75,11 @@ error level_too_low_error(std::uint16_t cluster, std::uint16_t local_level) {
                           + ": start a build that is as new as the others.");
 }
 
-std::string names_below_level(const nodes_config& config, std::uint16_t level) {
+std::string nodes_below_feature_level(const nodes_config& config, std::uint16_t level) {
   std::string out;
   for (const auto* ids : {&config.members(), &config.learners()})
     for (auto id : *ids)
-      if (const auto& row = *config.find(id); supported_level(row.versions) < level)
+      if (const auto& row = *config.find(id); supported_feature_level(row.versions) < level)
         out += (out.empty() ? "" : ", ") + row.name;
   return out;
 }

@@ -25,30 +25,31 @@ namespace quorate::membership {
 
 /// From this level on, the policy removes outsiders that have been absent for a long time. A build
 /// of this level rejoins automatically when it receives `node_forgotten`.
-inline constexpr std::uint16_t outsider_expiry_level = 4;
+inline constexpr std::uint16_t outsider_expiry_feature_level = 4;
 
 /// Returns the versions that a node of this build reports to the leader.
-node_versions reported_versions(const node_versions& build);
+node_versions versions_to_report(const node_versions& build);
 
 /// Returns the highest level that a build supports, given its reported or recorded versions.
-std::uint16_t supported_level(const node_versions& x) noexcept;
+std::uint16_t supported_feature_level(const node_versions& x) noexcept;
 
 /// Returns the versions to store in a node's row when the cluster is at `level`.
-node_versions recorded_versions(node_versions reported, std::uint16_t level);
+node_versions versions_to_record(node_versions reported, std::uint16_t level);
 
 /// Returns the highest level that all members and learners support once `changed` is applied, but
 /// at least the current level. O(members + learners).
-std::uint16_t reachable_level(const nodes_config& config, const std::vector<node_record>& changed);
+std::uint16_t highest_common_feature_level(const nodes_config& config,
+                                           const std::vector<node_record>& changed);
 
 /// Sets the level in the rows of an `update`. If the level rises, adds the rows of all members and
 /// learners. O(changed + members + learners).
-void align_levels(const nodes_config& config, std::vector<node_record>& changed);
+void set_row_feature_levels(const nodes_config& config, std::vector<node_record>& changed);
 
 /// Returns the error for a node whose highest level, `local_level`, is below the cluster's.
 error level_too_low_error(std::uint16_t cluster, std::uint16_t local_level);
 
 /// Lists the members and learners whose builds don't support `level`: `db1, db3`. O(members +
 /// learners).
-std::string names_below_level(const nodes_config& config, std::uint16_t level);
+std::string nodes_below_feature_level(const nodes_config& config, std::uint16_t level);
 
 } // namespace quorate::membership

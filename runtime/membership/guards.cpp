@@ -14,10 +14,10 @@ namespace quorate::membership {
 
 namespace {
 
-const node_record* new_row(const guard_context& context, node_id id) {
-  if (context.index != nullptr) {
-    const auto found = context.index->ids.find(id);
-    return found != context.index->ids.end() ? found->second : nullptr;
+const node_record* find_changed_row(const guard_context& context, node_id id) {
+  if (context.new_rows_index != nullptr) {
+    const auto found = context.new_rows_index->by_id.find(id);
+    return found != context.new_rows_index->by_id.end() ? found->second : nullptr;
   }
   if (context.new_rows != nullptr)
     for (const auto& row : *context.new_rows)
@@ -27,45 +27,46 @@ const node_record* new_row(const guard_context& context, node_id id) {
 }
 
 /// Names and storages must be free in the config and among the rows that register together.
-bool name_is_new(const guard_context& context, const node_record& row) {
+bool name_is_unique_in_change(const guard_context& context, const node_record& row) {
   const auto is_free = [&](const node_record& x) {
     return x.id == row.id || x.name != row.name || x.lost;
   };
-  if (context.index == nullptr)
+  if (context.new_rows_index == nullptr)
     return std::all_of(context.new_rows->begin(), context.new_rows->end(), is_free);
-  const auto [first, last] = context.index->names.equal_range(row.name);
+  const auto [first, last] = context.new_rows_index->by_name.equal_range(row.name);
   return std::all_of(first, last, [&](const auto& x) { return is_free(*x.second); });
 }
 
-bool storage_is_new(const guard_context& context, const node_record& row) {
+bool storage_is_unique_in_change(const guard_context& context, const node_record& row) {
   const auto is_free = [&](const node_record& x) {
     return x.id == row.id || x.storage != row.storage;
   };
-  if (context.index == nullptr)
+  if (context.new_rows_index == nullptr)
     return std::all_of(context.new_rows->begin(), context.new_rows->end(), is_free);
-  const auto [first, last] = context.index->storages.equal_range(row.storage);
+  const auto [first, last] = context.new_rows_index->by_storage_id.equal_range(row.storage);
   return std::all_of(first, last, [&](const auto& x) { return is_free(*x.second); });
 }
 
 } // namespace
 
-row_index::row_index(const std::vector<node_record>& all) {
+node_row_index::node_row_index(const std::vector<node_record>& all) {
   for (const auto& row : all) {
-    ids.emplace(row.id, &row);
-    names.emplace(row.name, &row);
-    storages.emplace(row.storage, &row);
+    by_id.emplace(row.id, &row);
+    by_name.emplace(row.name, &row);
+    by_storage_id.emplace(row.storage, &row);
   }
 }
 
 namespace {
 
-bool live_majority(const std::set<node_id>& voters, const guard_context& context) {
-  return count_live(voters, *context.config, *context.observed) > voters.size() / 2;
+bool has_live_majority(const std::set<node_id>& voters, const guard_context& context) {
+  return count_live_voters(voters, *context.config, *context.leader_observations)
+         > voters.size() / 2;
 }
 
 /// Returns the row as the change writes it, or else the current row.
-const node_record* row_after(const guard_context& context, node_id id) {
-  const auto* row = new_row(context, id);
+const node_record* row_after_change(const guard_context& context, node_id id) {
+  const auto* row = find_changed_row(context, id);
   return row != nullptr ? row : context.config->find(id);
 }
 
@@ -73,7 +74,7 @@ const node_record* row_after(const guard_context& context, node_id id) {
 /// whose disk is lost.
 bool is_protocol_compatible(const guard_context& context, const node_record& row) {
   const auto understands = [&](node_id id) {
-    const auto* other = row_after(context, id);
+    const auto* other = row_after_change(context, id);
     return other == nullptr || other->id == row.id || other->lost
            || (row.versions.protocol_min <= other->versions.protocol_max
                && row.versions.protocol_max >= other->versions.protocol_min);
@@ -85,9 +86,9 @@ bool is_protocol_compatible(const guard_context& context, const node_record& row
 }
 
 /// Returns whether this change takes the name away from `holder`.
-bool hands_over_name(const guard_context& context, node_id holder) {
+bool change_reassigns_name(const guard_context& context, node_id holder) {
   const auto& moves = *context.moves;
-  const auto* row = new_row(context, holder);
+  const auto* row = find_changed_row(context, holder);
   return context.op->event == lifecycle_event::re_register
          && ((row != nullptr && row->lost)
              || std::any_of(moves.begin(), moves.end(), [holder](const move& m) {
@@ -96,40 +97,41 @@ bool hands_over_name(const guard_context& context, node_id holder) {
 }
 
 bool name_is_free(const guard_context& context, const node_record& row) {
-  const auto* holder = context.config->find_name(row.name);
-  if (holder != nullptr && !hands_over_name(context, holder->id))
+  const auto* holder = context.config->find_by_name(row.name);
+  if (holder != nullptr && !change_reassigns_name(context, holder->id))
     return false;
-  return name_is_new(context, row);
+  return name_is_unique_in_change(context, row);
 }
 
-std::uint16_t feature_level_after(const guard_context& context) {
+std::uint16_t feature_level_after_change(const guard_context& context) {
   static const std::vector<node_record> none;
-  return context.config->feature_level_with(context.members_after, context.learners_after,
-                                            context.new_rows != nullptr ? *context.new_rows : none);
+  return context.config->feature_level_for_nodes(context.members_after, context.learners_after,
+                                                 context.new_rows != nullptr ? *context.new_rows
+                                                                             : none);
 }
 
-bool pause_in_range(const automation_pause& pause) {
+bool is_pause_valid(const automation_pause& pause) {
   const auto for_ms = pause.until_ms - pause.since_ms; // Unsigned: a pause that ends before it
                                                        // begins has a huge length, and is refused.
   return for_ms >= 1 && for_ms <= limits::automation_pause_ms_max && pause.until_ms > pause.since_ms
          && pause.by.size() <= limits::name_bytes_max;
 }
 
-const membership_policy& policy_of(const guard_context& context) {
+const membership_policy& policy_after_change(const guard_context& context) {
   return context.new_policy != nullptr ? *context.new_policy : context.config->policy();
 }
 
-bool register_guard(guard g, const move& subject, const guard_context& context) {
-  const auto* row = new_row(context, subject.id);
+bool registration_guard_holds(guard g, const move& subject, const guard_context& context) {
+  const auto* row = find_changed_row(context, subject.id);
   switch (g) {
   case guard::protocol_overlaps:
     return row == nullptr || is_protocol_compatible(context, *row);
-  case guard::name_free:
+  case guard::node_name_unused:
     return row == nullptr || name_is_free(context, *row);
-  case guard::storage_id_free:
+  case guard::storage_id_unused:
     return row == nullptr
-           || (context.config->find_storage(row->storage) == nullptr
-               && storage_is_new(context, *row));
+           || (context.config->find_by_storage_id(row->storage) == nullptr
+               && storage_is_unique_in_change(context, *row));
   case guard::cluster_name_same:
     return context.request == nullptr
            || context.request->cluster_name == context.config->identity().name;
@@ -141,24 +143,24 @@ bool register_guard(guard g, const move& subject, const guard_context& context) 
   }
 }
 
-bool structural_guard(guard g, const move& subject, const guard_context& context) {
+bool structural_guard_holds(guard g, const move& subject, const guard_context& context) {
   const auto& config = *context.config;
-  const auto& policy = policy_of(context);
+  const auto& policy = policy_after_change(context);
   const auto after = context.members_after.size();
   switch (g) {
   case guard::named_by_operator:
     return context.op->by == initiator::operator_ && contains(context.op->named, subject.id);
-  case guard::one_for_one:
+  case guard::member_count_unchanged:
     return after == config.members().size();
-  case guard::room:
+  case guard::room_for_learner:
     return after + context.learners_after.size() <= policy.target_members + policy.warm_spares;
   case guard::feature_level: {
-    const auto* row = row_after(context, subject.id);
+    const auto* row = row_after_change(context, subject.id);
     return row != nullptr && row->versions.feature_level >= config.feature_level();
   }
-  case guard::within_target:
+  case guard::at_most_target_size:
     return after <= policy.target_members;
-  case guard::beyond_target:
+  case guard::at_least_target_size:
     return after >= policy.target_members;
   case guard::member_remains:
     return after >= 1;
@@ -170,100 +172,101 @@ bool structural_guard(guard g, const move& subject, const guard_context& context
   case guard::target_odd:
     return policy.allow_even || policy.target_members % 2 == 1;
   case guard::disk_lost: {
-    const auto* row = row_after(context, subject.id);
+    const auto* row = row_after_change(context, subject.id);
     return row != nullptr && row->lost;
   }
   case guard::policy_in_range:
-    return static_cast<bool>(validate_settings(policy));
-  case guard::lease_same:
+    return static_cast<bool>(validate_except_target_size(policy));
+  case guard::lease_duration_unchanged:
     return policy.lease_ms == config.policy().lease_ms;
   case guard::pause_in_range:
-    return context.new_pause != nullptr && pause_in_range(*context.new_pause);
+    return context.new_pause != nullptr && is_pause_valid(*context.new_pause);
   default:
-    return register_guard(g, subject, context);
+    return registration_guard_holds(g, subject, context);
   }
 }
 
 /// `subject` is a learner that is promoted, or a member that is replaced.
-bool keeps_durability(const move& subject, const guard_context& context) {
+bool preserves_durable_votes(const move& subject, const guard_context& context) {
   const auto& config = *context.config;
   if (subject.to == position::member_voter)
-    return may_fill_vacancy(config, subject.id);
+    return may_fill_voter_vacancy(config, subject.id);
   return std::all_of(context.members_after.begin(), context.members_after.end(), [&](node_id id) {
-    return config.members().count(id) != 0 || may_replace(config, subject.id, id);
+    return config.members().count(id) != 0 || may_replace_member(config, subject.id, id);
   });
 }
 
-bool relieves_crowded_zone(const move& subject, const guard_context& context) {
+bool improves_zone_balance(const move& subject, const guard_context& context) {
   return std::any_of(context.moves->begin(), context.moves->end(), [&](const move& other) {
     return other.to == position::member_voter
-           && crowded_voter(*context.config, *context.observed, other.id) == subject.id;
+           && voter_in_overfull_zone(*context.config, *context.leader_observations, other.id)
+                == subject.id;
   });
 }
 
-bool observed_guard(guard g, const move& subject, const guard_context& context) {
+bool observation_guard_holds(guard g, const move& subject, const guard_context& context) {
   const auto& config = *context.config;
   const auto& policy = config.policy();
-  const auto& seen = *context.observed;
+  const auto& seen = *context.leader_observations;
   const auto* row = config.find(subject.id);
   switch (g) {
-  case guard::stable:
-    return seen.live(subject.id) && seen.healthy_ms(subject.id) >= policy.stabilization_ms;
-  case guard::record_current: {
+  case guard::node_stable:
+    return seen.is_live(subject.id) && seen.healthy_for_ms(subject.id) >= policy.stabilization_ms;
+  case guard::node_knows_latest_record: {
     const auto* node = seen.find(subject.id);
-    return row != nullptr && node != nullptr && node->known_version >= row->since;
+    return row != nullptr && node != nullptr && node->known_config_version >= row->since;
   }
   case guard::caught_up:
-    return seen.caught_up(subject.id);
+    return seen.is_caught_up(subject.id);
   case guard::live_quorum:
-    return live_majority(context.members_after, context);
+    return has_live_majority(context.members_after, context);
   case guard::live_quorum_before:
-    return live_majority(config.members(), context);
-  case guard::stuck:
+    return has_live_majority(config.members(), context);
+  case guard::learner_stuck:
     return (seen.is_unresponsive(subject.id)
-            && seen.since_contact_ms(subject.id) >= policy.transition_timeout_ms)
-           || seen.stuck_ms(subject.id) >= policy.transition_timeout_ms
-           || displaced_learner(config, seen) == subject.id;
-  case guard::dead:
+            && seen.ms_since_last_contact(subject.id) >= policy.transition_timeout_ms)
+           || seen.stalled_for_ms(subject.id) >= policy.transition_timeout_ms
+           || learner_to_evict(config, seen) == subject.id;
+  case guard::member_replaceable:
     return (row != nullptr && row->lost)
            || (seen.is_unresponsive(subject.id)
-               && seen.since_contact_ms(subject.id) >= policy.replace_after_ms)
-           || relieves_crowded_zone(subject, context);
+               && seen.ms_since_last_contact(subject.id) >= policy.replace_after_ms)
+           || improves_zone_balance(subject, context);
   case guard::replacement_on:
     return policy.replace_after_ms != 0;
   case guard::leader_settled:
     return seen.leadership_age_ms() >= policy.leader_settle_ms;
-  case guard::budget_left:
-    return budget_left(config, seen) > 0;
+  case guard::eviction_budget_left:
+    return remaining_eviction_budget(config, seen) > 0;
   case guard::not_the_leader:
     return subject.id != seen.leader();
-  case guard::identity_silent:
+  case guard::old_identity_dead:
     return seen.is_presumed_dead(subject.id);
   case guard::not_paused:
-    return paused_ms(config, seen) == 0;
-  case guard::long_gone:
+    return remaining_pause_ms(config, seen) == 0;
+  case guard::outsider_expired:
     return seen.is_presumed_dead(subject.id)
-           && seen.absent_ms(subject.id) >= outsider_expiry_ms(policy, row);
+           && seen.absent_for_ms(subject.id) >= outsider_expiry_ms(policy, row);
   case guard::not_a_worker:
     return row == nullptr || row->versions.kind != node_kind::worker;
-  case guard::durability_kept:
-    return keeps_durability(subject, context);
+  case guard::durable_voters_preserved:
+    return preserves_durable_votes(subject, context);
   default:
     return true;
   }
 }
 
-std::string name_of(const guard_context& context, node_id id) {
+std::string format_node_for_error(const guard_context& context, node_id id) {
   if (!id)
     return "the cluster";
   const auto* row = context.config->find(id);
   if (row == nullptr)
-    row = new_row(context, id);
+    row = find_changed_row(context, id);
   return row != nullptr ? to_string(id) + " (" + row->name + ')' : to_string(id);
 }
 
 /// Lists the legal events for an error message: `park, remove`.
-std::string legal_events(position from, initiator source, table_view table) {
+std::string format_legal_events(position from, initiator source, transition_table_view table) {
   std::string text;
   lifecycle_event last{};
   for (const auto& row : table) {
@@ -275,12 +278,13 @@ std::string legal_events(position from, initiator source, table_view table) {
   return text;
 }
 
-error refusal(errc code, const move& subject, const guard_context& context) {
-  std::string text = name_of(context, subject.id) + " is " + std::string{to_string(subject.from)}
-                     + "; " + std::string{to_string(context.op->event)} + " to "
+error make_move_refusal(errc code, const move& subject, const guard_context& context) {
+  std::string text = format_node_for_error(context, subject.id) + " is "
+                     + std::string{to_string(subject.from)} + "; "
+                     + std::string{to_string(context.op->event)} + " to "
                      + std::string{to_string(subject.to)}
                      + " was requested: " + std::string{sentence(code)};
-  const auto legal = legal_events(subject.from, context.op->by, context.table);
+  const auto legal = format_legal_events(subject.from, context.op->by, context.table);
   text += " Legal there: " + (legal.empty() ? "nothing" : legal) + '.';
   if (context.op->event == lifecycle_event::re_register && code == errc::no_live_quorum)
     text += " Its lost disk is missing from the quorum: bring the other members back, or see "
@@ -289,24 +293,24 @@ error refusal(errc code, const move& subject, const guard_context& context) {
 }
 
 result<void> check_move(const move& subject, const guard_context& context) {
-  const auto row = match_rule(subject, context);
+  const auto row = find_transition_rule(subject, context);
   if (row.refusal != errc::none)
-    return refusal(row.refusal, subject, context);
+    return make_move_refusal(row.refusal, subject, context);
   for (auto g : row.rule->guards)
-    if (g != guard::none && !holds(g, subject, context))
-      return refusal(refusal_of(g), subject, context);
+    if (g != guard::none && !guard_holds(g, subject, context))
+      return make_move_refusal(refusal_code_of(g), subject, context);
   return {};
 }
 
 } // namespace
 
-guard_context context_of(const nodes_config& config, const std::vector<move>& moves,
-                         const operation& op) {
+guard_context make_guard_context(const nodes_config& config, const std::vector<move>& moves,
+                                 const operation& op) {
   guard_context context;
   context.config = &config;
   context.moves = &moves;
   context.op = &op;
-  resulting_sets(config, moves, context.members_after, context.learners_after);
+  compute_members_and_learners(config, moves, context.members_after, context.learners_after);
   return context;
 }
 
@@ -314,7 +318,7 @@ bool contains(const std::vector<node_id>& ids, node_id id) {
   return std::find(ids.begin(), ids.end(), id) != ids.end();
 }
 
-rule_match match_rule(const move& subject, const guard_context& context) {
+rule_match find_transition_rule(const move& subject, const guard_context& context) {
   const transition_rule* rule = nullptr;
   bool other_initiator_allowed = false;
   for (const auto& row : context.table) {
@@ -330,41 +334,41 @@ rule_match match_rule(const move& subject, const guard_context& context) {
   // A change may use the feature level that it enables, as `update` does when the last node reports
   // its new build.
   if (rule->feature_level > context.config->feature_level()
-      && rule->feature_level > feature_level_after(context))
+      && rule->feature_level > feature_level_after_change(context))
     return {rule, errc::feature_level_too_low};
   return {rule, errc::none};
 }
 
-bool holds(guard g, const move& subject, const guard_context& context) {
-  if (structural(g))
-    return structural_guard(g, subject, context);
+bool guard_holds(guard g, const move& subject, const guard_context& context) {
+  if (is_structural_guard(g))
+    return structural_guard_holds(g, subject, context);
   if (g == guard::cluster_name_same || g == guard::fingerprint_same)
-    return register_guard(g, subject, context);
+    return registration_guard_holds(g, subject, context);
   // There are no observations at apply time; the leader checked these guards when it proposed the
   // change.
-  return context.observed == nullptr || observed_guard(g, subject, context);
+  return context.leader_observations == nullptr || observation_guard_holds(g, subject, context);
 }
 
 result<void> check_moves(const guard_context& context) {
   QUORATE_CHECK(context.config != nullptr && context.moves != nullptr && context.op != nullptr);
-  if (context.config->joint() && context.op->event != lifecycle_event::leave)
+  if (context.config->is_joint() && context.op->event != lifecycle_event::leave)
     return make_error(errc::transition_in_flight,
                       "a joint change is in progress at version "
                         + std::to_string(context.config->version().value)
                         + "; it must complete before the next change.");
   constexpr std::size_t unindexed_rows_max = 8;
   auto indexed = context;
-  std::optional<row_index> index;
+  std::optional<node_row_index> index;
   if (context.new_rows != nullptr && context.new_rows->size() > unindexed_rows_max)
-    indexed.index = &index.emplace(*context.new_rows);
+    indexed.new_rows_index = &index.emplace(*context.new_rows);
   for (const auto& subject : *context.moves)
     if (auto legal = check_move(subject, indexed); !legal)
       return legal;
   return {};
 }
 
-void resulting_sets(const nodes_config& config, const std::vector<move>& moves,
-                    std::set<node_id>& members, std::set<node_id>& learners) {
+void compute_members_and_learners(const nodes_config& config, const std::vector<move>& moves,
+                                  std::set<node_id>& members, std::set<node_id>& learners) {
   members = config.members();
   learners = config.learners();
   for (const auto& m : moves) {

@@ -16,12 +16,12 @@ namespace quorate::membership {
 
 /// Indexes the rows of a change, because thousands may register together and each is checked
 /// against all others.
-struct row_index {
-  explicit row_index(const std::vector<node_record>& all);
+struct node_row_index {
+  explicit node_row_index(const std::vector<node_record>& all);
 
-  std::map<node_id, const node_record*> ids;
-  std::multimap<std::string_view, const node_record*> names;
-  std::multimap<storage_id, const node_record*> storages;
+  std::map<node_id, const node_record*> by_id;
+  std::multimap<std::string_view, const node_record*> by_name;
+  std::multimap<storage_id, const node_record*> by_storage_id;
 };
 
 /// The inputs to a guard.
@@ -37,26 +37,27 @@ struct guard_context {
   const membership_policy* new_policy = nullptr;
   /// The proposed pause; set for `pause` and `resume`.
   const automation_pause* new_pause = nullptr;
-  const observations* observed = nullptr;    ///< If null, only structural guards are evaluated.
-  const register_request* request = nullptr; ///< The node's registration request, if any.
-  table_view table = active_table();         ///< Tests substitute other tables.
-  const row_index* index = nullptr;          ///< An index of `new_rows`, if they are many.
+  const observations* leader_observations = nullptr; ///< If null, only structural guards are
+                                                     ///< evaluated.
+  const register_request* request = nullptr;         ///< The node's registration request, if any.
+  transition_table_view table = active_transition_table(); ///< Tests substitute other tables.
+  const node_row_index* new_rows_index = nullptr; ///< An index of `new_rows`, if they are many.
 };
 
 /// Builds a context with the members and learners that result from `moves`. The arguments must
 /// outlive the context.
-guard_context context_of(const nodes_config& config, const std::vector<move>& moves,
-                         const operation& op);
+guard_context make_guard_context(const nodes_config& config, const std::vector<move>& moves,
+                                 const operation& op);
 
 /// The transition rule for a move, or the refusal if no enabled rule matches.
 struct rule_match {
   const transition_rule* rule = nullptr;
   errc refusal = errc::none;
 };
-rule_match match_rule(const move& subject, const guard_context& context);
+rule_match find_transition_rule(const move& subject, const guard_context& context);
 
 /// Whether the guard holds for this move.
-bool holds(guard g, const move& subject, const guard_context& context);
+bool guard_holds(guard g, const move& subject, const guard_context& context);
 
 bool contains(const std::vector<node_id>& ids, node_id id);
 
@@ -65,7 +66,7 @@ bool contains(const std::vector<node_id>& ids, node_id id);
 result<void> check_moves(const guard_context& context);
 
 /// Computes the members and learners after the moves. O(members + learners + moves).
-void resulting_sets(const nodes_config& config, const std::vector<move>& moves,
-                    std::set<node_id>& members, std::set<node_id>& learners);
+void compute_members_and_learners(const nodes_config& config, const std::vector<move>& moves,
+                                  std::set<node_id>& members, std::set<node_id>& learners);
 
 } // namespace quorate::membership

@@ -14,57 +14,59 @@ namespace quorate::membership {
 namespace {
 
 /// Returns the policy's first candidate, if that learner can replace the member immediately.
-std::vector<node_id> pick_replacement(const nodes_config& config, const observations& seen,
+std::vector<node_id> pick_replacement(const nodes_config& config, const observations& observed,
                                       node_id for_member) {
   if (config.position_of(for_member) != position::member_voter)
     return {};
-  const auto ready = promotion_order(config, candidates(config, seen), for_member);
-  const auto best = !ready.empty() && may_replace(config, for_member, ready.front()) ? ready.front()
-                                                                                     : node_id{};
+  const auto ready = sort_for_promotion(config, promotion_candidates(config, observed), for_member);
+  const auto best = !ready.empty() && may_replace_member(config, for_member, ready.front())
+                      ? ready.front()
+                      : node_id{};
   // No replacement is needed if there are more members than the target.
   if (!best || config.members().size() > config.policy().target_members)
     return {};
   return {best};
 }
 
-struct to_proposal_visitor {
+struct intent_to_proposal_visitor {
   const nodes_config& config;
-  const observations& seen;
+  const observations& leader_observations;
   proposal proposed;
 
   void operator()(const park_intent& x) {
     proposed.event = lifecycle_event::park;
-    proposed.subjects = {x.node};
+    proposed.target_nodes = {x.node};
     proposed.force = x.force;
-    proposed.incoming = pick_replacement(config, seen, x.node);
+    proposed.replacement_learners = pick_replacement(config, leader_observations, x.node);
     proposed.reason = "parked by an operator";
   }
   void operator()(const activate_intent& x) {
     proposed.event = lifecycle_event::activate;
-    proposed.subjects = {x.node};
+    proposed.target_nodes = {x.node};
     proposed.reason = "activated by an operator";
   }
   void operator()(const remove_intent& x) {
     proposed.event = lifecycle_event::remove;
-    proposed.subjects = {x.node};
+    proposed.target_nodes = {x.node};
     proposed.force = x.force;
-    proposed.incoming = pick_replacement(config, seen, x.node);
+    proposed.replacement_learners = pick_replacement(config, leader_observations, x.node);
     proposed.reason = "removed by an operator";
   }
   void operator()(const replace_intent& x) {
     proposed.event = lifecycle_event::replace;
-    proposed.subjects = {x.old_member};
-    proposed.incoming = {x.new_member};
-    proposed.fate = x.fate;
+    proposed.target_nodes = {x.old_member};
+    proposed.replacement_learners = {x.new_member};
+    proposed.replaced_member_state = x.fate;
     proposed.reason = "replaced by an operator";
   }
   void operator()(const reconfigure_intent& x) {
     proposed.event = lifecycle_event::reconfigure;
-    proposed.subjects = x.members;
+    proposed.target_nodes = x.members;
     proposed.force = x.force;
-    std::sort(proposed.subjects.begin(), proposed.subjects.end());
-    proposed.subjects.erase(std::unique(proposed.subjects.begin(), proposed.subjects.end()),
-                            proposed.subjects.end());
+    std::sort(proposed.target_nodes.begin(), proposed.target_nodes.end());
+    proposed.target_nodes.erase(
+      std::unique(proposed.target_nodes.begin(), proposed.target_nodes.end()),
+      proposed.target_nodes.end());
     proposed.reason = "reconfigured by an operator";
   }
   void operator()(const set_target_intent& x) {
@@ -81,7 +83,7 @@ struct to_proposal_visitor {
   }
   void operator()(const pause_intent& x) {
     proposed.event = lifecycle_event::pause;
-    const auto now_ms = log_time_ms(config, seen);
+    const auto now_ms = log_time_ms(config, leader_observations);
     proposed.pause = automation_pause{now_ms, now_ms + x.for_ms, x.by};
     proposed.reason = "automation paused for " + std::to_string(x.for_ms) + " ms";
   }
@@ -93,7 +95,7 @@ struct to_proposal_visitor {
 };
 
 /// Returns whether two events change the same setting, so that one can undo the other.
-bool change_same_setting(lifecycle_event a, lifecycle_event b) {
+bool events_affect_same_setting(lifecycle_event a, lifecycle_event b) {
   const auto policy = [](lifecycle_event x) {
     return x == lifecycle_event::set_target || x == lifecycle_event::set_policy;
   };
@@ -113,7 +115,7 @@ reconfigure_reply reply_to_retry(const nodes_config& config, const transition& b
     const bool same = std::any_of(nodes.begin(), nodes.end(), [&before](node_id id) {
       return std::count(before.nodes.begin(), before.nodes.end(), id) != 0;
     });
-    if (same || change_same_setting(later.event, before.event))
+    if (same || events_affect_same_setting(later.event, before.event))
       return {make_error(errc::op_superseded,
                          "this was done at version " + std::to_string(before.version.value)
                            + ", and version " + std::to_string(later.version.value)
@@ -123,7 +125,7 @@ reconfigure_reply reply_to_retry(const nodes_config& config, const transition& b
   return {{}, false, before.version};
 }
 
-struct event_visitor {
+struct intent_event_visitor {
   lifecycle_event operator()(const park_intent&) const {
     return lifecycle_event::park;
   }
@@ -155,7 +157,7 @@ struct event_visitor {
 
 /// Returns whether a new leader might give this refusal only because it has had no contact with
 /// some node yet.
-bool may_lack_observations(errc refusal) {
+bool refusal_may_be_premature(errc refusal) {
   return refusal == errc::no_live_quorum || refusal == errc::not_caught_up
          || refusal == errc::below_min_members; // An unseen learner might be a replacement.
 }
@@ -163,24 +165,24 @@ bool may_lack_observations(errc refusal) {
 } // namespace
 
 proposal to_proposal(const reconfigure_request& request, const nodes_config& config,
-                     const observations& seen) {
-  to_proposal_visitor visitor{config, seen, {}};
+                     const observations& observed) {
+  intent_to_proposal_visitor visitor{config, observed, {}};
   visitor.proposed.initiated_by = initiator::operator_;
   visitor.proposed.op = request.op;
   std::visit(visitor, request.want);
   return visitor.proposed;
 }
 
-lifecycle_event event_of(const intent& want) noexcept {
-  return std::visit(event_visitor{}, want);
+lifecycle_event event_of(const intent& requested) noexcept {
+  return std::visit(intent_event_visitor{}, requested);
 }
 
-intent_decision evaluate_intent(const nodes_config& config, const observations& seen,
+intent_decision evaluate_intent(const nodes_config& config, const observations& observed,
                                 const reconfigure_request& request) {
-  auto planned = make_plan(config, to_proposal(request, config, seen), seen);
+  auto planned = make_plan(config, to_proposal(request, config, observed), observed);
   if (planned && planned->is_noop)
     return {false, reconfigure_reply{{}, false, config.version()}, {}};
-  const auto* before = config.find_op(request.op);
+  const auto* before = config.find_transition_by_op(request.op);
   if (before != nullptr && !mutated(mutant::op_executed_again))
     return {false, reply_to_retry(config, *before), {}};
   if (request.if_version && request.if_version != config.version()
@@ -192,24 +194,26 @@ intent_decision evaluate_intent(const nodes_config& config, const observations& 
   }
   if (planned)
     return {false, std::nullopt, std::move(planned->change)};
-  if (may_lack_observations(planned.error().code) && !uncontacted_replicas(config, seen).empty())
+  if (refusal_may_be_premature(planned.error().code)
+      && !uncontacted_replicas(config, observed).empty())
     return {true, std::nullopt, {}}; // Evaluate again once the nodes have responded or timed out.
   return {false, reconfigure_reply{planned.error(), false, config.version()}, {}};
 }
 
-node_id successor(const nodes_config& config, const observations& seen, const delta& change) {
+node_id pick_next_leader(const nodes_config& config, const observations& observed,
+                         const delta& change) {
   const auto& voters = change.config.voters;
   const auto stays = [&voters](node_id id) {
     return std::any_of(voters.begin(), voters.end(),
                        [id](const raft::replica& x) { return x.id == id; });
   };
-  if (stays(seen.leader()))
+  if (stays(observed.leader()))
     return {};
   node_id best{};
   for (auto id : config.members()) {
-    if (!stays(id) || !seen.caught_up(id))
+    if (!stays(id) || !observed.is_caught_up(id))
       continue;
-    if (!best || seen.find(id)->match > seen.find(best)->match)
+    if (!best || observed.find(id)->match_index > observed.find(best)->match_index)
       best = id;
   }
   return best;

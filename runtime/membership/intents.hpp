@@ -11,7 +11,7 @@ namespace quorate::membership {
 /// Converts an intent to a proposal, and picks a learner to replace a member that is parked or
 /// removed.
 proposal to_proposal(const reconfigure_request& request, const nodes_config& config,
-                     const observations& seen);
+                     const observations& observed);
 
 /// The controller's decision on an intent.
 struct intent_decision {
@@ -20,13 +20,14 @@ struct intent_decision {
   std::optional<reconfigure_reply> reply; ///< If set, the reply to send; nothing is proposed.
   delta change; ///< The change to propose, unless `deferred` or `reply` is set.
 };
-intent_decision evaluate_intent(const nodes_config& config, const observations& seen,
+intent_decision evaluate_intent(const nodes_config& config, const observations& observed,
                                 const reconfigure_request& request);
 
 /// Returns the most up-to-date remaining voter, to which a leader transfers leadership before a
 /// change that removes it. Returns zero if the leader stays or no voter can take over. O(voters).
-node_id successor(const nodes_config& config, const observations& seen, const delta& change);
+node_id pick_next_leader(const nodes_config& config, const observations& observed,
+                         const delta& change);
 
-lifecycle_event event_of(const intent& want) noexcept;
+lifecycle_event event_of(const intent& requested) noexcept;
 
 } // namespace quorate::membership

@@ -15,27 +15,28 @@ namespace quorate::membership {
 namespace {
 
 /// The fields other than rows that the digest covers.
-struct extras {
+struct config_metadata {
   config_version version{};
   node_id next_id{};
   cluster_identity identity;
   membership_policy policy;
-  std::vector<raft::replica> outgoing;
+  std::vector<raft::replica> outgoing_voters;
   automation_pause pause;
 };
 
 template <class Inspector>
-inspected<Inspector, extras> inspect(Inspector& f, extras& x) {
+inspected<Inspector, config_metadata> inspect(Inspector& f, config_metadata& x) {
   return f.object(x).fields(f.field("version", x.version), f.field("next_id", x.next_id),
                             f.field("identity", x.identity), f.field("policy", x.policy),
-                            f.field("outgoing", x.outgoing), f.field("pause", x.pause));
+                            f.field("outgoing", x.outgoing_voters), f.field("pause", x.pause));
 }
 
-std::uint64_t extras_hash(config_version version, node_id next_id, const cluster_identity& identity,
-                          const membership_policy& policy,
-                          const std::vector<raft::replica>& outgoing,
-                          const automation_pause& pause) {
-  return base::hash_of(extras{version, next_id, identity, policy, outgoing, pause});
+std::uint64_t hash_config_metadata(config_version version, node_id next_id,
+                                   const cluster_identity& identity,
+                                   const membership_policy& policy,
+                                   const std::vector<raft::replica>& outgoing,
+                                   const automation_pause& pause) {
+  return base::hash_of(config_metadata{version, next_id, identity, policy, outgoing, pause});
 }
 
 template <class T>
@@ -50,7 +51,7 @@ bool is_outsider_expiry(lifecycle_event event, initiator source) {
   return event == lifecycle_event::remove && source == initiator::policy;
 }
 
-bool is_leaving(const std::vector<raft::replica>& outgoing, node_id id) {
+bool is_outgoing_voter(const std::vector<raft::replica>& outgoing, node_id id) {
   return std::any_of(outgoing.begin(), outgoing.end(),
                      [id](const raft::replica& x) { return x.id == id; });
 }
@@ -107,17 +108,17 @@ const node_labels& nodes_config::labels_of(node_id id) const {
   return found != labels_.end() ? found->second : none;
 }
 
-const node_record* nodes_config::find_name(std::string_view name) const {
-  auto found = names_.find(name);
-  return found != names_.end() ? find(found->second) : nullptr;
+const node_record* nodes_config::find_by_name(std::string_view name) const {
+  auto found = ids_by_name_.find(name);
+  return found != ids_by_name_.end() ? find(found->second) : nullptr;
 }
 
-const node_record* nodes_config::find_storage(const storage_id& storage) const {
-  auto found = storages_.find(storage);
-  return found != storages_.end() ? find(found->second) : nullptr;
+const node_record* nodes_config::find_by_storage_id(const storage_id& storage) const {
+  auto found = ids_by_storage_.find(storage);
+  return found != ids_by_storage_.end() ? find(found->second) : nullptr;
 }
 
-const transition* nodes_config::find_op(const op_id& op) const {
+const transition* nodes_config::find_transition_by_op(const op_id& op) const {
   if (!op)
     return nullptr;
   auto found = std::find_if(history_.rbegin(), history_.rend(),
@@ -130,11 +131,11 @@ position nodes_config::position_of(node_id id) const {
     return position::no_cluster;
   const auto* row = find(id);
   if (row == nullptr) {
-    if (is_leaving(outgoing_, id))
+    if (is_outgoing_voter(outgoing_voters_, id))
       return position::removed_leaving;
     return id && id < next_id_ ? position::removed : position::unknown;
   }
-  if (row->state != node_state::member && is_leaving(outgoing_, id))
+  if (row->state != node_state::member && is_outgoing_voter(outgoing_voters_, id))
     return row->state == node_state::standby ? position::standby_leaving
                                              : position::auto_join_leaving;
   return membership::position_of(*row);
@@ -156,12 +157,12 @@ node_role nodes_config::role_of(node_id id) const {
 }
 
 std::uint16_t nodes_config::feature_level() const {
-  return feature_level_with(members_, learners_, {});
+  return feature_level_for_nodes(members_, learners_, {});
 }
 
-std::uint16_t nodes_config::feature_level_with(const std::set<node_id>& members,
-                                               const std::set<node_id>& learners,
-                                               const std::vector<node_record>& changed) const {
+std::uint16_t nodes_config::feature_level_for_nodes(const std::set<node_id>& members,
+                                                    const std::set<node_id>& learners,
+                                                    const std::vector<node_record>& changed) const {
   if (members.empty())
     return 1;
   std::uint16_t lowest = UINT16_MAX;
@@ -179,17 +180,17 @@ std::uint16_t nodes_config::feature_level_with(const std::set<node_id>& members,
 }
 
 raft::configuration nodes_config::configuration() const {
-  auto config = derive_configuration(version_, members_, learners_, outgoing_, rows_, {});
+  auto config = derive_configuration(version_, members_, learners_, outgoing_voters_, rows_, {});
   config.lease_ms = policy_.lease_ms;
   return config;
 }
 
-std::uint64_t nodes_config::extras_digest() const {
-  return extras_hash(version_, next_id_, identity_, policy_, outgoing_, pause_);
+std::uint64_t nodes_config::metadata_digest() const {
+  return hash_config_metadata(version_, next_id_, identity_, policy_, outgoing_voters_, pause_);
 }
 
 /// At most one voter may differ in a simple change; any other is joint (Ongaro's thesis, 4.3).
-std::vector<raft::replica> nodes_config::outgoing_after(
+std::vector<raft::replica> nodes_config::outgoing_voters_for_change(
   const std::set<node_id>& members_after) const {
   std::vector<node_id> differing;
   std::set_symmetric_difference(members_.begin(), members_.end(), members_after.begin(),
@@ -201,16 +202,16 @@ std::vector<raft::replica> nodes_config::outgoing_after(
 
 // -- change ---------------------------------------------------------------------------------------
 
-delta nodes_config::complete(delta draft) const {
+delta nodes_config::finalize_delta(delta draft) const {
   draft.base = version_;
   draft.base_digest = current_digest();
   if (!draft.next_id)
     draft.next_id = next_id_;
   std::set<node_id> members;
   std::set<node_id> learners;
-  resulting_sets(*this, moves_of(draft), members, learners);
+  compute_members_and_learners(*this, moves_of(draft), members, learners);
   draft.feature_level = std::max(feature_level(),
-                                 feature_level_with(members, learners, draft.changed));
+                                 feature_level_for_nodes(members, learners, draft.changed));
   draft.config = derive_configuration(draft.version(), members, learners, draft.outgoing, rows_,
                                       draft.changed);
   draft.config.lease_ms = draft.policy.value_or(policy_).lease_ms;
@@ -226,10 +227,11 @@ delta nodes_config::complete(delta draft) const {
     sum += digest_of(labels) - digest_of(labels_of(labels.node));
   if (!draft.labels.empty())
     draft.format = format_with_labels;
-  draft.result = digest{
-    sum
-    + extras_hash(draft.version(), draft.next_id, draft.identity.value_or(identity_),
-                  draft.policy.value_or(policy_), draft.outgoing, draft.pause.value_or(pause_))};
+  draft.result = digest{sum
+                        + hash_config_metadata(draft.version(), draft.next_id,
+                                               draft.identity.value_or(identity_),
+                                               draft.policy.value_or(policy_), draft.outgoing,
+                                               draft.pause.value_or(pause_))};
   return draft;
 }
 
@@ -239,8 +241,8 @@ std::vector<move> nodes_config::moves_of(const delta& change) const {
     moves.push_back({row.id, position_of(row.id), membership::position_of(row)});
   for (auto id : change.removed)
     moves.push_back({id, position_of(id), position::removed});
-  if (joint() && change.outgoing.empty())
-    for (const auto& voter : outgoing_)
+  if (is_joint() && change.outgoing.empty())
+    for (const auto& voter : outgoing_voters_)
       if (members_.count(voter.id) == 0) {
         const auto* row = find(voter.id);
         moves.push_back({voter.id, position_of(voter.id),
@@ -265,14 +267,14 @@ result<transition> nodes_config::apply(const delta& change) {
     if (find(id) == nullptr)
       return make_error(errc::unknown_node, to_string(id) + " has no row to remove");
   const auto moves = moves_of(change);
-  auto context = context_of(*this, moves, change.op);
+  auto context = make_guard_context(*this, moves, change.op);
   context.new_rows = &change.changed;
   context.new_policy = change.policy ? &*change.policy : nullptr;
   context.new_pause = change.pause ? &*change.pause : nullptr;
   if (auto legal = check_moves(context); !legal)
     return legal.error();
   if (change.op.event != lifecycle_event::leave
-      && change.outgoing != outgoing_after(context.members_after))
+      && change.outgoing != outgoing_voters_for_change(context.members_after))
     return make_error(errc::malformed, "the entry's outgoing half isn't the present voters");
   auto expected = derive_configuration(change.version(), context.members_after,
                                        context.learners_after, change.outgoing, rows_,
@@ -281,12 +283,12 @@ result<transition> nodes_config::apply(const delta& change) {
   if (expected != change.config)
     return make_error(errc::malformed, "rows and configuration of the entry disagree");
 
-  if (auto losses_valid = check_losses(change); !losses_valid)
+  if (auto losses_valid = check_disk_lost_flags(change); !losses_valid)
     return losses_valid.error();
   if (auto valid = check_labels(*this, change.labels); !valid)
     return valid.error();
 
-  auto done = describe(change, moves);
+  auto done = make_history_record(change, moves);
   const bool members_changed = context.members_after != members_
                                || std::any_of(change.changed.begin(), change.changed.end(),
                                               [](const node_record& row) {
@@ -298,7 +300,7 @@ result<transition> nodes_config::apply(const delta& change) {
     put_labels(labels);
   for (auto id : change.removed)
     drop_row(id, change.op);
-  outgoing_ = change.outgoing;
+  outgoing_voters_ = change.outgoing;
   next_id_ = std::max(next_id_, change.next_id);
   if (change.identity)
     identity_ = *change.identity;
@@ -308,7 +310,7 @@ result<transition> nodes_config::apply(const delta& change) {
     pause_ = *change.pause;
   version_ = change.version();
   if (members_changed)
-    members_since_ = version_;
+    last_member_change_ = version_;
   log_time_ms_ = std::max(log_time_ms_, change.log_time_ms);
   add_to_history(done);
   check_moves_applied(change, moves);
@@ -320,16 +322,16 @@ void nodes_config::put_row(const node_record& row) {
   if (const auto* before = find(row.id)) {
     QUORATE_CHECK(before->storage == row.storage && before->name == row.name, "node", row.id.value);
     rows_digest_ -= base::hash_of(*before);
-    parked_ -= before->state == node_state::standby ? 1U : 0U;
+    parked_count_ -= before->state == node_state::standby ? 1U : 0U;
   }
   rows_digest_ += base::hash_of(row);
-  parked_ += row.state == node_state::standby ? 1U : 0U;
+  parked_count_ += row.state == node_state::standby ? 1U : 0U;
   rows_[row.id] = row;
   if (!row.lost)
-    names_[row.name] = row.id;
+    ids_by_name_[row.name] = row.id;
   else
-    unindex_name(row);
-  storages_[row.storage] = row.id;
+    remove_from_name_index(row);
+  ids_by_storage_[row.storage] = row.id;
   members_.erase(row.id);
   learners_.erase(row.id);
   if (row.state == node_state::member)
@@ -347,14 +349,14 @@ void nodes_config::put_labels(const node_labels& labels) {
 }
 
 /// Removes the name from the index, unless another row has taken it over.
-void nodes_config::unindex_name(const node_record& row) {
-  if (auto held = names_.find(row.name); held != names_.end() && held->second == row.id)
-    names_.erase(held);
+void nodes_config::remove_from_name_index(const node_record& row) {
+  if (auto held = ids_by_name_.find(row.name); held != ids_by_name_.end() && held->second == row.id)
+    ids_by_name_.erase(held);
 }
 
 /// Checks that only a member's re-registration marks a row as lost, and that the mark is never
 /// cleared.
-result<void> nodes_config::check_losses(const delta& change) const {
+result<void> nodes_config::check_disk_lost_flags(const delta& change) const {
   for (const auto& row : change.changed) {
     const auto* before = find(row.id);
     const bool was_lost = before != nullptr && before->lost;
@@ -373,12 +375,12 @@ void nodes_config::drop_row(node_id id, const operation& op) {
   QUORATE_CHECK(found != rows_.end(), "node", id.value);
   const auto& row = found->second;
   rows_digest_ -= base::hash_of(row);
-  parked_ -= row.state == node_state::standby ? 1U : 0U;
+  parked_count_ -= row.state == node_state::standby ? 1U : 0U;
   if (!is_outsider_expiry(op.event, op.by))
     push_bounded(tombstones_, tombstone{id, row.name, op.why}, limits::node_tombstones_max);
-  unindex_name(row);
+  remove_from_name_index(row);
   put_labels({id});
-  storages_.erase(row.storage);
+  ids_by_storage_.erase(row.storage);
   members_.erase(id);
   learners_.erase(id);
   rows_.erase(found);
@@ -389,13 +391,14 @@ void nodes_config::add_to_history(const transition& done) {
                            || done.event == lifecycle_event::update
                            || is_outsider_expiry(done.event, done.by);
   if (is_frequent)
-    push_bounded(registrations_, done, limits::registration_history_max);
+    push_bounded(registration_history_, done, limits::registration_history_max);
   else
     push_bounded(history_, done, limits::transition_history_max);
   if (done.event == lifecycle_event::replace && done.by == initiator::policy)
-    evictions_.push_back(log_time_ms_);
-  while (!evictions_.empty() && evictions_.front() + policy_.eviction_window_ms < log_time_ms_)
-    evictions_.pop_front();
+    eviction_times_ms_.push_back(log_time_ms_);
+  while (!eviction_times_ms_.empty()
+         && eviction_times_ms_.front() + policy_.eviction_window_ms < log_time_ms_)
+    eviction_times_ms_.pop_front();
 }
 
 void nodes_config::check_moves_applied(const delta& change, const std::vector<move>& moves) const {

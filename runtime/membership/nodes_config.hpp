@@ -45,7 +45,7 @@ public:
 
   /// Refuses a table that breaks an invariant, as `malformed`.
   static result<nodes_config> load(const nodes_table& from);
-  nodes_table table() const;
+  nodes_table to_table() const;
 
   // -- observers: O(log rows) unless said otherwise -----------------------------------------------
 
@@ -74,35 +74,35 @@ public:
     return learners_;
   }
   /// How many rows are `standby`.
-  std::size_t parked() const noexcept {
-    return parked_;
+  std::size_t parked_count() const noexcept {
+    return parked_count_;
   }
-  const std::vector<raft::replica>& outgoing() const noexcept {
-    return outgoing_;
+  const std::vector<raft::replica>& outgoing_voters() const noexcept {
+    return outgoing_voters_;
   }
-  bool joint() const noexcept {
-    return !outgoing_.empty();
+  bool is_joint() const noexcept {
+    return !outgoing_voters_.empty();
   }
   digest current_digest() const noexcept {
-    return digest{rows_digest_ + extras_digest()};
+    return digest{rows_digest_ + metadata_digest()};
   }
   /// Returns the last version that changed the member set or a member's row. Later views differ
   /// only in the receiving node's row. Not replicated: loading a table resets it.
-  config_version members_since() const noexcept {
-    return members_since_;
+  config_version last_member_change() const noexcept {
+    return last_member_change_;
   }
   const std::deque<transition>& history() const noexcept {
     return history_;
   }
-  const std::deque<transition>& registrations() const noexcept {
-    return registrations_;
+  const std::deque<transition>& registration_history() const noexcept {
+    return registration_history_;
   }
   const std::deque<tombstone>& tombstones() const noexcept {
     return tombstones_;
   }
   /// Log times of the policy's replacements that still count against its budget.
-  const std::deque<std::uint64_t>& evictions() const noexcept {
-    return evictions_;
+  const std::deque<std::uint64_t>& eviction_times_ms() const noexcept {
+    return eviction_times_ms_;
   }
 
   /// Returns the latest automation pause, even if it has expired; `paused_ms` gives the remaining
@@ -121,12 +121,12 @@ public:
   /// Returns null if the node has no row.
   const node_record* find(node_id id) const;
   /// Ignores rows whose disk is lost, because their name belongs to the re-registered node.
-  const node_record* find_name(std::string_view name) const;
-  const node_record* find_storage(const storage_id& storage) const;
-  const transition* find_op(const op_id& op) const;
+  const node_record* find_by_name(std::string_view name) const;
+  const node_record* find_by_storage_id(const storage_id& storage) const;
+  const transition* find_transition_by_op(const op_id& op) const;
   /// Returns null if the node has a row, never registered, was expired by the policy, or was
   /// removed long ago. O(removed).
-  const tombstone* find_removed(node_id id) const;
+  const tombstone* find_tombstone(node_id id) const;
 
   position position_of(node_id id) const;
   node_role role_of(node_id id) const;
@@ -135,20 +135,21 @@ public:
   std::uint16_t feature_level() const;
   /// Returns the feature level for the given members and learners, with `changed` overriding their
   /// rows.
-  std::uint16_t feature_level_with(const std::set<node_id>& members,
-                                   const std::set<node_id>& learners,
-                                   const std::vector<node_record>& changed) const;
+  std::uint16_t feature_level_for_nodes(const std::set<node_id>& members,
+                                        const std::set<node_id>& learners,
+                                        const std::vector<node_record>& changed) const;
   /// Derives the Raft configuration from the rows. O(members + learners).
   raft::configuration configuration() const;
 
   /// Returns the outgoing voters of the joint configuration that leads to `members_after`; empty if
   /// the change is not joint. O(members).
-  std::vector<raft::replica> outgoing_after(const std::set<node_id>& members_after) const;
+  std::vector<raft::replica> outgoing_voters_for_change(
+    const std::set<node_id>& members_after) const;
 
   // -- change -------------------------------------------------------------------------------------
 
   /// Fills in a draft's derived fields: base, digests and configuration. O(rows changed + members).
-  delta complete(delta draft) const;
+  delta finalize_delta(delta draft) const;
 
   /// The moves that a delta stands for. O(rows changed).
   std::vector<move> moves_of(const delta& change) const;
@@ -159,17 +160,17 @@ public:
   result<transition> apply(const delta& change);
 
   /// Checks every invariant on every row. O(rows).
-  void check_all() const;
+  void check_invariants() const;
 
 private:
-  std::uint64_t extras_digest() const;
+  std::uint64_t metadata_digest() const;
   void put_row(const node_record& row);
   void put_labels(const node_labels& labels);
   void drop_row(node_id id, const operation& op);
-  void unindex_name(const node_record& row);
+  void remove_from_name_index(const node_record& row);
   void add_to_history(const transition& done);
-  result<void> check_losses(const delta& change) const;
-  transition describe(const delta& change, const std::vector<move>& moves) const;
+  result<void> check_disk_lost_flags(const delta& change) const;
+  transition make_history_record(const delta& change, const std::vector<move>& moves) const;
   void check_moves_applied(const delta& change, const std::vector<move>& moves) const;
 
   config_version version_{};
@@ -179,19 +180,19 @@ private:
   std::uint64_t log_time_ms_ = 0;
   std::map<node_id, node_record> rows_;
   std::map<node_id, node_labels> labels_; // Included in `rows_digest_`.
-  std::map<std::string, node_id, std::less<>> names_;
-  std::map<storage_id, node_id> storages_;
+  std::map<std::string, node_id, std::less<>> ids_by_name_;
+  std::map<storage_id, node_id> ids_by_storage_;
   std::set<node_id> members_;
   std::set<node_id> learners_;
-  std::size_t parked_ = 0;
-  config_version members_since_{};
-  std::vector<raft::replica> outgoing_;
+  std::size_t parked_count_ = 0;
+  config_version last_member_change_{};
+  std::vector<raft::replica> outgoing_voters_;
   // The sum of the rows' digests, so it is order-independent and can be updated incrementally.
   std::uint64_t rows_digest_ = 0;
   std::deque<transition> history_;
-  std::deque<transition> registrations_;
+  std::deque<transition> registration_history_;
   std::deque<tombstone> tombstones_;
-  std::deque<std::uint64_t> evictions_;
+  std::deque<std::uint64_t> eviction_times_ms_;
   automation_pause pause_;
 };
 

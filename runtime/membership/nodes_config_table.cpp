@@ -18,11 +18,11 @@ std::vector<T> as_vector(const std::deque<T>& from) {
 
 } // namespace
 
-void nodes_config::check_all() const {
+void nodes_config::check_invariants() const {
   if (version_ == config_version{})
     return;
   QUORATE_CHECK(!members_.empty(), "version", version_.value);
-  QUORATE_CHECK(storages_.size() == rows_.size());
+  QUORATE_CHECK(ids_by_storage_.size() == rows_.size());
   std::uint64_t sum = 0;
   std::size_t members = 0;
   std::size_t learners = 0;
@@ -31,25 +31,28 @@ void nodes_config::check_all() const {
   for (const auto& [id, row] : rows_) {
     QUORATE_CHECK(id == row.id && id < next_id_, "node", id.value);
     QUORATE_CHECK(!row.learner || row.state == node_state::auto_join, "node", id.value);
-    QUORATE_CHECK((row.lost || find_name(row.name) == &row) && find_storage(row.storage) == &row);
+    QUORATE_CHECK((row.lost || find_by_name(row.name) == &row)
+                  && find_by_storage_id(row.storage) == &row);
     sum += base::hash_of(row) + digest_of(labels_of(id));
     members += row.state == node_state::member ? 1U : 0U;
     learners += row.learner ? 1U : 0U;
     parked += row.state == node_state::standby ? 1U : 0U;
     lost += row.lost ? 1U : 0U;
   }
-  QUORATE_CHECK(names_.size() + lost == rows_.size());
+  QUORATE_CHECK(ids_by_name_.size() + lost == rows_.size());
   QUORATE_CHECK(sum == rows_digest_, "version", version_.value);
-  QUORATE_CHECK(members == members_.size() && learners == learners_.size() && parked == parked_);
+  QUORATE_CHECK(members == members_.size() && learners == learners_.size()
+                && parked == parked_count_);
 }
 
-const tombstone* nodes_config::find_removed(node_id id) const {
+const tombstone* nodes_config::find_tombstone(node_id id) const {
   const auto found = std::find_if(tombstones_.begin(), tombstones_.end(),
                                   [id](const tombstone& x) { return x.id == id; });
   return found != tombstones_.end() ? &*found : nullptr;
 }
 
-transition nodes_config::describe(const delta& change, const std::vector<move>& moves) const {
+transition nodes_config::make_history_record(const delta& change,
+                                             const std::vector<move>& moves) const {
   transition done;
   done.version = change.version();
   done.event = change.op.event;
@@ -69,7 +72,7 @@ transition nodes_config::describe(const delta& change, const std::vector<move>& 
   return done;
 }
 
-nodes_table nodes_config::table() const {
+nodes_table nodes_config::to_table() const {
   nodes_table out;
   out.version = version_;
   out.identity = identity_;
@@ -77,11 +80,11 @@ nodes_table nodes_config::table() const {
   out.next_id = next_id_;
   for (const auto& [id, row] : rows_)
     out.rows.push_back(row);
-  out.outgoing = outgoing_;
+  out.outgoing = outgoing_voters_;
   out.history = as_vector(history_);
-  out.registrations = as_vector(registrations_);
+  out.registrations = as_vector(registration_history_);
   out.tombstones = as_vector(tombstones_);
-  out.evictions = as_vector(evictions_);
+  out.evictions = as_vector(eviction_times_ms_);
   out.log_time_ms = log_time_ms_;
   out.pause = pause_;
   for (const auto& [id, labels] : labels_)
@@ -102,8 +105,8 @@ result<nodes_config> nodes_config::load(const nodes_table& from) {
   for (const auto& row : from.rows) {
     if (!row.id || row.id >= from.next_id || out.find(row.id) != nullptr)
       return bad("has a row with an impossible id: " + to_string(row.id));
-    if ((!row.lost && out.find_name(row.name) != nullptr)
-        || out.find_storage(row.storage) != nullptr)
+    if ((!row.lost && out.find_by_name(row.name) != nullptr)
+        || out.find_by_storage_id(row.storage) != nullptr)
       return bad("has two rows with the name or storage of " + row.name);
     if (row.learner && row.state != node_state::auto_join)
       return bad("has a learner that isn't auto_join: " + to_string(row.id));
@@ -122,17 +125,17 @@ result<nodes_config> nodes_config::load(const nodes_table& from) {
     if (auto valid = validate(from.policy); !valid)
       return bad("has an impossible policy: " + valid.error().message);
   out.version_ = from.version;
-  out.members_since_ = from.version;
+  out.last_member_change_ = from.version;
   out.identity_ = from.identity;
   out.policy_ = from.policy;
   out.next_id_ = from.next_id;
   out.log_time_ms_ = from.log_time_ms;
   out.pause_ = from.pause;
-  out.outgoing_ = from.outgoing;
+  out.outgoing_voters_ = from.outgoing;
   out.history_.assign(from.history.begin(), from.history.end());
-  out.registrations_.assign(from.registrations.begin(), from.registrations.end());
+  out.registration_history_.assign(from.registrations.begin(), from.registrations.end());
   out.tombstones_.assign(from.tombstones.begin(), from.tombstones.end());
-  out.evictions_.assign(from.evictions.begin(), from.evictions.end());
+  out.eviction_times_ms_.assign(from.evictions.begin(), from.evictions.end());
   return out;
 }
 

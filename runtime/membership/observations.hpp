@@ -12,25 +12,26 @@
 
 namespace quorate::membership {
 
-struct observation {
-  bool contacted = false; ///< The node has sent a message during this leadership.
+struct node_observation {
+  bool has_made_contact = false; ///< The node has sent a message during this leadership.
   /// The node sent a shutdown notice and hasn't returned, so it is not live.
   bool has_shut_down = false;
   std::uint64_t last_contact_ms = 0;
-  std::uint64_t window_ms = 0; ///< The node counts as live for this long after its last contact.
+  std::uint64_t liveness_window_ms = 0; ///< The node counts as live for this long after its last
+                                        ///< contact.
   /// Start of the current period without a contact gap longer than the window.
   std::uint64_t healthy_since_ms = 0;
   bool caught_up = false;
   std::uint64_t caught_up_since_ms = 0;
-  log_index match{};
+  log_index match_index{};
   /// The most snapshot bytes that the node has acknowledged since `match` rose.
-  std::uint64_t snapshot_bytes = 0;
+  std::uint64_t acknowledged_snapshot_bytes = 0;
   /// When `match` or `snapshot_bytes` last rose, or the time of first contact.
-  std::uint64_t progressed_ms = 0;
-  config_version known_version{}; ///< The version of an outsider's view.
+  std::uint64_t last_progress_ms = 0;
+  config_version known_config_version{}; ///< The version of an outsider's view.
   /// Whether the node wants to join, according to its own view. Informational only.
   bool wants_join = true;
-  bool awaits_promotion = false;
+  bool needs_manual_promotion = false;
 };
 
 /// Thread safety: not thread-safe. Complexity: O(log nodes) per call; memory O(observed nodes).
@@ -39,11 +40,11 @@ public:
   /// Clears all observations at the start of a leadership.
   void reset(node_id leader, std::uint64_t now_ms, std::uint64_t live_window_ms,
              std::uint64_t log_time_ms = 0);
-  void advance(std::uint64_t now_ms);
+  void advance_clock(std::uint64_t now_ms);
   /// Advances the log time to at least `log_time_ms`.
   void advance_log_time(std::uint64_t log_time_ms);
-  void add(const nodes_seen& report);
-  void remove(node_id id);
+  void record_report(const nodes_seen& report);
+  void remove_node(node_id id);
   /// Records that the node has just registered, so that its absence is measured from now.
   void record_registration(node_id id);
   /// Restarts the measurement of a node's progress after its role has changed.
@@ -57,21 +58,21 @@ public:
   }
   /// Log time as this leader would stamp it now.
   std::uint64_t log_time_ms() const noexcept {
-    return log_time_began_ms_ + leadership_age_ms() + log_time_ahead_ms_;
+    return log_time_at_start_ms_ + leadership_age_ms() + log_time_offset_ms_;
   }
   /// Returns how long this leadership has lasted.
   std::uint64_t leadership_age_ms() const noexcept {
-    return now_ms_ - began_ms_;
+    return now_ms_ - leadership_start_ms_;
   }
   /// Returns how long a node counts as live after its last contact.
-  std::uint64_t live_window_ms() const noexcept {
-    return live_window_ms_;
+  std::uint64_t liveness_window_ms() const noexcept {
+    return liveness_window_ms_;
   }
-  const observation* find(node_id id) const;
+  const node_observation* find(node_id id) const;
   /// Returns whether the node's last contact is within its window: the controller's liveness
   /// window, or three heartbeat intervals for an outsider if that is longer. The leader is always
   /// live; a node that has shut down is not.
-  bool live(node_id id) const;
+  bool is_live(node_id id) const;
   /// Returns whether the node has had no contact within its window. A shutdown notice counts as
   /// contact, so a restarting node gets the same grace period as a crashed node.
   bool is_unresponsive(node_id id) const;
@@ -83,48 +84,48 @@ public:
   bool is_presumed_dead(node_id id) const;
   /// Returns the time since the node's last contact or registration, as seen by this leadership; 0
   /// if the node is live.
-  std::uint64_t absent_ms(node_id id) const;
+  std::uint64_t absent_for_ms(node_id id) const;
   /// Returns the time since the node's last contact, or else since this leadership began.
-  std::uint64_t since_contact_ms(node_id id) const;
+  std::uint64_t ms_since_last_contact(node_id id) const;
   /// Returns how long the node has been continuously live; 0 if it isn't live.
-  std::uint64_t healthy_ms(node_id id) const;
+  std::uint64_t healthy_for_ms(node_id id) const;
   /// Returns whether the node is live and its log has caught up with the leader's.
-  bool caught_up(node_id id) const;
-  std::uint64_t caught_up_ms(node_id id) const;
+  bool is_caught_up(node_id id) const;
+  std::uint64_t caught_up_for_ms(node_id id) const;
   /// Whether the node was added as a learner, so that only an operator may promote it.
-  bool awaits_promotion(node_id id) const;
+  bool needs_manual_promotion(node_id id) const;
   /// Returns how many entries the node is missing; all of them if it hasn't reported.
   std::uint64_t entries_behind(node_id id) const;
   /// Returns how long a lagging learner has made no progress; 0 if it is caught up.
-  std::uint64_t stuck_ms(node_id id) const;
+  std::uint64_t stalled_for_ms(node_id id) const;
 
 private:
-  observation& touch(node_id id, std::uint64_t contact_ms, std::uint64_t window_ms);
+  node_observation& record_contact(node_id id, std::uint64_t contact_ms, std::uint64_t window_ms);
 
   node_id leader_{};
-  std::uint64_t began_ms_ = 0;
-  std::uint64_t log_time_began_ms_ = 0;
+  std::uint64_t leadership_start_ms_ = 0;
+  std::uint64_t log_time_at_start_ms_ = 0;
   /// How far log time has run ahead of the local clock because the process was paused.
-  std::uint64_t log_time_ahead_ms_ = 0;
+  std::uint64_t log_time_offset_ms_ = 0;
   std::uint64_t now_ms_ = 0;
-  std::uint64_t live_window_ms_ = 0;
+  std::uint64_t liveness_window_ms_ = 0;
   /// The heartbeat interval that this leader assigns to outsiders.
-  std::uint64_t heartbeat_ms_ = 0;
+  std::uint64_t outsider_heartbeat_ms_ = 0;
   log_index last_index_{}; ///< The last index of the leader's own log.
-  std::map<node_id, observation> nodes_;
+  std::map<node_id, node_observation> nodes_;
   /// Registration times of the nodes that have sent nothing since.
-  std::map<node_id, std::uint64_t> registered_ms_;
+  std::map<node_id, std::uint64_t> registration_times_ms_;
 };
 
 // -- queries that combine config and observations -------------------------------------------------
 
 /// Counts the live voters, excluding any whose disk is lost. O(voters).
-std::size_t count_live(const std::set<node_id>& voters, const nodes_config& config,
-                       const observations& seen);
+std::size_t count_live_voters(const std::set<node_id>& voters, const nodes_config& config,
+                              const observations& observed);
 
 /// Returns how many more members the policy may replace now. The eviction window advances even
 /// while the log is idle.
-std::uint32_t budget_left(const nodes_config& config, const observations& seen);
+std::uint32_t remaining_eviction_budget(const nodes_config& config, const observations& observed);
 
 /// Returns how long an outsider may be absent before the policy removes it: twelve times
 /// `replace_after_ms` (an hour by default), or an hour if replacement is off. A partitioned node is
@@ -132,13 +133,13 @@ std::uint32_t budget_left(const nodes_config& config, const observations& seen);
 std::uint64_t outsider_expiry_ms(const membership_policy& policy);
 
 /// Returns the later of the config's and the leader's log time.
-std::uint64_t log_time_ms(const nodes_config& config, const observations& seen);
+std::uint64_t log_time_ms(const nodes_config& config, const observations& observed);
 
 /// Returns the remaining automation pause in log time; 0 if automation isn't paused.
-std::uint64_t paused_ms(const nodes_config& config, const observations& seen);
+std::uint64_t remaining_pause_ms(const nodes_config& config, const observations& observed);
 
 /// Returns the members and learners that this leader has had no contact with yet, but that may
 /// still be live. Empty after the leadership's first liveness window. O(members + learners).
-std::vector<node_id> uncontacted_replicas(const nodes_config& config, const observations& seen);
+std::vector<node_id> uncontacted_replicas(const nodes_config& config, const observations& observed);
 
 } // namespace quorate::membership

@@ -14,7 +14,7 @@ namespace quorate::membership {
 
 namespace {
 
-position fate_position(replaced_fate fate) {
+position position_after_replacement(replaced_fate fate) {
   switch (fate) {
   case replaced_fate::standby:
     return position::standby_outsider;
@@ -27,7 +27,7 @@ position fate_position(replaced_fate fate) {
 }
 
 /// Returns the position that the event moves its subject to, whether or not that is legal.
-position destination(const proposal& proposed) {
+position target_position_of(const proposal& proposed) {
   switch (proposed.event) {
   case lifecycle_event::admit:
     return position::auto_join_learner;
@@ -35,7 +35,7 @@ position destination(const proposal& proposed) {
   case lifecycle_event::reconfigure:
     return position::member_voter;
   case lifecycle_event::replace:
-    return fate_position(proposed.fate);
+    return position_after_replacement(proposed.replaced_member_state);
   case lifecycle_event::park:
     return position::standby_outsider;
   case lifecycle_event::remove:
@@ -46,14 +46,14 @@ position destination(const proposal& proposed) {
 }
 
 /// A member whose disk is lost is removed instead of becoming an outsider.
-position destination_of(const nodes_config& config, node_id id, position to) {
+position adjust_for_lost_disk(const nodes_config& config, node_id id, position to) {
   const auto* row = config.find(id);
   const bool waits = to == position::auto_join_outsider || to == position::standby_outsider;
   return waits && row != nullptr && row->lost ? position::removed : to;
 }
 
 /// Fails if the node is unknown, or is leaving in a joint change.
-result<void> check_known(const nodes_config& config, node_id id) {
+result<void> check_node_can_move(const nodes_config& config, node_id id) {
   switch (config.position_of(id)) {
   case position::unknown:
   case position::no_cluster:
@@ -69,7 +69,7 @@ result<void> check_known(const nodes_config& config, node_id id) {
   }
 }
 
-node_record moved_row(const nodes_config& config, const move& m, const proposal& proposed) {
+node_record row_after_move(const nodes_config& config, const move& m, const proposal& proposed) {
   auto row = *config.find(m.id);
   row.learner = m.to == position::auto_join_learner;
   row.state = m.to == position::member_voter       ? node_state::member
@@ -83,8 +83,8 @@ node_record moved_row(const nodes_config& config, const move& m, const proposal&
   return row;
 }
 
-result<plan> plan_moves(const nodes_config& config, const proposal& proposed,
-                        const observations& seen) {
+result<plan> plan_position_changes(const nodes_config& config, const proposal& proposed,
+                                   const observations& observed) {
   auto moves = moves_of(config, proposed);
   if (!moves)
     return moves.error();
@@ -92,21 +92,21 @@ result<plan> plan_moves(const nodes_config& config, const proposal& proposed,
     return plan{true, {}};
   delta draft;
   draft.op = operation_of(proposed);
-  auto context = context_of(config, *moves, draft.op);
-  context.observed = &seen;
+  auto context = make_guard_context(config, *moves, draft.op);
+  context.leader_observations = &observed;
   if (auto legal = check_moves(context); !legal)
     return legal.error();
   for (const auto& m : *moves) {
     if (m.to == position::removed)
       draft.removed.push_back(m.id);
     else
-      draft.changed.push_back(moved_row(config, m, proposed));
+      draft.changed.push_back(row_after_move(config, m, proposed));
   }
-  draft.outgoing = config.outgoing_after(context.members_after);
-  return plan{false, config.complete(std::move(draft))};
+  draft.outgoing = config.outgoing_voters_for_change(context.members_after);
+  return plan{false, config.finalize_delta(std::move(draft))};
 }
 
-result<plan> plan_policy(const nodes_config& config, const proposal& proposed) {
+result<plan> plan_policy_change(const nodes_config& config, const proposal& proposed) {
   QUORATE_CHECK(proposed.policy.has_value());
   if (config.policy() == *proposed.policy)
     return plan{true, {}};
@@ -118,28 +118,28 @@ result<plan> plan_policy(const nodes_config& config, const proposal& proposed) {
   draft.op = operation_of(proposed);
   draft.policy = proposed.policy;
   const auto moves = config.moves_of(draft);
-  auto context = context_of(config, moves, draft.op);
+  auto context = make_guard_context(config, moves, draft.op);
   context.new_policy = &*proposed.policy;
   if (auto legal = check_moves(context); !legal)
     return legal.error();
-  return plan{false, config.complete(std::move(draft))};
+  return plan{false, config.finalize_delta(std::move(draft))};
 }
 
-result<plan> plan_pause(const nodes_config& config, const proposal& proposed,
-                        const observations& seen) {
+result<plan> plan_automation_pause(const nodes_config& config, const proposal& proposed,
+                                   const observations& observed) {
   QUORATE_CHECK(proposed.pause.has_value());
-  if (proposed.event == lifecycle_event::resume && paused_ms(config, seen) == 0)
+  if (proposed.event == lifecycle_event::resume && remaining_pause_ms(config, observed) == 0)
     return plan{true, {}};
   delta draft;
   draft.op = operation_of(proposed);
   draft.pause = proposed.pause;
   const auto moves = config.moves_of(draft);
-  auto context = context_of(config, moves, draft.op);
+  auto context = make_guard_context(config, moves, draft.op);
   context.new_pause = &*proposed.pause;
-  context.observed = &seen;
+  context.leader_observations = &observed;
   if (auto legal = check_moves(context); !legal)
     return legal.error();
-  return plan{false, config.complete(std::move(draft))};
+  return plan{false, config.finalize_delta(std::move(draft))};
 }
 
 /// Returns the reason that the first log entry records. The text warns operators, because an
@@ -160,9 +160,9 @@ std::string bootstrap_reason(const std::vector<initial_member>& all, bool forced
 
 result<std::vector<move>> moves_of(const nodes_config& config, const proposal& proposed) {
   std::vector<move> moves;
-  for (auto id : proposed.subjects) {
-    const auto target = destination_of(config, id, destination(proposed));
-    if (auto known = check_known(config, id); !known)
+  for (auto id : proposed.target_nodes) {
+    const auto target = adjust_for_lost_disk(config, id, target_position_of(proposed));
+    if (auto known = check_node_can_move(config, id); !known)
       return known.error();
     const auto from = config.position_of(id);
     if (from == position::removed && target != position::removed)
@@ -178,8 +178,8 @@ result<std::vector<move>> moves_of(const nodes_config& config, const proposal& p
   // An incoming learner is promoted only if it replaces a member.
   const bool member_leaves = std::any_of(
     moves.begin(), moves.end(), [](const move& m) { return m.from == position::member_voter; });
-  for (auto id : proposed.incoming) {
-    if (auto known = check_known(config, id); !known)
+  for (auto id : proposed.replacement_learners) {
+    if (auto known = check_node_can_move(config, id); !known)
       return known.error();
     if (member_leaves || proposed.event == lifecycle_event::replace)
       if (config.position_of(id) != position::member_voter || member_leaves)
@@ -187,11 +187,11 @@ result<std::vector<move>> moves_of(const nodes_config& config, const proposal& p
   }
   if (proposed.event == lifecycle_event::reconfigure)
     for (const auto& [id, row] : config.rows()) {
-      if (contains(proposed.subjects, id))
+      if (contains(proposed.target_nodes, id))
         continue;
       if (row.state == node_state::member)
-        moves.push_back(
-          {id, position::member_voter, destination_of(config, id, position::auto_join_outsider)});
+        moves.push_back({id, position::member_voter,
+                         adjust_for_lost_disk(config, id, position::auto_join_outsider)});
       else if (mutated(mutant::park_the_unnamed) && row.state == node_state::auto_join)
         moves.push_back({id, config.position_of(id), position::standby_outsider});
     }
@@ -205,26 +205,27 @@ operation operation_of(const proposal& proposed) {
   op.op = proposed.op;
   op.why = proposed.reason;
   op.forced = proposed.force;
-  op.named = proposed.subjects;
-  op.named.insert(op.named.end(), proposed.incoming.begin(), proposed.incoming.end());
+  op.named = proposed.target_nodes;
+  op.named.insert(op.named.end(), proposed.replacement_learners.begin(),
+                  proposed.replacement_learners.end());
   return op;
 }
 
 result<plan> make_plan(const nodes_config& config, const proposal& proposed,
-                       const observations& seen) {
+                       const observations& observed) {
   switch (proposed.event) {
   case lifecycle_event::register_node:
     return plan_registrations(config, proposed);
   case lifecycle_event::re_register:
-    return plan_re_registration(config, proposed, seen);
+    return plan_re_registration(config, proposed, observed);
   case lifecycle_event::update:
-    return plan_update(config, proposed);
+    return plan_node_updates(config, proposed);
   case lifecycle_event::set_target:
   case lifecycle_event::set_policy:
-    return plan_policy(config, proposed);
+    return plan_policy_change(config, proposed);
   case lifecycle_event::pause:
   case lifecycle_event::resume:
-    return plan_pause(config, proposed, seen);
+    return plan_automation_pause(config, proposed, observed);
   case lifecycle_event::admit:
   case lifecycle_event::promote:
   case lifecycle_event::give_up:
@@ -234,7 +235,7 @@ result<plan> make_plan(const nodes_config& config, const proposal& proposed,
   case lifecycle_event::activate:
   case lifecycle_event::remove:
   case lifecycle_event::reconfigure:
-    return plan_moves(config, proposed, seen);
+    return plan_position_changes(config, proposed, observed);
   // The remaining events have dedicated functions, and can't be requested of a running cluster.
   default:
     return make_error(errc::illegal_transition,
@@ -242,23 +243,23 @@ result<plan> make_plan(const nodes_config& config, const proposal& proposed,
   }
 }
 
-delta make_leave(const nodes_config& config) {
-  QUORATE_CHECK(config.joint(), "version", config.version().value);
+delta make_leave_joint_delta(const nodes_config& config) {
+  QUORATE_CHECK(config.is_joint(), "version", config.version().value);
   delta draft;
   draft.op.event = lifecycle_event::leave;
   draft.op.by = initiator::policy;
   draft.op.why = "the joint change is committed";
-  return config.complete(std::move(draft));
+  return config.finalize_delta(std::move(draft));
 }
 
-result<delta> make_provision(const cluster_identity& identity, const initial_member& self,
-                             const membership_policy& policy) {
-  return make_provision(identity, std::vector<initial_member>{self}, policy, false);
+result<delta> make_bootstrap_delta(const cluster_identity& identity, const initial_member& self,
+                                   const membership_policy& policy) {
+  return make_bootstrap_delta(identity, std::vector<initial_member>{self}, policy, false);
 }
 
-result<delta> make_provision(const cluster_identity& identity,
-                             const std::vector<initial_member>& members,
-                             const membership_policy& policy, bool forced) {
+result<delta> make_bootstrap_delta(const cluster_identity& identity,
+                                   const std::vector<initial_member>& members,
+                                   const membership_policy& policy, bool forced) {
   QUORATE_CHECK(!members.empty());
   if (auto valid = validate(policy); !valid)
     return valid.error();
@@ -266,7 +267,7 @@ result<delta> make_provision(const cluster_identity& identity,
     return make_error(errc::invalid_argument, "a cluster name must have 1 to 255 bytes.");
   std::uint16_t level = UINT16_MAX;
   for (const auto& each : members)
-    level = std::min(level, supported_level(each.versions));
+    level = std::min(level, supported_feature_level(each.versions));
   const nodes_config nothing;
   delta draft;
   draft.op.event = lifecycle_event::provision;
@@ -282,7 +283,7 @@ result<delta> make_provision(const cluster_identity& identity,
     row.storage = member.storage;
     row.state = node_state::member;
     row.address = member.address;
-    row.versions = recorded_versions(member.versions, level);
+    row.versions = versions_to_record(member.versions, level);
     row.boot = member.boot;
     row.since = config_version{1};
     row.why = lifecycle_event::provision;
@@ -291,7 +292,7 @@ result<delta> make_provision(const cluster_identity& identity,
     draft.changed.push_back(std::move(row));
   }
   draft.next_id = node_id{static_cast<std::uint32_t>(members.size() + 1)};
-  return nothing.complete(std::move(draft));
+  return nothing.finalize_delta(std::move(draft));
 }
 
 } // namespace quorate::membership

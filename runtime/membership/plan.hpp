@@ -23,10 +23,11 @@ struct proposal {
   std::string reason;
   bool force = false;
   /// The nodes that the event applies to. For `reconfigure`: the complete new member set.
-  std::vector<node_id> subjects;
+  std::vector<node_id> target_nodes;
   /// Learners that become members in the same change, in place of the subjects.
-  std::vector<node_id> incoming;
-  replaced_fate fate = replaced_fate::standby; ///< The state that a replaced member moves to.
+  std::vector<node_id> replacement_learners;
+  replaced_fate replaced_member_state = replaced_fate::standby; ///< The state that a replaced
+                                                                ///< member moves to.
   std::vector<register_request> registrations; ///< The nodes that register; with `re_register`,
                                                ///< exactly one.
   /// The nodes' self-reports, from which an `update` builds its rows.
@@ -49,17 +50,17 @@ operation operation_of(const proposal& proposed);
 
 /// The delta for a proposal, or the refusal of the first guard that fails. O(moved + members).
 result<plan> make_plan(const nodes_config& config, const proposal& proposed,
-                       const observations& seen);
+                       const observations& observed);
 
 /// The delta that leaves a joint change.
-delta make_leave(const nodes_config& config);
+delta make_leave_joint_delta(const nodes_config& config);
 
 /// Returns the delta that bootstraps a cluster with one or several initial members. `forced` means
 /// that an operator has declared the other initial nodes lost.
-result<delta> make_provision(const cluster_identity& identity, const initial_member& self,
-                             const membership_policy& policy);
-result<delta> make_provision(const cluster_identity& identity,
-                             const std::vector<initial_member>& members,
-                             const membership_policy& policy, bool forced);
+result<delta> make_bootstrap_delta(const cluster_identity& identity, const initial_member& self,
+                                   const membership_policy& policy);
+result<delta> make_bootstrap_delta(const cluster_identity& identity,
+                                   const std::vector<initial_member>& members,
+                                   const membership_policy& policy, bool forced);
 
 } // namespace quorate::membership

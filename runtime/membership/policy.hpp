@@ -15,21 +15,21 @@ namespace quorate::membership {
 /// Returns the next transition toward the target, if any. The order of priority is release,
 /// replace, promote, give up, admit, and removal of outsiders absent for `outsider_expiry_ms`.
 /// O(members + learners); O(rows) if a node can be admitted or outsiders may have expired.
-std::optional<proposal> next_transition(const nodes_config& config, const observations& seen);
+std::optional<proposal> next_transition(const nodes_config& config, const observations& observed);
 
 /// Returns the caught-up learners that automation may promote, in `promotion_order`. Among equals,
 /// the one that has waited longest is first.
-std::vector<node_id> candidates(const nodes_config& config, const observations& seen);
+std::vector<node_id> promotion_candidates(const nodes_config& config, const observations& observed);
 
 /// Returns whether a single candidate should wait for a second, because promoting it alone would
 /// make the member count even.
-bool waits_for_pair(const nodes_config& config, const observations& seen,
-                    const std::vector<node_id>& ready);
+bool waits_for_second_learner(const nodes_config& config, const observations& observed,
+                              const std::vector<node_id>& ready);
 
 /// Returns the learner that should yield its slot to a waiting node, because only that node can
 /// replace a durable voter or improve the spread over zones. Returns zero if there is none.
-node_id displaced_learner(const nodes_config& config, const observations& seen);
-std::string displacement_reason(const nodes_config& config, const observations& seen);
+node_id learner_to_evict(const nodes_config& config, const observations& observed);
+std::string learner_eviction_reason(const nodes_config& config, const observations& observed);
 
 /// How long a worker is unresponsive before its row is removed.
 std::uint64_t worker_expiry_ms(const membership_policy& policy);

@@ -31,7 +31,7 @@ namespace membership {
 
 namespace {
 
-result<void> validate_target(const membership_policy& policy) {
+result<void> validate_target_size(const membership_policy& policy) {
   if (policy.target_members < 1 || policy.target_members > limits::members_max)
     return make_error(errc::target_out_of_range, "the target must be 1 to 9, but "
                                                    + std::to_string(policy.target_members)
@@ -47,11 +47,11 @@ result<void> validate_target(const membership_policy& policy) {
 } // namespace
 
 result<void> validate(const membership_policy& policy) {
-  auto target = validate_target(policy);
-  return target ? validate_settings(policy) : target;
+  auto target = validate_target_size(policy);
+  return target ? validate_except_target_size(policy) : target;
 }
 
-result<void> validate_settings(const membership_policy& policy) {
+result<void> validate_except_target_size(const membership_policy& policy) {
   result<void> valid;
   for_each_setting([&](const auto& row) {
     const std::uint64_t value = policy.*row.value;

@@ -10,6 +10,6 @@ namespace quorate::membership {
 /// `policy_out_of_range`.
 result<void> validate(const membership_policy& policy);
 /// Like `validate`, but skips the target number of members.
-result<void> validate_settings(const membership_policy& policy);
+result<void> validate_except_target_size(const membership_policy& policy);
 
 } // namespace quorate::membership

@@ -41,7 +41,7 @@ public:
   const waiting_registration& front() const {
     return queue_.front();
   }
-  waiting_registration take() {
+  waiting_registration take_front() {
     auto out = std::move(queue_.front());
     queue_.pop_front();
     requesters_.erase(out.request.storage);

@@ -16,24 +16,25 @@ namespace quorate::membership {
 result<plan> plan_registrations(const nodes_config& config, const proposal& proposed);
 
 /// The rows of nodes that register together, in one entry. No two have the same name or storage.
-struct new_nodes {
+struct registration_batch {
   std::vector<node_record> rows;
   std::set<std::string> names;
-  std::map<storage_id, std::string> storages; ///< The names under which these storages register.
+  std::map<storage_id, std::string> names_by_storage; ///< The names under which these storages
+                                                      ///< register.
 };
 
 /// Adds the node's row to a batch of registrations, or returns why the node can't register in that
 /// batch. O(log rows).
 result<void> add_registration(const nodes_config& config, const register_request& request,
-                              new_nodes& batch);
+                              registration_batch& batch);
 
 /// Plans the re-registration of a known name with new storage. The old row is removed, or marked
 /// lost if it is a member's. The new id inherits the name and the parked state.
 result<plan> plan_re_registration(const nodes_config& config, const proposal& proposed,
-                                  const observations& seen);
+                                  const observations& observed);
 
 /// Plans one entry for all nodes that have moved or run another build.
-result<plan> plan_update(const nodes_config& config, const proposal& proposed);
+result<plan> plan_node_updates(const nodes_config& config, const proposal& proposed);
 
 /// Returns whether the requested name has a row with different storage, and the cluster's feature
 /// level allows re-registration.
@@ -44,10 +45,11 @@ bool is_row_outdated(const nodes_config& config, const node_record& row, const n
 
 /// Returns the row updated from the node's report, or `nullopt` if nothing changes or the report is
 /// from an earlier incarnation.
-std::optional<node_record> updated_row(const nodes_config& config, const node_news& report);
+std::optional<node_record> row_updated_from_report(const nodes_config& config,
+                                                   const node_news& report);
 
 /// Checks the guards of `update` for a single row. Doesn't check whether the feature level enables
 /// `update`.
-result<void> check_update(const nodes_config& config, const node_record& row);
+result<void> check_node_update(const nodes_config& config, const node_record& row);
 
 } // namespace quorate::membership

@@ -39,76 +39,76 @@ std::string_view to_string(position x) noexcept {
 
 namespace {
 
-struct guard_name {
+struct guard_info {
   guard id;
   std::string_view name;
   errc refusal;
 };
 
-constexpr guard_name guard_names[] = {
+constexpr guard_info guard_infos[] = {
   {guard::none, "none", errc::none},
   {guard::protocol_overlaps, "protocol_overlaps", errc::protocol_unsupported},
-  {guard::name_free, "name_free", errc::name_taken},
-  {guard::storage_id_free, "storage_id_free", errc::storage_id_taken},
+  {guard::node_name_unused, "name_free", errc::name_taken},
+  {guard::storage_id_unused, "storage_id_free", errc::storage_id_taken},
   {guard::named_by_operator, "named_by_operator", errc::not_named},
-  {guard::one_for_one, "one_for_one", errc::not_one_for_one},
-  {guard::room, "room", errc::no_room},
+  {guard::member_count_unchanged, "one_for_one", errc::not_one_for_one},
+  {guard::room_for_learner, "room", errc::no_room},
   {guard::feature_level, "feature_level", errc::feature_level_too_low},
-  {guard::within_target, "within_target", errc::above_target},
-  {guard::beyond_target, "beyond_target", errc::not_above_target},
+  {guard::at_most_target_size, "within_target", errc::above_target},
+  {guard::at_least_target_size, "beyond_target", errc::not_above_target},
   {guard::member_remains, "member_remains", errc::last_member},
   {guard::min_members, "min_members", errc::below_min_members},
   {guard::target_in_range, "target_in_range", errc::target_out_of_range},
   {guard::target_odd, "target_odd", errc::target_even},
   {guard::disk_lost, "disk_lost", errc::disk_not_lost},
   {guard::policy_in_range, "policy_in_range", errc::policy_out_of_range},
-  {guard::lease_same, "lease_same", errc::lease_fixed},
+  {guard::lease_duration_unchanged, "lease_same", errc::lease_fixed},
   {guard::pause_in_range, "pause_in_range", errc::pause_out_of_range},
   {guard::storage_empty, "storage_empty", errc::storage_not_empty},
   {guard::no_cluster_known, "no_cluster_known", errc::peer_has_cluster},
   {guard::cluster_name_same, "cluster_name_same", errc::cluster_name_differs},
   {guard::fingerprint_same, "fingerprint_same", errc::foreign_cluster},
-  {guard::stable, "stable", errc::not_stable},
-  {guard::record_current, "record_current", errc::stale_record},
+  {guard::node_stable, "stable", errc::not_stable},
+  {guard::node_knows_latest_record, "record_current", errc::stale_record},
   {guard::caught_up, "caught_up", errc::not_caught_up},
   {guard::live_quorum, "live_quorum", errc::no_live_quorum},
   {guard::live_quorum_before, "live_quorum_before", errc::no_live_quorum},
-  {guard::stuck, "stuck", errc::still_progressing},
-  {guard::dead, "dead", errc::not_dead},
+  {guard::learner_stuck, "stuck", errc::still_progressing},
+  {guard::member_replaceable, "dead", errc::not_dead},
   {guard::replacement_on, "replacement_on", errc::replacement_off},
   {guard::leader_settled, "leader_settled", errc::leader_not_settled},
-  {guard::budget_left, "budget_left", errc::budget_spent},
+  {guard::eviction_budget_left, "budget_left", errc::budget_spent},
   {guard::not_the_leader, "not_the_leader", errc::is_leader},
-  {guard::identity_silent, "identity_silent", errc::name_taken},
+  {guard::old_identity_dead, "identity_silent", errc::name_taken},
   {guard::not_paused, "not_paused", errc::controller_paused},
-  {guard::long_gone, "long_gone", errc::not_dead},
+  {guard::outsider_expired, "long_gone", errc::not_dead},
   {guard::not_a_worker, "not_a_worker", errc::is_worker},
-  {guard::durability_kept, "durability_kept", errc::not_durable},
+  {guard::durable_voters_preserved, "durability_kept", errc::not_durable},
 };
 
-const guard_name& entry_of(guard g) noexcept {
-  for (const auto& entry : guard_names)
+const guard_info& guard_info_of(guard g) noexcept {
+  for (const auto& entry : guard_infos)
     if (entry.id == g)
       return entry;
   QUORATE_CHECK(false, "guard", static_cast<int>(g));
-  return guard_names[0];
+  return guard_infos[0];
 }
 
 } // namespace
 
-errc refusal_of(guard g) noexcept {
-  return entry_of(g).refusal;
+errc refusal_code_of(guard g) noexcept {
+  return guard_info_of(g).refusal;
 }
 
 std::string_view to_string(guard g) noexcept {
-  return entry_of(g).name;
+  return guard_info_of(g).name;
 }
 
 // -- the active table -----------------------------------------------------------------------------
 
 #ifndef QUORATE_CHECKED
 
-table_view active_table() {
+transition_table_view active_transition_table() {
   return {};
 }
 
@@ -118,7 +118,7 @@ namespace {
 
 using rules = std::vector<transition_rule>;
 
-void drop(rules& from, guard g) {
+void remove_guard(rules& from, guard g) {
   for (auto& row : from)
     std::replace(row.guards.begin(), row.guards.end(), g, guard::none);
 }
@@ -130,28 +130,29 @@ struct table_mutant {
 };
 
 constexpr table_mutant table_mutants[] = {
-  {mutant::room_unchecked, [](rules& x) { drop(x, guard::room); }},
-  {mutant::feature_level_unchecked, [](rules& x) { drop(x, guard::feature_level); }},
-  {mutant::target_exceeded, [](rules& x) { drop(x, guard::within_target); }},
-  {mutant::min_members_unchecked, [](rules& x) { drop(x, guard::min_members); }},
-  {mutant::catch_up_unchecked, [](rules& x) { drop(x, guard::caught_up); }},
-  {mutant::live_quorum_unchecked, [](rules& x) { drop(x, guard::live_quorum); }},
-  {mutant::silence_not_waited_for, [](rules& x) { drop(x, guard::dead); }},
-  {mutant::unsettled_leader_replaces, [](rules& x) { drop(x, guard::leader_settled); }},
-  {mutant::eviction_budget_unchecked, [](rules& x) { drop(x, guard::budget_left); }},
-  {mutant::leader_released, [](rules& x) { drop(x, guard::not_the_leader); }},
-  {mutant::live_name_taken_over, [](rules& x) { drop(x, guard::identity_silent); }},
-  {mutant::pause_ignored, [](rules& x) { drop(x, guard::not_paused); }},
-  {mutant::worker_admitted, [](rules& x) { drop(x, guard::not_a_worker); }},
+  {mutant::room_unchecked, [](rules& x) { remove_guard(x, guard::room_for_learner); }},
+  {mutant::feature_level_unchecked, [](rules& x) { remove_guard(x, guard::feature_level); }},
+  {mutant::target_exceeded, [](rules& x) { remove_guard(x, guard::at_most_target_size); }},
+  {mutant::min_members_unchecked, [](rules& x) { remove_guard(x, guard::min_members); }},
+  {mutant::catch_up_unchecked, [](rules& x) { remove_guard(x, guard::caught_up); }},
+  {mutant::live_quorum_unchecked, [](rules& x) { remove_guard(x, guard::live_quorum); }},
+  {mutant::silence_not_waited_for, [](rules& x) { remove_guard(x, guard::member_replaceable); }},
+  {mutant::unsettled_leader_replaces, [](rules& x) { remove_guard(x, guard::leader_settled); }},
+  {mutant::eviction_budget_unchecked,
+   [](rules& x) { remove_guard(x, guard::eviction_budget_left); }},
+  {mutant::leader_released, [](rules& x) { remove_guard(x, guard::not_the_leader); }},
+  {mutant::live_name_taken_over, [](rules& x) { remove_guard(x, guard::old_identity_dead); }},
+  {mutant::pause_ignored, [](rules& x) { remove_guard(x, guard::not_paused); }},
+  {mutant::worker_admitted, [](rules& x) { remove_guard(x, guard::not_a_worker); }},
   {mutant::last_member_unguarded,
    [](rules& x) {
-     drop(x, guard::member_remains);
-     drop(x, guard::live_quorum); // An empty set has no quorum.
+     remove_guard(x, guard::member_remains);
+     remove_guard(x, guard::live_quorum); // An empty set has no quorum.
    }},
   {mutant::policy_applied_unvalidated,
    [](rules& x) {
-     drop(x, guard::policy_in_range);
-     drop(x, guard::lease_same);
+     remove_guard(x, guard::policy_in_range);
+     remove_guard(x, guard::lease_duration_unchanged);
    }},
   {mutant::paused_operator_refused,
    [](rules& x) {
@@ -167,7 +168,7 @@ constexpr table_mutant table_mutants[] = {
    }},
   {mutant::trust_the_joiner,
    [](rules& x) {
-     drop(x, guard::record_current);
+     remove_guard(x, guard::node_knows_latest_record);
      x.push_back({lifecycle_event::admit,
                   position::standby_outsider,
                   position::auto_join_learner,
@@ -179,7 +180,7 @@ constexpr table_mutant table_mutants[] = {
 
 } // namespace
 
-table_view active_table() {
+transition_table_view active_transition_table() {
   static const auto tables = [] {
     std::vector<std::pair<mutant, rules>> out;
     for (const auto& wrong : table_mutants) {

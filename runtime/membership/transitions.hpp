@@ -44,7 +44,7 @@ inline constexpr std::array<position, 11> all_positions{
 std::string_view to_string(position x) noexcept;
 
 /// Whether the node takes part in the outgoing half of a joint change only.
-constexpr bool leaving(position x) noexcept {
+constexpr bool is_leaving_position(position x) noexcept {
   return x == position::auto_join_leaving || x == position::standby_leaving
          || x == position::removed_leaving;
 }
@@ -54,60 +54,62 @@ enum class guard : std::uint8_t {
   none = 0,
   // -- structural ---------------------------------------------------------------------------------
   protocol_overlaps, ///< The node shares a protocol version with the cluster.
-  name_free,
-  storage_id_free,
-  named_by_operator, ///< An operator requested the change and named this node.
-  one_for_one,       ///< The number of members is unchanged.
-  room,              ///< members + learners <= target + warm spares
-  feature_level,     ///< The node understands the cluster's feature level.
-  within_target,     ///< members <= target
-  beyond_target,     ///< members >= target after the release
-  member_remains,    ///< At least one member remains.
-  min_members,       ///< The member count doesn't drop below `min_members`, unless forced.
-  target_in_range,   ///< The target is 1 to 9.
-  target_odd,        ///< The target is odd, or even targets are allowed.
-  disk_lost,         ///< The row is marked lost, or this change marks it.
-  policy_in_range,   ///< Every setting is in range.
-  lease_same,        ///< `lease_ms` is unchanged.
-  pause_in_range,    ///< The pause lasts 1 ms to 24 h.
+  node_name_unused,
+  storage_id_unused,
+  named_by_operator,        ///< An operator requested the change and named this node.
+  member_count_unchanged,   ///< The number of members is unchanged.
+  room_for_learner,         ///< members + learners <= target + warm spares
+  feature_level,            ///< The node understands the cluster's feature level.
+  at_most_target_size,      ///< members <= target
+  at_least_target_size,     ///< members >= target after the release
+  member_remains,           ///< At least one member remains.
+  min_members,              ///< The member count doesn't drop below `min_members`, unless forced.
+  target_in_range,          ///< The target is 1 to 9.
+  target_odd,               ///< The target is odd, or even targets are allowed.
+  disk_lost,                ///< The row is marked lost, or this change marks it.
+  policy_in_range,          ///< Every setting is in range.
+  lease_duration_unchanged, ///< `lease_ms` is unchanged.
+  pause_in_range,           ///< The pause lasts 1 ms to 24 h.
   // -- observed -----------------------------------------------------------------------------------
   storage_empty,    ///< The node that is provisioned has nothing on its disk.
   no_cluster_known, ///< No reachable seed has a cluster.
   cluster_name_same,
-  fingerprint_same,   ///< The fingerprints match, or the storage is empty.
-  stable,             ///< Healthy for `stabilization`.
-  record_current,     ///< The node's view of its own record isn't older than the record.
-  caught_up,          ///< The learner is live and has caught up with the leader's log.
-  live_quorum,        ///< A majority of the resulting voters is live.
-  live_quorum_before, ///< A majority of the current voters is live.
+  fingerprint_same,         ///< The fingerprints match, or the storage is empty.
+  node_stable,              ///< Healthy for `stabilization`.
+  node_knows_latest_record, ///< The node's view of its own record isn't older than the record.
+  caught_up,                ///< The learner is live and has caught up with the leader's log.
+  live_quorum,              ///< A majority of the resulting voters is live.
+  live_quorum_before,       ///< A majority of the current voters is live.
   /// The learner is unreachable or lags without progress for `transition_timeout`, or a better
   /// candidate needs its slot (`displaced_learner`).
-  stuck,
+  learner_stuck,
   ///< or a learner whose place a better candidate needs (`displaced_learner`).
-  dead, ///< The member is unresponsive for `replace_after`, lost, or in a crowded zone (zones.hpp).
-  replacement_on, ///< `replace_after` isn't off.
-  leader_settled, ///< The leader has observed for `leader_settle`.
-  budget_left,    ///< Fewer than `eviction_budget` replacements by the policy within the window.
+  member_replaceable,   ///< The member is unresponsive for `replace_after`, lost, or in a crowded
+                        ///< zone (zones.hpp).
+  replacement_on,       ///< `replace_after` isn't off.
+  leader_settled,       ///< The leader has observed for `leader_settle`.
+  eviction_budget_left, ///< Fewer than `eviction_budget` replacements by the policy within the
+                        ///< window.
   not_the_leader,
-  identity_silent, ///< The old id has been unresponsive for longer than any live node could be.
-  not_paused,      ///< Automation isn't paused.
-  long_gone,       ///< The outsider has been absent for `outsider_expiry_ms`.
-  not_a_worker,    ///< The node doesn't have the role `worker`.
-  durability_kept, ///< No in-memory node gets a vote that belongs to a durable one
-                   ///< (node_kinds.hpp).
+  old_identity_dead, ///< The old id has been unresponsive for longer than any live node could be.
+  not_paused,        ///< Automation isn't paused.
+  outsider_expired,  ///< The outsider has been absent for `outsider_expiry_ms`.
+  not_a_worker,      ///< The node doesn't have the role `worker`.
+  durable_voters_preserved, ///< No in-memory node gets a vote that belongs to a durable one
+                            ///< (node_kinds.hpp).
 };
 
 /// Returns the error code for a failure of the guard.
-errc refusal_of(guard g) noexcept;
+errc refusal_code_of(guard g) noexcept;
 std::string_view to_string(guard g) noexcept;
 
 /// Returns whether the guard depends only on the config and the change.
-constexpr bool structural(guard g) noexcept {
+constexpr bool is_structural_guard(guard g) noexcept {
   return g < guard::storage_empty;
 }
 
 /// The set of initiators that may cause an event.
-struct initiators {
+struct initiator_set {
   std::uint8_t bits = 0;
 
   constexpr bool has(initiator source) const noexcept {
@@ -123,7 +125,7 @@ struct transition_rule {
   lifecycle_event event = lifecycle_event::provision;
   position from = position::unknown;
   position to = position::unknown;
-  initiators allowed_initiators;
+  initiator_set allowed_initiators;
   /// The rule applies only if the cluster has this level before or after the change.
   std::uint16_t feature_level = 1;
   std::array<guard, 8> guards{}; ///< In evaluation order, padded with `none`.
@@ -135,10 +137,10 @@ using e = lifecycle_event;
 using p = position;
 using g = guard;
 
-inline constexpr initiators op{1U << static_cast<unsigned>(initiator::operator_)};
-inline constexpr initiators policy{1U << static_cast<unsigned>(initiator::policy)};
-inline constexpr initiators both{op.bits | policy.bits};
-inline constexpr initiators node{1U << static_cast<unsigned>(initiator::node)};
+inline constexpr initiator_set op{1U << static_cast<unsigned>(initiator::operator_)};
+inline constexpr initiator_set policy{1U << static_cast<unsigned>(initiator::policy)};
+inline constexpr initiator_set operator_or_policy{op.bits | policy.bits};
+inline constexpr initiator_set node{1U << static_cast<unsigned>(initiator::node)};
 
 } // namespace table_words
 
@@ -148,48 +150,48 @@ inline constexpr auto lifecycle_table = [] {
   return std::array{
     transition_rule{e::provision,     p::no_cluster,         p::member_voter,       op,     1, {g::storage_empty, g::no_cluster_known, g::target_in_range, g::target_odd}},
 
-    transition_rule{e::register_node, p::unknown,            p::auto_join_outsider, node,   1, {g::cluster_name_same, g::fingerprint_same, g::protocol_overlaps, g::name_free, g::storage_id_free}},
-    transition_rule{e::register_node, p::unknown,            p::standby_outsider,   node,   1, {g::cluster_name_same, g::fingerprint_same, g::protocol_overlaps, g::name_free, g::storage_id_free}},
+    transition_rule{e::register_node, p::unknown,            p::auto_join_outsider, node,   1, {g::cluster_name_same, g::fingerprint_same, g::protocol_overlaps, g::node_name_unused, g::storage_id_unused}},
+    transition_rule{e::register_node, p::unknown,            p::standby_outsider,   node,   1, {g::cluster_name_same, g::fingerprint_same, g::protocol_overlaps, g::node_name_unused, g::storage_id_unused}},
 
-    transition_rule{e::admit,         p::auto_join_outsider, p::auto_join_learner,  policy, 1, {g::not_a_worker, g::room, g::feature_level, g::stable, g::record_current, g::not_paused}},
-    transition_rule{e::promote,       p::auto_join_learner,  p::member_voter,       policy, 1, {g::within_target, g::caught_up, g::live_quorum, g::not_paused, g::durability_kept}},
-    transition_rule{e::give_up,       p::auto_join_learner,  p::auto_join_outsider, policy, 1, {g::stuck, g::not_paused}},
+    transition_rule{e::admit,         p::auto_join_outsider, p::auto_join_learner,  policy, 1, {g::not_a_worker, g::room_for_learner, g::feature_level, g::node_stable, g::node_knows_latest_record, g::not_paused}},
+    transition_rule{e::promote,       p::auto_join_learner,  p::member_voter,       policy, 1, {g::at_most_target_size, g::caught_up, g::live_quorum, g::not_paused, g::durable_voters_preserved}},
+    transition_rule{e::give_up,       p::auto_join_learner,  p::auto_join_outsider, policy, 1, {g::learner_stuck, g::not_paused}},
 
-    transition_rule{e::replace,       p::member_voter,       p::auto_join_outsider, policy, 1, {g::one_for_one, g::replacement_on, g::dead, g::leader_settled, g::budget_left, g::live_quorum, g::not_paused, g::durability_kept}},
-    transition_rule{e::replace,       p::member_voter,       p::auto_join_outsider, op,     1, {g::named_by_operator, g::one_for_one, g::live_quorum, g::live_quorum_before}},
-    transition_rule{e::replace,       p::member_voter,       p::standby_outsider,   op,     1, {g::named_by_operator, g::one_for_one, g::live_quorum, g::live_quorum_before}},
-    transition_rule{e::replace,       p::member_voter,       p::removed,            op,     1, {g::named_by_operator, g::one_for_one, g::live_quorum, g::live_quorum_before}},
-    transition_rule{e::replace,       p::member_voter,       p::removed,            policy, 2, {g::one_for_one, g::replacement_on, g::disk_lost, g::leader_settled, g::budget_left, g::live_quorum, g::not_paused, g::durability_kept}},
-    transition_rule{e::replace,       p::auto_join_learner,  p::member_voter,       both,   1, {g::one_for_one, g::caught_up}},
+    transition_rule{e::replace,       p::member_voter,       p::auto_join_outsider, policy, 1, {g::member_count_unchanged, g::replacement_on, g::member_replaceable, g::leader_settled, g::eviction_budget_left, g::live_quorum, g::not_paused, g::durable_voters_preserved}},
+    transition_rule{e::replace,       p::member_voter,       p::auto_join_outsider, op,     1, {g::named_by_operator, g::member_count_unchanged, g::live_quorum, g::live_quorum_before}},
+    transition_rule{e::replace,       p::member_voter,       p::standby_outsider,   op,     1, {g::named_by_operator, g::member_count_unchanged, g::live_quorum, g::live_quorum_before}},
+    transition_rule{e::replace,       p::member_voter,       p::removed,            op,     1, {g::named_by_operator, g::member_count_unchanged, g::live_quorum, g::live_quorum_before}},
+    transition_rule{e::replace,       p::member_voter,       p::removed,            policy, 2, {g::member_count_unchanged, g::replacement_on, g::disk_lost, g::leader_settled, g::eviction_budget_left, g::live_quorum, g::not_paused, g::durable_voters_preserved}},
+    transition_rule{e::replace,       p::auto_join_learner,  p::member_voter,       operator_or_policy,   1, {g::member_count_unchanged, g::caught_up}},
 
-    transition_rule{e::release,       p::member_voter,       p::auto_join_outsider, policy, 1, {g::beyond_target, g::not_the_leader, g::live_quorum, g::not_paused}},
-    transition_rule{e::release,       p::member_voter,       p::removed,            policy, 2, {g::disk_lost, g::beyond_target, g::live_quorum, g::not_paused}},
+    transition_rule{e::release,       p::member_voter,       p::auto_join_outsider, policy, 1, {g::at_least_target_size, g::not_the_leader, g::live_quorum, g::not_paused}},
+    transition_rule{e::release,       p::member_voter,       p::removed,            policy, 2, {g::disk_lost, g::at_least_target_size, g::live_quorum, g::not_paused}},
 
     transition_rule{e::park,          p::auto_join_outsider, p::standby_outsider,   op,     1, {g::named_by_operator}},
     transition_rule{e::park,          p::auto_join_learner,  p::standby_outsider,   op,     1, {g::named_by_operator}},
     transition_rule{e::park,          p::member_voter,       p::standby_outsider,   op,     1, {g::named_by_operator, g::member_remains, g::min_members, g::live_quorum}},
     transition_rule{e::park,          p::member_voter,       p::removed,            op,     2, {g::named_by_operator, g::disk_lost, g::member_remains, g::min_members, g::live_quorum}},
-    transition_rule{e::park,          p::auto_join_learner,  p::member_voter,       op,     1, {g::one_for_one, g::caught_up}},
+    transition_rule{e::park,          p::auto_join_learner,  p::member_voter,       op,     1, {g::member_count_unchanged, g::caught_up}},
 
     transition_rule{e::activate,      p::standby_outsider,   p::auto_join_outsider, op,     1, {g::named_by_operator}},
 
     transition_rule{e::remove,        p::auto_join_outsider, p::removed,            op,     1, {g::named_by_operator}},
-    transition_rule{e::remove,        p::auto_join_outsider, p::removed,            policy, 4, {g::feature_level, g::long_gone, g::not_paused}},
+    transition_rule{e::remove,        p::auto_join_outsider, p::removed,            policy, 4, {g::feature_level, g::outsider_expired, g::not_paused}},
     transition_rule{e::remove,        p::auto_join_learner,  p::removed,            op,     1, {g::named_by_operator}},
     transition_rule{e::remove,        p::member_voter,       p::removed,            op,     1, {g::named_by_operator, g::member_remains, g::min_members, g::live_quorum}},
     transition_rule{e::remove,        p::standby_outsider,   p::removed,            op,     1, {g::named_by_operator}},
-    transition_rule{e::remove,        p::auto_join_learner,  p::member_voter,       op,     1, {g::one_for_one, g::caught_up}},
+    transition_rule{e::remove,        p::auto_join_learner,  p::member_voter,       op,     1, {g::member_count_unchanged, g::caught_up}},
 
     transition_rule{e::reconfigure,   p::auto_join_learner,  p::member_voter,       op,     1, {g::named_by_operator, g::caught_up, g::live_quorum, g::live_quorum_before}},
     transition_rule{e::reconfigure,   p::member_voter,       p::auto_join_outsider, op,     1, {g::member_remains, g::min_members, g::live_quorum, g::live_quorum_before}},
     transition_rule{e::reconfigure,   p::member_voter,       p::removed,            op,     2, {g::disk_lost, g::member_remains, g::min_members, g::live_quorum, g::live_quorum_before}},
 
-    transition_rule{e::re_register,   p::unknown,            p::auto_join_outsider, node,   2, {g::cluster_name_same, g::fingerprint_same, g::protocol_overlaps, g::name_free, g::storage_id_free}},
-    transition_rule{e::re_register,   p::unknown,            p::standby_outsider,   node,   2, {g::cluster_name_same, g::fingerprint_same, g::protocol_overlaps, g::name_free, g::storage_id_free}},
-    transition_rule{e::re_register,   p::member_voter,       p::member_voter,       node,   2, {g::disk_lost, g::identity_silent, g::live_quorum}},
-    transition_rule{e::re_register,   p::auto_join_outsider, p::removed,            node,   2, {g::identity_silent}},
-    transition_rule{e::re_register,   p::auto_join_learner,  p::removed,            node,   2, {g::identity_silent}},
-    transition_rule{e::re_register,   p::standby_outsider,   p::removed,            node,   2, {g::identity_silent}},
+    transition_rule{e::re_register,   p::unknown,            p::auto_join_outsider, node,   2, {g::cluster_name_same, g::fingerprint_same, g::protocol_overlaps, g::node_name_unused, g::storage_id_unused}},
+    transition_rule{e::re_register,   p::unknown,            p::standby_outsider,   node,   2, {g::cluster_name_same, g::fingerprint_same, g::protocol_overlaps, g::node_name_unused, g::storage_id_unused}},
+    transition_rule{e::re_register,   p::member_voter,       p::member_voter,       node,   2, {g::disk_lost, g::old_identity_dead, g::live_quorum}},
+    transition_rule{e::re_register,   p::auto_join_outsider, p::removed,            node,   2, {g::old_identity_dead}},
+    transition_rule{e::re_register,   p::auto_join_learner,  p::removed,            node,   2, {g::old_identity_dead}},
+    transition_rule{e::re_register,   p::standby_outsider,   p::removed,            node,   2, {g::old_identity_dead}},
 
     transition_rule{e::update,        p::auto_join_outsider, p::auto_join_outsider, node,   2, {g::protocol_overlaps}},
     transition_rule{e::update,        p::auto_join_learner,  p::auto_join_learner,  node,   2, {g::protocol_overlaps, g::feature_level}},
@@ -197,7 +199,7 @@ inline constexpr auto lifecycle_table = [] {
     transition_rule{e::update,        p::standby_outsider,   p::standby_outsider,   node,   2, {g::protocol_overlaps}},
 
     transition_rule{e::set_target,    p::whole_cluster,      p::whole_cluster,      op,     1, {g::target_in_range, g::target_odd}},
-    transition_rule{e::set_policy,    p::whole_cluster,      p::whole_cluster,      op,     1, {g::target_in_range, g::target_odd, g::policy_in_range, g::lease_same}},
+    transition_rule{e::set_policy,    p::whole_cluster,      p::whole_cluster,      op,     1, {g::target_in_range, g::target_odd, g::policy_in_range, g::lease_duration_unchanged}},
     transition_rule{e::pause,         p::whole_cluster,      p::whole_cluster,      op,     1, {g::pause_in_range}},
     transition_rule{e::resume,        p::whole_cluster,      p::whole_cluster,      op,     1, {}},
 
@@ -210,7 +212,7 @@ inline constexpr auto lifecycle_table = [] {
 
 /// A view of a transition table. Tests use modified tables to show that each row and guard is
 /// needed.
-struct table_view {
+struct transition_table_view {
   const transition_rule* rows = lifecycle_table.data();
   std::size_t size = lifecycle_table.size();
 
@@ -223,6 +225,6 @@ struct table_view {
 };
 
 /// Returns `lifecycle_table`, or a faulty variant if a table mutant is active in a checked build.
-table_view active_table();
+transition_table_view active_transition_table();
 
 } // namespace quorate::membership

@@ -9,19 +9,19 @@
 
 namespace quorate::membership {
 
-std::size_t count_in_zone_of(const nodes_config& config, const std::set<node_id>& nodes,
-                             node_id node) {
+std::size_t count_in_same_zone(const nodes_config& config, const std::set<node_id>& nodes,
+                               node_id node) {
   const auto& zone = config.labels_of(node).zone;
   return static_cast<std::size_t>(std::count_if(
     nodes.begin(), nodes.end(), [&](node_id id) { return config.labels_of(id).zone == zone; }));
 }
 
-std::vector<node_id> promotion_order(const nodes_config& config, std::vector<node_id> learners,
-                                     node_id leaving) {
+std::vector<node_id> sort_for_promotion(const nodes_config& config, std::vector<node_id> learners,
+                                        node_id leaving) {
   auto voters = config.members();
   voters.erase(leaving);
   const auto rank = [&](node_id id) {
-    return std::pair{!is_durable(config, id), count_in_zone_of(config, voters, id)};
+    return std::pair{!is_durable(config, id), count_in_same_zone(config, voters, id)};
   };
   for (auto next = learners.begin(); next != learners.end(); ++next) {
     const auto best = std::min_element(next, learners.end(),
@@ -32,11 +32,11 @@ std::vector<node_id> promotion_order(const nodes_config& config, std::vector<nod
   return learners;
 }
 
-std::vector<node_id> release_order(const nodes_config& config, const observations& seen,
-                                   std::vector<node_id> voters) {
+std::vector<node_id> sort_for_demotion(const nodes_config& config, const observations& observed,
+                                       std::vector<node_id> voters) {
   auto remaining = config.members();
   const auto rank = [&](node_id id) {
-    return std::pair{seen.is_unresponsive(id), count_in_zone_of(config, remaining, id)};
+    return std::pair{observed.is_unresponsive(id), count_in_same_zone(config, remaining, id)};
   };
   for (auto next = voters.begin(); next != voters.end(); ++next) {
     const auto best = std::max_element(next, voters.end(),
@@ -47,13 +47,14 @@ std::vector<node_id> release_order(const nodes_config& config, const observation
   return voters;
 }
 
-node_id crowded_voter(const nodes_config& config, const observations& seen, node_id candidate) {
+node_id voter_in_overfull_zone(const nodes_config& config, const observations& observed,
+                               node_id candidate) {
   const auto& policy = config.policy();
   const auto& voters = config.members();
   const auto& new_zone = config.labels_of(candidate).zone;
   if (new_zone.empty() || policy.replace_after_ms == 0 || policy.eviction_budget == 0
       || voters.size() != policy.target_members
-      || count_live(voters, config, seen) != voters.size())
+      || count_live_voters(voters, config, observed) != voters.size())
     return {};
   std::map<std::string_view, std::size_t> counts{{new_zone, 1}}; // Includes the candidate.
   for (const auto id : voters)
@@ -65,8 +66,8 @@ node_id crowded_voter(const nodes_config& config, const observations& seen, node
     const bool is_fullest = std::all_of(counts.begin(), counts.end(), [&](const auto& other) {
       return other.first == zone || other.second < counts.at(zone);
     });
-    if (is_fullest && zone != new_zone && *id != seen.leader()
-        && may_replace(config, *id, candidate))
+    if (is_fullest && zone != new_zone && *id != observed.leader()
+        && may_replace_member(config, *id, candidate))
       return *id;
   }
   return {};

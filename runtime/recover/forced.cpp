@@ -100,7 +100,7 @@ void push_bounded(std::vector<T>& ring, T value, std::size_t size_max) {
 }
 
 membership::nodes_table table_after_recovery(const examined_disk& from, const fingerprint& fresh) {
-  auto table = from.replayed->nodes().table();
+  auto table = from.replayed->nodes().to_table();
   auto done = recovery_transition(from, version_after_recovery(from));
   table.version = done.version;
   table.identity.cluster = fresh;
@@ -239,7 +239,7 @@ result<storage::write_batch> make_recovery_batch(examined_disk from, const finge
   auto nodes = membership::nodes_config::load(table_after_recovery(from, fresh));
   if (!nodes)
     return nodes.error();
-  nodes->check_all();
+  nodes->check_invariants();
   auto snapshot = std::make_shared<raft::snapshot>();
   snapshot->last = {log_index{from.summary.last.value + 1}, term_after_recovery(from)};
   snapshot->config = nodes->configuration();

@@ -93,7 +93,7 @@ bool is_at(deterministic_cluster& in, const story& of, phase when, config_versio
   case phase::applied_there_only:
     return here >= x->index && elsewhere < x->index;
   case phase::entered:
-    return nodes.joint() && elsewhere >= x->index;
+    return nodes.is_joint() && elsewhere >= x->index;
   case phase::left: {
     const auto leave = newest_change(in, *leader, event::leave);
     return leave && leave->index > x->index && here >= leave->index && elsewhere < leave->index;

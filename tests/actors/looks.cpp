@@ -19,7 +19,7 @@ std::string unsettled_node(const deterministic_cluster& in, const std::string& n
   const auto* node = in.pure(name);
   if (node == nullptr)
     return name + " is reading its disk";
-  const auto* row = nodes.find_name(name);
+  const auto* row = nodes.find_by_name(name);
   if (row == nullptr)
     return node->halt_reason().code == errc::node_removed ? "" : name + " has no row, and runs";
   if (node->halt_reason().code != errc::none)
@@ -88,7 +88,7 @@ std::string unsettled(deterministic_cluster& in) {
   const auto* nodes = leaders_config(in);
   if (nodes == nullptr)
     return "nobody leads";
-  if (nodes->joint())
+  if (nodes->is_joint())
     return "a joint change isn't left";
   std::size_t wanting = 0; // To be members: those that run, and members that don't.
   for (const auto& [id, row] : nodes->rows()) {

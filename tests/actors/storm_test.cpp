@@ -69,7 +69,7 @@ storm join_at_once(std::size_t nodes) {
   out.views = each(sum(cluster, names, "views_sent_total"));
   if (const auto leader = cluster.leader()) {
     const auto& state = cluster.pure(*leader)->state_machine()->nodes();
-    out.entries = state.registrations().size();
+    out.entries = state.registration_history().size();
     EXPECT_EQ(state.rows().size(), nodes + 4);
     EXPECT_EQ(state.members().size(), 3U) << "a storm shakes no member";
   }

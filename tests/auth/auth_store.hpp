@@ -23,8 +23,8 @@ public:
     auto release_0_3 = membership::this_build; // formats.txt has the image that 0.3.0 wrote.
     release_0_3.feature_level = 4;
     const membership::initial_member self{
-      "n1", "h1", storage_id{7, 1}, {}, membership::reported_versions(release_0_3)};
-    const auto bootstrap = membership::make_provision({fingerprint{1, 2}, "home"}, self, {})
+      "n1", "h1", storage_id{7, 1}, {}, membership::versions_to_report(release_0_3)};
+    const auto bootstrap = membership::make_bootstrap_delta({fingerprint{1, 2}, "home"}, self, {})
                              .value();
     auto first = next_entry(shared_bytes{base::encode(bootstrap)});
     first.kind = raft::entry_kind::membership;

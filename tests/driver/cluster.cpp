@@ -13,8 +13,8 @@ namespace {
 
 sim::world_conditions calm() {
   sim::world_conditions out;
-  out.control.live_window_ms = 800;
-  out.control.hand_over_ms = 600;
+  out.control.liveness_window_ms = 800;
+  out.control.leader_transfer_timeout_ms = 600;
   return out;
 }
 

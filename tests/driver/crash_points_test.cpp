@@ -37,7 +37,7 @@ bool park_and_crash(crash_point at) {
   c.world.start(l);
   EXPECT_TRUE(c.settles()) << sim::unsettled(c.world) << '\n' << c.lines.tail();
   EXPECT_EQ(c.position(parked), "standby/outsider");
-  EXPECT_FALSE(c.nodes().joint());
+  EXPECT_FALSE(c.nodes().is_joint());
   EXPECT_EQ(c.nodes().members().size(), 3U);
   return died;
 }

@@ -98,7 +98,7 @@ TEST(joining, survives_a_lost_answer_to_the_registration) {
   const auto late = c.add();
   c.world.net().cut(0, late);
   // The cluster knows it, and it doesn't know that.
-  ASSERT_TRUE(c.comes_true([&] { return c.nodes().find_name("n1") != nullptr; }));
+  ASSERT_TRUE(c.comes_true([&] { return c.nodes().find_by_name("n1") != nullptr; }));
   c.world.run_for(sim::seconds(1));
   EXPECT_FALSE(c.id(late));
   c.world.net().mend();

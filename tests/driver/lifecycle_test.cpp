@@ -20,10 +20,10 @@ void reconfigure_before_a_node_has_joined() {
   c.policy.stabilization_ms = 2'000; // So that it is still waiting.
   c.found(3);
   const auto d = c.add();
-  ASSERT_TRUE(c.comes_true([&] { return c.nodes().find_name("n3") != nullptr; }));
+  ASSERT_TRUE(c.comes_true([&] { return c.nodes().find_by_name("n3") != nullptr; }));
   ASSERT_EQ(c.intend(reconfigure_intent{{c.id(c.leader()), c.id(c.follower())}, true}).refusal.code,
             errc::none);
-  ASSERT_TRUE(c.comes_true([&] { return !c.nodes().joint(); }));
+  ASSERT_TRUE(c.comes_true([&] { return !c.nodes().is_joint(); }));
   EXPECT_EQ(c.position(c.id(d)), "auto_join/outsider");
   ASSERT_TRUE(c.settles()) << c.lines.tail();
   EXPECT_EQ(c.position(c.id(d)), "member/voter");
@@ -46,7 +46,7 @@ TEST(parking, holds_against_a_node_that_comes_back_with_an_old_view) {
   const auto id = c.id(f);
   c.world.crash(f, true);
   ASSERT_EQ(c.intend(park_intent{id, true}).refusal.code, errc::none);
-  ASSERT_TRUE(c.comes_true([&] { return !c.nodes().joint(); }));
+  ASSERT_TRUE(c.comes_true([&] { return !c.nodes().is_joint(); }));
   c.world.start(f); // Its disk says that it is a member.
   ASSERT_TRUE(c.settles()) << c.lines.tail();
   EXPECT_EQ(c.position(id), "standby/outsider");

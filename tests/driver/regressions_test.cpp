@@ -53,7 +53,7 @@ TEST(a_parked_member, stays_parked_after_a_snapshot_a_change_of_leader_and_its_r
   const auto id = c.id(f);
   c.world.crash(f, true); // Its disk says that it is a member.
   ASSERT_EQ(c.intend(park_intent{id, false}).refusal.code, errc::none);
-  ASSERT_TRUE(c.comes_true([&] { return !c.nodes().joint(); }));
+  ASSERT_TRUE(c.comes_true([&] { return !c.nodes().is_joint(); }));
   forget_log(c, c.world.log().last());
   const auto old = c.leader();
   c.world.crash(old, true);

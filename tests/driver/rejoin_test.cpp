@@ -98,7 +98,8 @@ TEST(an_outsider, that_is_away_for_long_leaves_no_row_and_joins_again) {
   ASSERT_TRUE(is_forgotten(c, old)) << c.lines.tail();
   EXPECT_EQ(c.nodes().rows().size(), 2U);
   c.world.start(away);
-  ASSERT_TRUE(c.comes_true([&] { return c.nodes().find_name(name) != nullptr; })) << c.lines.tail();
+  ASSERT_TRUE(c.comes_true([&] { return c.nodes().find_by_name(name) != nullptr; }))
+    << c.lines.tail();
   ASSERT_TRUE(c.settles()) << sim::unsettled(c.world) << c.lines.tail();
   EXPECT_NE(c.id(away), old);
   EXPECT_EQ(c.position(c.id(away)), "auto_join/outsider");

@@ -15,7 +15,7 @@ namespace {
 membership::propose_change decided_in(quorate::term term, const driver& node) {
   membership::controller decides{membership::controller_settings{}};
   std::vector<membership::controller_output> out;
-  auto table = std::make_shared<membership::nodes_table>(node.state_machine()->nodes().table());
+  auto table = std::make_shared<membership::nodes_table>(node.state_machine()->nodes().to_table());
   decides.handle(membership::leadership_gained{term, node.identity().id, table, 0, 0}, out);
   membership::intent_received asked;
   asked.request.op = {1, 1};

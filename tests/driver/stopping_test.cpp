@@ -18,7 +18,7 @@ bool runs(cluster& c, std::size_t node) {
 }
 
 bool counts_as_live(cluster& c, node_id id) {
-  return c.world.at(c.leader()).control->observed().live(id);
+  return c.world.at(c.leader()).control->node_observations().is_live(id);
 }
 
 /// Stops it and waits for its end.

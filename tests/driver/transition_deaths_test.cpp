@@ -53,7 +53,7 @@ bool die(std::uint64_t effects, bool comes_back, const wish& want, const outcome
   EXPECT_EQ(c.world.log().membership().times(op), 1U);
   c.world.start(who.leader);
   EXPECT_TRUE(c.settles()) << sim::unsettled(c.world) << '\n' << c.lines.tail();
-  EXPECT_FALSE(c.nodes().joint());
+  EXPECT_FALSE(c.nodes().is_joint());
   expect(c, who);
   const auto late = c.intend(what, op);
   EXPECT_FALSE(late.changed);

@@ -109,7 +109,7 @@ TEST(upgrade, by_replacement_completes_while_another_member_is_down) {
     ASSERT_EQ(done.refusal.code, errc::none) << to_string(done.refusal);
     ASSERT_TRUE(c.comes_true([&] { return c.nodes().feature_level() == newest_level; }))
       << c.lines.tail();
-    EXPECT_FALSE(c.nodes().joint());
+    EXPECT_FALSE(c.nodes().is_joint());
     EXPECT_EQ(c.halted(old), errc::none);
     c.world.start(down);
     ASSERT_TRUE(c.settles()) << sim::unsettled(c.world);

@@ -88,8 +88,9 @@ machine state(std::uint16_t level, bool with_procedures = false) {
   auto build = membership::this_build;
   build.feature_level = level;
   const membership::initial_member self{
-    "n1", "h1", storage_id{7, 1}, {}, membership::reported_versions(build)};
-  const auto bootstrap = membership::make_provision({fingerprint{1, 2}, "home"}, self, {}).value();
+    "n1", "h1", storage_id{7, 1}, {}, membership::versions_to_report(build)};
+  const auto bootstrap = membership::make_bootstrap_delta({fingerprint{1, 2}, "home"}, self, {})
+                           .value();
   machine out;
   raft::entry first;
   first.index = log_index{1};

@@ -50,8 +50,8 @@ class full_memory : public testing::Test {
 public:
   full_memory() {
     const membership::initial_member self{
-      "n1", "h1", storage_id{7, 1}, {}, membership::reported_versions(membership::this_build)};
-    const auto bootstrap = membership::make_provision({fingerprint{1, 2}, "home"}, self, {})
+      "n1", "h1", storage_id{7, 1}, {}, membership::versions_to_report(membership::this_build)};
+    const auto bootstrap = membership::make_bootstrap_delta({fingerprint{1, 2}, "home"}, self, {})
                              .value();
     raft::entry first;
     first.kind = raft::entry_kind::membership;

@@ -36,7 +36,7 @@ class written_log {
 public:
   written_log() {
     membership::initial_member self{"n1", "h1", storage_id{7, 1}, {}, {}};
-    change(membership::make_provision({fingerprint{1, 2}, "home"}, self, {}).value());
+    change(membership::make_bootstrap_delta({fingerprint{1, 2}, "home"}, self, {}).value());
   }
 
   apply_outcome open(std::uint64_t stamp_ms) {

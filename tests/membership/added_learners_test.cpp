@@ -19,7 +19,7 @@ observations see_added_learner(const nodes_config& config, const sight& reported
   auto seen = see(config, reported);
   auto latest = report(config, reported, seen.now_ms());
   latest.replicas.back().awaits_promotion = true;
-  seen.add(latest);
+  seen.record_report(latest);
   return seen;
 }
 
@@ -28,11 +28,12 @@ TEST(an_added_learner, is_found_by_id_or_peer_url) {
   cluster.row(4).address = "n4:2380";
   for (const auto* value :
        {"1 3\n9 4 learner -\n", "1 3\n\nx\n9 0 learner - http://a:1 https://n4:2380\n"})
-    EXPECT_THAT(added_learners(cluster.config(), value), testing::ElementsAre(node_id{4})) << value;
+    EXPECT_THAT(manually_added_learners(cluster.config(), value), testing::ElementsAre(node_id{4}))
+      << value;
   for (const auto* value :
        {"", "1 3", "1 33\n9 4 learner -\n", "1 3\n9 4 member -\n", "1 3\n9 0 learner",
         "1 3\n9 0 learner - http://n4:23800\n", "1 3\n9 5 learner - http://n4:2380\n"})
-    EXPECT_THAT(added_learners(cluster.config(), value), testing::IsEmpty()) << value;
+    EXPECT_THAT(manually_added_learners(cluster.config(), value), testing::IsEmpty()) << value;
 }
 
 TEST(an_added_learner, fills_no_vacancy_until_an_operator_names_it) {
@@ -49,7 +50,7 @@ TEST(an_added_learner, replaces_no_dead_or_removed_voter) {
   const auto seen = see_added_learner(config, with_dead({3}));
   EXPECT_TRUE(next_transition(config, see(config, with_dead({3}))));
   EXPECT_FALSE(next_transition(config, seen));
-  EXPECT_THAT(to_proposal({{}, {}, remove_intent{node_id{3}}}, config, seen).incoming,
+  EXPECT_THAT(to_proposal({{}, {}, remove_intent{node_id{3}}}, config, seen).replacement_learners,
               testing::IsEmpty());
 }
 

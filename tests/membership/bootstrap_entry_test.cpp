@@ -22,7 +22,7 @@ std::vector<initial_member> three_members() {
 }
 
 delta bootstrap_delta(bool forced = false) {
-  return make_provision({fingerprint{1, 2}, "home"}, three_members(), {}, forced).value();
+  return make_bootstrap_delta({fingerprint{1, 2}, "home"}, three_members(), {}, forced).value();
 }
 
 shared_bytes bytes_of(const delta& x) {
@@ -35,25 +35,25 @@ TEST(bootstrap_entry, round_trips_and_can_be_applied) {
     ASSERT_TRUE(read) << read.error().message;
     EXPECT_EQ(read->members().size(), 3U);
     EXPECT_EQ(read->proposer().name, "n1");
-    EXPECT_EQ(read->forced(), forced);
-    ASSERT_NE(read->find(storage_id{2, 2}), nullptr);
-    EXPECT_EQ(read->find(storage_id{2, 2})->id, node_id{2});
-    EXPECT_EQ(read->find_name("n4"), nullptr);
-    const auto entry = read->entry();
+    EXPECT_EQ(read->is_forced(), forced);
+    ASSERT_NE(read->find_by_storage_id(storage_id{2, 2}), nullptr);
+    EXPECT_EQ(read->find_by_storage_id(storage_id{2, 2})->id, node_id{2});
+    EXPECT_EQ(read->find_by_name("n4"), nullptr);
+    const auto entry = read->to_raft_entry();
     EXPECT_EQ(entry.index, log_index{1});
     EXPECT_EQ(entry.entry_term, quorate::term{4});
     nodes_config config;
     ASSERT_TRUE(config.apply(read->content));
     EXPECT_EQ(config.members().size(), 3U);
     EXPECT_EQ(config.configuration(), *entry.config);
-    config.check_all();
+    config.check_invariants();
   }
 }
 
 TEST(bootstrap_entry, uses_the_lowest_feature_level_of_its_members) {
   auto nodes = three_members();
   nodes[1].versions = {1, 1, 1, 2};
-  const auto change = make_provision({fingerprint{1, 2}, "home"}, nodes, {}, false).value();
+  const auto change = make_bootstrap_delta({fingerprint{1, 2}, "home"}, nodes, {}, false).value();
   ASSERT_TRUE(decode_bootstrap_entry(quorate::term{1}, bytes_of(change)));
   nodes_config config;
   ASSERT_TRUE(config.apply(change));

@@ -127,7 +127,7 @@ private:
     found.identity->cluster = member.durable.cluster;
     found.state.current_term = member.durable.current;
     if (member.durable.entry)
-      found.entries = {member.durable.entry->entry()};
+      found.entries = {member.durable.entry->to_raft_entry()};
     ++member.durable.boots;
     member.process = std::make_unique<bootstrapper>(
       wants,
@@ -155,7 +155,7 @@ private:
     auto& x = nodes_[i];
     for (auto& each : x.process->take_messages())
       in_flight_.push_back({i, std::move(each)});
-    if (const auto* next = x.process->take_write())
+    if (const auto* next = x.process->take_pending_write())
       x.writes = *next;
   }
 
@@ -164,7 +164,7 @@ private:
       return;
     apply(i);
     nodes_[i].writes.reset();
-    nodes_[i].process->written();
+    nodes_[i].process->on_write_durable();
     collect_outputs(i);
   }
 
@@ -176,7 +176,7 @@ private:
       return;
     }
     stored.entry = write.entry;
-    stored.current = std::max(stored.current, write.entry.attempt);
+    stored.current = std::max(stored.current, write.entry.attempt_term);
     if (write.action != bootstrap_write::kind::decide)
       return;
     stored.id = write.id;
@@ -206,14 +206,14 @@ private:
 
   void force(std::size_t i) {
     auto& member = nodes_[i];
-    if (!member.process || member.durable.id || !member.process->has_list())
+    if (!member.process || member.durable.id || !member.process->has_initial_node_list())
       return;
     const bool data = std::any_of(nodes_.begin(), nodes_.end(), [](const node& other) {
       return static_cast<bool>(other.durable.id);
     });
     if (faults_.operators_are_right && data)
       return;
-    static_cast<void>(member.process->force());
+    static_cast<void>(member.process->force_bootstrap());
     collect_outputs(i);
   }
 
@@ -321,7 +321,7 @@ private:
         return false;
       const auto& first = *x.durable.entry;
       const auto left = std::count_if(nodes_.begin(), nodes_.end(), [&](const node& other) {
-        return first.find(other.durable.storage) != nullptr;
+        return first.find_by_storage_id(other.durable.storage) != nullptr;
       });
       return 2 * static_cast<std::size_t>(left) <= first.members().size();
     });
@@ -333,8 +333,8 @@ private:
       const auto& stored = nodes_[i].durable;
       out += name(i) + " disk " + std::to_string(stored.storage.high)
              + (stored.id ? " has begun " : " has accepted ")
-             + (stored.entry ? std::to_string(stored.entry->attempt.value)
-                                 + (stored.entry->forced() ? " by force of " : " of ")
+             + (stored.entry ? std::to_string(stored.entry->attempt_term.value)
+                                 + (stored.entry->is_forced() ? " by force of " : " of ")
                                  + stored.entry->proposer().name + " with "
                                  + std::to_string(stored.entry->members().size())
                              : "nothing")

@@ -19,10 +19,10 @@ void apply_whole(nodes_config& config, const proposal& want) {
   ASSERT_TRUE(plan) << to_string(plan.error());
   ASSERT_FALSE(plan->is_noop);
   ASSERT_TRUE(config.apply(plan->change));
-  if (config.joint()) {
-    ASSERT_TRUE(config.apply(make_leave(config)));
+  if (config.is_joint()) {
+    ASSERT_TRUE(config.apply(make_leave_joint_delta(config)));
   }
-  config.check_all();
+  config.check_invariants();
 }
 
 proposal registration(std::uint32_t node) {
@@ -78,7 +78,7 @@ TEST(a_name_that_comes_back, gets_another_id_than_the_one_that_was_removed) {
   auto again = registration(4);
   again.registrations.front().storage = disk(44); // Its old disk is refused, whatever its name.
   apply_whole(config, again);
-  const auto* row = config.find_name("node-4");
+  const auto* row = config.find_by_name("node-4");
   ASSERT_NE(row, nullptr);
   EXPECT_NE(row->id, node_id{4});
   EXPECT_EQ(config.position_of(node_id{4}), position::removed);

@@ -57,7 +57,7 @@ written_cluster cluster_with_the_node(const golden_cell& cell) {
   cluster.members({1, 2, 3, 4}).learners({successor}).outsiders({7}).parked({8});
   const bool grows = cell.event == "admit" || cell.event == "promote";
   cluster.target(grows ? 9 : 3, 2);
-  if (leaving(cell.at)) // Node 4 has come in for it.
+  if (is_leaving_position(cell.at)) // Node 4 has come in for it.
     cluster.outgoing({1, 2, 3, the_node});
   if (cell.at == position::auto_join_outsider || cell.at == position::auto_join_leaving)
     cluster.outsiders({the_node});
@@ -91,23 +91,23 @@ proposal asked_naturally(const golden_cell& cell) {
   const auto by = asked_by_policy(cell.event) ? initiator::policy : initiator::operator_;
   auto want = wanted(event_named(cell.event), by, {node});
   if (want.event == lifecycle_event::replace) {
-    want.incoming = ids({successor});
-    want.fate = cell.event == "replace_to_standby"   ? replaced_fate::standby
-                : cell.event == "replace_to_removed" ? replaced_fate::removed
-                                                     : replaced_fate::auto_join;
+    want.replacement_learners = ids({successor});
+    want.replaced_member_state = cell.event == "replace_to_standby"   ? replaced_fate::standby
+                                 : cell.event == "replace_to_removed" ? replaced_fate::removed
+                                                                      : replaced_fate::auto_join;
   } else if (cell.event == "reconfigure_named") {
-    want.subjects = ids({1, 2, 3, 4, successor, node});
+    want.target_nodes = ids({1, 2, 3, 4, successor, node});
   } else if (cell.event == "reconfigure_others") {
-    want.subjects = ids({1, 2, 3, 4, successor});
+    want.target_nodes = ids({1, 2, 3, 4, successor});
   } else if (cell.event == "reconfigure_fewer" || cell.event == "reconfigure_forced") {
-    want.subjects = ids({1, 2});
+    want.target_nodes = ids({1, 2});
     want.force = cell.event == "reconfigure_forced";
   } else if (cell.event == "set_target") {
-    want.subjects.clear();
+    want.target_nodes.clear();
     want.policy = membership_policy{};
     want.policy->target_members = 5;
   } else if (cell.event == "register") {
-    want.subjects.clear();
+    want.target_nodes.clear();
     want.initiated_by = initiator::node;
     want.registrations = {request_of(node)};
     if (cell.at != position::unknown) // Its storage isn't fresh: it has been of this cluster.
@@ -136,17 +136,18 @@ std::string outcome_of(const golden_cell& cell, const nodes_config& before, cons
   const auto node = cell.event == "register" ? before.next_id() : node_id{number_of(cell)};
   EXPECT_TRUE(config.apply(change)) << cell.event << " of " << to_string(cell.at);
   const auto entered = config.position_of(node);
-  if (config.joint()) {
-    EXPECT_TRUE(config.apply(make_leave(config)));
+  if (config.is_joint()) {
+    EXPECT_TRUE(config.apply(make_leave_joint_delta(config)));
   }
-  config.check_all();
+  config.check_invariants();
   for (auto id : differing_rows(before, config))
     EXPECT_EQ(named_rows(cell).count(id), 1U)
       << cell.event << " of " << to_string(cell.at) << " changed " << to_string(id);
   const auto after = config.position_of(node);
   if (after == cell.at)
     return "same";
-  return "-> " + std::string{to_string(after)} + (leaving(entered) ? " via leaving" : "");
+  return "-> " + std::string{to_string(after)}
+         + (is_leaving_position(entered) ? " via leaving" : "");
 }
 
 /// A known node that registers again is recognised by the controller, before any plan.
@@ -198,11 +199,11 @@ std::string outcome_of_own_word(const golden_cell& cell) {
     return std::string{to_string(planned.error().code)};
   auto config = before;
   EXPECT_TRUE(config.apply(planned->change));
-  config.check_all();
+  config.check_invariants();
   std::set<node_id> touched{node};
   if (want.event == lifecycle_event::re_register) {
     touched.insert(before.next_id());
-    const auto* again = config.find_name("node-5");
+    const auto* again = config.find_by_name("node-5");
     EXPECT_TRUE(again != nullptr && again->id == before.next_id());
   }
   EXPECT_EQ(differing_rows(before, config), touched);
@@ -307,7 +308,8 @@ TEST(lifecycle_cells, of_feature_level_2_are_closed_at_level_1) {
 }
 
 TEST(lifecycle_cells, let_provisioning_found_a_cluster_where_there_is_none_and_nowhere_else) {
-  const auto founding = make_provision({home, home_name}, {"node-1", "host-1", disk(1), {}, {}}, {})
+  const auto founding = make_bootstrap_delta({home, home_name},
+                                             {"node-1", "host-1", disk(1), {}, {}}, {})
                           .value();
   for (const auto& cell : read_golden_cells()) {
     if (cell.event != "provision")
@@ -362,7 +364,7 @@ TEST(lifecycle_cells, are_closed_to_whoever_else_asks) {
     for (const auto& rule : lifecycle_table)
       if (triple{rule.event, rule.from, rule.to} == what)
         bits = static_cast<std::uint8_t>(bits | rule.allowed_initiators.bits);
-    return initiators{bits};
+    return initiator_set{bits};
   };
   for (auto i = 1; i <= 18; ++i)
     for (auto from : all_positions)

@@ -162,7 +162,7 @@ TEST(leader, that_dies_after_proposing_leaves_the_config_as_it_was) {
     const auto before = driver.config().current_digest();
     driver.lead(2);
     EXPECT_EQ(driver.config().current_digest(), before);
-    EXPECT_FALSE(driver.config().joint());
+    EXPECT_FALSE(driver.config().is_joint());
   }
 }
 
@@ -179,7 +179,7 @@ TEST(leader, that_dies_at_any_phase_has_a_successor_who_goes_on) {
       // Now it is a warm spare, or in the place of node 3, which is one.
       EXPECT_EQ(driver.config().members().size(), 3U);
       EXPECT_EQ(driver.config().learners().size(), 1U);
-      EXPECT_FALSE(driver.config().joint());
+      EXPECT_FALSE(driver.config().is_joint());
       // And the operator, who has no answer either, asks again.
       const auto again = driver.ask(replace_intent{node_id{3}, node_id{4}, replaced_fate::standby},
                                     op_id{1, 2});
@@ -191,7 +191,7 @@ TEST(leader, that_dies_at_any_phase_has_a_successor_who_goes_on) {
 
 TEST(leader, that_dies_between_enter_and_leave_is_followed_by_one_that_leaves_first) {
   auto driver = leader_died_at(e::replace, moment::applied);
-  ASSERT_TRUE(driver.config().joint());
+  ASSERT_TRUE(driver.config().is_joint());
   driver.lead(2);
   const auto park = driver.ask(park_intent{node_id{3}, false});
   driver.hear(1);

@@ -65,7 +65,7 @@ TEST(empty_disk, of_a_member_makes_its_row_lost_and_gives_its_name_to_a_new_id) 
   EXPECT_TRUE(config.find(node_id{3})->lost);
   EXPECT_EQ(config.position_of(node_id{3}), position::member_voter)
     << "a dead voter until replaced";
-  EXPECT_EQ(config.find_name("node-3")->id, node_id{7});
+  EXPECT_EQ(config.find_by_name("node-3")->id, node_id{7});
   EXPECT_EQ(config.position_of(node_id{7}), position::auto_join_outsider);
   ASSERT_EQ(last_answer(driver), errc::none);
   EXPECT_EQ(driver.registered().back().reply.id, node_id{7});
@@ -80,7 +80,7 @@ TEST(empty_disk, of_a_member_is_replaced_at_once_and_then_its_row_goes) {
   EXPECT_EQ(config.position_of(node_id{3}), position::removed);
   EXPECT_EQ(config.position_of(node_id{4}), position::member_voter);
   EXPECT_EQ(config.members().size(), 3U);
-  EXPECT_EQ(config.find_name("node-3")->id, node_id{7});
+  EXPECT_EQ(config.find_by_name("node-3")->id, node_id{7});
 }
 
 TEST(empty_disk, of_a_node_that_is_no_member_takes_its_row_away) {
@@ -188,7 +188,7 @@ TEST(empty_disk, twice_under_one_name_loses_two_rows) {
   driver.apply();
   EXPECT_TRUE(driver.config().find(node_id{3})->lost);
   EXPECT_EQ(driver.config().position_of(node_id{6}), position::removed);
-  EXPECT_EQ(driver.config().find_name("node-3")->id, node_id{7});
+  EXPECT_EQ(driver.config().find_by_name("node-3")->id, node_id{7});
 }
 
 TEST(empty_disk, is_answered_again_when_the_answer_was_lost) {
@@ -207,7 +207,7 @@ TEST(lost_row, is_written_by_a_new_storage_alone_and_never_taken_back) {
   auto parked = make_plan(sound, wanted(e::park, initiator::operator_, {5}), seen).value().change;
   parked.changed.front().lost = true;
   auto copy = sound;
-  EXPECT_EQ(copy.apply(sound.complete(parked)).error().code, errc::malformed);
+  EXPECT_EQ(copy.apply(sound.finalize_delta(parked)).error().code, errc::malformed);
   cluster.row(3).lost = true;
   const auto lost = cluster.config();
   delta back;
@@ -216,7 +216,7 @@ TEST(lost_row, is_written_by_a_new_storage_alone_and_never_taken_back) {
   back.changed = {*lost.find(node_id{3})};
   back.changed.front().lost = false;
   copy = lost;
-  EXPECT_EQ(copy.apply(lost.complete(back)).error().code, errc::malformed);
+  EXPECT_EQ(copy.apply(lost.finalize_delta(back)).error().code, errc::malformed);
 }
 
 // -- news of a known node -------------------------------------------------------------------------

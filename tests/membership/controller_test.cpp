@@ -75,7 +75,7 @@ TEST(controller, counts_a_joint_change_as_in_flight_until_it_is_left) {
   const auto replace = driver.ask(replace_intent{node_id{3}, node_id{4}, replaced_fate::standby});
   const auto next = driver.ask(park_intent{node_id{5}, false});
   driver.apply();
-  ASSERT_TRUE(driver.config().joint());
+  ASSERT_TRUE(driver.config().is_joint());
   EXPECT_FALSE(driver.answer_to(replace));
   EXPECT_FALSE(driver.proposed());
   driver.leave();

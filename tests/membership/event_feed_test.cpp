@@ -49,7 +49,7 @@ struct listeners {
     take();
   }
   void take() {
-    for (const auto& x : feed.take()) {
+    for (const auto& x : feed.take_deliveries()) {
       const bool whole = std::holds_alternative<nodes_view>(*x.payload);
       heard[x.receiver].push_back((whole ? "t" : "")
                                   + std::to_string(version_of(*x.payload).value));
@@ -80,13 +80,13 @@ TEST(event_feed, begins_with_a_table_where_that_is_wanted) {
   listeners x;
   x.add(1, 5);
   x.subscribe(one, true);
-  EXPECT_TRUE(x.feed.wants_table());
+  EXPECT_TRUE(x.feed.needs_nodes_table());
   x.add(6, 6);
   EXPECT_TRUE(x.heard[one].empty());
   x.add_table(5);
   x.add(7, 7);
   EXPECT_EQ(x.heard[one], (list{"t5", "6", "7"}));
-  EXPECT_FALSE(x.feed.wants_table());
+  EXPECT_FALSE(x.feed.needs_nodes_table());
 }
 
 TEST(event_feed, skips_what_a_newer_table_has_already) {
@@ -113,18 +113,18 @@ TEST(event_feed, hands_over_no_more_than_was_agreed_before_some_is_taken) {
 }
 
 TEST(event_feed, collapses_what_waits_too_long_into_one_table) {
-  constexpr auto many = event_feed::buffered_max;
+  constexpr auto many = event_feed::buffered_transitions_max;
   listeners x;
   x.subscribe(one, false, 1);
   x.add(1, 1);
   x.add(2, many + 1);
-  EXPECT_FALSE(x.feed.wants_table()) << "the last one fits";
+  EXPECT_FALSE(x.feed.needs_nodes_table()) << "the last one fits";
   x.add(many + 2, many + 10);
-  EXPECT_FALSE(x.feed.wants_table()) << "it has no room for it";
+  EXPECT_FALSE(x.feed.needs_nodes_table()) << "it has no room for it";
   x.acknowledge(one, 1);
-  ASSERT_TRUE(x.feed.wants_table());
+  ASSERT_TRUE(x.feed.needs_nodes_table());
   x.add_table(5);
-  ASSERT_TRUE(x.feed.wants_table()) << "what follows that is gone";
+  ASSERT_TRUE(x.feed.needs_nodes_table()) << "what follows that is gone";
   x.add_table(many + 10);
   x.acknowledge(one, 1);
   x.add(many + 11, many + 11);
@@ -136,9 +136,9 @@ TEST(event_feed, tells_the_table_where_versions_are_missing) {
   x.subscribe(one);
   x.add(1, 2);
   x.add(5, 5); // 3 and 4 died with who knew them.
-  EXPECT_TRUE(x.feed.wants_table());
+  EXPECT_TRUE(x.feed.needs_nodes_table());
   x.add_table(2);
-  EXPECT_TRUE(x.feed.wants_table());
+  EXPECT_TRUE(x.feed.needs_nodes_table());
   x.add_table(5);
   x.add(6, 6);
   EXPECT_EQ(x.heard[one], (list{"1", "2", "t5", "6"}));
@@ -148,7 +148,7 @@ TEST(event_feed, takes_no_table_of_a_node_that_has_none) {
   listeners x;
   x.subscribe(one, true);
   x.add_table(0);
-  EXPECT_TRUE(x.feed.wants_table());
+  EXPECT_TRUE(x.feed.needs_nodes_table());
   EXPECT_TRUE(x.heard[one].empty());
 }
 
@@ -160,7 +160,7 @@ TEST(event_feed, forgets_who_is_gone) {
   x.feed.unsubscribe(one);
   x.take();
   x.acknowledge(one, 3);
-  EXPECT_FALSE(x.feed.wants_table());
+  EXPECT_FALSE(x.feed.needs_nodes_table());
   EXPECT_TRUE(x.heard[one].empty());
   EXPECT_EQ(x.heard[two], (list{"1"}));
 }

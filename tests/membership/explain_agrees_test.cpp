@@ -25,7 +25,7 @@ const std::vector<situation>& written() {
 }
 
 bool has_cluster(const situation& x) {
-  return !x.founding && !x.cluster.config().joint();
+  return !x.founding && !x.cluster.config().is_joint();
 }
 
 /// The leader of the situation, after it has seen all of that, with nothing under way.
@@ -63,8 +63,8 @@ void expect_same_change(const change_preview& said, const nodes_config& before,
   auto after = before;
   ASSERT_TRUE(after.apply(proposed));
   // Entered, a joint change has nodes that are leaving; a preview says where they are bound.
-  while (after.joint())
-    ASSERT_TRUE(after.apply(make_leave(after)));
+  while (after.is_joint())
+    ASSERT_TRUE(after.apply(make_leave_joint_delta(after)));
   for (const auto& m : said.moves) {
     EXPECT_EQ(m.from, to_string(before.position_of(m.node)));
     EXPECT_EQ(m.to, to_string(after.position_of(m.node)));
@@ -95,7 +95,7 @@ void expect_policy_as_explained(const nodes_config& config, const sight& seen) {
                         && names(driver.change().op.named, x.node);
       EXPECT_EQ(report.possible, done)
         << to_string(x.node) << ": " << x.summary << " plan: " << plan.summary;
-      EXPECT_TRUE(report.possible || !failed_guards_text(report).empty()) << x.summary;
+      EXPECT_TRUE(report.possible || !describe_failed_guards(report).empty()) << x.summary;
     }
 }
 
@@ -158,7 +158,7 @@ void expect_intent_as_tried(const nodes_config& config, const sight& seen, const
   EXPECT_EQ(driver.hand_overs(),
             hands_over_to ? std::vector<node_id>{hands_over_to} : std::vector<node_id>{});
   if (hands_over_to)
-    driver.tick(controller_settings{}.hand_over_ms); // Nobody takes over.
+    driver.tick(controller_settings{}.leader_transfer_timeout_ms); // Nobody takes over.
   ASSERT_TRUE(driver.proposed());
   expect_same_change(*said.preview.change, before, driver.change());
 }
@@ -211,8 +211,8 @@ drawn draw(base::random& dice) {
 TEST(explain, has_the_verdict_of_the_table_in_every_situation) {
   const situation_set all{written()};
   all.for_each([](const situation& x, const guard_context& context) {
-    const auto report = report_moves(context);
-    EXPECT_EQ(report.refusal, x.expected) << name_of(x) << ": " << failed_guards_text(report);
+    const auto report = make_transition_report(context);
+    EXPECT_EQ(report.refusal, x.expected) << name_of(x) << ": " << describe_failed_guards(report);
     EXPECT_EQ(report.possible, x.expected == errc::none) << name_of(x);
     for (const auto& g : report.guards) {
       EXPECT_FALSE(g.value.empty()) << name_of(x) << ": " << g.guard;
@@ -228,7 +228,7 @@ TEST(explain, says_of_every_guard_that_it_fails_without_which_the_change_would_b
   all.for_each([](const situation& x, const guard_context& context) {
     if (x.expected == errc::none)
       return;
-    const auto report = report_moves(context);
+    const auto report = make_transition_report(context);
     EXPECT_TRUE(std::any_of(report.guards.begin(), report.guards.end(),
                             [&x](const auto& g) { return !g.holds && g.refusal == x.expected; }))
       << name_of(x);

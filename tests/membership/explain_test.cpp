@@ -50,7 +50,7 @@ written_cluster usual() {
 
 membership_plan planned(const written_cluster& cluster, const sight& what = {}) {
   const auto config = cluster.config();
-  return next_steps(config, see(config, what));
+  return describe_policy_plan(config, see(config, what));
 }
 
 intent_preview preview_of(stand_in_driver& driver, intent want) {
@@ -122,8 +122,8 @@ TEST(explain, says_of_an_outsider_that_may_be_silent_for_long_that_its_word_is_a
   seen.reset(node_id{1}, 0, 3'000);
   auto heard = report(config, {}, 0);
   heard.outsiders.front().heartbeat_ms = 10'000; // It was told to send one so seldom.
-  seen.add(heard);
-  seen.advance(20'000);
+  seen.record_report(heard);
+  seen.advance_clock(20'000);
   const auto x = explain(config, seen, node_id{6}).value();
   EXPECT_TRUE(guard_of(x, "stable").holds);
   expect_fails(x, "heard_lately", errc::none, "last contact 20 s ago, of 3 s allowed");
@@ -151,9 +151,9 @@ TEST(explain, says_how_far_behind_a_learner_is_and_when_it_is_given_up) {
   heard.last = log_index{1'300};
   heard.replicas.back().match = log_index{100};
   heard.replicas.back().caught_up = false;
-  seen.add(heard);
+  seen.record_report(heard);
   heard.now_ms = 2'000;
-  seen.add(heard);
+  seen.record_report(heard);
   const auto x = explain(config, seen, node_id{4}).value();
   expect_fails(x, "caught_up", errc::not_caught_up, "log 1,200 entries behind");
   const auto& stuck = guard_of(x, "stuck");
@@ -376,8 +376,8 @@ TEST(words, group_digits_and_count) {
   EXPECT_EQ(format_with_commas(999), "999");
   EXPECT_EQ(format_with_commas(1'200), "1,200");
   EXPECT_EQ(format_with_commas(12'345'678), "12,345,678");
-  EXPECT_EQ(count_text(1, "voter"), "1 voter");
-  EXPECT_EQ(list_text(ids({2, 3, 5})), "n2, n3 and n5");
+  EXPECT_EQ(format_count(1, "voter"), "1 voter");
+  EXPECT_EQ(format_node_ids(ids({2, 3, 5})), "n2, n3 and n5");
 }
 
 } // namespace quorate::membership

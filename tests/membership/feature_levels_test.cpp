@@ -25,7 +25,7 @@ constexpr auto newest = this_build.feature_level;
 written_cluster all_new_but(std::uint32_t old) {
   auto out = written_cluster{}.members({1, 2, 3}).learners({4}).outsiders({5});
   for (std::uint32_t node = 1; node <= 5; ++node)
-    out.row(node).versions = node == old ? versions_of_0_1_0 : reported_versions(this_build);
+    out.row(node).versions = node == old ? versions_of_0_1_0 : versions_to_report(this_build);
   return out;
 }
 
@@ -44,34 +44,34 @@ stand_in_driver ready_leader(const written_cluster& cluster) {
 /// Sends the leader's self-report to its controller, as the driver does when the leader's row is
 /// outdated.
 void report_leader_version(stand_in_driver& driver) {
-  driver.tell(make_report(driver.config(), 1, reported_versions(this_build)));
+  driver.tell(make_report(driver.config(), 1, versions_to_report(this_build)));
 }
 
 } // namespace
 
 TEST(a_build, reports_only_a_level_that_older_leaders_support) {
-  const auto reported = reported_versions(this_build);
+  const auto reported = versions_to_report(this_build);
   EXPECT_EQ(reported.feature_level, 2U);
-  EXPECT_EQ(supported_level(reported), this_build.feature_level);
-  EXPECT_EQ(reported_versions(versions_of_0_1_0), versions_of_0_1_0);
+  EXPECT_EQ(supported_feature_level(reported), this_build.feature_level);
+  EXPECT_EQ(versions_to_report(versions_of_0_1_0), versions_of_0_1_0);
   auto held = this_build;
   held.feature_level = 2;
-  EXPECT_EQ(reported_versions(held), versions_of_0_1_0)
+  EXPECT_EQ(versions_to_report(held), versions_of_0_1_0)
     << "held back by an option, it is as good as that";
   held.feature_level = 3;
-  EXPECT_EQ(reported_versions(held), reported_by_0_2_0);
+  EXPECT_EQ(versions_to_report(held), reported_by_0_2_0);
 }
 
 TEST(the_newest_feature_level, is_reached_from_the_level_of_release_0_2_0) {
   auto cluster = all_new_but(0);
   for (std::uint32_t node = 1; node <= 5; ++node)
-    cluster.row(node).versions = recorded_versions(reported_versions(this_build), 3);
-  cluster.row(3).versions = recorded_versions(reported_by_0_2_0, 3);
+    cluster.row(node).versions = versions_to_record(versions_to_report(this_build), 3);
+  cluster.row(3).versions = versions_to_record(reported_by_0_2_0, 3);
   auto driver = ready_leader(cluster);
   ASSERT_EQ(driver.config().feature_level(), 3U);
   report_leader_version(driver);
   EXPECT_FALSE(driver.proposed());
-  driver.tell(make_report(driver.config(), 3, reported_versions(this_build)));
+  driver.tell(make_report(driver.config(), 3, versions_to_report(this_build)));
   ASSERT_TRUE(driver.proposed());
   driver.apply();
   EXPECT_EQ(driver.config().feature_level(), newest);
@@ -81,17 +81,17 @@ TEST(the_newest_feature_level, is_written_to_all_rows_when_the_last_node_upgrade
   auto driver = ready_leader(all_new_but(3));
   report_leader_version(driver);
   EXPECT_FALSE(driver.proposed());
-  EXPECT_EQ(names_below_level(driver.config(), newest), "node-3");
-  driver.tell(make_report(driver.config(), 3, reported_versions(this_build)));
+  EXPECT_EQ(nodes_below_feature_level(driver.config(), newest), "node-3");
+  driver.tell(make_report(driver.config(), 3, versions_to_report(this_build)));
   ASSERT_TRUE(driver.proposed());
   EXPECT_EQ(driver.change().changed.size(), 4U) << "members and learners";
   EXPECT_EQ(driver.change().feature_level, newest);
   driver.apply();
   EXPECT_EQ(driver.config().feature_level(), newest);
-  EXPECT_EQ(names_below_level(driver.config(), newest), "");
+  EXPECT_EQ(nodes_below_feature_level(driver.config(), newest), "");
   report_leader_version(driver);
   EXPECT_FALSE(driver.proposed());
-  driver.tell(make_report(driver.config(), 5, reported_versions(this_build)));
+  driver.tell(make_report(driver.config(), 5, versions_to_report(this_build)));
   ASSERT_TRUE(driver.proposed()) << "an outsider follows with its next heartbeat";
   driver.apply();
   EXPECT_EQ(driver.config().find(node_id{5})->versions, this_build);
@@ -103,7 +103,7 @@ TEST(the_newest_feature_level, waits_until_an_old_voter_has_left) {
   ASSERT_TRUE(driver.proposed());
   EXPECT_EQ(driver.change().feature_level, 2U);
   driver.apply();
-  ASSERT_TRUE(driver.config().joint());
+  ASSERT_TRUE(driver.config().is_joint());
   EXPECT_EQ(driver.config().feature_level(), 2U) << "it would halt, and its vote may be needed";
   report_leader_version(driver);
   EXPECT_FALSE(driver.proposed());
@@ -134,14 +134,14 @@ TEST(the_newest_feature_level, is_recorded_for_a_node_that_registers_later) {
     cluster.row(node).versions = this_build;
   auto driver = ready_leader(cluster);
   auto request = request_of(8);
-  request.versions = reported_versions(this_build);
+  request.versions = versions_to_report(this_build);
   driver.ask_to_register(request);
   request = request_of(9);
   request.versions = versions_of_0_1_0;
   driver.ask_to_register(request);
   driver.apply_all();
-  EXPECT_EQ(driver.config().find_name("node-8")->versions, this_build);
-  EXPECT_EQ(driver.config().find_name("node-9")->versions, versions_of_0_1_0);
+  EXPECT_EQ(driver.config().find_by_name("node-8")->versions, this_build);
+  EXPECT_EQ(driver.config().find_by_name("node-9")->versions, versions_of_0_1_0);
 }
 
 } // namespace quorate::membership

@@ -72,7 +72,7 @@ TEST(set_policy, turns_the_knobs_that_are_given_and_no_others) {
   expected.replace_after_ms = 60'000;
   expected.warm_spares = 2;
   EXPECT_EQ(driver.config().policy(), expected);
-  const auto* known = driver.config().find_op(op_id{1, 1});
+  const auto* known = driver.config().find_transition_by_op(op_id{1, 1});
   ASSERT_NE(known, nullptr);
   EXPECT_EQ(known->event, e::set_policy);
 }
@@ -174,7 +174,7 @@ TEST(a_pause, holds_up_the_policy_and_nobody_else) {
   EXPECT_TRUE(done(driver, park_intent{node_id{6}, false}).changed);
   driver.ask_to_register(request_of(20));
   driver.apply_all();
-  EXPECT_NE(driver.config().find_name("node-20"), nullptr);
+  EXPECT_NE(driver.config().find_by_name("node-20"), nullptr);
 }
 
 TEST(a_pause, says_how_long_it_lasts_yet_and_by_whom) {
@@ -253,7 +253,7 @@ TEST(a_pause, does_not_keep_a_joint_change_from_being_left) {
   auto driver = led(with_a_spare());
   EXPECT_TRUE(done(driver, pause_intent{60'000, ""}).changed);
   EXPECT_TRUE(done(driver, replace_intent{node_id{3}, node_id{4}, replaced_fate::standby}).changed);
-  EXPECT_FALSE(driver.config().joint());
+  EXPECT_FALSE(driver.config().is_joint());
   EXPECT_EQ(driver.config().position_of(node_id{4}), position::member_voter);
 }
 
@@ -276,7 +276,7 @@ TEST(a_pause, is_read_back_from_its_entry_and_from_a_table) {
     auto after = before;
     ASSERT_TRUE(after.apply(*read));
     EXPECT_EQ(after.current_digest(), planned->change.result);
-    const auto loaded = nodes_config::load(after.table());
+    const auto loaded = nodes_config::load(after.to_table());
     ASSERT_TRUE(loaded);
     EXPECT_EQ(loaded->current_digest(), after.current_digest());
     EXPECT_EQ(loaded->pause().until_ms, after.pause().until_ms);

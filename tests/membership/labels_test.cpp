@@ -27,8 +27,8 @@ struct labels_of_a_node : testing::Test {
   void commit(const proposal& request) {
     const auto change = make_plan(config, request, see(config)).value().change;
     ASSERT_TRUE(config.apply(base::decode<delta>(base::encode(change)).value()));
-    config.check_all();
-    config = nodes_config::load(base::decode<nodes_table>(base::encode(config.table())).value())
+    config.check_invariants();
+    config = nodes_config::load(base::decode<nodes_table>(base::encode(config.to_table())).value())
                .value();
     EXPECT_EQ(config.current_digest(), change.result);
   }
@@ -49,7 +49,7 @@ TEST_F(labels_of_a_node, keep_the_url_until_the_node_reports_another) {
   EXPECT_EQ(config.labels_of(node), (node_labels{node, "b", "http://n4:2379"}));
   record("", "");
   EXPECT_TRUE(config.labels().empty());
-  EXPECT_EQ(config.table().format, 1);
+  EXPECT_EQ(config.to_table().format, 1);
 }
 
 TEST_F(labels_of_a_node, are_removed_with_it) {
@@ -70,7 +70,7 @@ TEST_F(labels_of_a_node, are_bounded) {
 }
 
 TEST_F(labels_of_a_node, are_rejected_if_duplicated_or_the_node_is_unknown) {
-  auto table = config.table();
+  auto table = config.to_table();
   table.labels = {{node, "a"}, {node, "b"}};
   EXPECT_EQ(nodes_config::load(table).error().code, errc::malformed);
   table.labels = {{node_id{9}, "a"}};

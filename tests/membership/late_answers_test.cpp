@@ -37,7 +37,7 @@ TEST(late_answers, do_not_apply_a_change_of_two_voters_that_is_not_joint) {
   ASSERT_FALSE(planned->change.outgoing.empty());
   auto crooked = planned->change;
   crooked.outgoing.clear();
-  const auto refused = config.apply(config.complete(crooked));
+  const auto refused = config.apply(config.finalize_delta(crooked));
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::malformed);
   EXPECT_TRUE(config.apply(planned->change));

@@ -64,7 +64,7 @@ TEST(new_leader, waits_for_each_voter_and_not_only_for_the_first_to_answer) {
 TEST(new_leader, refuses_when_a_live_window_has_passed_without_a_word) {
   auto driver = just_elected();
   const auto replace = driver.ask(replace_intent{node_id{3}, node_id{4}, replaced_fate::auto_join});
-  const auto window_ms = controller_settings{}.live_window_ms;
+  const auto window_ms = controller_settings{}.liveness_window_ms;
   driver.tick(window_ms - 1);
   EXPECT_FALSE(driver.answer_to(replace));
   driver.tick(1);

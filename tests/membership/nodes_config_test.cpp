@@ -18,9 +18,9 @@ using namespace situations;
 
 nodes_config founded() {
   nodes_config config;
-  auto change = make_provision({home, home_name}, {"node-1", "host-1", disk(1), {}, {}}, {});
+  auto change = make_bootstrap_delta({home, home_name}, {"node-1", "host-1", disk(1), {}, {}}, {});
   EXPECT_TRUE(config.apply(change.value()));
-  config.check_all();
+  config.check_invariants();
   return config;
 }
 
@@ -43,10 +43,10 @@ delta parking(const nodes_config& config, std::uint32_t node) {
 /// Applied as far as its transition goes.
 void apply_whole(nodes_config& config, const delta& change) {
   ASSERT_TRUE(config.apply(change));
-  if (config.joint()) {
-    ASSERT_TRUE(config.apply(make_leave(config)));
+  if (config.is_joint()) {
+    ASSERT_TRUE(config.apply(make_leave_joint_delta(config)));
   }
-  config.check_all();
+  config.check_invariants();
 }
 
 void expect_refused_whole(const nodes_config& config, const delta& change, errc code) {
@@ -54,7 +54,7 @@ void expect_refused_whole(const nodes_config& config, const delta& change, errc 
   auto applied = copy.apply(change);
   ASSERT_FALSE(applied);
   EXPECT_EQ(applied.error().code, code) << to_string(applied.error());
-  EXPECT_EQ(base::encode(copy.table()), base::encode(config.table()));
+  EXPECT_EQ(base::encode(copy.to_table()), base::encode(config.to_table()));
 }
 
 proposal registration(std::uint32_t first, std::uint32_t count) {
@@ -87,10 +87,10 @@ TEST(nodes_config, begins_with_one_member_that_founded_the_cluster) {
 TEST(nodes_config, is_not_founded_with_a_policy_or_name_out_of_range) {
   membership_policy even;
   even.target_members = 4;
-  auto refused = make_provision({home, home_name}, {"n", "h", disk(1), {}, {}}, even);
+  auto refused = make_bootstrap_delta({home, home_name}, {"n", "h", disk(1), {}, {}}, even);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::target_even);
-  auto nameless = make_provision({home, ""}, {"n", "h", disk(1), {}, {}}, {});
+  auto nameless = make_bootstrap_delta({home, ""}, {"n", "h", disk(1), {}, {}}, {});
   ASSERT_FALSE(nameless);
   EXPECT_EQ(nameless.error().code, errc::invalid_argument);
 }
@@ -119,7 +119,7 @@ TEST(nodes_config, refuses_a_change_whole_if_one_of_its_rows_may_not_move) {
   promoted.state = node_state::member;
   draft.changed.push_back(promoted);
   draft.op.named.push_back(node_id{6});
-  expect_refused_whole(config, config.complete(draft), errc::illegal_transition);
+  expect_refused_whole(config, config.finalize_delta(draft), errc::illegal_transition);
 }
 
 TEST(nodes_config, checks_structural_guards_again_when_it_applies) {
@@ -164,7 +164,7 @@ TEST(nodes_config, never_uses_an_id_twice) {
   EXPECT_EQ(config.position_of(node_id{2}), position::removed);
   EXPECT_EQ(config.position_of(node_id{3}), position::unknown);
   apply_whole(config, planned(config, registration(3, 1)));
-  EXPECT_EQ(config.find_name("node-3")->id, node_id{3});
+  EXPECT_EQ(config.find_by_name("node-3")->id, node_id{3});
 }
 
 TEST(nodes_config, never_registers_the_storage_of_a_removed_node_again) {
@@ -186,7 +186,7 @@ TEST(nodes_config, registers_a_batch_in_one_version_with_rising_ids) {
   EXPECT_EQ(done->nodes.size(), 200U);
   EXPECT_EQ(config.next_id(), node_id{202});
   for (std::uint32_t node = 2; node < 202; ++node)
-    EXPECT_EQ(config.find_storage(disk(node))->id, node_id{node});
+    EXPECT_EQ(config.find_by_storage_id(disk(node))->id, node_id{node});
 }
 
 TEST(nodes_config, keeps_registrations_in_a_ring_of_their_own) {
@@ -194,8 +194,8 @@ TEST(nodes_config, keeps_registrations_in_a_ring_of_their_own) {
   const auto batches = limits::registration_history_max + 6;
   for (std::uint32_t i = 0; i < batches; ++i)
     apply_whole(config, planned(config, registration(2 + i, 1)));
-  ASSERT_EQ(config.registrations().size(), limits::registration_history_max);
-  EXPECT_EQ(config.registrations().back().version, config.version());
+  ASSERT_EQ(config.registration_history().size(), limits::registration_history_max);
+  EXPECT_EQ(config.registration_history().back().version, config.version());
   ASSERT_EQ(config.history().size(), 1U); // Nobody pushed the founding out.
   EXPECT_EQ(config.history().front().event, lifecycle_event::provision);
 }
@@ -206,10 +206,10 @@ TEST(nodes_config, remembers_the_last_transitions_with_their_op_ids) {
   for (std::uint64_t i = 1; i <= count; ++i)
     apply_whole(config, planned(config, retargeting(config, i % 2 == 0 ? 3 : 5, op_id{1, i})));
   ASSERT_EQ(config.history().size(), limits::transition_history_max);
-  EXPECT_EQ(config.find_op(op_id{1, 10}), nullptr);
-  ASSERT_NE(config.find_op(op_id{1, 11}), nullptr);
-  EXPECT_EQ(config.find_op(op_id{1, 11})->version, config_version{12});
-  EXPECT_EQ(config.find_op(op_id{}), nullptr); // The policy's have none.
+  EXPECT_EQ(config.find_transition_by_op(op_id{1, 10}), nullptr);
+  ASSERT_NE(config.find_transition_by_op(op_id{1, 11}), nullptr);
+  EXPECT_EQ(config.find_transition_by_op(op_id{1, 11})->version, config_version{12});
+  EXPECT_EQ(config.find_transition_by_op(op_id{}), nullptr); // The policy's have none.
 }
 
 TEST(nodes_config, says_in_its_history_from_where_to_where_who_and_why) {
@@ -242,17 +242,17 @@ TEST(nodes_config, remembers_the_last_removed_nodes_only) {
 TEST(nodes_config, counts_replacements_by_the_policy_until_their_window_has_passed) {
   auto config = of_every_kind();
   auto replace = wanted(lifecycle_event::replace, initiator::policy, {3}, {4});
-  replace.fate = replaced_fate::auto_join;
+  replace.replaced_member_state = replaced_fate::auto_join;
   sight what;
   what.dead = {3};
   auto change = make_plan(config, replace, see(config, what)).value().change;
   change.log_time_ms = 10'000;
   apply_whole(config, change);
-  EXPECT_EQ(config.evictions().size(), 1U);
+  EXPECT_EQ(config.eviction_times_ms().size(), 1U);
   auto later = planned(config, registration(20, 1));
   later.log_time_ms = 10'000 + config.policy().eviction_window_ms + 1;
   apply_whole(config, later);
-  EXPECT_TRUE(config.evictions().empty());
+  EXPECT_TRUE(config.eviction_times_ms().empty());
 }
 
 TEST(nodes_config, has_log_time_that_never_falls) {
@@ -269,15 +269,15 @@ TEST(nodes_config, is_the_same_after_it_was_written_down_and_loaded) {
   apply_whole(config, planned(config, wanted(lifecycle_event::remove, initiator::operator_, {6})));
   ASSERT_TRUE(config.apply(
     planned(config, wanted(lifecycle_event::replace, initiator::operator_, {3}, {4}))));
-  ASSERT_TRUE(config.joint());
-  auto loaded = nodes_config::load(config.table());
+  ASSERT_TRUE(config.is_joint());
+  auto loaded = nodes_config::load(config.to_table());
   ASSERT_TRUE(loaded);
-  loaded->check_all();
+  loaded->check_invariants();
   EXPECT_EQ(loaded->current_digest(), config.current_digest());
   EXPECT_EQ(loaded->configuration(), config.configuration());
-  EXPECT_EQ(base::encode(loaded->table()), base::encode(config.table()));
+  EXPECT_EQ(base::encode(loaded->to_table()), base::encode(config.to_table()));
   // And goes on as the original does.
-  ASSERT_TRUE(loaded->apply(make_leave(config)));
+  ASSERT_TRUE(loaded->apply(make_leave_joint_delta(config)));
 }
 
 TEST(nodes_config, does_not_load_a_table_that_breaks_an_invariant) {
@@ -298,7 +298,7 @@ TEST(nodes_config, does_not_load_a_table_that_breaks_an_invariant) {
      }},
   };
   for (const auto& [what, break_it] : all) {
-    auto table = of_every_kind().table();
+    auto table = of_every_kind().to_table();
     break_it(table);
     auto loaded = nodes_config::load(table);
     ASSERT_FALSE(loaded) << what;

@@ -9,7 +9,7 @@ namespace quorate::membership::situations {
 observing_leader& observing_leader::advance(std::uint64_t for_ms, sight reported) {
   reported.leader = seen_.leader().value;
   for (const auto end_ms = seen_.now_ms() + for_ms; seen_.now_ms() < end_ms;)
-    seen_.add(report(config_, reported, seen_.now_ms() + 1 * seconds));
+    seen_.record_report(report(config_, reported, seen_.now_ms() + 1 * seconds));
   return *this;
 }
 
@@ -30,10 +30,10 @@ std::string observing_leader::settle() {
       return events;
     events += std::string{to_string(proposed->event)} + ' ';
     EXPECT_TRUE(config_.apply(make_plan(config_, *proposed, seen_).value().change));
-    if (config_.joint()) {
-      EXPECT_TRUE(config_.apply(make_leave(config_)));
+    if (config_.is_joint()) {
+      EXPECT_TRUE(config_.apply(make_leave_joint_delta(config_)));
     }
-    config_.check_all();
+    config_.check_invariants();
     advance(20 * seconds);
   }
   ADD_FAILURE() << "the policy never comes to rest: " << events;
@@ -57,8 +57,8 @@ void expect_proposal(const std::optional<proposal>& proposed, lifecycle_event ev
   ASSERT_TRUE(proposed) << "nothing is wanted, not even " << to_string(event);
   EXPECT_EQ(to_string(proposed->event), to_string(event));
   EXPECT_EQ(proposed->initiated_by, initiator::policy);
-  EXPECT_EQ(proposed->subjects, ids(subjects));
-  EXPECT_EQ(proposed->incoming, ids(incoming));
+  EXPECT_EQ(proposed->target_nodes, ids(subjects));
+  EXPECT_EQ(proposed->replacement_learners, ids(incoming));
 }
 
 written_cluster three_members_and_a_spare() {

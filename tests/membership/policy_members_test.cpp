@@ -23,7 +23,8 @@ TEST(policy, replaces_a_member_that_was_silent_for_long_enough) {
   EXPECT_FALSE(leader.next());
   const auto want = leader.advance(1 * seconds, with_dead({3})).next();
   expect_proposal(want, e::replace, {3}, {4});
-  EXPECT_EQ(want->fate, replaced_fate::auto_join); // The node may return as a spare.
+  EXPECT_EQ(want->replaced_member_state, replaced_fate::auto_join); // The node may return as a
+                                                                    // spare.
 }
 
 TEST(policy, replaces_nobody_without_a_learner_that_is_caught_up) {
@@ -53,7 +54,7 @@ TEST(policy, removes_the_row_of_a_replaced_member_with_a_lost_disk) {
   const auto planned = make_plan(config, next_transition(config, seen).value(), seen);
   ASSERT_TRUE(planned);
   ASSERT_TRUE(after.apply(planned->change));
-  ASSERT_TRUE(after.apply(make_leave(after)));
+  ASSERT_TRUE(after.apply(make_leave_joint_delta(after)));
   EXPECT_EQ(after.position_of(node_id{3}), position::removed);
   EXPECT_EQ(after.tombstones().back().why, "its disk is lost");
   EXPECT_EQ(after.members().size(), 3U);

@@ -25,7 +25,7 @@ TEST(policy, grows_from_one_to_three_members_in_one_joint_change) {
   const auto want = leader.advance(1 * seconds).next();
   ASSERT_TRUE(want);
   EXPECT_EQ(want->event, e::promote);
-  EXPECT_EQ(want->subjects.size(), 2U);
+  EXPECT_EQ(want->target_nodes.size(), 2U);
   EXPECT_EQ(leader.settle(), "promote ");
   EXPECT_EQ(leader.config().members().size(), 3U);
 }
@@ -216,7 +216,7 @@ TEST(an_outsider, that_was_forgotten_is_let_in_again_and_one_that_was_removed_is
   remove(initiator::operator_, 6);
   join_request asks;
   asks.cluster = home;
-  asks.versions = reported_versions(this_build);
+  asks.versions = versions_to_report(this_build);
   const auto answer = [&](std::uint32_t node) {
     asks.from = {node_id{node}, disk(node)};
     return make_join_reply(config, asks, node_id{1}).refusal.code;
@@ -224,7 +224,7 @@ TEST(an_outsider, that_was_forgotten_is_let_in_again_and_one_that_was_removed_is
   EXPECT_EQ(answer(5), errc::node_forgotten);
   EXPECT_EQ(answer(6), errc::node_removed);
   EXPECT_EQ(answer(20), errc::unknown_node);
-  asks.versions = reported_versions({1, 1, 3, 3});
+  asks.versions = versions_to_report({1, 1, 3, 3});
   EXPECT_EQ(answer(5), errc::node_removed) << "an older build knows no better";
 }
 

@@ -27,15 +27,15 @@ using e = lifecycle_event;
 class walk {
 public:
   explicit walk(std::uint64_t seed) : dice_(seed) {
-    auto founding = make_provision({home, home_name}, {"node-1", "host-1", disk(1), {}, {}},
-                                   membership_policy{});
+    auto founding = make_bootstrap_delta({home, home_name}, {"node-1", "host-1", disk(1), {}, {}},
+                                         membership_policy{});
     EXPECT_TRUE(config_.apply(founding.value()));
   }
 
   void step() {
-    if (config_.joint()) {
+    if (config_.is_joint()) {
       nothing_else_is_legal();
-      change(make_leave(config_));
+      change(make_leave_joint_delta(config_));
       return;
     }
     const auto seen = see(config_, random_sight());
@@ -131,11 +131,11 @@ private:
     proposal want;
     want.event = static_cast<e>(dice_.between(3, 10));
     want.initiated_by = static_cast<initiator>(dice_.between(1, 3));
-    want.fate = static_cast<replaced_fate>(dice_.between(1, 3));
+    want.replaced_member_state = static_cast<replaced_fate>(dice_.between(1, 3));
     want.force = dice_.chance(30);
-    want.subjects = {random_node()};
+    want.target_nodes = {random_node()};
     if (dice_.chance(40))
-      want.incoming = {random_node()};
+      want.replacement_learners = {random_node()};
     return want;
   }
 
@@ -157,7 +157,7 @@ private:
     auto done = config_.apply(what);
     ASSERT_TRUE(done) << to_string(done.error());
     ++counts_[what.op.event];
-    config_.check_all();
+    config_.check_invariants();
     check(before, what);
     stale_change_is_refused(what);
   }
@@ -235,7 +235,7 @@ private:
 
   void is_joint_where_more_than_one_voter_differs(const nodes_config& before, const delta& what) {
     if (what.op.event == e::leave) {
-      EXPECT_FALSE(config_.joint());
+      EXPECT_FALSE(config_.is_joint());
       EXPECT_EQ(config_.members(), before.members());
       EXPECT_TRUE(differing_rows(before, config_).empty()); // Enter wrote the final rows.
       return;
@@ -244,9 +244,9 @@ private:
     std::set_symmetric_difference(before.members().begin(), before.members().end(),
                                   config_.members().begin(), config_.members().end(),
                                   std::back_inserter(differing));
-    EXPECT_EQ(config_.joint(), differing.size() > 1);
-    if (config_.joint()) {
-      EXPECT_EQ(config_.outgoing(), before.configuration().voters);
+    EXPECT_EQ(config_.is_joint(), differing.size() > 1);
+    if (config_.is_joint()) {
+      EXPECT_EQ(config_.outgoing_voters(), before.configuration().voters);
     }
   }
 
@@ -286,10 +286,10 @@ TEST(random_walk, keeps_the_invariants_of_the_lifecycle) {
     walk one{seed};
     for (auto i = 0; i < 60; ++i)
       one.step();
-    auto loaded = nodes_config::load(one.config().table());
+    auto loaded = nodes_config::load(one.config().to_table());
     ASSERT_TRUE(loaded);
     EXPECT_EQ(loaded->current_digest(), one.config().current_digest());
-    EXPECT_EQ(base::encode(loaded->table()), base::encode(one.config().table()));
+    EXPECT_EQ(base::encode(loaded->to_table()), base::encode(one.config().to_table()));
     for (const auto& [event, count] : one.counts())
       counts[event] += count;
     if (testing::Test::HasFailure())

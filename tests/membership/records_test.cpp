@@ -72,7 +72,7 @@ TEST(an_op, of_a_joint_change_is_pending_until_that_is_left) {
   auto driver = led();
   driver.ask(replace_intent{node_id{3}, node_id{4}, replaced_fate::standby}, op_id{1, 1});
   driver.apply();
-  ASSERT_TRUE(driver.config().joint());
+  ASSERT_TRUE(driver.config().is_joint());
   EXPECT_EQ(fate_of(driver, {1, 1}).state, op_state::pending);
   driver.leave();
   EXPECT_EQ(fate_of(driver, {1, 1}).state, op_state::done);
@@ -171,7 +171,7 @@ TEST(refusals, are_kept_with_whom_they_met_and_why) {
 }
 
 TEST(refusals, that_repeat_are_one_record) {
-  refusal_ring ring;
+  recent_refusals ring;
   refusal_record one;
   one.code = errc::name_taken;
   one.who = "n1";
@@ -186,7 +186,7 @@ TEST(refusals, that_repeat_are_one_record) {
 }
 
 TEST(refusals, are_bounded) {
-  refusal_ring ring;
+  recent_refusals ring;
   for (std::uint64_t i = 1; i <= 1'000; ++i) {
     refusal_record one;
     one.op = {i, i};

@@ -21,7 +21,7 @@ TEST(a_registration_queue, deduplicates_a_retry_and_keeps_its_position) {
   EXPECT_TRUE(subject.push_back(make_registration("b:1", 2)));
   EXPECT_FALSE(subject.push_back(make_registration("a:1", 1)));
   EXPECT_EQ(subject.size(), 2U);
-  EXPECT_EQ(subject.take().reply_to, "a:1");
+  EXPECT_EQ(subject.take_front().reply_to, "a:1");
   EXPECT_TRUE(subject.push_back(make_registration("a:1", 1))) << "it waits no longer";
 }
 
@@ -44,7 +44,7 @@ TEST(a_registration_queue, returns_a_taken_registration_to_the_front) {
   registration_queue subject;
   subject.push_back(make_registration("a:1", 1));
   subject.push_back(make_registration("b:1", 2));
-  subject.push_front(subject.take());
+  subject.push_front(subject.take_front());
   EXPECT_EQ(subject.front().reply_to, "a:1");
   EXPECT_EQ(subject.take_all().size(), 2U);
   EXPECT_TRUE(subject.empty());

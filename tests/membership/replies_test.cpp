@@ -56,7 +56,7 @@ health_report health(stand_in_driver& driver, log_seen seen) {
   controller leader{controller_settings{}};
   std::vector<controller_output> out;
   leader.handle(leadership_gained{quorate::term{1}, node_id{1},
-                                  std::make_shared<nodes_table>(driver.config().table()), 0, 0},
+                                  std::make_shared<nodes_table>(driver.config().to_table()), 0, 0},
                 out);
   out.clear();
   leader.handle(question_received{request_token{1}, ops::health_request{}, std::move(seen)}, out);
@@ -128,7 +128,7 @@ TEST(a_page, is_the_same_when_built_from_a_complete_table) {
   for (auto& wanted : all)
     do {
       const auto page = request_page(driver, wanted);
-      EXPECT_EQ(base::encode(page_of(whole, wanted)), base::encode(page));
+      EXPECT_EQ(base::encode(make_nodes_page(whole, wanted)), base::encode(page));
       wanted.after = page.next;
     } while (wanted.after);
 }

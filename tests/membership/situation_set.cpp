@@ -21,9 +21,10 @@ guard_context situation_set::context_of(const ready& x) {
   context.new_rows = &x.what.rows;
   context.new_policy = x.what.policy ? &*x.what.policy : nullptr;
   context.new_pause = x.what.pause ? &*x.what.pause : nullptr;
-  context.observed = &x.seen;
+  context.leader_observations = &x.seen;
   context.request = x.what.request ? &*x.what.request : nullptr;
-  resulting_sets(x.config, x.what.moves, context.members_after, context.learners_after);
+  compute_members_and_learners(x.config, x.what.moves, context.members_after,
+                               context.learners_after);
   if (x.what.members_after)
     context.members_after = *x.what.members_after;
   return context;
@@ -34,14 +35,14 @@ void situation_set::for_each(const visitor& visit) const {
     visit(x.what, context_of(x));
 }
 
-errc situation_set::verdict(const ready& x, table_view table) {
+errc situation_set::verdict(const ready& x, transition_table_view table) {
   auto context = context_of(x);
   context.table = table;
   auto legal_now = check_moves(context);
   return legal_now ? errc::none : legal_now.error().code;
 }
 
-std::vector<std::string> situation_set::mismatches(table_view table) const {
+std::vector<std::string> situation_set::mismatches(transition_table_view table) const {
   std::vector<std::string> out;
   for (const auto& x : all_)
     if (const auto said = verdict(x, table); said != x.what.expected)

@@ -99,7 +99,7 @@ node_record& written_cluster::row(std::uint32_t id) {
 
 nodes_config written_cluster::config() const {
   auto config = nodes_config::load(table_).value();
-  config.check_all();
+  config.check_invariants();
   return config;
 }
 
@@ -124,8 +124,8 @@ proposal wanted(lifecycle_event event, initiator by, numbers subjects, numbers i
   proposal want;
   want.event = event;
   want.initiated_by = by;
-  want.subjects = ids(subjects);
-  want.incoming = ids(incoming);
+  want.target_nodes = ids(subjects);
+  want.replacement_learners = ids(incoming);
   return want;
 }
 
@@ -149,8 +149,8 @@ nodes_seen report(const nodes_config& config, const sight& what, std::uint64_t n
 observations see(const nodes_config& config, const sight& what) {
   observations seen;
   seen.reset(node_id{what.leader}, 0, what.for_ms); // As wide as that: two reports have no gap.
-  seen.add(report(config, what, 0));
-  seen.add(report(config, what, what.for_ms));
+  seen.record_report(report(config, what, 0));
+  seen.record_report(report(config, what, what.for_ms));
   return seen;
 }
 

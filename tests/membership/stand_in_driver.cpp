@@ -17,7 +17,7 @@ void stand_in_driver::lead(std::uint32_t self) {
   leader_ = std::make_unique<controller>(controller_settings{});
   self_ = self;
   feed(leadership_gained{quorate::term{++term_}, node_id{self},
-                         std::make_shared<nodes_table>(applied_.table()), now_ms_, now_ms_});
+                         std::make_shared<nodes_table>(applied_.to_table()), now_ms_, now_ms_});
 }
 
 void stand_in_driver::lose(std::uint32_t to) {
@@ -75,21 +75,21 @@ void stand_in_driver::apply() {
   feed(change_proposed{});
   auto done = applied_.apply(*change);
   ASSERT_TRUE(done) << to_string(done.error());
-  applied_.check_all();
+  applied_.check_invariants();
   feed(delta_applied{change, now_ms_});
 }
 
 void stand_in_driver::leave() {
-  ASSERT_TRUE(applied_.joint());
-  const auto change = std::make_shared<const delta>(make_leave(applied_));
+  ASSERT_TRUE(applied_.is_joint());
+  const auto change = std::make_shared<const delta>(make_leave_joint_delta(applied_));
   ASSERT_TRUE(applied_.apply(*change));
-  applied_.check_all();
+  applied_.check_invariants();
   feed(delta_applied{change, now_ms_});
 }
 
 void stand_in_driver::apply_all() {
-  while (proposed() || applied_.joint())
-    if (applied_.joint())
+  while (proposed() || applied_.is_joint())
+    if (applied_.is_joint())
       leave();
     else
       apply();
@@ -126,7 +126,7 @@ void stand_in_driver::feed(const controller_input& input) {
   for (auto& said : out) {
     if (auto* change = std::get_if<propose_change>(&said)) {
       EXPECT_EQ(proposed_, nullptr) << "a second change while one is in flight";
-      EXPECT_FALSE(applied_.joint()) << "a change while a joint one isn't left";
+      EXPECT_FALSE(applied_.is_joint()) << "a change while a joint one isn't left";
       proposed_ = change->change;
     } else if (auto* to = std::get_if<hand_over>(&said)) {
       hand_overs_.push_back(to->to);

@@ -40,7 +40,7 @@ public:
   explicit situation_set(std::vector<situation> from);
 
   /// The names of those on which this table has another word than it should, with that word.
-  std::vector<std::string> mismatches(table_view table) const;
+  std::vector<std::string> mismatches(transition_table_view table) const;
 
   /// With the context that the guards are asked in; it refers to this set.
   using visitor = std::function<void(const situation&, const guard_context&)>;
@@ -53,7 +53,7 @@ private:
     observations seen;
   };
   static guard_context context_of(const ready& x);
-  static errc verdict(const ready& x, table_view table);
+  static errc verdict(const ready& x, transition_table_view table);
 
   std::vector<ready> all_;
 };

@@ -20,7 +20,7 @@ table_copy full_table() {
   return {lifecycle_table.begin(), lifecycle_table.end()};
 }
 
-table_view view_of(const table_copy& table) {
+transition_table_view view_of(const table_copy& table) {
   return {table.data(), table.size()};
 }
 
@@ -86,7 +86,8 @@ TEST(lifecycle_table, would_be_seen_to_be_bypassed_by_the_planted_bugs) {
                    base::mutant::trust_the_joiner, base::mutant::lost_voter_counts_live,
                    base::mutant::live_name_taken_over, base::mutant::feature_level_unchecked}) {
     const planted in{bug};
-    EXPECT_FALSE(all().mismatches(active_table()).empty()) << "mutant " << static_cast<int>(bug);
+    EXPECT_FALSE(all().mismatches(active_transition_table()).empty())
+      << "mutant " << static_cast<int>(bug);
   }
 }
 
@@ -94,7 +95,7 @@ TEST(lifecycle_table, gives_each_guard_a_name_and_a_refusal_of_its_own) {
   for (const auto& rule : lifecycle_table)
     for (auto g : rule.guards)
       if (g != guard::none) {
-        EXPECT_NE(refusal_of(g), errc::none) << to_string(g);
+        EXPECT_NE(refusal_code_of(g), errc::none) << to_string(g);
         EXPECT_NE(to_string(g), "none");
       }
 }
@@ -112,13 +113,13 @@ TEST(lifecycle_table, names_place_wish_and_what_would_be_legal_when_it_refuses) 
 TEST(lifecycle_table, has_rows_that_end_in_standby_or_removed_for_operators_alone) {
   for (const auto& rule : lifecycle_table) {
     const bool parks = rule.to == position::standby_outsider || rule.to == position::removed;
-    if (!parks || leaving(rule.from) || rule.from == rule.to)
+    if (!parks || is_leaving_position(rule.from) || rule.from == rule.to)
       continue; // Leaving and updating write no state.
     if (rule.event == lifecycle_event::register_node || rule.event == lifecycle_event::re_register)
       continue; // The node's own first wish, or what an operator said of it before it lost its
                 // disk.
     if (rule.guards[0] == guard::disk_lost || rule.guards[2] == guard::disk_lost
-        || rule.guards[1] == guard::long_gone)
+        || rule.guards[1] == guard::outsider_expired)
       continue; // Nobody is there any more.
     EXPECT_EQ(rule.allowed_initiators.bits, 1U << static_cast<unsigned>(initiator::operator_))
       << name_of_row(rule);

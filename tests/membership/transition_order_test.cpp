@@ -43,10 +43,10 @@ TEST(transition_order, waits_for_a_missing_version_and_then_skips_it) {
   delivery x;
   x.add(1);
   x.add(3, 100);
-  x.order.tick(99 + transition_order::gap_ms_max, x.heard);
+  x.order.tick(99 + transition_order::gap_timeout_ms, x.heard);
   EXPECT_EQ(x.versions(), (versions{1}));
-  EXPECT_EQ(x.order.next_due_ms(), 100 + transition_order::gap_ms_max);
-  x.order.tick(100 + transition_order::gap_ms_max, x.heard);
+  EXPECT_EQ(x.order.next_due_ms(), 100 + transition_order::gap_timeout_ms);
+  x.order.tick(100 + transition_order::gap_timeout_ms, x.heard);
   EXPECT_EQ(x.versions(), (versions{1, 3}));
   x.add(2);
   EXPECT_EQ(x.versions(), (versions{1, 3}));
@@ -54,11 +54,11 @@ TEST(transition_order, waits_for_a_missing_version_and_then_skips_it) {
 
 TEST(transition_order, holds_a_bounded_number) {
   delivery x;
-  for (std::uint64_t value = 2; value < 2 + transition_order::held_max; ++value)
+  for (std::uint64_t value = 2; value < 2 + transition_order::buffered_transitions_max; ++value)
     x.add(value);
   EXPECT_TRUE(x.heard.empty());
-  x.add(2 + transition_order::held_max);
-  EXPECT_EQ(x.heard.size(), transition_order::held_max + 1);
+  x.add(2 + transition_order::buffered_transitions_max);
+  EXPECT_EQ(x.heard.size(), transition_order::buffered_transitions_max + 1);
 }
 
 } // namespace

@@ -52,8 +52,9 @@ TEST(zones, choose_the_successor_of_a_dead_or_removed_voter) {
   expect_proposal(next_after_ten_minutes(cluster, with_dead({3})), lifecycle_event::replace, {3},
                   {5});
   const auto config = cluster.config();
-  EXPECT_EQ(to_proposal({{}, {}, remove_intent{node_id{3}}}, config, see(config)).incoming,
-            ids({5}));
+  EXPECT_EQ(
+    to_proposal({{}, {}, remove_intent{node_id{3}}}, config, see(config)).replacement_learners,
+    ids({5}));
 }
 
 TEST(zones, never_prevent_a_replacement) {
@@ -102,7 +103,7 @@ TEST(zones, settle_at_one_voter_each_from_any_placement) {
 TEST(critical_zones, are_those_whose_failure_loses_the_quorum) {
   const auto critical = [](const char* letters, numbers down) {
     const auto config = three_members_and_a_spare().zones(letters).config();
-    return critical_zones(page_of(config, see(config), {})->nodes, ids(down));
+    return critical_zones(make_nodes_page(config, see(config), {})->nodes, ids(down));
   };
   using names = std::vector<std::string>;
   EXPECT_EQ(critical("abc-", {}), names{});

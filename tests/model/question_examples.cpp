@@ -35,7 +35,7 @@ std::string told(const transition_report& x) {
 std::string told(const change_preview& x) {
   auto text = "  " + std::string{to_string(x.event)} + " to version "
               + std::to_string(x.version.value) + (x.joint ? ", joint" : "") + "; voters then "
-              + list_text(x.voters) + '\n';
+              + format_node_ids(x.voters) + '\n';
   for (const auto& m : x.moves)
     text += "    " + to_string(m.node) + ' ' + m.from + " to " + m.to + '\n';
   return text;
@@ -50,7 +50,7 @@ std::string explained(const nodes_config& config, const observations& seen, std:
 }
 
 std::string planned(const nodes_config& config, const observations& seen) {
-  const auto x = next_steps(config, seen);
+  const auto x = describe_policy_plan(config, seen);
   auto text = "plan(): " + x.summary + '\n';
   if (x.next)
     text += told(*x.next);

@@ -58,7 +58,7 @@ TEST(table_documents, differ_if_a_guard_is_taken_out) {
       continue;
     const auto taken = row.guards[0];
     row.guards[0] = membership::guard::none;
-    const membership::table_view table{rows.data(), rows.size()};
+    const membership::transition_table_view table{rows.data(), rows.size()};
     EXPECT_NE(promela_of(table), promela_of({}));
     EXPECT_NE(markdown_of(table), markdown_of({}));
     row.guards[0] = taken;

@@ -127,8 +127,8 @@ TEST(a_forced_cluster, goes_on_by_the_same_rules) {
   ASSERT_TRUE(plan) << to_string(plan.error());
   auto nodes = state.nodes();
   ASSERT_TRUE(nodes.apply(plan->change));
-  nodes.check_all();
-  EXPECT_EQ(nodes.find_name("node-2")->id, node_id{7});
+  nodes.check_invariants();
+  EXPECT_EQ(nodes.find_by_name("node-2")->id, node_id{7});
 }
 
 TEST(a_forced_cluster, can_be_made_of_a_learner) {
@@ -153,7 +153,7 @@ TEST(a_forced_cluster, can_be_made_of_a_parked_node_that_still_has_its_log) {
 TEST(a_forced_cluster, leaves_a_joint_change_that_nobody_is_left_to_leave) {
   const left_disk joint{written_cluster{}.members({1, 4, 5}).outsiders({2, 3}).outgoing({1, 2, 3})};
   const auto nodes = state_of(written(joint)).nodes();
-  EXPECT_FALSE(nodes.joint());
+  EXPECT_FALSE(nodes.is_joint());
   EXPECT_EQ(nodes.members(), (std::set<node_id>{node_id{1}}));
 }
 

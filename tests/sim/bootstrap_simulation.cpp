@@ -65,7 +65,7 @@ private:
   /// without ever serving clients.
   static world_conditions conditions() {
     world_conditions out;
-    out.control.live_window_ms = 800;
+    out.control.liveness_window_ms = 800;
     out.watched = false;
     return out;
   }

@@ -22,7 +22,7 @@ controller leading() {
   controller leader{controller_settings{}};
   std::vector<controller_output> out;
   leader.handle(leadership_gained{quorate::term{1}, node_id{1},
-                                  std::make_shared<nodes_table>(config.table()), 0},
+                                  std::make_shared<nodes_table>(config.to_table()), 0},
                 out);
   leader.handle(situations::report(config, {}, 1'000), out);
   EXPECT_TRUE(out.empty());

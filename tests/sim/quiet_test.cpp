@@ -20,8 +20,8 @@ namespace {
 
 world_conditions unwatched() {
   world_conditions out;
-  out.control.live_window_ms = 800;
-  out.control.hand_over_ms = 600;
+  out.control.liveness_window_ms = 800;
+  out.control.leader_transfer_timeout_ms = 600;
   out.watched = false;
   return out;
 }
@@ -47,7 +47,7 @@ public:
       [this] {
         const auto leader = world_.leader();
         return leader && world_.at(*leader).node->state_machine()->nodes().members().size() == 3
-               && !world_.at(*leader).node->state_machine()->nodes().joint();
+               && !world_.at(*leader).node->state_machine()->nodes().is_joint();
       },
       seconds(20));
   }

@@ -89,7 +89,7 @@ error wait_reason::explain(const driver& node, const options& settings,
 error wait_reason::explain_unregistered(const driver& node, const options& settings,
                                         const connection_results& links) const {
   if (auto out = node.group_bootstrap().wait_reason(); out.code != errc::none) {
-    for (const auto& missing : node.group_bootstrap().missing())
+    for (const auto& missing : node.group_bootstrap().unresponsive_nodes())
       if (const auto link = links.find(missing.address); link != links.end())
         add_sentence(out.message, link->second.message);
     return out;

@@ -75,7 +75,7 @@ error auth_service::check_can_enable() const {
   if (const auto code = node_.state().auth_registry().check_can_enable(); code != errc::none)
     return make_error(code, "Auth can't be enabled without a user root that has the role root.");
   for (const auto& [id, row] : node_.state().nodes().rows())
-    if (membership::supported_level(row.versions) < auth::feature_level)
+    if (membership::supported_feature_level(row.versions) < auth::feature_level)
       return make_error(errc::feature_level_too_low,
                         row.name + " runs a build without auth support: upgrade or remove it.");
   return node_.settings().has_plaintext_port ? check_can_enable_without_tls() : error{};
@@ -111,7 +111,7 @@ error auth_service::check_can_enable_without_tls() const {
   for (const auto& [id, row] : node_.state().nodes().rows()) {
     if (const auto address = parse_endpoint(row.address); address && !is_loopback(*address))
       return exposed(row.name);
-    if (membership::supported_level(row.versions) < auth::without_tls_feature_level)
+    if (membership::supported_feature_level(row.versions) < auth::without_tls_feature_level)
       return make_error(errc::tls_needed, row.name
                                             + " enforces auth only with TLS: upgrade it, or start "
                                               "it without a lower --feature-level.");
@@ -130,7 +130,8 @@ bool auth_service::reject_if_exposed(const node_mail& incoming) {
   if (incoming.exposed) {
     node_.send(incoming.from, tls_required{node_.cluster()});
   } else if (joiner != nullptr
-             && membership::supported_level(joiner->versions) < auth::without_tls_feature_level) {
+             && membership::supported_feature_level(joiner->versions)
+                  < auth::without_tls_feature_level) {
     membership::register_reply reply;
     reply.refusal = make_error(errc::tls_needed, "Auth is enabled without TLS, which needs feature "
                                                  "level 5 on every node.");

@@ -8,7 +8,7 @@ error store_context::feature_level_error(std::uint16_t needed, const char* featu
   if (!leads())
     return not_leader();
   const auto& nodes = state().nodes();
-  const auto outdated = membership::names_below_level(nodes, needed);
+  const auto outdated = membership::nodes_below_feature_level(nodes, needed);
   return make_error(
     errc::feature_level_too_low,
     std::string{feature} + " need feature level " + std::to_string(needed)

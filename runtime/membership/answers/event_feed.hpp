@@ -29,9 +29,9 @@ public:
   /// Number of buffered transitions: as many as the history retains, and more than it takes to
   /// replace all members of the largest cluster. A subscriber that lags further catches up faster
   /// from a table.
-  static constexpr std::size_t buffered_max = 256;
+  static constexpr std::size_t buffered_transitions_max = 256;
   /// Upper bound on a subscriber's unacknowledged events, regardless of its options.
-  static constexpr std::size_t in_flight_limit = 1'024;
+  static constexpr std::size_t unacked_events_limit = 1'024;
 
   using event = std::shared_ptr<const membership_event>;
 
@@ -53,39 +53,40 @@ public:
   void add(nodes_view table);
 
   /// Returns whether some subscriber can accept events but needs a table first.
-  bool wants_table() const noexcept {
-    return !waiting_.empty();
+  bool needs_nodes_table() const noexcept {
+    return !nodes_table_waiters_.empty();
   }
 
   /// Returns the events that are to be sent now.
-  std::vector<delivery> take();
+  std::vector<delivery> take_deliveries();
 
 private:
   struct subscriber {
-    std::size_t in_flight_max = 1;
-    std::size_t in_flight = 0;
-    bool needs_table = false;
+    std::size_t unacked_events_max = 1;
+    std::size_t unacked_events = 0;
+    bool awaits_nodes_table = false;
     /// The version of the next event to deliver; unset: the next transition that arrives.
-    std::optional<config_version> next;
-    config_version last_delivered{};
+    std::optional<config_version> next_version;
+    config_version last_delivered_version{};
 
     bool has_capacity() const noexcept {
-      return in_flight < in_flight_max;
+      return unacked_events < unacked_events_max;
     }
   };
 
-  config_version oldest() const noexcept;
+  config_version oldest_buffered_version() const noexcept;
   void deliver(subscriber_id id, subscriber& x, event payload);
   void deliver_buffered(subscriber_id id, subscriber& state);
-  void update_waiting(subscriber_id id, const subscriber& x);
+  void update_table_waiters(subscriber_id id, const subscriber& x);
 
   std::map<subscriber_id, subscriber> subscribers_;
-  std::set<subscriber_id> waiting_; ///< Subscribers that can accept events and need a table.
-  std::set<subscriber_id> ready_to_deliver_; ///< Subscribers that may have events which `take`
-                                             ///< hasn't returned yet.
-  std::deque<event> buffered_;               ///< The newest transitions, without gaps.
-  config_version newest_{};
-  std::vector<delivery> ready_;
+  std::set<subscriber_id> nodes_table_waiters_;  ///< Subscribers that can accept events and need a
+                                                 ///< table.
+  std::set<subscriber_id> subscribers_to_flush_; ///< Subscribers that may have events which `take`
+                                                 ///< hasn't returned yet.
+  std::deque<event> buffered_transitions_;       ///< The newest transitions, without gaps.
+  config_version newest_version_{};
+  std::vector<delivery> pending_deliveries_;
 };
 
 } // namespace quorate::membership

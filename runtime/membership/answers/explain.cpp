@@ -14,24 +14,25 @@ namespace quorate::membership {
 
 namespace {
 
-proposal policy_proposal(lifecycle_event event, std::vector<node_id> subjects,
-                         std::vector<node_id> incoming = {}) {
+proposal make_hypothetical_proposal(lifecycle_event event, std::vector<node_id> subjects,
+                                    std::vector<node_id> incoming = {}) {
   proposal proposed;
   proposed.event = event;
   proposed.initiated_by = initiator::policy;
-  proposed.subjects = std::move(subjects);
-  proposed.incoming = std::move(incoming);
-  proposed.fate = replaced_fate::auto_join;
+  proposed.target_nodes = std::move(subjects);
+  proposed.replacement_learners = std::move(incoming);
+  proposed.replaced_member_state = replaced_fate::auto_join;
   return proposed;
 }
 
-bool is_unhealthy(const nodes_config& config, const observations& seen, node_id member) {
-  return config.find(member)->lost || seen.is_unresponsive(member);
+bool is_unhealthy(const nodes_config& config, const observations& observed, node_id member) {
+  return config.find(member)->lost || observed.is_unresponsive(member);
 }
 
 /// Returns the learner that would replace a member, whether or not it has caught up.
-std::vector<node_id> likely_replacement(const nodes_config& config, const observations& seen) {
-  const auto ready = candidates(config, seen);
+std::vector<node_id> likely_replacement_learner(const nodes_config& config,
+                                                const observations& observed) {
+  const auto ready = promotion_candidates(config, observed);
   if (!ready.empty())
     return {ready.front()};
   return config.learners().empty() ? std::vector<node_id>{}
@@ -39,14 +40,15 @@ std::vector<node_id> likely_replacement(const nodes_config& config, const observ
 }
 
 /// Returns the unhealthy member that the policy would replace first, if any.
-std::vector<node_id> replaceable_member(const nodes_config& config, const observations& seen) {
+std::vector<node_id> replaceable_member(const nodes_config& config, const observations& observed) {
   std::vector<node_id> out;
   for (auto id : config.members())
-    if (is_unhealthy(config, seen, id))
+    if (is_unhealthy(config, observed, id))
       out.push_back(id);
   std::stable_sort(out.begin(), out.end(), [&](node_id a, node_id b) {
     const auto rank = [&](node_id id) {
-      return config.find(id)->lost || seen.since_contact_ms(id) >= config.policy().replace_after_ms;
+      return config.find(id)->lost
+             || observed.ms_since_last_contact(id) >= config.policy().replace_after_ms;
     };
     return rank(a) && !rank(b);
   });
@@ -55,78 +57,81 @@ std::vector<node_id> replaceable_member(const nodes_config& config, const observ
   return out;
 }
 
-std::vector<proposal> proposals_for_learner(const nodes_config& config, const observations& seen,
-                                            node_id id) {
+std::vector<proposal> proposals_for_learner(const nodes_config& config,
+                                            const observations& observed, node_id id) {
   std::vector<proposal> options;
-  if (auto member = replaceable_member(config, seen); !member.empty())
-    options.push_back(policy_proposal(lifecycle_event::replace, std::move(member), {id}));
-  else if (const auto voter = crowded_voter(config, seen, id))
-    options.push_back(policy_proposal(lifecycle_event::replace, {voter}, {id}));
+  if (auto member = replaceable_member(config, observed); !member.empty())
+    options.push_back(
+      make_hypothetical_proposal(lifecycle_event::replace, std::move(member), {id}));
+  else if (const auto voter = voter_in_overfull_zone(config, observed, id))
+    options.push_back(make_hypothetical_proposal(lifecycle_event::replace, {voter}, {id}));
   // Without a vacancy, a replacement is more relevant than a promotion.
   const bool grows = config.members().size() < config.policy().target_members;
   options.insert(grows ? options.begin() : options.end(),
-                 policy_proposal(lifecycle_event::promote, {id}));
-  if (!seen.caught_up(id))
-    options.push_back(policy_proposal(lifecycle_event::give_up, {id}));
+                 make_hypothetical_proposal(lifecycle_event::promote, {id}));
+  if (!observed.is_caught_up(id))
+    options.push_back(make_hypothetical_proposal(lifecycle_event::give_up, {id}));
   return options;
 }
 
-std::vector<proposal> proposals_for_member(const nodes_config& config, const observations& seen,
+std::vector<proposal> proposals_for_member(const nodes_config& config, const observations& observed,
                                            node_id id) {
   std::vector<proposal> options;
   if (config.members().size() > config.policy().target_members)
-    options.push_back(policy_proposal(lifecycle_event::release, {id}));
-  if (is_unhealthy(config, seen, id))
-    options.push_back(
-      policy_proposal(lifecycle_event::replace, {id}, likely_replacement(config, seen)));
-  for (const auto learner : candidates(config, seen))
-    if (options.empty() && crowded_voter(config, seen, learner) == id)
-      options.push_back(policy_proposal(lifecycle_event::replace, {id}, {learner}));
+    options.push_back(make_hypothetical_proposal(lifecycle_event::release, {id}));
+  if (is_unhealthy(config, observed, id))
+    options.push_back(make_hypothetical_proposal(lifecycle_event::replace, {id},
+                                                 likely_replacement_learner(config, observed)));
+  for (const auto learner : promotion_candidates(config, observed))
+    if (options.empty() && voter_in_overfull_zone(config, observed, learner) == id)
+      options.push_back(make_hypothetical_proposal(lifecycle_event::replace, {id}, {learner}));
   return options;
 }
 
-bool involves(const proposal& x, node_id id) {
-  return std::count(x.subjects.begin(), x.subjects.end(), id) != 0
-         || std::count(x.incoming.begin(), x.incoming.end(), id) != 0;
+bool proposal_involves_node(const proposal& x, node_id id) {
+  return std::count(x.target_nodes.begin(), x.target_nodes.end(), id) != 0
+         || std::count(x.replacement_learners.begin(), x.replacement_learners.end(), id) != 0;
 }
 
 /// Returns the policy's next proposal, or none while a joint change is in progress.
-std::optional<proposal> first_choice(const nodes_config& config, const observations& seen) {
-  return config.joint() ? std::nullopt : next_transition(config, seen);
+std::optional<proposal> next_policy_proposal(const nodes_config& config,
+                                             const observations& observed) {
+  return config.is_joint() ? std::nullopt : next_transition(config, observed);
 }
 
 /// Returns the proposals that could apply next to a node in its position, most relevant first.
-std::vector<proposal> possible_proposals(const nodes_config& config, const observations& seen,
+std::vector<proposal> possible_proposals(const nodes_config& config, const observations& observed,
                                          node_id node) {
   std::vector<proposal> options;
   switch (config.position_of(node)) {
   case position::auto_join_outsider:
-    options.push_back(policy_proposal(lifecycle_event::admit, {node}));
-    if (!seen.live(node))
-      options.push_back(policy_proposal(lifecycle_event::remove, {node}));
+    options.push_back(make_hypothetical_proposal(lifecycle_event::admit, {node}));
+    if (!observed.is_live(node))
+      options.push_back(make_hypothetical_proposal(lifecycle_event::remove, {node}));
     break;
   case position::auto_join_learner:
-    options = proposals_for_learner(config, seen, node);
+    options = proposals_for_learner(config, observed, node);
     break;
   case position::member_voter:
-    options = proposals_for_member(config, seen, node);
+    options = proposals_for_member(config, observed, node);
     break;
   case position::standby_outsider:
-    options.push_back(policy_proposal(lifecycle_event::activate, {node}));
+    options.push_back(make_hypothetical_proposal(lifecycle_event::activate, {node}));
     options.back().initiated_by = initiator::operator_;
     break;
   default:
     break;
   }
   // Report the policy's actual proposal, which may move other nodes too.
-  if (const auto first = first_choice(config, seen); first && involves(*first, node))
+  if (const auto first = next_policy_proposal(config, observed);
+      first && proposal_involves_node(*first, node))
     for (auto& proposed : options)
       if (proposed.event == first->event)
         proposed = *first;
   return options;
 }
 
-std::string summary_of(const explanation& about) {
+std::string summarize_explanation(const explanation& about) {
   if (about.settled)
     return "member, nothing to do.";
   const auto beginning = about.position + ": ";
@@ -138,16 +143,16 @@ std::string summary_of(const explanation& about) {
     return beginning + event + " is what the controller does next.";
   if (first.by == initiator::operator_)
     return beginning + first.guards.front().value + '.';
-  return beginning + "waits for " + event + ". " + failed_guards_text(first) + '.';
+  return beginning + "waits for " + event + ". " + describe_failed_guards(first) + '.';
 }
 
-explanation explain_removed(const nodes_config& config, node_id id) {
+explanation explain_removed_node(const nodes_config& config, node_id id) {
   explanation out;
   out.node = id;
   out.version = config.version();
   out.position = to_string(position::removed);
   out.settled = true;
-  const auto* removal = config.find_removed(id);
+  const auto* removal = config.find_tombstone(id);
   if (removal == nullptr) {
     out.summary = "removed: it was unresponsive for a long time, or was removed long ago; if it "
                   "returns, it rejoins under a new id.";
@@ -170,7 +175,7 @@ std::vector<node_id> ids_of(const std::vector<raft::replica>& replicas) {
 
 /// Returns the outsider that is closest to admission. Compares only numbers, because there may be
 /// thousands of outsiders.
-node_id best_outsider(const nodes_config& config, const observations& seen) {
+node_id best_admission_candidate(const nodes_config& config, const observations& observed) {
   using key = std::tuple<bool, bool, std::uint64_t, std::uint32_t>;
   node_id best{};
   key best_key;
@@ -178,11 +183,11 @@ node_id best_outsider(const nodes_config& config, const observations& seen) {
     if (position_of(row) != position::auto_join_outsider || row.lost
         || row.versions.kind == node_kind::worker)
       continue;
-    const auto* node = seen.find(id);
-    const bool stale = node == nullptr || node->known_version < row.since;
+    const auto* node = observed.find(id);
+    const bool stale = node == nullptr || node->known_config_version < row.since;
     const auto needed_ms = config.policy().stabilization_ms;
-    const auto lacks_ms = needed_ms - std::min(needed_ms, seen.healthy_ms(id));
-    const key lacks{!seen.has_recent_contact(id), stale, lacks_ms, row.give_ups};
+    const auto lacks_ms = needed_ms - std::min(needed_ms, observed.healthy_for_ms(id));
+    const key lacks{!observed.has_recent_contact(id), stale, lacks_ms, row.give_ups};
     if (!best || lacks < best_key) {
       best = id;
       best_key = lacks;
@@ -191,62 +196,63 @@ node_id best_outsider(const nodes_config& config, const observations& seen) {
   return best;
 }
 
-std::size_t failing_count(const transition_report& x) {
+std::size_t count_failed_guards(const transition_report& x) {
   return static_cast<std::size_t>(std::count_if(x.guards.begin(), x.guards.end(),
                                                 [](const guard_report& g) { return !g.holds; }));
 }
 
 /// Returns reports of all transitions by which the policy could approach its target.
 std::vector<transition_report> pending_transitions(const nodes_config& config,
-                                                   const observations& seen) {
+                                                   const observations& observed) {
   const auto& policy = config.policy();
   const auto members = config.members().size();
   std::vector<node_id> nodes(config.members().begin(), config.members().end());
   nodes.insert(nodes.end(), config.learners().begin(), config.learners().end());
   if (members + config.learners().size() < policy.target_members + policy.warm_spares)
-    if (const auto outsider = best_outsider(config, seen))
+    if (const auto outsider = best_admission_candidate(config, observed))
       nodes.push_back(outsider);
   std::vector<transition_report> out;
   for (auto id : nodes)
-    for (const auto& proposed : possible_proposals(config, seen, id))
+    for (const auto& proposed : possible_proposals(config, observed, id))
       if (proposed.event != lifecycle_event::remove
           && (proposed.event != lifecycle_event::promote || members < policy.target_members))
-        out.push_back(report_proposal(config, seen, proposed, std::nullopt));
+        out.push_back(make_proposal_report(config, observed, proposed, std::nullopt));
   return out;
 }
 
 std::string transition_text(const transition_report& x) {
-  return std::string{to_string(x.event)} + " of " + list_text(x.nodes);
+  return std::string{to_string(x.event)} + " of " + format_node_ids(x.nodes);
 }
 
 std::string cluster_size_text(const nodes_config& config) {
   const auto& policy = config.policy();
   return std::to_string(config.members().size()) + " of "
-         + count_text(policy.target_members, "member") + ", "
-         + count_text(config.learners().size(), "learner");
+         + format_count(policy.target_members, "member") + ", "
+         + format_count(config.learners().size(), "learner");
 }
 
-void describe_next(membership_plan& out, const nodes_config& config, const observations& seen,
-                   const proposal& first) {
-  if (auto planned = make_plan(config, first, seen)) {
-    out.next = preview(config, planned->change, {});
-    out.summary = std::string{to_string(first.event)} + " of " + list_text(first.subjects)
+void describe_next_transition(membership_plan& out, const nodes_config& config,
+                              const observations& observed, const proposal& first) {
+  if (auto planned = make_plan(config, first, observed)) {
+    out.next = make_change_preview(config, planned->change, {});
+    out.summary = std::string{to_string(first.event)} + " of " + format_node_ids(first.target_nodes)
                   + " is next: " + first.reason + '.';
     return;
   }
-  out.nearest = report_proposal(config, seen, first, first);
+  out.nearest = make_proposal_report(config, observed, first, first);
   out.summary = transition_text(*out.nearest) + " is next, and is refused. "
-                + failed_guards_text(*out.nearest) + '.';
+                + describe_failed_guards(*out.nearest) + '.';
 }
 
-void describe_nearest(membership_plan& out, const nodes_config& config, const observations& seen) {
-  auto all = pending_transitions(config, seen);
+void describe_blocked_transition(membership_plan& out, const nodes_config& config,
+                                 const observations& observed) {
+  auto all = pending_transitions(config, observed);
   const auto nearest = std::min_element(all.begin(), all.end(), [](const auto& a, const auto& b) {
-    return failing_count(a) < failing_count(b);
+    return count_failed_guards(a) < count_failed_guards(b);
   });
   if (nearest != all.end()) {
     out.summary = cluster_size_text(config) + "; waits for " + transition_text(*nearest) + ". "
-                  + failed_guards_text(*nearest) + '.';
+                  + describe_failed_guards(*nearest) + '.';
     out.nearest = std::move(*nearest);
   } else if (config.members().size() < config.policy().target_members) {
     out.summary = cluster_size_text(config) + "; no other node is waiting to become a member.";
@@ -257,24 +263,24 @@ void describe_nearest(membership_plan& out, const nodes_config& config, const ob
 
 } // namespace
 
-result<explanation> explain(const nodes_config& config, const observations& seen, node_id node,
+result<explanation> explain(const nodes_config& config, const observations& observed, node_id node,
                             const std::string& busy) {
   const auto current = config.position_of(node);
   if (current == position::removed)
-    return explain_removed(config, node);
+    return explain_removed_node(config, node);
   const auto* row = config.find(node);
-  if (row == nullptr && !leaving(current))
+  if (row == nullptr && !is_leaving_position(current))
     return make_error(errc::unknown_node, to_string(node) + " isn't in the nodes config.");
   explanation out;
   out.node = node;
   out.name = row != nullptr ? row->name : "";
   out.position = to_string(current);
   out.version = config.version();
-  const auto first = first_choice(config, seen);
-  for (const auto& proposed : possible_proposals(config, seen, node)) {
-    out.next.push_back(report_proposal(config, seen, proposed, first));
+  const auto first = next_policy_proposal(config, observed);
+  for (const auto& proposed : possible_proposals(config, observed, node)) {
+    out.next.push_back(make_proposal_report(config, observed, proposed, first));
     auto& last = out.next.back();
-    if (!busy.empty() && !config.joint()) {
+    if (!busy.empty() && !config.is_joint()) {
       last.guards.insert(last.guards.begin(),
                          {"nothing_in_flight", false, errc::transition_in_flight, {}, busy});
       last.possible = false;
@@ -282,7 +288,7 @@ result<explanation> explain(const nodes_config& config, const observations& seen
     }
   }
   out.settled = current == position::member_voter && out.next.empty();
-  out.summary = summary_of(out);
+  out.summary = summarize_explanation(out);
   return out;
 }
 
@@ -306,7 +312,8 @@ std::vector<node_move> with_node_names(const std::vector<move>& moves, const nod
   return out;
 }
 
-change_preview preview(const nodes_config& config, const delta& change, node_id hands_over_to) {
+change_preview make_change_preview(const nodes_config& config, const delta& change,
+                                   node_id hands_over_to) {
   change_preview out;
   out.event = change.op.event;
   out.by = change.op.by;
@@ -322,45 +329,46 @@ change_preview preview(const nodes_config& config, const delta& change, node_id 
   return out;
 }
 
-membership_plan next_steps(const nodes_config& config, const observations& seen) {
+membership_plan describe_policy_plan(const nodes_config& config, const observations& observed) {
   membership_plan out;
   out.version = config.version();
-  out.leader = seen.leader();
+  out.leader = observed.leader();
   out.members = static_cast<std::uint32_t>(config.members().size());
   out.target_members = config.policy().target_members;
   out.learners = static_cast<std::uint32_t>(config.learners().size());
   out.warm_spares = config.policy().warm_spares;
-  if (config.joint())
+  if (config.is_joint())
     out.summary = "a joint change is completing.";
-  else if (const auto first = first_choice(config, seen))
-    describe_next(out, config, seen, *first);
+  else if (const auto first = next_policy_proposal(config, observed))
+    describe_next_transition(out, config, observed, *first);
   else
-    describe_nearest(out, config, seen);
-  out.paused_ms = paused_ms(config, seen);
+    describe_blocked_transition(out, config, observed);
+  out.paused_ms = remaining_pause_ms(config, observed);
   if (out.paused_ms != 0) {
     out.paused_by = config.pause().by;
-    out.summary = pause_text(config, seen) + "; " + out.summary;
+    out.summary = describe_automation_pause(config, observed) + "; " + out.summary;
   }
   return out;
 }
 
-std::string deferral_text(const nodes_config& config, const observations& seen) {
-  return "this leader hasn't heard from " + list_text(uncontacted_replicas(config, seen))
+std::string describe_intent_deferral(const nodes_config& config, const observations& observed) {
+  return "this leader hasn't heard from " + format_node_ids(uncontacted_replicas(config, observed))
          + " yet; the request is evaluated in "
-         + duration_text(seen.live_window_ms() - seen.leadership_age_ms()) + " at the latest";
+         + duration_text(observed.liveness_window_ms() - observed.leadership_age_ms())
+         + " at the latest";
 }
 
-result<intent_preview> dry_run(const nodes_config& config, const observations& seen,
+result<intent_preview> dry_run(const nodes_config& config, const observations& observed,
                                const reconfigure_request& request) {
   intent_preview out;
   out.version = config.version();
-  if (config.joint()) {
+  if (config.is_joint()) {
     out.waits_for = "the request is evaluated after the joint change completes";
     return out;
   }
-  const auto verdict = evaluate_intent(config, seen, request);
+  const auto verdict = evaluate_intent(config, observed, request);
   if (verdict.deferred) {
-    out.waits_for = deferral_text(config, seen);
+    out.waits_for = describe_intent_deferral(config, observed);
     return out;
   }
   if (verdict.reply) {
@@ -370,7 +378,8 @@ result<intent_preview> dry_run(const nodes_config& config, const observations& s
     return out;
   }
   out.changes = true;
-  out.change = preview(config, verdict.change, successor(config, seen, verdict.change));
+  out.change = make_change_preview(config, verdict.change,
+                                   pick_next_leader(config, observed, verdict.change));
   return out;
 }
 

@@ -16,15 +16,15 @@ namespace quorate::membership {
 
 /// Explains a node's current position. `busy` describes the change in flight, if any, which blocks
 /// all other changes. Errors: `unknown_node`.
-result<explanation> explain(const nodes_config& config, const observations& seen, node_id node,
+result<explanation> explain(const nodes_config& config, const observations& observed, node_id node,
                             const std::string& busy = {});
 
 /// Returns the policy's next transition, or the condition it waits for. The controller adds the
 /// change in flight.
-membership_plan next_steps(const nodes_config& config, const observations& seen);
+membership_plan describe_policy_plan(const nodes_config& config, const observations& observed);
 
 /// Returns the change that an intent would make now, or its refusal.
-result<intent_preview> dry_run(const nodes_config& config, const observations& seen,
+result<intent_preview> dry_run(const nodes_config& config, const observations& observed,
                                const reconfigure_request& request);
 
 /// Returns the moves with node names added, sorted by id. O(moves * log moves).
@@ -32,9 +32,10 @@ std::vector<node_move> with_node_names(const std::vector<move>& moves, const nod
                                        const delta& change);
 
 /// Describes a change. Omits its moves if it is already applied.
-change_preview preview(const nodes_config& config, const delta& change, node_id hands_over_to);
+change_preview make_change_preview(const nodes_config& config, const delta& change,
+                                   node_id hands_over_to);
 
 /// Explains why an intent is deferred: `this leader hasn't heard from n2 and n3 yet; ...`.
-std::string deferral_text(const nodes_config& config, const observations& seen);
+std::string describe_intent_deferral(const nodes_config& config, const observations& observed);
 
 } // namespace quorate::membership

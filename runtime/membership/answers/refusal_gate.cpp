@@ -5,22 +5,22 @@
 
 namespace quorate::membership {
 
-std::vector<reported_refusal> refusal_gate::filter(const std::vector<refused>& all,
-                                                   std::uint64_t now_ms) {
+std::vector<reported_refusal> refusal_rate_limiter::select_for_reporting(
+  const std::vector<refused>& refusals, std::uint64_t now_ms) {
   constexpr std::uint64_t second_ms = 1'000;
   std::vector<reported_refusal> out;
-  for (const auto& refusal : all) {
+  for (const auto& refusal : refusals) {
     if (now_ms >= window_end_ms_) {
       window_end_ms_ = now_ms + second_ms;
-      reported_ = 0;
+      reported_in_window_ = 0;
     }
-    if (reported_ == limits::refusals_reported_per_second_max) {
-      ++suppressed_;
+    if (reported_in_window_ == limits::refusals_reported_per_second_max) {
+      ++suppressed_count_;
       continue;
     }
-    ++reported_;
-    out.push_back({record_of(refusal), suppressed_});
-    suppressed_ = 0;
+    ++reported_in_window_;
+    out.push_back({to_refusal_record(refusal), suppressed_count_});
+    suppressed_count_ = 0;
   }
   return out;
 }

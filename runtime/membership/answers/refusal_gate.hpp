@@ -13,22 +13,23 @@ namespace quorate::membership {
 /// A refusal that is reported to the service.
 struct reported_refusal {
   refusal_record record;
-  std::uint64_t suppressed = 0; ///< Number of refusals suppressed since the previous report.
+  std::uint64_t suppressed_count = 0; ///< Number of refusals suppressed since the previous report.
 };
 
 /// Lets `limits::refusals_reported_per_second_max` refusals through in each second; a second begins
 /// with its first refusal.
 ///
 /// Thread safety: not thread-safe. Complexity: O(1) per refusal.
-class refusal_gate {
+class refusal_rate_limiter {
 public:
   /// Returns the refusals that are to be reported.
-  std::vector<reported_refusal> filter(const std::vector<refused>& all, std::uint64_t now_ms);
+  std::vector<reported_refusal> select_for_reporting(const std::vector<refused>& refusals,
+                                                     std::uint64_t now_ms);
 
 private:
   std::uint64_t window_end_ms_ = 0;
-  std::size_t reported_ = 0; ///< Refusals reported in the present second.
-  std::uint64_t suppressed_ = 0;
+  std::size_t reported_in_window_ = 0; ///< Refusals reported in the present second.
+  std::uint64_t suppressed_count_ = 0;
 };
 
 } // namespace quorate::membership

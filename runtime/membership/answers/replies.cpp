@@ -33,7 +33,7 @@ namespace membership {
 namespace {
 
 /// Returns whether the filter selects an outsider's row by its state.
-bool matches_state(const node_record& row, const nodes_filter& filter) {
+bool state_passes_filter(const node_record& row, const nodes_filter& filter) {
   return row.state == node_state::standby ? filter.parked : filter.waiting;
 }
 
@@ -41,68 +41,70 @@ bool matches_state(const node_record& row, const nodes_filter& filter) {
 std::set<node_id> replica_ids(const nodes_config& config) {
   auto found = config.members();
   found.insert(config.learners().begin(), config.learners().end());
-  for (const auto& voter : config.outgoing())
+  for (const auto& voter : config.outgoing_voters())
     found.insert(voter.id);
   return found;
 }
 
 /// Returns the replicas and the nodes that the filter names, without scanning all rows.
-std::set<node_id> replicas_and_named(const nodes_config& config, const nodes_filter& filter) {
+std::set<node_id> replica_and_requested_ids(const nodes_config& config,
+                                            const nodes_filter& filter) {
   auto found = replica_ids(config);
   found.insert(filter.ids.begin(), filter.ids.end());
   for (const auto& name : filter.names)
-    if (const auto* row = config.find_name(name))
+    if (const auto* row = config.find_by_name(name))
       found.insert(row->id);
   return found;
 }
 
 /// Counts the outsiders that could fill a vacancy. O(rows).
-std::uint64_t count_waiting(const nodes_config& config, const observations& seen) {
+std::uint64_t count_waiting_nodes(const nodes_config& config, const observations& observed) {
   const auto& rows = config.rows();
   return static_cast<std::uint64_t>(std::count_if(rows.begin(), rows.end(), [&](const auto& x) {
-    return position_of(x.second) == position::auto_join_outsider && !seen.is_presumed_dead(x.first);
+    return position_of(x.second) == position::auto_join_outsider
+           && !observed.is_presumed_dead(x.first);
   }));
 }
 
 /// Adds the row if the page has room for it; else the row begins the next page.
-bool add_row(nodes_page& to, node_row row) {
-  auto& rows = to.nodes.rows;
+bool try_add_row(nodes_page& page, node_row row) {
+  auto& rows = page.nodes.rows;
   if (rows.size() == limits::node_rows_per_page_max) {
-    to.next = rows.back().record.id;
+    page.next = rows.back().record.id;
     return false;
   }
   rows.push_back(std::move(row));
   return true;
 }
 
-void add_replicas_and_named(nodes_page& to, const nodes_config& config,
-                            const nodes_filter& filter) {
-  const auto selected = replicas_and_named(config, filter);
+void add_replica_and_requested_rows(nodes_page& page, const nodes_config& config,
+                                    const nodes_filter& filter) {
+  const auto selected = replica_and_requested_ids(config, filter);
   for (auto at = selected.upper_bound(filter.after); at != selected.end(); ++at)
     if (const auto* row = config.find(*at);
-        row != nullptr && !add_row(to, {*row, config.role_of(*at)}))
+        row != nullptr && !try_add_row(page, {*row, config.role_of(*at)}))
       return;
 }
 
 void add_matching_rows(nodes_page& page, const nodes_config& config, const nodes_filter& filter) {
-  const auto selected = replicas_and_named(config, filter);
+  const auto selected = replica_and_requested_ids(config, filter);
   const auto& rows = config.rows();
   for (auto at = rows.upper_bound(filter.after); at != rows.end(); ++at) {
     const auto& row = at->second;
-    if ((matches_state(row, filter) || selected.count(row.id) != 0)
-        && !add_row(page, {row, config.role_of(row.id)}))
+    if ((state_passes_filter(row, filter) || selected.count(row.id) != 0)
+        && !try_add_row(page, {row, config.role_of(row.id)}))
       return;
   }
 }
 
-bool matches_filter(const node_row& row, const nodes_filter& filter) {
+bool row_passes_filter(const node_row& row, const nodes_filter& filter) {
   const auto& names = filter.names;
-  return row.role != node_role::outsider || matches_state(row.record, filter)
+  return row.role != node_role::outsider || state_passes_filter(row.record, filter)
          || contains(filter.ids, row.record.id)
          || std::find(names.begin(), names.end(), row.record.name) != names.end();
 }
 
-bool repeats(const refusal_record& a, const refusal_record& b) {
+bool is_same_refusal(const refusal_record& a, const refusal_record& b) {
   return a.event == b.event && a.by == b.by && a.op == b.op && a.node == b.node && a.who == b.who
          && a.code == b.code;
 }
@@ -113,7 +115,7 @@ bool matches_history_filter(const history_filter& filter, const transition& x) {
          && (!filter.op || x.op == filter.op) && x.version > filter.after;
 }
 
-struct refusal_visitor {
+struct query_rejection_visitor {
   error reason;
 
   ops::question_reply operator()(const ops::explain_request&) {
@@ -147,8 +149,8 @@ error missing_row_error(const nodes_config& config, const join_request& request)
   const auto id = request.from.id;
   if (!id || id >= config.next_id())
     return make_error(errc::unknown_node, to_string(id) + " was never registered here.");
-  if (config.find_removed(id) == nullptr
-      && supported_level(request.versions) >= outsider_expiry_level)
+  if (config.find_tombstone(id) == nullptr
+      && supported_feature_level(request.versions) >= outsider_expiry_feature_level)
     return make_error(
       errc::node_forgotten,
       to_string(id)
@@ -164,7 +166,7 @@ error missing_row_error(const nodes_config& config, const join_request& request)
 
 // -- heartbeats -----------------------------------------------------------------------------------
 
-view make_view(const nodes_config& config, node_id for_node, node_id leader) {
+view make_outsider_view(const nodes_config& config, node_id for_node, node_id leader) {
   view out;
   out.version = config.version();
   out.leader = leader;
@@ -190,12 +192,12 @@ join_reply make_join_reply(const nodes_config& config, const join_request& reque
   const auto* row = config.find(request.from.id);
   // Omit a view that the node already has, unless the node needs a confirmed reply.
   const bool same = row != nullptr && !request.has_log && request.known <= config.version()
-                    && request.known >= std::max(row->since, config.members_since());
+                    && request.known >= std::max(row->since, config.last_member_change());
   if (same) {
     reply.current.version = config.version();
     reply.current.leader = leader;
   } else {
-    reply.current = make_view(config, request.from.id, leader);
+    reply.current = make_outsider_view(config, request.from.id, leader);
   }
   reply.role = config.role_of(request.from.id);
   if (row == nullptr) {
@@ -230,31 +232,31 @@ join_reply make_join_reply(const nodes_config& config, const join_request& reque
 
 // -- node queries ---------------------------------------------------------------------------------
 
-result<nodes_page> page_of(const nodes_config& config, const observations& seen,
-                           const nodes_filter& filter) {
+result<nodes_page> make_nodes_page(const nodes_config& config, const observations& observed,
+                                   const nodes_filter& filter) {
   if (filter.names.size() + filter.ids.size() > limits::nodes_per_query_max)
     return make_error(errc::invalid_argument, "a query is limited to 64 nodes.");
   nodes_page out;
   auto& nodes = out.nodes;
   nodes.version = config.version();
-  nodes.leader = seen.leader();
+  nodes.leader = observed.leader();
   nodes.cluster_name = config.identity().name;
   nodes.cluster = config.identity().cluster;
   nodes.policy = config.policy();
   nodes.pause = config.pause();
-  nodes.log_time_ms = log_time_ms(config, seen);
-  nodes.joint = config.joint();
-  out.parked = config.parked();
-  out.waiting = count_waiting(config, seen);
+  nodes.log_time_ms = log_time_ms(config, observed);
+  nodes.joint = config.is_joint();
+  out.parked = config.parked_count();
+  out.waiting = count_waiting_nodes(config, observed);
   if (filter.parked || filter.waiting)
     add_matching_rows(out, config, filter);
   else
-    add_replicas_and_named(out, config, filter);
+    add_replica_and_requested_rows(out, config, filter);
   add_labels(nodes, config);
   return out;
 }
 
-nodes_page page_of(nodes_view whole, const nodes_filter& filter) {
+nodes_page make_nodes_page(nodes_view whole, const nodes_filter& filter) {
   nodes_page out;
   const auto rows = std::exchange(whole.rows, {});
   whole.history.clear();
@@ -262,13 +264,13 @@ nodes_page page_of(nodes_view whole, const nodes_filter& filter) {
   for (const auto& row : rows) {
     if (row.role == node_role::outsider)
       ++(row.record.state == node_state::standby ? out.parked : out.waiting);
-    if (row.record.id > filter.after && !out.next && matches_filter(row, filter))
-      add_row(out, row);
+    if (row.record.id > filter.after && !out.next && row_passes_filter(row, filter))
+      try_add_row(out, row);
   }
   return out;
 }
 
-health_report health_of(const nodes_config& config, node_id leader, const log_seen& log) {
+health_report make_health_report(const nodes_config& config, node_id leader, const log_seen& log) {
   health_report out;
   out.leader = leader;
   out.leader_term = log.leader_term;
@@ -281,12 +283,12 @@ health_report health_of(const nodes_config& config, node_id leader, const log_se
     member_health health;
     health.node = id;
     health.voter = row->state == node_state::member;
-    const auto seen = std::find_if(log.replicas.begin(), log.replicas.end(),
-                                   [id](const replica_seen& x) { return x.id == id; });
+    const auto observed = std::find_if(log.replicas.begin(), log.replicas.end(),
+                                       [id](const replica_seen& x) { return x.id == id; });
     auto stored = id == leader ? log.durable : log_index{};
-    if (seen != log.replicas.end()) {
-      stored = seen->match;
-      health.silent_ms = seen->silent_ms;
+    if (observed != log.replicas.end()) {
+      stored = observed->match;
+      health.silent_ms = observed->silent_ms;
     }
     health.written = stored >= log.entry && !row->lost;
     health.lacks = log.entry > stored ? log.entry.value - stored.value : 0;
@@ -297,10 +299,10 @@ health_report health_of(const nodes_config& config, node_id leader, const log_se
 
 // -- history --------------------------------------------------------------------------------------
 
-void refusal_ring::add(refusal_record record) {
+void recent_refusals::add(refusal_record record) {
   ++log_.total;
   auto& kept = log_.records;
-  if (!kept.empty() && repeats(kept.back(), record)) {
+  if (!kept.empty() && is_same_refusal(kept.back(), record)) {
     record.times = kept.back().times + 1;
     kept.back() = std::move(record);
     return;
@@ -310,7 +312,7 @@ void refusal_ring::add(refusal_record record) {
   kept.push_back(std::move(record));
 }
 
-const refusal_record* refusal_ring::find(const op_id& op) const {
+const refusal_record* recent_refusals::find(const op_id& op) const {
   if (!op)
     return nullptr;
   const auto& kept = log_.records;
@@ -319,7 +321,7 @@ const refusal_record* refusal_ring::find(const op_id& op) const {
   return found != kept.rend() ? &*found : nullptr;
 }
 
-refusal_record record_of(const refused& refusal) {
+refusal_record to_refusal_record(const refused& refusal) {
   refusal_record out;
   out.log_time_ms = refusal.log_time_ms;
   out.event = refusal.event;
@@ -341,7 +343,7 @@ std::vector<transition> select_history(const nodes_config& config, const history
   };
   add(config.history());
   if (filter.registrations || filter.event == lifecycle_event::register_node) {
-    add(config.registrations());
+    add(config.registration_history());
     std::sort(out.begin(), out.end(),
               [](const transition& a, const transition& b) { return a.version < b.version; });
   }
@@ -353,7 +355,7 @@ std::vector<transition> select_history(const nodes_config& config, const history
 // -- query refusals -------------------------------------------------------------------------------
 
 ops::question_reply reject_query(const ops::question& query, error reason) {
-  return std::visit(refusal_visitor{std::move(reason)}, query);
+  return std::visit(query_rejection_visitor{std::move(reason)}, query);
 }
 
 } // namespace membership

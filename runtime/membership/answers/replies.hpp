@@ -23,22 +23,22 @@ namespace quorate::membership {
 join_reply make_join_reply(const nodes_config& config, const join_request& request, node_id leader);
 
 /// Returns an outsider's view: the config version, the members and its own row.
-view make_view(const nodes_config& config, node_id for_node, node_id leader);
+view make_outsider_view(const nodes_config& config, node_id for_node, node_id leader);
 
 /// Returns one page of the rows that match `filter`, or `invalid_argument` for too many names and
 /// ids. O(rows), because the count of waiting nodes excludes dead nodes.
-result<nodes_page> page_of(const nodes_config& config, const observations& seen,
-                           const nodes_filter& filter);
+result<nodes_page> make_nodes_page(const nodes_config& config, const observations& observed,
+                                   const nodes_filter& filter);
 
 /// Builds the same page from a complete table, as sent by builds below feature level 3. O(rows).
-nodes_page page_of(nodes_view whole, const nodes_filter& filter);
+nodes_page make_nodes_page(nodes_view whole, const nodes_filter& filter);
 
 /// Reports which members and learners have stored the probe entry. O(members + learners).
-health_report health_of(const nodes_config& config, node_id leader, const log_seen& log);
+health_report make_health_report(const nodes_config& config, node_id leader, const log_seen& log);
 
 /// Retains the newest `limits::refusals_retained_max` refusals of one leadership, and counts all
 /// refusals.
-class refusal_ring {
+class recent_refusals {
 public:
   /// Adds a refusal. A repeat of the newest record only updates that record and its count. O(1).
   void add(refusal_record record);
@@ -53,7 +53,7 @@ private:
 };
 
 /// Converts a refusal to the record in the public API and the history.
-refusal_record record_of(const refused& refusal);
+refusal_record to_refusal_record(const refused& refusal);
 
 /// Returns the transitions that match `filter`, oldest first. O(history).
 std::vector<transition> select_history(const nodes_config& config, const history_filter& filter);

@@ -17,19 +17,20 @@ namespace quorate::membership {
 
 /// Reports every guard, not only the first that fails. The report's `refusal` is the code that
 /// `check_moves` returns.
-transition_report report_moves(const guard_context& context);
+transition_report make_transition_report(const guard_context& context);
 
 /// Reports a proposal's guards and the policy's additional conditions. `first` is the policy's next
 /// proposal, if any; other proposals wait for it.
-transition_report report_proposal(const nodes_config& config, const observations& seen,
-                                  const proposal& proposed, const std::optional<proposal>& first);
+transition_report make_proposal_report(const nodes_config& config, const observations& seen,
+                                       const proposal& proposed,
+                                       const std::optional<proposal>& first);
 
 /// Lists all guards that fail: `caught_up: log 12 entries behind; ...`.
-std::string failed_guards_text(const transition_report& x);
+std::string describe_failed_guards(const transition_report& x);
 
 /// Describes a guard's current value, such as `healthy for 4 s of 10 s`. Observed guards need the
 /// context's observations. O(members).
-std::string guard_value_text(guard g, const move& subject, const guard_context& context);
+std::string describe_guard_value(guard g, const move& subject, const guard_context& context);
 
 /// Formats a duration: `120 ms`, `4.2 s`, `4 min 59 s`. Rounds down, so that a timeout never
 /// appears to have elapsed early.
@@ -37,14 +38,14 @@ std::string duration_text(std::uint64_t ms);
 
 /// Returns a text such as `automation is paused for another 4 min (by an operator)`; empty if
 /// automation isn't paused.
-std::string pause_text(const nodes_config& config, const observations& seen);
+std::string describe_automation_pause(const nodes_config& config, const observations& seen);
 
 using base::format_with_commas;
 
 /// Formats ids as `n2, n3 and n5`.
-std::string list_text(const std::vector<node_id>& ids);
+std::string format_node_ids(const std::vector<node_id>& ids);
 
 /// Formats a count as `1 member` or `3 members`.
-std::string count_text(std::size_t count, std::string_view noun);
+std::string format_count(std::size_t count, std::string_view noun);
 
 } // namespace quorate::membership

@@ -5,35 +5,35 @@
 namespace quorate::membership {
 
 void transition_order::add(transition x, std::uint64_t now_ms, std::vector<transition>& out) {
-  if (x.version < next_)
+  if (x.version < next_version_)
     return;
-  held_.emplace(x.version, std::move(x));
-  release(now_ms, out);
-  if (held_.size() > held_max)
+  buffered_by_version_.emplace(x.version, std::move(x));
+  deliver_consecutive(now_ms, out);
+  if (buffered_by_version_.size() > buffered_transitions_max)
     skip_gap(now_ms, out);
 }
 
 void transition_order::tick(std::uint64_t now_ms, std::vector<transition>& out) {
-  if (due_ms_ && now_ms >= *due_ms_)
+  if (gap_deadline_ms_ && now_ms >= *gap_deadline_ms_)
     skip_gap(now_ms, out);
 }
 
-void transition_order::release(std::uint64_t now_ms, std::vector<transition>& out) {
-  const auto before = next_;
-  while (!held_.empty() && held_.begin()->first == next_) {
-    out.push_back(std::move(held_.begin()->second));
-    held_.erase(held_.begin());
-    next_ = config_version{next_.value + 1};
+void transition_order::deliver_consecutive(std::uint64_t now_ms, std::vector<transition>& out) {
+  const auto before = next_version_;
+  while (!buffered_by_version_.empty() && buffered_by_version_.begin()->first == next_version_) {
+    out.push_back(std::move(buffered_by_version_.begin()->second));
+    buffered_by_version_.erase(buffered_by_version_.begin());
+    next_version_ = config_version{next_version_.value + 1};
   }
-  if (held_.empty())
-    due_ms_.reset();
-  else if (!due_ms_ || next_ != before)
-    due_ms_ = now_ms + gap_ms_max;
+  if (buffered_by_version_.empty())
+    gap_deadline_ms_.reset();
+  else if (!gap_deadline_ms_ || next_version_ != before)
+    gap_deadline_ms_ = now_ms + gap_timeout_ms;
 }
 
 void transition_order::skip_gap(std::uint64_t now_ms, std::vector<transition>& out) {
-  next_ = held_.begin()->first;
-  release(now_ms, out);
+  next_version_ = buffered_by_version_.begin()->first;
+  deliver_consecutive(now_ms, out);
 }
 
 } // namespace quorate::membership

@@ -19,8 +19,8 @@ namespace quorate::membership {
 /// Thread safety: not thread-safe. Complexity: O(log held) per transition.
 class transition_order {
 public:
-  static constexpr std::uint64_t gap_ms_max = 1'000;
-  static constexpr std::size_t held_max = 256;
+  static constexpr std::uint64_t gap_timeout_ms = 1'000;
+  static constexpr std::size_t buffered_transitions_max = 256;
 
   /// Adds a transition, and appends all deliverable transitions to `out`.
   void add(transition x, std::uint64_t now_ms, std::vector<transition>& out);
@@ -30,16 +30,16 @@ public:
 
   /// Returns when `tick` is next needed, or `nullopt` if there is no gap.
   std::optional<std::uint64_t> next_due_ms() const noexcept {
-    return due_ms_;
+    return gap_deadline_ms_;
   }
 
 private:
-  void release(std::uint64_t now_ms, std::vector<transition>& out);
+  void deliver_consecutive(std::uint64_t now_ms, std::vector<transition>& out);
   void skip_gap(std::uint64_t now_ms, std::vector<transition>& out);
 
-  config_version next_{1};
-  std::map<config_version, transition> held_;
-  std::optional<std::uint64_t> due_ms_;
+  config_version next_version_{1};
+  std::map<config_version, transition> buffered_by_version_;
+  std::optional<std::uint64_t> gap_deadline_ms_;
 };
 
 } // namespace quorate::membership

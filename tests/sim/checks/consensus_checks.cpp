@@ -275,7 +275,8 @@ void consensus_checks::received(const process& p, const node_mail& mail) {
   if (m != nullptr && m->request_boot.counter != 0 && !(m->request_boot == p.node->boot()))
     situations_.hit(situation::message_to_a_restarted_node);
   if (const auto* x = std::get_if<membership::register_request>(&mail.message))
-    if (log_.state().nodes().find_storage(x->storage) != nullptr && p.node->is_established_leader())
+    if (log_.state().nodes().find_by_storage_id(x->storage) != nullptr
+        && p.node->is_established_leader())
       situations_.hit(situation::registered_again);
 }
 

@@ -50,7 +50,7 @@ bool is_cut_off(const world& in, std::size_t from, std::size_t leader) {
 }
 
 std::string unsettled_members(const world& in, const membership::nodes_config& nodes) {
-  if (nodes.joint())
+  if (nodes.is_joint())
     return "a joint change isn't left";
   // A member whose disk is rotten stays one until it is replaced, which the policy may not want.
   for (std::size_t i = 0; i < in.size(); ++i)
@@ -97,7 +97,7 @@ bool has_crowded_zone(const world& in, const membership::nodes_config& nodes) {
   const auto is_up = [&](node_id id) {
     return !nodes.find(id)->lost && is_live(in, *nodes.find(id));
   };
-  if (policy.replace_after_ms == 0 || nodes.evictions().size() >= policy.eviction_budget
+  if (policy.replace_after_ms == 0 || nodes.eviction_times_ms().size() >= policy.eviction_budget
       || voters.size() != policy.target_members
       || !std::all_of(voters.begin(), voters.end(), is_up))
     return false;
@@ -117,7 +117,7 @@ std::string unsettled_process(const world& in, const process& p, const process& 
     return {}; // It says what is wrong with it, and waits for an operator.
   if (!id) {
     // A live node keeps its name; whose disk was lost, comes back.
-    const auto* row = nodes.find_name(p.options.name);
+    const auto* row = nodes.find_by_name(p.options.name);
     const bool taken = row != nullptr && row->storage != p.storage() && is_live(in, *row);
     return taken ? "" : p.options.name + " isn't registered";
   }
@@ -147,8 +147,8 @@ std::string outdated_row(const process& p, const membership::nodes_config& nodes
   if (nodes.feature_level() >= 5
       && (labels.zone != p.options.zone || labels.client_url != p.options.client_url.value_or("")))
     return "the labels of " + p.options.name + " aren't recorded";
-  const auto versions = membership::recorded_versions(
-    membership::reported_versions(p.options.versions), nodes.feature_level());
+  const auto versions = membership::versions_to_record(
+    membership::versions_to_report(p.options.versions), nodes.feature_level());
   return row->address == p.options.address && row->versions == versions
            ? ""
            : "the row of " + p.options.name + " says what it was";
@@ -205,7 +205,7 @@ bool is_spared(const world& in, std::size_t member) {
     if (row.storage != in.at(member).storage() && !row.lost && is_live(in, row))
       ++others;
   }
-  return !nodes.joint() && others > nodes.members().size() / 2;
+  return !nodes.is_joint() && others > nodes.members().size() / 2;
 }
 
 void require_settles(world& in, micros at_most) {

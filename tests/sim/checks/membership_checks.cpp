@@ -50,9 +50,9 @@ void membership_checks::check_shape(const membership::nodes_config& before,
                                     const membership::delta& change) const {
   require(after.version().value == before.version().value + 1 && change.base == before.version(),
           "versions rise by one", "before", before.version().value, "after", after.version().value);
-  require(!before.joint() || (change.op.event == lifecycle_event::leave && !after.joint()),
+  require(!before.is_joint() || (change.op.event == lifecycle_event::leave && !after.is_joint()),
           "one transition is in flight at a time", "version", after.version().value);
-  after.check_all();
+  after.check_invariants();
   // No second list: voters are the members, learners those with the flag.
   std::set<node_id> voters;
   std::set<node_id> learners;
@@ -178,7 +178,7 @@ void membership_checks::check_return(const membership::nodes_config& before,
   require(fresh != nullptr && change.changed.size() == rows
             && change.changed.size() + change.removed.size() == 2,
           "one node comes back at a time", "version", change.version().value);
-  const auto* old = before.find_name(fresh->name);
+  const auto* old = before.find_by_name(fresh->name);
   require(old != nullptr && old->storage != fresh->storage, "a name is taken over from a row",
           fresh->name);
   const bool member = old->state == node_state::member;
@@ -281,11 +281,11 @@ void membership_checks::count(const membership::nodes_config& before,
                               const membership::nodes_config& after,
                               const membership::delta& change, const raft::entry& in) {
   const bool by_operator = change.op.by == initiator::operator_;
-  if (!before.joint() && after.joint()) {
+  if (!before.is_joint() && after.is_joint()) {
     situations_.hit(situation::joint_entered);
     joint_entered_in_ = in.entry_term;
   }
-  if (before.joint() && !after.joint() && joint_entered_in_ != in.entry_term)
+  if (before.is_joint() && !after.is_joint() && joint_entered_in_ != in.entry_term)
     situations_.hit(situation::joint_left_by_another_leader);
   if (after.feature_level() > before.feature_level() && before.version() != config_version{})
     situations_.hit(situation::feature_level_raised);

@@ -45,7 +45,7 @@ membership_plan plan_of(controller twin) {
 /// Nothing comes before whatever is asked for now.
 bool idle(const controller& twin) {
   const auto plan = plan_of(twin);
-  return !plan.in_flight && plan.intents.empty() && !twin.config().joint();
+  return !plan.in_flight && plan.intents.empty() && !twin.config().is_joint();
 }
 
 void check_change(const change_preview& said, const membership::delta& done) {
@@ -83,7 +83,7 @@ struct check_visitor {
             to_string(said.refusal.code));
     auto then = twin;
     outputs out;
-    then.handle(membership::controller_tick{twin.observed().now_ms(), 0}, out);
+    then.handle(membership::controller_tick{twin.node_observations().now_ms(), 0}, out);
     for (const auto& x : out) {
       const auto* proposed = std::get_if<membership::propose_change>(&x);
       if (proposed == nullptr || proposed->change->op.by != initiator::policy)
@@ -127,14 +127,14 @@ struct check_visitor {
     const auto plan = plan_of(twin);
     const bool waits = std::any_of(plan.intents.begin(), plan.intents.end(),
                                    [&](const auto& x) { return x.op == asked.op; });
-    const auto* known = twin.config().find_op(asked.op);
+    const auto* known = twin.config().find_transition_by_op(asked.op);
     if (said.state == op_state::done)
       return require(known != nullptr && known->version == said.version
                        && known->event == said.event,
                      "an op that is called done is in the history", said.version.value);
     if (said.state == op_state::pending)
-      return require(waits || twin.in_flight(), "an op that is called pending is under way",
-                     said.sentence);
+      return require(waits || twin.has_change_in_flight(),
+                     "an op that is called pending is under way", said.sentence);
     require(known == nullptr && !waits, "an op that is under way or done is known",
             to_string(said.state));
   }
@@ -195,7 +195,7 @@ void check_answer(const controller& twin, const ops::question& asked, const outp
           "a question is answered at once, and causes nothing else", said.size());
   const auto& reply = std::get<membership::question_answered>(said.front()).reply;
   require(reply.index() == asked.index(), "a question has an answer of its kind");
-  if (twin.active())
+  if (twin.is_active())
     std::visit(check_visitor{twin, reply}, asked);
 }
 

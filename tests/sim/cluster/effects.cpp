@@ -235,7 +235,7 @@ void world::run_controller(process& p) {
   p.control->handle(input, out);
   if (before) {
     require(p.control->config().current_digest() == before->config().current_digest()
-              && p.control->in_flight() == before->in_flight(),
+              && p.control->has_change_in_flight() == before->has_change_in_flight(),
             "a question changes nothing", p.options.name);
     check_answer(*before, asked->what, out);
   }

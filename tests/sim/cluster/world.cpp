@@ -31,7 +31,7 @@ world::world(std::uint64_t seed, world_conditions with, trace& lines, coverage& 
       time_, stream(of_network), situations,
       [this](std::size_t to, const std::shared_ptr<const node_mail>& mail) { receive(to, mail); }),
     ledger_(situations),
-    checks_(with.watched, processes_, ledger_, situations, with.control.live_window_ms) {
+    checks_(with.watched, processes_, ledger_, situations, with.control.liveness_window_ms) {
   // nop
 }
 

@@ -235,10 +235,10 @@ bool faults::draw_damage(fault& x, base::random& from) {
     for (std::size_t k = 0; k < world_.size(); ++k)
       if (world_.at(k).was_lost())
         return false;
-    return i != 0 && p.running() && nodes.find_storage(p.storage()) != nullptr
-           && nodes.members().size() >= 3 && !nodes.joint();
+    return i != 0 && p.running() && nodes.find_by_storage_id(p.storage()) != nullptr
+           && nodes.members().size() >= 3 && !nodes.is_joint();
   case fault_kind::taken_name:
-    return nodes.find_name(p.options.name) != nullptr && world_.size() < 16;
+    return nodes.find_by_name(p.options.name) != nullptr && world_.size() < 16;
   default: // second_founding
     // Who has no cluster yet and hears nobody would found one of its own, rightly, and others may
     // join that: such runs would be about two clusters.

@@ -18,8 +18,8 @@ void draw_timing(base::random& draw, swarm& out) {
   o.join_backoff_ms_max = draw.between(200, 1'000);
   o.controller_report_interval_ms = draw.between(50, 200);
   const auto election_ms = o.tick_ms * o.consensus.election_ticks;
-  out.world.control.live_window_ms = 3 * o.heartbeat_ms + election_ms;
-  out.world.control.hand_over_ms = 2 * election_ms;
+  out.world.control.liveness_window_ms = 3 * o.heartbeat_ms + election_ms;
+  out.world.control.leader_transfer_timeout_ms = 2 * election_ms;
   out.world.controller_delay_max = draw.chance(50) ? ms(1) : ms(20);
   out.world.clock_skew_percent = draw.chance(50) ? draw.between(1, 10) : 0;
   out.world.peer_down_percent = draw.chance(50) ? draw.between(10, 100) : 0;
