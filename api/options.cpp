@@ -16,7 +16,7 @@
 namespace quorate {
 
 result<void> local_cluster_options::validate() const {
-  if (auto valid = options::check_all(*this, options::member_name_of<local_cluster_options>);
+  if (auto valid = options::validate_options(*this, options::member_name_of<local_cluster_options>);
       !valid)
     return valid;
   return membership::validate(policy);

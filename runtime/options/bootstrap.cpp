@@ -15,7 +15,7 @@ namespace options {
 
 result<membership::initial_node> parse_initial_node(std::string_view text) {
   const auto wrong = [text](const std::string& why) {
-    return make_error(errc::invalid_argument, in_quotes(text) + ' ' + why);
+    return make_error(errc::invalid_argument, quote_for_message(text) + ' ' + why);
   };
   const auto sign = text.rfind('='); // A name may contain '=', but an address can't.
   if (sign == std::string_view::npos)
@@ -24,7 +24,7 @@ result<membership::initial_node> parse_initial_node(std::string_view text) {
   const auto address = trimmed(text.substr(sign + 1));
   if (name.empty() || name.size() > limits::name_bytes_max || !base::is_utf8(name))
     return wrong("has no name of 1 to 255 bytes before its '='.");
-  if (auto why = address_syntax_error(text_form::seed, std::string{address}))
+  if (auto why = address_syntax_error(text_syntax::seed_address, std::string{address}))
     return make_error(errc::invalid_argument, std::move(*why));
   return membership::initial_node{std::string{name}, std::string{address}};
 }
@@ -33,7 +33,7 @@ result<void> parse_policy_setting(policy_change& change, std::string_view text) 
   const auto sign = text.find('=');
   if (sign == std::string_view::npos)
     return make_error(errc::invalid_argument,
-                      in_quotes(text) + " has no '='; write setting=value.");
+                      quote_for_message(text) + " has no '='; write setting=value.");
   return turn(change, trimmed(text.substr(0, sign)), trimmed(text.substr(sign + 1)));
 }
 
@@ -64,7 +64,7 @@ bool is_initial_node(const node_options& options) {
                      [&](const auto& node) { return node.name == options.name; });
 }
 
-result<void> check_bootstrap(const node_options& options, const option_namer& name_of) {
+result<void> check_bootstrap(const node_options& options, const option_name_formatter& name_of) {
   const auto list = name_of("initial-nodes");
   const auto nodes = initial_nodes_of(options);
   if (nodes.empty())
@@ -75,18 +75,19 @@ result<void> check_bootstrap(const node_options& options, const option_namer& na
   for (auto i = nodes.begin(); i != nodes.end(); ++i)
     for (auto other = nodes.begin(); other != i; ++other)
       if (i->name == other->name || i->address == other->address)
-        return conflict_error(
-          list + " has " + in_quotes(i->name == other->name ? i->name : i->address) + " twice.");
+        return conflict_error(list + " has "
+                              + quote_for_message(i->name == other->name ? i->name : i->address)
+                              + " twice.");
   const bool is_listed = is_initial_node(options);
   for (const auto& node : nodes) // Probably a misspelled name, which would block the bootstrap.
     if (!is_listed && node.address == options.advertised_address())
-      return conflict_error(list + " doesn't contain " + in_quotes(options.name)
+      return conflict_error(list + " doesn't contain " + quote_for_message(options.name)
                             + ", the name of this node, but has its address under the name "
-                            + in_quotes(node.name) + '.');
+                            + quote_for_message(node.name) + '.');
   if (options.parked && is_listed)
     return conflict_error(name_of("parked") + " and " + list
                           + " contradict each other: initial nodes are members.");
-  return check_all(initial_policy_of(options), [&](std::string_view knob) {
+  return validate_options(initial_policy_of(options), [&](std::string_view knob) {
     return name_of("initial-policy") + ": " + std::string{knob};
   });
 }
@@ -94,7 +95,7 @@ result<void> check_bootstrap(const node_options& options, const option_namer& na
 namespace {
 
 /// The node's own address in the list of initial nodes.
-std::optional<std::string> listed_address(const node_options& x) {
+std::optional<std::string> address_in_initial_nodes(const node_options& x) {
   for (const auto& node : initial_nodes_of(x))
     if (node.name == x.name)
       return node.address;
@@ -107,16 +108,16 @@ std::optional<std::string> listed_address(const node_options& x) {
 
 std::string node_options::listen_address() const {
   static const auto preset = node_options{}.listen;
-  return listen == preset ? options::listed_address(*this).value_or(listen) : listen;
+  return listen == preset ? options::address_in_initial_nodes(*this).value_or(listen) : listen;
 }
 
 std::string node_options::advertised_address() const {
-  return advertise.empty() ? options::listed_address(*this).value_or(listen) : advertise;
+  return advertise.empty() ? options::address_in_initial_nodes(*this).value_or(listen) : advertise;
 }
 
 process_options presets_beside(const node_options& node) {
   process_options out;
-  const auto listed = options::listed_address(node);
+  const auto listed = options::address_in_initial_nodes(node);
   const auto local = listed ? parse_endpoint(*listed) : make_error(errc::address_unusable, "");
   if (!local)
     return out;

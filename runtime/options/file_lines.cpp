@@ -9,15 +9,15 @@ namespace quorate::options {
 
 namespace {
 
-error file_error(std::string why) {
-  return make_error(errc::invalid_argument, std::move(why));
+error file_error(std::string reason) {
+  return make_error(errc::invalid_argument, std::move(reason));
 }
 
 /// A `#` starts a comment only at the line's start or after whitespace, because paths and names may
 /// contain it.
 std::string_view without_comment(std::string_view line) {
   for (std::size_t i = 0; i < line.size(); ++i)
-    if (line[i] == '#' && (i == 0 || ends_with_blank(line.substr(0, i))))
+    if (line[i] == '#' && (i == 0 || ends_with_whitespace(line.substr(0, i))))
       return line.substr(0, i);
   return line;
 }
@@ -28,17 +28,17 @@ bool is_utf16(std::string_view text) {
   return first == "\xFF\xFE" || first == "\xFE\xFF" || first.find('\0') != first.npos;
 }
 
-result<file_line> parse_line(std::string_view line, std::size_t number) {
+result<option_line> parse_line(std::string_view line, std::size_t number) {
   if (line.front() == '[')
     return file_error("sections aren't supported; write each option as a line name = value.");
   const auto sign = line.find('=');
   if (sign == std::string_view::npos)
-    return file_error(in_quotes(line) + " has no '='; an option is written name = value.");
+    return file_error(quote_for_message(line) + " has no '='; an option is written name = value.");
   const auto name = trimmed(line.substr(0, sign));
   const auto value = trimmed(line.substr(sign + 1));
   if (name.empty())
-    return file_error(in_quotes(line) + " has no name before its '='.");
-  return file_line{name, value, number};
+    return file_error(quote_for_message(line) + " has no name before its '='.");
+  return option_line{name, value, number};
 }
 
 } // namespace
@@ -47,15 +47,15 @@ file_lines::file_lines(std::string_view text) : remaining_(text) {
   // nop
 }
 
-result<std::optional<file_line>> file_lines::next() {
+result<std::optional<option_line>> file_lines::next() {
   while (!remaining_.empty()) {
-    const bool is_wide = number_ == 0 && is_utf16(remaining_);
+    const bool is_wide = line_number_ == 0 && is_utf16(remaining_);
     const auto end = remaining_.find_first_of("\r\n");
     auto line = remaining_.substr(0, end);
     const auto is_crlf = remaining_.substr(line.size(), 2) == "\r\n";
     remaining_.remove_prefix(end == std::string_view::npos ? remaining_.size()
                                                            : end + (is_crlf ? 2 : 1));
-    ++number_;
+    ++line_number_;
     if (is_wide)
       return file_error("this is UTF-16; save it as UTF-8.");
     if (line.size() > limits::option_bytes_max)
@@ -63,12 +63,12 @@ result<std::optional<file_line>> file_lines::next() {
     line = trimmed(without_comment(line));
     if (line.empty())
       continue;
-    auto found = parse_line(line, number_);
+    auto found = parse_line(line, line_number_);
     if (!found)
       return found.error();
     return std::optional{*found};
   }
-  return std::optional<file_line>{};
+  return std::optional<option_line>{};
 }
 
 result<std::string> read_options_file(const std::string& path) {
@@ -78,10 +78,11 @@ result<std::string> read_options_file(const std::string& path) {
   if (in)
     in.read(content.data(), static_cast<std::streamsize>(content.size()));
   if (!in.is_open() || in.bad() || (in.fail() && !in.eof()))
-    return file_error("The configuration file " + in_quotes(path) + " can't be read.");
+    return file_error("The configuration file " + quote_for_message(path) + " can't be read.");
   content.resize(static_cast<std::size_t>(in.gcount()));
   if (content.size() > limits::options_file_bytes_max)
-    return file_error("The configuration file " + in_quotes(path) + " is longer than 1 MiB.");
+    return file_error("The configuration file " + quote_for_message(path)
+                      + " is longer than 1 MiB.");
   return content;
 }
 

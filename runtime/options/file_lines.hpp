@@ -12,10 +12,10 @@
 
 namespace quorate::options {
 
-struct file_line {
+struct option_line {
   std::string_view name;
   std::string_view value;
-  std::size_t number = 0; ///< Counted from 1.
+  std::size_t line_number = 0; ///< Counted from 1.
 };
 
 /// Iterates over a text's lines, skipping blank lines and comments. The text must outlive this
@@ -27,16 +27,16 @@ public:
 
   /// Returns the next line, or nullopt at the end. Errors: `invalid_argument` if line `number()` is
   /// malformed.
-  result<std::optional<file_line>> next();
+  result<std::optional<option_line>> next();
 
   /// The number of the line that was read last.
-  std::size_t number() const noexcept {
-    return number_;
+  std::size_t line_number() const noexcept {
+    return line_number_;
   }
 
 private:
   std::string_view remaining_;
-  std::size_t number_ = 0;
+  std::size_t line_number_ = 0;
 };
 
 /// Reads an options file. Errors: `invalid_argument` if it is unreadable or exceeds 1 MiB, where

@@ -20,40 +20,42 @@ namespace options {
 
 namespace {
 
-using local_rows = std::vector<row<local_cluster_options>>;
+using local_option_specs = std::vector<option_spec<local_cluster_options>>;
 
-local_rows all_local_rows() {
+local_option_specs all_local_cluster_options() {
   constexpr std::uint64_t nodes_max = 10'000;
   return {
     option<&local_cluster_options::cluster_name>(
       {"cluster-name", "cluster_name", "The cluster's name."},
-      text_between(1, limits::name_bytes_max)),
+      text_length_rule(1, limits::name_bytes_max)),
     option<&local_cluster_options::nodes>(
-      {"nodes", "nodes", "The number of nodes to start initially."}, count_between(0, nodes_max)),
-    tick_row<local_cluster_options>(),
-    election_ticks_row<local_cluster_options>(),
-    heartbeat_row<local_cluster_options>(),
-    snapshot_entries_row<local_cluster_options>(),
-    snapshot_log_ratio_row<local_cluster_options>(),
-    disk_reserve_row<local_cluster_options>(),
-    memory_limit_row<local_cluster_options>(),
-    deadline_row<local_cluster_options>("The timeout of client and operator requests."),
+      {"nodes", "nodes", "The number of nodes to start initially."},
+      count_range_rule(0, nodes_max)),
+    tick_option<local_cluster_options>(),
+    election_ticks_option<local_cluster_options>(),
+    heartbeat_option<local_cluster_options>(),
+    snapshot_entries_option<local_cluster_options>(),
+    snapshot_log_ratio_option<local_cluster_options>(),
+    disk_reserve_option<local_cluster_options>(),
+    memory_limit_option<local_cluster_options>(),
+    deadline_option<local_cluster_options>("The timeout of client and operator requests."),
     option<&local_cluster_options::worker_threads>(
       {"worker-threads", "worker_threads", "The number of actor threads."},
-      count_between(0, limits::worker_threads_max)),
-    work_lease_row<local_cluster_options>(),
+      count_range_rule(0, limits::worker_threads_max)),
+    work_lease_option<local_cluster_options>(),
   };
 }
 
 } // namespace
 
 template <>
-const std::vector<row<local_cluster_options>>& table() {
-  static const auto found = all_local_rows();
+const std::vector<option_spec<local_cluster_options>>& table() {
+  static const auto found = all_local_cluster_options();
   return found;
 }
 
-result<void> check_consistency(const local_cluster_options& x, const option_namer& name_of) {
+result<void> check_consistency(const local_cluster_options& x,
+                               const option_name_formatter& name_of) {
   if (x.make_storage && !x.data_dir.empty())
     return conflict_error(name_of("make_storage") + ": either that or " + name_of("data_dir")
                           + '.');

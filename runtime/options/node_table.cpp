@@ -14,141 +14,141 @@ using std::chrono::hours;
 using std::chrono::milliseconds;
 using std::chrono::minutes;
 using std::chrono::seconds;
-using node_rows = std::vector<row<node_options>>;
+using node_option_specs = std::vector<option_spec<node_options>>;
 
 // The public header describes each option in one line; these help texts explain how to choose a
 // value.
 
-node_rows identity_rows() {
+node_option_specs identity_option_specs() {
   return {
     option<&node_options::name>(
       {"name", "name",
        "The node's name, unique in its cluster; with TLS, the name in its certificate."},
-      text_between(1, limits::name_bytes_max)),
+      text_length_rule(1, limits::name_bytes_max)),
     option<&node_options::cluster_name>(
       {"cluster-name", "cluster_name",
        "The cluster's name; connections from other clusters are rejected."},
-      text_between(1, limits::name_bytes_max)),
+      text_length_rule(1, limits::name_bytes_max)),
     option<&node_options::listen>(
       {"listen", "listen",
        "The listen address; without a host, all interfaces; with port 0, any free port."},
-      address(text_form::listen)),
+      address_rule(text_syntax::listen_address)),
     option<&node_options::advertise>(
       {"advertise", "advertise",
        "The address that other nodes and clients use, if it differs from the listen address; "
        "port 0 means the listen port."},
-      address(text_form::reachable)),
+      address_rule(text_syntax::advertised_address)),
     option<&node_options::seeds>(
       {"seeds", "seeds",
        "Addresses of cluster nodes to join through, which may include this node; without seeds, "
        "the node uses its data directory or waits to be provisioned.",
        "seed"},
-      addresses(0, limits::seeds_max)),
+      address_list_rule(0, limits::seeds_max)),
     option<&node_options::parked>(
       {"parked", "parked", "Register as standby: the node waits until an operator activates it."},
-      flag()),
+      boolean_rule()),
     option<&node_options::role>(
       {"role", "role",
        "server: the node may become a learner and a voter; worker: it never does, and its row is "
        "removed soon after it stops."},
-      choice(text_form::node_role)),
+      choice_rule(text_syntax::node_role)),
     option<&node_options::zone>(
       {"zone", "zone",
        "The node's failure domain, such as an availability zone or a rack; voters are spread over "
        "zones."},
-      text_between(0, limits::name_bytes_max)),
+      text_length_rule(0, limits::name_bytes_max)),
     option<&node_options::initial_nodes>(
       {"initial-nodes", "initial_nodes",
        "The nodes that bootstrap the cluster together; the same list on all of them "
        "(docs/founding.md). After the bootstrap, and for a node that isn't listed, they are seeds."},
-      text_list(0, limits::members_max, text_form::initial_node)),
+      text_list_rule(0, limits::members_max, text_syntax::initial_node)),
     option<&node_options::initial_policy>(
       {"initial-policy", "initial_policy",
        "Policy settings for the bootstrapped cluster; the same on all initial nodes."},
-      text_list(0, 32, text_form::policy_setting)),
+      text_list_rule(0, 32, text_syntax::policy_setting)),
   };
 }
 
-node_rows security_rows() {
-  auto out = tls_rows<node_options>(
+node_option_specs security_option_specs() {
+  auto out = tls_option_specs<node_options>(
     "PEM file with this node's certificate, followed by any intermediate certificates.");
   out.push_back(option<&node_options::insecure>(
     {"insecure", "insecure",
      "Accept connections from other hosts without TLS: everyone who reaches the port has full "
      "access."},
-    flag()));
+    boolean_rule()));
   return out;
 }
 
-node_rows data_rows() {
+node_option_specs data_option_specs() {
   return {
     option<&node_options::data_dir>(
       {"data-dir", "data_dir",
        "The data directory, created if missing; without it, the data is in memory and every "
        "start creates a new node."},
-      path()),
-    disk_reserve_row<node_options>(),
-    memory_limit_row<node_options>(),
+      path_rule()),
+    disk_reserve_option<node_options>(),
+    memory_limit_option<node_options>(),
     option<&node_options::history_on_disk>(
       {"history-on-disk", "history_on_disk",
        "How long history that leaves memory is retained on disk, while a member serves etcd "
        "clients; limited to a tenth of the file system; 0s: none."},
-      duration_between(milliseconds{0}, hours{24})),
-    snapshot_entries_row<node_options>(),
-    snapshot_log_ratio_row<node_options>(),
+      duration_range_rule(milliseconds{0}, hours{24})),
+    snapshot_entries_option<node_options>(),
+    snapshot_log_ratio_option<node_options>(),
     option<&node_options::feature_level>(
       {"feature-level", "feature_level",
        "The highest feature level that the node uses. 4 allows a downgrade to release 0.3.0; 3 "
        "to 0.2.0; 2 to 0.1.0, which has no ranges, transactions, watches and leases."},
-      count_between(2, membership::this_build.feature_level)),
+      count_range_rule(2, membership::this_build.feature_level)),
   };
 }
 
-node_rows timing_rows() {
+node_option_specs timing_option_specs() {
   return {
-    tick_row<node_options>(),
-    election_ticks_row<node_options>(),
-    heartbeat_row<node_options>(),
-    deadline_row<node_options>("The timeout of this process's client and operator requests."),
+    tick_option<node_options>(),
+    election_ticks_option<node_options>(),
+    heartbeat_option<node_options>(),
+    deadline_option<node_options>("The timeout of this process's client and operator requests."),
     option<&node_options::slow_request>(
       {"slow-request", "slow_request",
        "Client requests slower than this are logged with a latency breakdown; 0s: off."},
-      duration_between(milliseconds{0}, hours{1})),
-    work_lease_row<node_options>(),
+      duration_range_rule(milliseconds{0}, hours{1})),
+    work_lease_option<node_options>(),
   };
 }
 
-node_rows connection_rows() {
+node_option_specs connection_option_specs() {
   return {
     option<&node_options::connections_max>(
       {"connections-max", "connections_max",
        "The maximum number of client connections; lower if the limit of open files "
        "requires it."},
-      count_between(16, 65'536)),
-    handshake_timeout_row<node_options>("The timeout of the connection handshake."),
-    link_heartbeat_row<node_options>(),
-    link_timeout_row<node_options>(),
+      count_range_rule(16, 65'536)),
+    handshake_timeout_option<node_options>("The timeout of the connection handshake."),
+    link_heartbeat_option<node_options>(),
+    link_timeout_option<node_options>(),
     option<&node_options::worker_threads>(
       {"worker-threads", "worker_threads", "The number of actor threads; 0: two, on any machine."},
-      count_between(0, limits::worker_threads_max)),
+      count_range_rule(0, limits::worker_threads_max)),
   };
 }
 
-node_rows all_node_rows() {
-  node_rows out;
-  add_group(out, "Identity and addresses", identity_rows());
-  add_group(out, "Security", security_rows());
-  add_group(out, "Data", data_rows());
-  add_group(out, "Timing", timing_rows());
-  add_group(out, "Connections and threads", connection_rows());
+node_option_specs all_node_options() {
+  node_option_specs out;
+  add_option_group(out, "Identity and addresses", identity_option_specs());
+  add_option_group(out, "Security", security_option_specs());
+  add_option_group(out, "Data", data_option_specs());
+  add_option_group(out, "Timing", timing_option_specs());
+  add_option_group(out, "Connections and threads", connection_option_specs());
   return out;
 }
 
 } // namespace
 
 template <>
-const std::vector<row<node_options>>& table() {
-  static const auto found = all_node_rows();
+const std::vector<option_spec<node_options>>& table() {
+  static const auto found = all_node_options();
   return found;
 }
 
@@ -157,18 +157,18 @@ error conflict_error(const std::string& message) {
 }
 
 result<void> check_tls(const tls_options& tls, const std::string& secret_file,
-                       const option_namer& name_of) {
+                       const option_name_formatter& name_of) {
   if (tls.wanted() && !secret_file.empty())
     return conflict_error(name_of("tls-secret") + " replaces " + name_of("tls-ca") + ", "
                           + name_of("tls-cert") + " and " + name_of("tls-key")
                           + "; give either the secret or the certificates.");
-  struct part {
+  struct tls_file_option {
     const char* option;
     const std::string* file;
   };
   for (const auto& [name, file] :
-       {part{"tls-ca", &tls.ca_file}, part{"tls-cert", &tls.certificate_file},
-        part{"tls-key", &tls.key_file}})
+       {tls_file_option{"tls-ca", &tls.ca_file}, tls_file_option{"tls-cert", &tls.certificate_file},
+        tls_file_option{"tls-key", &tls.key_file}})
     if (tls.wanted() && file->empty())
       return conflict_error(name_of(name) + " is missing: TLS needs all of " + name_of("tls-ca")
                             + ", " + name_of("tls-cert") + " and " + name_of("tls-key")
@@ -177,7 +177,7 @@ result<void> check_tls(const tls_options& tls, const std::string& secret_file,
 }
 
 result<void> check_link_timeout(milliseconds link_heartbeat, milliseconds link_timeout,
-                                const option_namer& name_of) {
+                                const option_name_formatter& name_of) {
   if (link_timeout > 2 * link_heartbeat)
     return {};
   return conflict_error(name_of("link-timeout") + " is "
@@ -187,7 +187,7 @@ result<void> check_link_timeout(milliseconds link_heartbeat, milliseconds link_t
                         + ", or healthy connections would time out.");
 }
 
-result<void> check_consistency(const node_options& options, const option_namer& name_of) {
+result<void> check_consistency(const node_options& options, const option_name_formatter& name_of) {
   if (options.storage && !options.data_dir.empty())
     return conflict_error("storage: either that or " + name_of("data-dir") + '.');
   if (auto valid = check_procedures(options.procedures); !valid)
@@ -206,23 +206,24 @@ result<void> check_consistency(const node_options& options, const option_namer& 
     return listen.error();
   if (is_every_address(*listen) && options.advertise.empty() && !is_initial_node(options))
     return conflict_error(
-      name_of("listen") + " is " + in_quotes(address)
+      name_of("listen") + " is " + quote_for_message(address)
       + ", which names no host that other nodes could connect to; give that address with "
       + name_of("advertise") + '.');
   if (!is_loopback(*listen) && !options.tls.wanted() && options.tls_secret_file.empty()
       && !options.insecure)
-    return conflict_error(
-      name_of(address == options.listen ? "listen" : "initial-nodes") + " is " + in_quotes(address)
-      + ", and without TLS everyone who reaches it has full access; give " + name_of("tls-ca")
-      + ", " + name_of("tls-cert") + " and " + name_of("tls-key")
-      + ", or listen on 127.0.0.1, or add " + name_of("insecure") + '.');
+    return conflict_error(name_of(address == options.listen ? "listen" : "initial-nodes") + " is "
+                          + quote_for_message(address)
+                          + ", and without TLS everyone who reaches it has full access; give "
+                          + name_of("tls-ca") + ", " + name_of("tls-cert") + " and "
+                          + name_of("tls-key") + ", or listen on 127.0.0.1, or add "
+                          + name_of("insecure") + '.');
   return check_link_timeout(options.link_heartbeat, options.link_timeout, name_of);
 }
 
 } // namespace options
 
 result<void> node_options::validate() const {
-  return options::check_all(*this, options::member_name_of<node_options>);
+  return options::validate_options(*this, options::member_name_of<node_options>);
 }
 
 } // namespace quorate

@@ -14,9 +14,9 @@ namespace quorate {
 
 namespace {
 
-using options::in_quotes;
+using options::option_spec;
 using options::option_value;
-using options::row;
+using options::quote_for_message;
 using options::table;
 
 /// An unparsed option value and its origin.
@@ -39,26 +39,26 @@ std::string flag_name_of(std::string_view name) {
 }
 
 template <class Options>
-option_info info_of(const row<Options>& r) {
+option_info make_option_info(const option_spec<Options>& r) {
   static const Options presets;
   const auto preset = r.read(presets);
   option_info out;
   out.name = r.labels.name;
   out.alias = r.labels.alias;
   out.environment = environment_variable_of(options::environment_prefix<Options>, r.labels.name);
-  out.member = r.labels.member;
-  out.group = r.group;
-  out.kind = r.allowed.kind;
-  out.placeholder = options::placeholder_of(r.allowed);
-  out.range = options::range_of(r.allowed);
+  out.member = r.labels.member_path;
+  out.group = r.help_group;
+  out.kind = r.validation_rule.kind;
+  out.placeholder = options::help_placeholder_of(r.validation_rule);
+  out.range = options::describe_allowed_values(r.validation_rule);
   out.preset = options::format_value(out.kind, preset);
-  out.required = options::validation_error(r.allowed, preset).has_value();
+  out.required = options::validation_error(r.validation_rule, preset).has_value();
   out.help = r.labels.help;
   return out;
 }
 
 template <class Options>
-std::size_t position_of(std::string_view name) {
+std::size_t find_option_index(std::string_view name) {
   const auto& rows = table<Options>();
   for (std::size_t i = 0; i < rows.size(); ++i)
     if (!name.empty() && (rows[i].labels.name == name || rows[i].labels.alias == name))
@@ -68,22 +68,22 @@ std::size_t position_of(std::string_view name) {
 
 /// Names the other options struct that may share a configuration file with `Options`.
 template <class Options>
-struct shares_file_with {
+struct config_file_sibling {
   using type = Options;
 };
 template <>
-struct shares_file_with<node_options> {
+struct config_file_sibling<node_options> {
   using type = process_options;
 };
 template <>
-struct shares_file_with<process_options> {
+struct config_file_sibling<process_options> {
   using type = node_options;
 };
 template <class Options>
-using sibling_options = typename shares_file_with<Options>::type;
+using options_in_same_file = typename config_file_sibling<Options>::type;
 
 template <class Options>
-void add_names(std::vector<std::string>& to) {
+void append_option_names(std::vector<std::string>& to) {
   for (const auto& r : table<Options>())
     for (const auto known : {r.labels.name, r.labels.alias})
       if (!known.empty())
@@ -94,48 +94,50 @@ void add_names(std::vector<std::string>& to) {
 template <class Options>
 error unknown_option_error(std::string_view name, const std::string& location) {
   std::vector<std::string> names;
-  add_names<Options>(names);
-  if (!location.empty() && !std::is_same_v<sibling_options<Options>, Options>)
-    add_names<sibling_options<Options>>(names);
+  append_option_names<Options>(names);
+  if (!location.empty() && !std::is_same_v<options_in_same_file<Options>, Options>)
+    append_option_names<options_in_same_file<Options>>(names);
   const auto nearest = nearest_option(name, names);
-  return make_error(errc::invalid_argument,
-                    location + "there is no option " + in_quotes(name)
-                      + (nearest.empty() ? "." : "; did you mean " + in_quotes(nearest) + "?"));
+  return make_error(
+    errc::invalid_argument,
+    location + "there is no option " + quote_for_message(name)
+      + (nearest.empty() ? "." : "; did you mean " + quote_for_message(nearest) + "?"));
 }
 
-error value_error(const raw_value& from, const std::string& why) {
-  return make_error(errc::invalid_argument, from.origin + ": " + why);
+error value_error(const raw_value& from, const std::string& reason) {
+  return make_error(errc::invalid_argument, from.origin + ": " + reason);
 }
 
 /// Parses and validates all values that one source gives for one option.
 template <class Options>
-result<option_value> parse_values(const row<Options>& r, const std::vector<raw_value>& from) {
-  const auto is_list = r.allowed.kind == option_kind::list;
+result<option_value> parse_values(const option_spec<Options>& r,
+                                  const std::vector<raw_value>& from) {
+  const auto is_list = r.validation_rule.kind == option_kind::list;
   if (from.size() > 1 && !is_list)
     return value_error(from.back(), "it is given more than once, and only lists may be.");
   option_value value = r.read(Options{});
   std::vector<std::string> elements;
   for (const auto& raw : from) {
-    auto found = options::read_value(r.allowed, raw.text);
+    auto found = options::parse_option_value(r.validation_rule, raw.text);
     if (!found)
       return value_error(raw, found.error().message);
     value = std::move(*found);
-    if (auto reason = options::syntax_error(r.allowed, value))
+    if (auto reason = options::syntax_error(r.validation_rule, value))
       return value_error(raw, *reason);
     if (auto* list = std::get_if<std::vector<std::string>>(&value))
       elements.insert(elements.end(), list->begin(), list->end());
-    if (elements.size() > r.allowed.max && is_list)
+    if (elements.size() > r.validation_rule.max && is_list)
       break; // The list is too long already, whatever follows.
   }
   if (is_list)
     value = std::move(elements);
-  if (auto reason = options::validation_error(r.allowed, value, from.back().text))
+  if (auto reason = options::validation_error(r.validation_rule, value, from.back().text))
     return value_error(from.back(), *reason);
   return value;
 }
 
 /// Limits the quadratic cost of `edit_distance`. No option name is this long.
-constexpr std::size_t compared_bytes_max = 64;
+constexpr std::size_t edit_distance_input_max = 64;
 
 /// Returns the number of insertions, deletions, substitutions and adjacent swaps that turn `a` into
 /// `b`.
@@ -168,14 +170,14 @@ std::optional<std::string> process_environment(const std::string& variable) {
 }
 
 std::string nearest_option(std::string_view name, const std::vector<std::string>& names) {
-  if (name.empty() || name.size() > compared_bytes_max)
+  if (name.empty() || name.size() > edit_distance_input_max)
     return {};
   std::string best;
   // Allow edits to a third of the letters; more would yield unrelated suggestions.
   auto least = std::max<std::size_t>(1, name.size() / 3) + 1;
   for (const auto& candidate : names) {
     const auto [less, more] = std::minmax({name.size(), candidate.size()});
-    if (candidate.empty() || candidate.size() > compared_bytes_max || more - less >= least)
+    if (candidate.empty() || candidate.size() > edit_distance_input_max || more - less >= least)
       continue; // The length difference is a lower bound of the distance.
     const auto d = edit_distance(name, candidate);
     if (d < least) {
@@ -188,12 +190,12 @@ std::string nearest_option(std::string_view name, const std::vector<std::string>
 
 result<std::chrono::milliseconds> parse_duration(std::string_view text) {
   constexpr std::chrono::hours most{30 * 24};
-  const auto allowed = options::duration_between(std::chrono::milliseconds{0}, most);
-  const auto found = options::read_value(allowed, text);
+  const auto allowed = options::duration_range_rule(std::chrono::milliseconds{0}, most);
+  const auto found = options::parse_option_value(allowed, text);
   if (!found)
     return found.error();
-  if (auto why = options::validation_error(allowed, *found, text))
-    return make_error(errc::invalid_argument, *why);
+  if (auto reason = options::validation_error(allowed, *found, text))
+    return make_error(errc::invalid_argument, *reason);
   return std::get<std::chrono::milliseconds>(*found);
 }
 
@@ -204,11 +206,11 @@ std::string duration_text(std::chrono::milliseconds x) {
 namespace {
 
 /// The values of one source, by the option's position in the table.
-using source_values = std::map<std::size_t, std::vector<raw_value>>;
+using raw_values_by_option = std::map<std::size_t, std::vector<raw_value>>;
 
 template <class Options>
-result<void> apply(const source_values& from, option_source source, Options& values,
-                   std::vector<option_source>& sources) {
+result<void> apply_source_values(const raw_values_by_option& from, option_source source,
+                                 Options& values, std::vector<option_source>& sources) {
   auto next = values;
   auto next_sources = sources;
   for (const auto& [position, texts] : from) {
@@ -240,7 +242,7 @@ const std::vector<option_info>& option_list<Options>::all() {
   static const auto found = [] {
     std::vector<option_info> out;
     for (const auto& r : table<Options>())
-      out.push_back(info_of(r));
+      out.push_back(make_option_info(r));
     return out;
   }();
   return found;
@@ -250,7 +252,7 @@ template <class Options>
 result<void> option_list<Options>::set_from(option_source source, std::string_view name,
                                             const std::vector<std::string>& values,
                                             const std::string& called) {
-  const auto position = position_of<Options>(name);
+  const auto position = find_option_index<Options>(name);
   if (position == not_found)
     return unknown_option_error<Options>(name, "");
   if (values.empty())
@@ -259,7 +261,7 @@ result<void> option_list<Options>::set_from(option_source source, std::string_vi
   texts.reserve(values.size());
   for (const auto& value : values)
     texts.push_back({value, called});
-  return apply({{position, std::move(texts)}}, source, values_, sources_);
+  return apply_source_values({{position, std::move(texts)}}, source, values_, sources_);
 }
 
 template <class Options>
@@ -275,7 +277,7 @@ result<void> option_list<Options>::set_from_command_line(std::string_view name,
 
 template <class Options>
 result<void> option_list<Options>::read_environment(const environment_lookup& lookup) {
-  source_values found;
+  raw_values_by_option found;
   const auto& rows = table<Options>();
   for (std::size_t i = 0; i < rows.size(); ++i)
     for (const auto name : {rows[i].labels.name, rows[i].labels.alias}) {
@@ -286,7 +288,7 @@ result<void> option_list<Options>::read_environment(const environment_lookup& lo
       if (value && !options::trimmed(*value).empty())
         found[i].push_back({std::move(*value), std::move(variable)});
     }
-  return apply(found, option_source::environment, values_, sources_);
+  return apply_source_values(found, option_source::environment, values_, sources_);
 }
 
 template <class Options>
@@ -299,45 +301,46 @@ result<void> option_list<Options>::read_file(const std::string& path) {
 
 template <class Options>
 result<void> option_list<Options>::read_text(std::string_view content, const std::string& name) {
-  source_values found;
+  raw_values_by_option found;
   options::file_lines lines{content};
   for (;;) {
     auto line = lines.next();
-    const auto location = name + ':' + std::to_string(lines.number()) + ": ";
+    const auto location = name + ':' + std::to_string(lines.line_number()) + ": ";
     if (!line)
       return make_error(errc::invalid_argument, location + line.error().message);
     if (!*line)
-      return apply(found, option_source::file, values_, sources_);
-    const auto position = position_of<Options>((*line)->name);
-    if (position == not_found && position_of<sibling_options<Options>>((*line)->name) != not_found)
+      return apply_source_values(found, option_source::file, values_, sources_);
+    const auto position = find_option_index<Options>((*line)->name);
+    if (position == not_found
+        && find_option_index<options_in_same_file<Options>>((*line)->name) != not_found)
       continue;
     if (position == not_found)
       return unknown_option_error<Options>((*line)->name, location);
     auto& texts = found[position];
     texts.push_back({std::string{(*line)->value}, location + std::string{(*line)->name}});
     // Fail early, so that a file with a million seeds isn't collected in memory.
-    const auto& allowed = table<Options>()[position].allowed;
+    const auto& allowed = table<Options>()[position].validation_rule;
     const auto most = allowed.kind == option_kind::list ? allowed.max : 1;
     if (texts.size() > most)
       return value_error(texts.back(), most == 1
                                          ? "it is given more than once, and only lists may be."
                                          : "it is given too often; the limit is "
-                                             + options::range_of(allowed) + '.');
+                                             + options::describe_allowed_values(allowed) + '.');
   }
 }
 
 template <class Options>
 std::string option_list<Options>::text(std::string_view name) const {
-  const auto position = position_of<Options>(name);
+  const auto position = find_option_index<Options>(name);
   if (position == not_found)
     return {};
   const auto& r = table<Options>()[position];
-  return options::format_value(r.allowed.kind, r.read(values_));
+  return options::format_value(r.validation_rule.kind, r.read(values_));
 }
 
 template <class Options>
 option_source option_list<Options>::source(std::string_view name) const {
-  const auto position = position_of<Options>(name);
+  const auto position = find_option_index<Options>(name);
   return position == not_found ? option_source::preset : sources_[position];
 }
 
@@ -351,9 +354,10 @@ result<Options> option_list<Options>::finish() const {
       return make_error(errc::invalid_argument,
                         flag_name_of(known[i].name) + " is missing; it can also be set in "
                           + known[i].environment + ", or in a configuration file as "
-                          + known[i].name + ". Allowed is " + options::range_of(r.allowed) + '.');
+                          + known[i].name + ". Allowed is "
+                          + options::describe_allowed_values(r.validation_rule) + '.');
   }
-  if (auto valid = options::check_all(values_, flag_name_of); !valid)
+  if (auto valid = options::validate_options(values_, flag_name_of); !valid)
     return valid.error();
   return values_;
 }

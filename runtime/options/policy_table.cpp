@@ -16,41 +16,42 @@ using std::chrono::milliseconds;
 
 constexpr std::string_view ms_suffix = "_ms";
 
-constexpr bool is_duration(std::string_view member) {
+constexpr bool has_ms_suffix(std::string_view member) {
   return member.size() > ms_suffix.size()
          && member.substr(member.size() - ms_suffix.size()) == ms_suffix;
 }
 
 /// Strips the `_ms` suffix: `replace_after_ms` becomes `replace_after`.
 constexpr std::string_view setting_name(std::string_view member) {
-  return is_duration(member) ? member.substr(0, member.size() - ms_suffix.size()) : member;
+  return has_ms_suffix(member) ? member.substr(0, member.size() - ms_suffix.size()) : member;
 }
 
 template <std::size_t I>
-row<membership_policy> option_for_setting() {
+option_spec<membership_policy> option_for_setting() {
   constexpr auto setting = std::get<I>(policy_rows);
-  const row_labels labels{setting.option, setting.member, setting.help};
-  if constexpr (is_duration(setting.member)) {
-    return option_in_ms<setting.value>(
-      labels, duration_between(milliseconds{setting.min_value}, milliseconds{setting.max_value}));
+  const option_labels labels{setting.option, setting.member, setting.help};
+  if constexpr (has_ms_suffix(setting.member)) {
+    return milliseconds_option<setting.value>(
+      labels,
+      duration_range_rule(milliseconds{setting.min_value}, milliseconds{setting.max_value}));
   } else if constexpr (std::is_same_v<decltype(setting.value), bool membership_policy::*>) {
-    return option<setting.value>(labels, flag());
+    return option<setting.value>(labels, boolean_rule());
   } else {
-    auto allowed = count_between(setting.min_value, setting.max_value);
+    auto allowed = count_range_rule(setting.min_value, setting.max_value);
     if (setting.member == "min_members")
-      allowed.note = "0 to the target";
+      allowed.range_description = "0 to the target";
     return option<setting.value>(labels, allowed);
   }
 }
 
 template <std::size_t... I>
-std::vector<row<membership_policy>> options_for_settings(std::index_sequence<I...>) {
-  std::vector<row<membership_policy>> out;
-  add_group(out, "Members and automation", {option_for_setting<I>()...});
+std::vector<option_spec<membership_policy>> options_for_settings(std::index_sequence<I...>) {
+  std::vector<option_spec<membership_policy>> out;
+  add_option_group(out, "Members and automation", {option_for_setting<I>()...});
   return out;
 }
 
-std::uint64_t number_of(const option_value& value) {
+std::uint64_t numeric_value_of(const option_value& value) {
   if (const auto* duration = std::get_if<milliseconds>(&value))
     return static_cast<std::uint64_t>(duration->count());
   if (const auto* yes = std::get_if<bool>(&value))
@@ -61,13 +62,14 @@ std::uint64_t number_of(const option_value& value) {
 } // namespace
 
 template <>
-const std::vector<row<membership_policy>>& table() {
+const std::vector<option_spec<membership_policy>>& table() {
   static const auto found = options_for_settings(
     std::make_index_sequence<std::tuple_size_v<decltype(policy_rows)>>{});
   return found;
 }
 
-result<void> check_consistency(const membership_policy& policy, const option_namer& name_of) {
+result<void> check_consistency(const membership_policy& policy,
+                               const option_name_formatter& name_of) {
   if (policy.target_members % 2 == 0 && !policy.allow_even)
     return conflict_error(name_of("target") + " is " + std::to_string(policy.target_members)
                           + ", which tolerates no more failures than "
@@ -86,9 +88,9 @@ std::vector<policy_knob> knobs_of(const membership_policy& policy) {
   std::vector<policy_knob> out;
   for (const auto& r : options::table<membership_policy>()) {
     const auto value = r.read(policy);
-    out.push_back({options::setting_name(r.labels.member), r.labels.member, r.labels.help,
-                   r.allowed.kind, options::number_of(value),
-                   options::format_value(r.allowed.kind, value)});
+    out.push_back({options::setting_name(r.labels.member_path), r.labels.member_path, r.labels.help,
+                   r.validation_rule.kind, options::numeric_value_of(value),
+                   options::format_value(r.validation_rule.kind, value)});
   }
   return out;
 }
@@ -99,18 +101,19 @@ result<void> turn(policy_change& change, std::string_view setting, std::string_v
   };
   std::vector<std::string> names;
   for (const auto& r : options::table<membership_policy>()) {
-    names.emplace_back(options::setting_name(r.labels.member));
+    names.emplace_back(options::setting_name(r.labels.member_path));
     if (names.back() != setting)
       continue;
-    auto wanted = options::read_value(r.allowed, value);
+    auto wanted = options::parse_option_value(r.validation_rule, value);
     if (!wanted)
       return refusal(wanted.error().message);
-    if (r.allowed.kind == option_kind::count && options::number_of(*wanted) > UINT32_MAX)
-      return refusal(options::out_of_range_message(r.allowed, *wanted, value));
+    if (r.validation_rule.kind == option_kind::count
+        && options::numeric_value_of(*wanted) > UINT32_MAX)
+      return refusal(options::out_of_range_message(r.validation_rule, *wanted, value));
     membership_policy updated;
     r.write(updated, std::move(*wanted));
     for_each_setting([&](const auto& row) {
-      if (row.member == r.labels.member)
+      if (row.member == r.labels.member_path)
         change.*row.change = updated.*row.value;
     });
     return {};
@@ -118,8 +121,8 @@ result<void> turn(policy_change& change, std::string_view setting, std::string_v
   const auto nearest = nearest_option(setting, names);
   return make_error(
     errc::invalid_argument,
-    "there is no setting " + options::in_quotes(setting)
-      + (nearest.empty() ? "." : "; did you mean " + options::in_quotes(nearest) + "?"));
+    "there is no setting " + options::quote_for_message(setting)
+      + (nearest.empty() ? "." : "; did you mean " + options::quote_for_message(nearest) + "?"));
 }
 
 } // namespace quorate

@@ -8,108 +8,108 @@ namespace options {
 
 namespace {
 
-using process_rows = std::vector<row<process_options>>;
+using process_option_specs = std::vector<option_spec<process_options>>;
 
-void add_monitoring_rows(process_rows& out) {
-  add_group(
+void add_monitoring_options(process_option_specs& out) {
+  add_option_group(
     out, "Monitoring",
     {
       option<&process_options::http>(
         {"http", "http",
          "The address of the dashboard, health checks and metrics (docs/operating.md); off: "
          "disabled."},
-        address(text_form::listen_or_off)),
+        address_rule(text_syntax::listen_address_or_off)),
       option<&process_options::log_format>(
         {"log-format", "log_format", "The format of the log on standard error."},
-        choice(text_form::log_format)),
+        choice_rule(text_syntax::log_format)),
       option<&process_options::log_level>(
         {"log-level", "log_level", "The lowest severity that is logged."},
-        choice(text_form::log_level)),
+        choice_rule(text_syntax::log_level)),
       option<&process_options::metrics_without_auth>(
         {"metrics-without-auth", "metrics_without_auth",
          "Serve /metrics without credentials, even when auth is enabled."},
-        flag()),
+        boolean_rule()),
       option<&process_options::exit_on_halt>(
         {"exit-on-halt", "exit_on_halt",
          "Exit when the node halts, so that a supervisor notices; by default the process stays "
          "up, reports the cause, and resumes if the cause is transient."},
-        flag()),
+        boolean_rule()),
     });
 }
 
-void add_etcd_rows(process_rows& out) {
-  add_group(
+void add_etcd_options(process_option_specs& out) {
+  add_option_group(
     out, "etcd clients",
     {
       option<&process_options::etcd>(
         {"etcd", "etcd", "The listen address for etcd clients, by gRPC and JSON; off: disabled."},
-        address(text_form::listen_or_off)),
+        address_rule(text_syntax::listen_address_or_off)),
       option<&process_options::etcd_advertise>(
         {"etcd-advertise", "etcd_advertise",
          "The address that etcd clients use, if it differs from the listen address; port 0 means "
          "the listen port."},
-        address(text_form::reachable)),
+        address_rule(text_syntax::advertised_address)),
       option<&process_options::etcd_tls>(
         {"etcd-tls", "etcd_tls",
          "TLS on the etcd port, if the port or the node has a certificate. mutual: clients need "
          "a certificate; server: clients may log in with a password instead; off: plaintext."},
-        choice(text_form::tls_mode)),
+        choice_rule(text_syntax::tls_mode)),
       option<&process_options::etcd_tls_files, &tls_options::certificate_file>(
         {"etcd-cert", "etcd_tls_files.certificate_file",
          "PEM file with the etcd port's own certificate, from any CA; allows TLS 1.2. By default "
          "the port uses the node's certificate."},
-        path()),
+        path_rule()),
       option<&process_options::etcd_tls_files, &tls_options::key_file>(
         {"etcd-key", "etcd_tls_files.key_file", "PEM file with the private key of etcd-cert."},
-        path()),
+        path_rule()),
       option<&process_options::etcd_tls_files, &tls_options::ca_file>(
         {"etcd-ca", "etcd_tls_files.ca_file",
          "PEM file with the CA certificates that verify etcd clients; needs etcd-cert."},
-        path()),
+        path_rule()),
       option<&process_options::etcd_common_name_auth>(
         {"etcd-common-name-auth", "etcd_common_name_auth",
          "The common name of a client certificate that etcd-ca verifies is the client's user name."},
-        flag()),
+        boolean_rule()),
       option<&process_options::etcd_token_ttl>(
         {"etcd-token-ttl", "etcd_token_ttl",
          "The lifetime of a simple token after its last use, and of a JWT after it was issued."},
-        duration_between(std::chrono::seconds{1}, std::chrono::hours{24 * 7})),
+        duration_range_rule(std::chrono::seconds{1}, std::chrono::hours{24 * 7})),
       option<&process_options::etcd_jwt_key>(
         {"etcd-jwt-key", "etcd_jwt_key",
          "Issue JWTs, signed with the private key or the secret in this file."},
-        path()),
+        path_rule()),
       option<&process_options::etcd_jwt_public_key>(
         {"etcd-jwt-public-key", "etcd_jwt_public_key",
          "The public key that verifies JWTs; by default derived from the private key. If given "
          "alone, the node only verifies JWTs."},
-        path()),
+        path_rule()),
       option<&process_options::etcd_jwt_method>(
         {"etcd-jwt-method", "etcd_jwt_method", "The JWT signing method."},
-        choice(text_form::jwt_method)),
+        choice_rule(text_syntax::jwt_method)),
       option<&process_options::etcd_progress_interval>(
         {"etcd-progress-interval", "etcd_progress_interval",
          "The interval of progress notifications for idle watches that request them."},
-        duration_between(std::chrono::milliseconds{100}, std::chrono::hours{24})),
+        duration_range_rule(std::chrono::milliseconds{100}, std::chrono::hours{24})),
     });
 }
 
-process_rows all_process_rows() {
-  process_rows out;
-  add_monitoring_rows(out);
-  add_etcd_rows(out);
-  add_group(
+process_option_specs all_process_options() {
+  process_option_specs out;
+  add_monitoring_options(out);
+  add_etcd_options(out);
+  add_option_group(
     out, "Job queues",
     {
       option<&process_options::queue_http>(
         {"queue-http", "queue_http",
          "The listen address for producers and workers that use HTTP and JSON (docs/queues-http.md), "
          "with the node's TLS and auth; off: disabled."},
-        address(text_form::listen_or_off)),
+        address_rule(text_syntax::listen_address_or_off)),
     });
   return out;
 }
 
-result<void> check_etcd_tls(const process_options& options, const option_namer& name_of) {
+result<void> check_etcd_tls(const process_options& options, const option_name_formatter& name_of) {
   const auto& files = options.etcd_tls_files;
   if (options.etcd_common_name_auth && files.ca_file.empty())
     return conflict_error(name_of("etcd-common-name-auth") + " needs " + name_of("etcd-ca") + '.');
@@ -132,12 +132,13 @@ result<void> check_etcd_tls(const process_options& options, const option_namer& 
 } // namespace
 
 template <>
-const std::vector<row<process_options>>& table() {
-  static const auto found = all_process_rows();
+const std::vector<option_spec<process_options>>& table() {
+  static const auto found = all_process_options();
   return found;
 }
 
-result<void> check_consistency(const process_options& options, const option_namer& name_of) {
+result<void> check_consistency(const process_options& options,
+                               const option_name_formatter& name_of) {
   if (options.etcd == "off")
     return {};
   if (auto valid = check_etcd_tls(options, name_of); !valid)
@@ -147,7 +148,7 @@ result<void> check_consistency(const process_options& options, const option_name
     return listen.error();
   if (is_every_address(*listen) && options.etcd_advertise.empty())
     return conflict_error(
-      name_of("etcd") + " is " + in_quotes(options.etcd)
+      name_of("etcd") + " is " + quote_for_message(options.etcd)
       + ", which names no host that clients could connect to; give that address with "
       + name_of("etcd-advertise") + '.');
   return {};
@@ -156,7 +157,7 @@ result<void> check_consistency(const process_options& options, const option_name
 } // namespace options
 
 result<void> process_options::validate() const {
-  return options::check_all(*this, options::member_name_of<process_options>);
+  return options::validate_options(*this, options::member_name_of<process_options>);
 }
 
 } // namespace quorate

@@ -11,67 +11,67 @@ namespace {
 using std::chrono::hours;
 using std::chrono::milliseconds;
 using std::chrono::minutes;
-using remote_rows = std::vector<row<remote_options>>;
+using remote_option_specs = std::vector<option_spec<remote_options>>;
 
-remote_rows addresses_and_names() {
+remote_option_specs remote_identity_options() {
   return {
     option<&remote_options::addresses>(
       {"addresses", "addresses",
        "Addresses of cluster nodes; one reachable node is enough, because the client discovers "
        "the others.",
        "address"},
-      addresses(1, limits::seeds_max)),
+      address_list_rule(1, limits::seeds_max)),
     option<&remote_options::cluster_name>(
       {"cluster-name", "cluster_name",
        "The expected cluster name; by default, that of the first node that responds."},
-      text_between(0, limits::name_bytes_max)),
+      text_length_rule(0, limits::name_bytes_max)),
     option<&remote_options::name>(
       {"name", "name",
        "The client's name; with TLS, it must be the name in the certificate, which is the "
        "default."},
-      text_between(0, limits::name_bytes_max)),
+      text_length_rule(0, limits::name_bytes_max)),
   };
 }
 
-remote_rows tls_files() {
-  return tls_rows<remote_options>(
+remote_option_specs remote_tls_options() {
+  return tls_option_specs<remote_options>(
     "PEM file with a client or operator certificate; without it, connections are plaintext.");
 }
 
-remote_rows timing_and_threads() {
+remote_option_specs remote_timing_options() {
   return {
-    deadline_row<remote_options>("The request timeout."),
-    handshake_timeout_row<remote_options>("The timeout of the connection handshake."),
-    link_heartbeat_row<remote_options>(),
-    link_timeout_row<remote_options>(),
+    deadline_option<remote_options>("The request timeout."),
+    handshake_timeout_option<remote_options>("The timeout of the connection handshake."),
+    link_heartbeat_option<remote_options>(),
+    link_timeout_option<remote_options>(),
     option<&remote_options::worker_threads>(
       {"worker-threads", "worker_threads", "The number of actor threads."},
-      count_between(1, limits::worker_threads_max)),
-    work_lease_row<remote_options>(),
+      count_range_rule(1, limits::worker_threads_max)),
+    work_lease_option<remote_options>(),
     option<&remote_options::work_name>(
       {"work-name", "work_name",
        "This process's name in shard sets and queues; by default a new random name at each start."},
-      text_between(0, limits::name_bytes_max)),
+      text_length_rule(0, limits::name_bytes_max)),
   };
 }
 
-remote_rows all_remote_rows() {
-  remote_rows out;
-  add_group(out, "Identity and addresses", addresses_and_names());
-  add_group(out, "Security", tls_files());
-  add_group(out, "Timing and threads", timing_and_threads());
+remote_option_specs all_remote_options() {
+  remote_option_specs out;
+  add_option_group(out, "Identity and addresses", remote_identity_options());
+  add_option_group(out, "Security", remote_tls_options());
+  add_option_group(out, "Timing and threads", remote_timing_options());
   return out;
 }
 
 } // namespace
 
 template <>
-const std::vector<row<remote_options>>& table() {
-  static const auto found = all_remote_rows();
+const std::vector<option_spec<remote_options>>& table() {
+  static const auto found = all_remote_options();
   return found;
 }
 
-result<void> check_consistency(const remote_options& x, const option_namer& name_of) {
+result<void> check_consistency(const remote_options& x, const option_name_formatter& name_of) {
   if (auto valid = check_tls(x.tls, x.tls_secret_file, name_of); !valid)
     return valid;
   return check_link_timeout(x.link_heartbeat, x.link_timeout, name_of);
@@ -80,7 +80,7 @@ result<void> check_consistency(const remote_options& x, const option_namer& name
 } // namespace options
 
 result<void> remote_options::validate() const {
-  return options::check_all(*this, options::member_name_of<remote_options>);
+  return options::validate_options(*this, options::member_name_of<remote_options>);
 }
 
 } // namespace quorate

@@ -30,121 +30,121 @@ inline result<void> check_procedures(const procedure_table& all) {
 }
 
 template <class Options>
-row<Options> tick_row() {
+option_spec<Options> tick_option() {
   using std::chrono::milliseconds;
   return option<&Options::tick>({"tick", "tick", "The time unit of elections."},
-                                duration_between(milliseconds{1}, std::chrono::seconds{1}));
+                                duration_range_rule(milliseconds{1}, std::chrono::seconds{1}));
 }
 
 template <class Options>
-row<Options> election_ticks_row() {
+option_spec<Options> election_ticks_option() {
   return option<&Options::election_ticks>(
     {"election-ticks", "election_ticks", "The election timeout, in ticks."},
-    count_between(3, 1'000));
+    count_range_rule(3, 1'000));
 }
 
 template <class Options>
-row<Options> heartbeat_row() {
+option_spec<Options> heartbeat_option() {
   using std::chrono::milliseconds;
   return option<&Options::heartbeat>(
     {"heartbeat", "heartbeat", "The heartbeat interval of a node outside of consensus."},
-    duration_between(milliseconds{1}, std::chrono::minutes{1}));
+    duration_range_rule(milliseconds{1}, std::chrono::minutes{1}));
 }
 
 template <class Options>
-row<Options> snapshot_entries_row() {
+option_spec<Options> snapshot_entries_option() {
   return option<&Options::snapshot_entries>(
     {"snapshot-entries", "snapshot_entries",
      "The minimum number of log entries between snapshots."},
-    count_between(1, UINT64_MAX));
+    count_range_rule(1, UINT64_MAX));
 }
 
 template <class Options>
-row<Options> snapshot_log_ratio_row() {
+option_spec<Options> snapshot_log_ratio_option() {
   return option<&Options::snapshot_log_ratio>(
     {"snapshot-log-ratio", "snapshot_log_ratio",
      "A snapshot waits until the log is this many times the snapshot's size."},
-    count_between(0, 1'000));
+    count_range_rule(0, 1'000));
 }
 
 template <class Options>
-row<Options> disk_reserve_row() {
+option_spec<Options> disk_reserve_option() {
   return option<&Options::disk_reserve_bytes>(
     {"disk-reserve", "disk_reserve_bytes",
      "Free space to reserve on the data directory's file system; 0B: none."},
-    size_up_to(std::uint64_t{1} << 40));
+    max_size_rule(std::uint64_t{1} << 40));
 }
 
 template <class Options>
-row<Options> memory_limit_row() {
+option_spec<Options> memory_limit_option() {
   return option<&Options::memory_limit_bytes>(
     {"memory-limit", "memory_limit_bytes",
      "The memory limit for the data and the next snapshot; 0B: three quarters of the memory "
      "available to the process."},
-    size_up_to(limits::memory_limit_bytes_max));
+    max_size_rule(limits::memory_limit_bytes_max));
 }
 
 // -- requests and connections: also `remote_options` ----------------------------------------------
 
 template <class Options>
-row<Options> deadline_row(std::string_view help) {
+option_spec<Options> deadline_option(std::string_view help) {
   using std::chrono::milliseconds;
   return option<&Options::deadline>({"deadline", "deadline", help},
-                                    duration_between(milliseconds{1}, std::chrono::hours{1}));
+                                    duration_range_rule(milliseconds{1}, std::chrono::hours{1}));
 }
 
 template <class Options>
-row<Options> handshake_timeout_row(std::string_view help) {
+option_spec<Options> handshake_timeout_option(std::string_view help) {
   using std::chrono::milliseconds;
   return option<&Options::handshake_timeout>(
     {"handshake-timeout", "handshake_timeout", help},
-    duration_between(milliseconds{10}, std::chrono::minutes{1}));
+    duration_range_rule(milliseconds{10}, std::chrono::minutes{1}));
 }
 
 template <class Options>
-row<Options> link_heartbeat_row() {
+option_spec<Options> link_heartbeat_option() {
   using std::chrono::milliseconds;
   return option<&Options::link_heartbeat>(
     {"link-heartbeat", "link_heartbeat", "The heartbeat interval of an idle connection."},
-    duration_between(milliseconds{10}, std::chrono::minutes{1}));
+    duration_range_rule(milliseconds{10}, std::chrono::minutes{1}));
 }
 
 template <class Options>
-row<Options> link_timeout_row() {
+option_spec<Options> link_timeout_option() {
   using std::chrono::milliseconds;
   return option<&Options::link_timeout>(
     {"link-timeout", "link_timeout", "A connection that receives nothing for this long is closed."},
-    duration_between(milliseconds{21}, std::chrono::minutes{10},
-                     "more than twice link-heartbeat, up to 10 min"));
+    duration_range_rule(milliseconds{21}, std::chrono::minutes{10},
+                        "more than twice link-heartbeat, up to 10 min"));
 }
 
 template <class Options>
-row<Options> work_lease_row() {
+option_spec<Options> work_lease_option() {
   return option<&Options::work_lease>(
     {"work-lease", "work_lease",
      "The TTL of the process's lease: how long after a crash other processes take over its "
      "shards and jobs."},
-    duration_between(std::chrono::seconds{1}, std::chrono::hours{1}));
+    duration_range_rule(std::chrono::seconds{1}, std::chrono::hours{1}));
 }
 
 /// `certificate_help` is the help text of `tls-cert`.
 template <class Options>
-std::vector<row<Options>> tls_rows(std::string_view certificate_help) {
+std::vector<option_spec<Options>> tls_option_specs(std::string_view certificate_help) {
   return {
     option<&Options::tls, &tls_options::ca_file>(
       {"tls-ca", "tls.ca_file",
        "PEM file with the cluster's CA certificates, which should sign nothing else."},
-      path()),
+      path_rule()),
     option<&Options::tls, &tls_options::certificate_file>(
-      {"tls-cert", "tls.certificate_file", certificate_help}, path()),
+      {"tls-cert", "tls.certificate_file", certificate_help}, path_rule()),
     option<&Options::tls, &tls_options::key_file>(
       {"tls-key", "tls.key_file",
        "PEM file with the certificate's private key, readable only by its owner."},
-      path()),
+      path_rule()),
     option<&Options::tls_secret_file>(
       {"tls-secret", "tls_secret_file",
        "File with the cluster's shared secret, for TLS without certificates (docs/security.md)."},
-      path()),
+      path_rule()),
   };
 }
 

@@ -20,35 +20,35 @@
 
 namespace quorate::options {
 
-struct row_labels {
-  std::string_view name;   ///< Same as `option_info::name`.
-  std::string_view member; ///< The C++ member path, such as `tls.ca_file`.
+struct option_labels {
+  std::string_view name;        ///< Same as `option_info::name`.
+  std::string_view member_path; ///< The C++ member path, such as `tls.ca_file`.
   std::string_view help;
   std::string_view alias = {};
 };
 
 template <class Options>
-struct row {
-  row_labels labels;
-  rule allowed;
+struct option_spec {
+  option_labels labels;
+  value_rule validation_rule;
   option_value (*read)(const Options& from);
   void (*write)(Options& to, option_value value); ///< `value` must satisfy `allowed`.
-  std::string_view group = {};
+  std::string_view help_group = {};
 };
 
 /// The table of `Options`.
 template <class Options>
-const std::vector<row<Options>>& table();
+const std::vector<option_spec<Options>>& table();
 template <>
-const std::vector<row<node_options>>& table();
+const std::vector<option_spec<node_options>>& table();
 template <>
-const std::vector<row<process_options>>& table();
+const std::vector<option_spec<process_options>>& table();
 template <>
-const std::vector<row<remote_options>>& table();
+const std::vector<option_spec<remote_options>>& table();
 template <>
-const std::vector<row<membership_policy>>& table();
+const std::vector<option_spec<membership_policy>>& table();
 template <>
-const std::vector<row<local_cluster_options>>& table();
+const std::vector<option_spec<local_cluster_options>>& table();
 
 /// The prefix of the environment variables for `Options`.
 template <class Options>
@@ -59,14 +59,17 @@ template <>
 inline constexpr std::string_view environment_prefix<membership_policy> = "QUORATE_POLICY_";
 
 /// Formats an option's name for error messages, such as `--tls-ca` or `tls.ca_file`.
-using option_namer = std::function<std::string(std::string_view name)>;
+using option_name_formatter = std::function<std::string(std::string_view name)>;
 
 /// Checks options against each other, once each is in its range.
-result<void> check_consistency(const node_options& options, const option_namer& name_of);
-result<void> check_consistency(const process_options& options, const option_namer& name_of);
-result<void> check_consistency(const remote_options& x, const option_namer& name_of);
-result<void> check_consistency(const membership_policy& policy, const option_namer& name_of);
-result<void> check_consistency(const local_cluster_options& x, const option_namer& name_of);
+result<void> check_consistency(const node_options& options, const option_name_formatter& name_of);
+result<void> check_consistency(const process_options& options,
+                               const option_name_formatter& name_of);
+result<void> check_consistency(const remote_options& x, const option_name_formatter& name_of);
+result<void> check_consistency(const membership_policy& policy,
+                               const option_name_formatter& name_of);
+result<void> check_consistency(const local_cluster_options& x,
+                               const option_name_formatter& name_of);
 
 /// Parses one element of `--initial-nodes`: `n1=host:port`. Errors: `invalid_argument`.
 result<membership::initial_node> parse_initial_node(std::string_view text);
@@ -74,7 +77,7 @@ result<membership::initial_node> parse_initial_node(std::string_view text);
 result<void> parse_policy_setting(policy_change& change, std::string_view text);
 
 /// Validates the initial nodes and the initial policy, if given.
-result<void> check_bootstrap(const node_options& options, const option_namer& name_of);
+result<void> check_bootstrap(const node_options& options, const option_name_formatter& name_of);
 
 /// Return the initial nodes and the initial policy, skipping invalid elements.
 std::vector<membership::initial_node> initial_nodes_of(const node_options& x);
@@ -84,19 +87,19 @@ bool is_initial_node(const node_options& options);
 
 /// Checks shared by node and client options.
 result<void> check_tls(const tls_options& tls, const std::string& secret_file,
-                       const option_namer& name_of);
+                       const option_name_formatter& name_of);
 result<void> check_link_timeout(std::chrono::milliseconds link_heartbeat,
                                 std::chrono::milliseconds link_timeout,
-                                const option_namer& name_of);
+                                const option_name_formatter& name_of);
 
 /// Returns the error for options that contradict each other.
 error conflict_error(const std::string& message);
 
 /// Returns the first error of the options, in the table's order.
 template <class Options>
-result<void> check_all(const Options& x, const option_namer& name_of) {
+result<void> validate_options(const Options& x, const option_name_formatter& name_of) {
   for (const auto& r : table<Options>())
-    if (auto problem = validation_error(r.allowed, r.read(x)))
+    if (auto problem = validation_error(r.validation_rule, r.read(x)))
       return make_error(errc::invalid_argument, name_of(r.labels.name) + ": " + *problem);
   return check_consistency(x, name_of);
 }
@@ -106,7 +109,7 @@ template <class Options>
 std::string member_name_of(std::string_view name) {
   for (const auto& r : table<Options>())
     if (r.labels.name == name)
-      return std::string{r.labels.member};
+      return std::string{r.labels.member_path};
   return std::string{name};
 }
 
@@ -121,7 +124,7 @@ struct owner<Member Class::*> {
   using type = Class;
 };
 template <auto Member>
-using owner_of = typename owner<decltype(Member)>::type;
+using class_of_member = typename owner<decltype(Member)>::type;
 
 /// Returns the member `First` of `object`, or its nested member `Second` if given.
 template <auto First, auto... Second, class Object>
@@ -140,8 +143,9 @@ inline constexpr bool is_number = std::is_integral_v<Member> && !std::is_same_v<
 
 /// Creates the row for a member or a nested member.
 template <auto First, auto... Second>
-row<detail::owner_of<First>> option(const row_labels& labels, const rule& allowed) {
-  using owner = detail::owner_of<First>;
+option_spec<detail::class_of_member<First>> option(const option_labels& labels,
+                                                   const value_rule& allowed) {
+  using owner = detail::class_of_member<First>;
   using content = std::decay_t<decltype(detail::member<First, Second...>(std::declval<owner&>()))>;
   using held = std::conditional_t<detail::is_number<content>, std::uint64_t, content>;
   return {
@@ -155,8 +159,9 @@ row<detail::owner_of<First>> option(const row_labels& labels, const rule& allowe
 
 /// Creates the row for a duration that is stored as an integer in milliseconds.
 template <auto Member>
-row<detail::owner_of<Member>> option_in_ms(const row_labels& labels, const rule& allowed) {
-  using owner = detail::owner_of<Member>;
+option_spec<detail::class_of_member<Member>> milliseconds_option(const option_labels& labels,
+                                                                 const value_rule& allowed) {
+  using owner = detail::class_of_member<Member>;
   using std::chrono::milliseconds;
   return {labels, allowed,
           [](const owner& from) -> option_value {
@@ -171,10 +176,10 @@ row<detail::owner_of<Member>> option_in_ms(const row_labels& labels, const rule&
 
 /// Appends `rows` under the heading `group`.
 template <class Options>
-void add_group(std::vector<row<Options>>& to, std::string_view group,
-               std::vector<row<Options>> rows) {
+void add_option_group(std::vector<option_spec<Options>>& to, std::string_view group,
+                      std::vector<option_spec<Options>> rows) {
   for (auto& r : rows) {
-    r.group = group;
+    r.help_group = group;
     to.push_back(std::move(r));
   }
 }

@@ -34,10 +34,10 @@ std::string format_value(option_kind kind, const option_value& value);
 std::string format_for_message(option_kind kind, const option_value& value);
 
 /// Quotes `text` for a message, truncating it and replacing unprintable characters with `?`.
-std::string in_quotes(std::string_view text);
+std::string quote_for_message(std::string_view text);
 
 /// Strips surrounding whitespace, non-breaking spaces, carriage returns and byte order marks.
 std::string_view trimmed(std::string_view text) noexcept;
-bool ends_with_blank(std::string_view text) noexcept;
+bool ends_with_whitespace(std::string_view text) noexcept;
 
 } // namespace quorate::options

@@ -45,24 +45,24 @@ TEST(policy_options, have_the_ranges_that_the_cluster_goes_by) {
   for (const auto& r : options::table<membership_policy>()) {
     const auto agrees = [&](std::uint64_t number) {
       auto x = right;
-      if (r.allowed.kind == option_kind::duration)
+      if (r.validation_rule.kind == option_kind::duration)
         r.write(x, std::chrono::milliseconds{static_cast<std::int64_t>(number)});
       else
         r.write(x, number);
       x.allow_even = true;
       x.min_members = r.labels.name == "target" ? 0 : x.min_members;
-      const auto said = options::check_all(x, options::member_name_of<membership_policy>);
+      const auto said = options::validate_options(x, options::member_name_of<membership_policy>);
       EXPECT_EQ(static_cast<bool>(said), static_cast<bool>(membership::validate(x)))
         << r.labels.name << ' ' << number;
       return static_cast<bool>(said);
     };
-    if (r.allowed.kind == option_kind::flag)
+    if (r.validation_rule.kind == option_kind::flag)
       continue;
-    EXPECT_TRUE(agrees(r.allowed.min)) << r.labels.name;
-    EXPECT_TRUE(agrees(r.allowed.max)) << r.labels.name;
-    EXPECT_FALSE(agrees(r.allowed.max + 1)) << r.labels.name;
-    if (r.allowed.min > 0) {
-      EXPECT_FALSE(agrees(r.allowed.min - 1)) << r.labels.name;
+    EXPECT_TRUE(agrees(r.validation_rule.min)) << r.labels.name;
+    EXPECT_TRUE(agrees(r.validation_rule.max)) << r.labels.name;
+    EXPECT_FALSE(agrees(r.validation_rule.max + 1)) << r.labels.name;
+    if (r.validation_rule.min > 0) {
+      EXPECT_FALSE(agrees(r.validation_rule.min - 1)) << r.labels.name;
     }
   }
 }

@@ -60,26 +60,26 @@ void expect_refused(const Options& right, const std::vector<change_case<Options>
 template <class Options>
 void expect_ends(const Options& right, const std::vector<std::string>& left_out) {
   for (const auto& r : options::table<Options>()) {
-    const auto is_number = r.allowed.kind == option_kind::count
-                           || r.allowed.kind == option_kind::duration
-                           || r.allowed.kind == option_kind::size;
+    const auto is_number = r.validation_rule.kind == option_kind::count
+                           || r.validation_rule.kind == option_kind::duration
+                           || r.validation_rule.kind == option_kind::size;
     if (!is_number || std::find(left_out.begin(), left_out.end(), r.labels.name) != left_out.end())
       continue;
     const auto with = [&](std::uint64_t number) {
       auto out = right;
-      if (r.allowed.kind == option_kind::duration)
+      if (r.validation_rule.kind == option_kind::duration)
         r.write(out, milliseconds{static_cast<std::int64_t>(number)});
       else
         r.write(out, number);
       return try_set(out);
     };
-    EXPECT_EQ(with(r.allowed.min), "") << r.labels.name;
-    EXPECT_EQ(with(r.allowed.max), "") << r.labels.name;
-    if (r.allowed.min > 0) {
-      EXPECT_NE(with(r.allowed.min - 1), "") << r.labels.name;
+    EXPECT_EQ(with(r.validation_rule.min), "") << r.labels.name;
+    EXPECT_EQ(with(r.validation_rule.max), "") << r.labels.name;
+    if (r.validation_rule.min > 0) {
+      EXPECT_NE(with(r.validation_rule.min - 1), "") << r.labels.name;
     }
-    if (r.allowed.max < UINT64_MAX) {
-      EXPECT_NE(with(r.allowed.max + 1), "") << r.labels.name;
+    if (r.validation_rule.max < UINT64_MAX) {
+      EXPECT_NE(with(r.validation_rule.max + 1), "") << r.labels.name;
     }
   }
 }
@@ -268,7 +268,7 @@ TEST(remote_options, are_taken_at_the_ends_of_their_ranges) {
 TEST(options_of_a_local_cluster, have_the_ranges_of_a_node) {
   local_cluster_options x;
   const auto check = [&] {
-    return options::check_all(x, options::member_name_of<local_cluster_options>);
+    return options::validate_options(x, options::member_name_of<local_cluster_options>);
   };
   EXPECT_TRUE(check());
   x.election_ticks = 2;

@@ -153,10 +153,10 @@ TEST(values, are_the_same_whatever_stands_around_them) {
 }
 
 TEST(values, are_quoted_without_what_a_terminal_would_obey) {
-  EXPECT_EQ(in_quotes("a"), "'a'");
-  EXPECT_EQ(in_quotes("\x1b[31m\n"), "'?[31m?'");
-  EXPECT_EQ(in_quotes("gr\xFCn"), "'gr?n'");
-  EXPECT_EQ(in_quotes(std::string(65, 'x')), "'" + std::string(64, 'x') + "...'");
+  EXPECT_EQ(quote_for_message("a"), "'a'");
+  EXPECT_EQ(quote_for_message("\x1b[31m\n"), "'?[31m?'");
+  EXPECT_EQ(quote_for_message("gr\xFCn"), "'gr?n'");
+  EXPECT_EQ(quote_for_message(std::string(65, 'x')), "'" + std::string(64, 'x') + "...'");
 }
 
 TEST(values, of_random_letters_are_refused_or_read_the_same_again) {
