@@ -85,7 +85,7 @@ std::vector<std::pair<std::string, std::string>> procedure_call::range(const key
 }
 
 bool procedure_call::holds(const comparison& condition) {
-  const bool out = state_.context.holds(api::to_message(condition));
+  const bool out = state_.context.evaluate_comparison(api::to_message(condition));
   state_.abort_if_failed();
   return out;
 }

@@ -105,7 +105,7 @@ private:
     const std::lock_guard guard{mutex_};
     if (running_ == nullptr || (!crashed && checks_++ != checks_until_stuck))
       return {};
-    return running_->fault_report(crashed);
+    return running_->make_fault_reports(crashed);
   }
 
   const std::shared_ptr<const network::network_settings> network_;

@@ -150,10 +150,10 @@ public:
   /// Returns the locally applied nodes config without its history. The version is 0 without a log.
   nodes_view applied_nodes_config() const;
   std::vector<slow_procedure> slow_procedures() const {
-    return procedures_.catalog().slow();
+    return procedures_.catalog().slow_procedures();
   }
   std::vector<faulty_procedure> faulty_procedures() const {
-    return procedures_.catalog().faulty();
+    return procedures_.catalog().faulty_procedures();
   }
   /// Both return null if the node has no log.
   const raft::core* raft_core() const noexcept;

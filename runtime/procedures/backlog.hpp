@@ -24,24 +24,24 @@ namespace quorate::procedures {
 
 /// The progress of the start record of a procedure that is not retried after a failover. The record
 /// stores a provisional failure in the session, which a later leader returns.
-enum class start_record : std::uint8_t { none, proposed, committed };
+enum class start_record_status : std::uint8_t { none, proposed, committed };
 
 struct waiting_call {
   membership::request_token token{};
   kv::procedure_request request;
-  key_set reads;             ///< The keys that the call's last run read.
-  log_index awaited_index{}; ///< The call runs once this index is applied.
-  std::uint64_t arrival = 0; ///< Arrival order in the backlog; 0 if not yet queued.
+  key_set read_set;                ///< The keys that the call's last run read.
+  log_index awaited_index{};       ///< The call runs once this index is applied.
+  std::uint64_t arrival_order = 0; ///< Arrival order in the backlog; 0 if not yet queued.
   principal caller{};
-  start_record start = start_record::none;
+  start_record_status start_status = start_record_status::none;
 };
 
-struct held_write {
+struct deferred_write {
   membership::request_token token{};
-  kv::write_id name;
+  kv::write_id id;
   shared_bytes command;
-  key_set writes;
-  std::uint64_t arrival = 0;
+  key_set write_set;
+  std::uint64_t arrival_order = 0;
   principal caller{};
 };
 
@@ -53,35 +53,35 @@ public:
   }
   bool is_full() const noexcept;
   /// Returns whether at least one call is ready to run.
-  bool is_due(log_index applied) const noexcept {
-    return !calls_.empty() && due_at_ <= applied;
+  bool has_runnable_call(log_index applied) const noexcept {
+    return !calls_.empty() && lowest_awaited_index_ <= applied;
   }
 
   /// Returns the highest index awaited by a call that has read any of the keys, or 0.
   log_index blocked_until(const key_set& keys) const {
-    return read_keys_.marked_until(keys);
+    return read_keys_.in_use_until_index(keys);
   }
   /// Returns whether the write must wait, for a call or for an earlier write of its session.
-  bool blocks(const held_write& write) const;
+  bool blocks_write(const deferred_write& write) const;
 
   void add(waiting_call call);
-  void add(held_write write);
+  void add(deferred_write write);
 
   /// Removes and returns all calls in order. The caller re-adds those that must still wait, in the
   /// same order, and then calls `take_unblocked_writes`.
   std::vector<waiting_call> take_calls();
   /// Removes and returns the writes that are no longer blocked, in order.
-  std::vector<held_write> take_unblocked_writes();
+  std::vector<deferred_write> take_unblocked_writes();
 
 private:
   std::vector<waiting_call> calls_;
-  std::vector<held_write> writes_;
-  marked_keys read_keys_;             ///< The keys that the waiting calls have read.
-  std::set<kv::session_id> sessions_; ///< Sessions that have a queued write.
-  log_index due_at_{};                ///< The lowest index that a call waits for.
+  std::vector<deferred_write> writes_;
+  keys_in_use read_keys_; ///< The keys that the waiting calls have read.
+  std::set<kv::session_id> sessions_with_queued_writes_; ///< Sessions that have a queued write.
+  log_index lowest_awaited_index_{}; ///< The lowest index that a call waits for.
   std::size_t call_bytes_ = 0;
   std::size_t write_bytes_ = 0;
-  std::uint64_t arrivals_ = 0;
+  std::uint64_t arrival_counter_ = 0;
 };
 
 } // namespace quorate::procedures

@@ -15,19 +15,19 @@ namespace {
 /// latency of a write.
 constexpr std::uint64_t iteration_budget_us = 2'000;
 /// Runs above this duration count as slow. Scheduling delays on a busy machine are shorter.
-constexpr std::uint64_t slow_us = 50'000;
+constexpr std::uint64_t slow_run_threshold_us = 50'000;
 /// A small limit suffices: each fatal call takes an election timeout, and clients retry only for
 /// seconds.
-constexpr std::size_t fatal_calls_max = 64;
+constexpr std::size_t quarantined_calls_max = 64;
 
 kv::procedure_output to_procedure_reply(result<std::string> returned,
                                         const execution_context& context) {
   if (context.failure().code != errc::none)
-    return failure_of(context.failure());
+    return make_failure_output(context.failure());
   if (!returned)
-    return failure_of(returned.error());
+    return make_failure_output(returned.error());
   if (returned->size() > limits::procedure_reply_bytes_max)
-    return failure_of(
+    return make_failure_output(
       make_error(errc::answer_too_long, "A procedure's result is limited to "
                                           + std::to_string(limits::procedure_reply_bytes_max)
                                           + " bytes; store larger results in a key."));
@@ -36,7 +36,7 @@ kv::procedure_output to_procedure_reply(result<std::string> returned,
 
 } // namespace
 
-kv::procedure_output failure_of(const error& reason) {
+kv::procedure_output make_failure_output(const error& reason) {
   // These codes would suggest to the caller that the call succeeded, or may have.
   const bool misleads = reason.code == errc::none || reason.code == errc::outcome_unknown
                         || reason.code == errc::answer_forgotten;
@@ -46,7 +46,7 @@ kv::procedure_output failure_of(const error& reason) {
 
 catalog::catalog(std::shared_ptr<const table> functions, std::uint64_t fatal_us)
   : functions_(std::move(functions)),
-    fatal_us_(fatal_us) {
+    quarantine_threshold_us_(fatal_us) {
   // nop
 }
 
@@ -60,62 +60,63 @@ std::vector<std::string> catalog::names() const {
 
 bool catalog::has_time_budget(const std::string& name) const {
   const auto known = stats_.find(name);
-  return known == stats_.end() || known->second.iteration != iteration_
-         || known->second.iteration_us < iteration_budget_us;
+  return known == stats_.end() || known->second.last_run_iteration != event_loop_iteration_
+         || known->second.time_in_iteration_us < iteration_budget_us;
 }
 
 kv::procedure_output catalog::run(const kv::procedure_request& call, execution_context& context) {
   const kv::write_id name{call.session, call.sequence};
-  if (const auto* fatal = find_fatal(name))
-    return failure_of(
+  if (const auto* fatal = find_quarantined_call(name))
+    return make_failure_output(
       make_error(errc::procedure_failed, "This call " + fatal->reason + ", and isn't run again."));
-  auto [returned, took_us] = functions_->at(call.content.name)(context);
-  if (took_us >= fatal_us_)
-    add_fatal(name, "blocked its node for longer than an election timeout");
+  auto [returned, run_time_us] = functions_->at(call.content.name)(context);
+  if (run_time_us >= quarantine_threshold_us_)
+    add_quarantined_call(name, "blocked its node for longer than an election timeout");
   auto out = to_procedure_reply(std::move(returned), context);
   auto& stats = stats_[call.content.name];
-  count_run(stats, took_us);
+  record_run_time(stats, run_time_us);
   stats.failures += out.failure != errc::none && !context.awaited_index() ? 1 : 0;
   return out;
 }
 
 void catalog::quarantine(const faulty_call& report, const std::string& node) {
   const kv::write_id name{report.session, report.sequence};
-  if (find_fatal(name) != nullptr)
+  if (find_quarantined_call(name) != nullptr)
     return;
-  add_fatal(name, (report.crashed ? "crashed the node " : "blocked the node ") + node);
+  add_quarantined_call(name, (report.crashed ? "crashed the node " : "blocked the node ") + node);
   if (!has(report.procedure))
     return;
   auto& faults = faults_[report.procedure];
   faults = {report.procedure, faults.calls + 1, node, report.crashed};
 }
 
-const catalog::fatal_call* catalog::find_fatal(const kv::write_id& name) const {
-  for (const auto& call : fatal_calls_)
-    if (call.name.session == name.session && call.name.sequence == name.sequence)
+const catalog::quarantined_call* catalog::find_quarantined_call(const kv::write_id& name) const {
+  for (const auto& call : quarantined_calls_)
+    if (call.id.session == name.session && call.id.sequence == name.sequence)
       return &call;
   return nullptr;
 }
 
-void catalog::add_fatal(const kv::write_id& name, std::string reason) {
-  if (fatal_calls_.size() == fatal_calls_max)
-    fatal_calls_.erase(fatal_calls_.begin());
-  fatal_calls_.push_back({name, std::move(reason)});
+void catalog::add_quarantined_call(const kv::write_id& name, std::string reason) {
+  if (quarantined_calls_.size() == quarantined_calls_max)
+    quarantined_calls_.erase(quarantined_calls_.begin());
+  quarantined_calls_.push_back({name, std::move(reason)});
 }
 
-void catalog::count_run(run_stats& stats, std::uint64_t took_us) const {
+void catalog::record_run_time(run_stats& stats, std::uint64_t took_us) const {
   ++stats.runs;
-  stats.slow_runs += took_us > slow_us ? 1 : 0;
+  stats.slow_runs += took_us > slow_run_threshold_us ? 1 : 0;
   stats.total_us += took_us;
   stats.longest_us = std::max(stats.longest_us, took_us);
-  stats.iteration_us = (std::exchange(stats.iteration, iteration_) == iteration_
-                          ? stats.iteration_us
-                          : 0)
-                       + took_us;
+  stats.time_in_iteration_us = (std::exchange(stats.last_run_iteration, event_loop_iteration_)
+                                    == event_loop_iteration_
+                                  ? stats.time_in_iteration_us
+                                  : 0)
+                               + took_us;
 }
 
-void catalog::count_wait(const std::string& name) {
-  ++stats_[name].waits;
+void catalog::count_conflict_wait(const std::string& name) {
+  ++stats_[name].conflict_waits;
 }
 
 void catalog::add_counters(std::vector<counter>& counters) const {
@@ -125,7 +126,7 @@ void catalog::add_counters(std::vector<counter>& counters) const {
     {metric::procedure_longest_us, &run_stats::longest_us},
     {metric::procedure_runs_total, &run_stats::runs},
     {metric::procedure_us_total, &run_stats::total_us},
-    {metric::procedure_waits_total, &run_stats::waits},
+    {metric::procedure_waits_total, &run_stats::conflict_waits},
   };
   for (const auto& [id, value] : columns)
     for (const auto& [name, stats] : stats_)
@@ -134,7 +135,7 @@ void catalog::add_counters(std::vector<counter>& counters) const {
     append_counter(counters, metric::procedure_faults_total, faults.calls, name);
 }
 
-std::vector<slow_procedure> catalog::slow() const {
+std::vector<slow_procedure> catalog::slow_procedures() const {
   std::vector<slow_procedure> out;
   for (const auto& [name, stats] : stats_)
     if (stats.slow_runs != 0)
@@ -142,7 +143,7 @@ std::vector<slow_procedure> catalog::slow() const {
   return out;
 }
 
-std::vector<faulty_procedure> catalog::faulty() const {
+std::vector<faulty_procedure> catalog::faulty_procedures() const {
   std::vector<faulty_procedure> out;
   out.reserve(faults_.size());
   for (const auto& entry : faults_)

@@ -28,7 +28,7 @@ class execution_context;
 /// runtime has no clock.
 struct timed_result {
   result<std::string> output;
-  std::uint64_t took_us = 0;
+  std::uint64_t run_time_us = 0;
 };
 
 using function = std::function<timed_result(execution_context&)>;
@@ -47,8 +47,8 @@ public:
   }
   std::vector<std::string> names() const;
 
-  void begin_iteration() noexcept {
-    ++iteration_;
+  void reset_time_budgets() noexcept {
+    ++event_loop_iteration_;
   }
   /// Returns whether the procedure has time budget left in this event-loop iteration.
   bool has_time_budget(const std::string& name) const;
@@ -59,41 +59,42 @@ public:
   /// Another node has reported that this call crashed or blocked it: `run` fails the call.
   void quarantine(const faulty_call& report, const std::string& node);
   /// Counts a run that was discarded because it read keys with unapplied writes.
-  void count_wait(const std::string& name);
+  void count_conflict_wait(const std::string& name);
 
   void add_counters(std::vector<counter>& counters) const;
-  std::vector<slow_procedure> slow() const;
-  std::vector<faulty_procedure> faulty() const;
+  std::vector<slow_procedure> slow_procedures() const;
+  std::vector<faulty_procedure> faulty_procedures() const;
 
 private:
   struct run_stats {
     std::uint64_t runs = 0;
     std::uint64_t failures = 0;
-    std::uint64_t waits = 0;
+    std::uint64_t conflict_waits = 0;
     std::uint64_t slow_runs = 0;
     std::uint64_t total_us = 0;
     std::uint64_t longest_us = 0;
-    std::uint64_t iteration = 0;    ///< The last iteration in which the procedure ran.
-    std::uint64_t iteration_us = 0; ///< Its total run time in that iteration.
+    std::uint64_t last_run_iteration = 0;   ///< The last iteration in which the procedure ran.
+    std::uint64_t time_in_iteration_us = 0; ///< Its total run time in that iteration.
   };
 
-  struct fatal_call {
-    kv::write_id name;
+  struct quarantined_call {
+    kv::write_id id;
     std::string reason;
   };
 
-  void count_run(run_stats& stats, std::uint64_t took_us) const;
-  const fatal_call* find_fatal(const kv::write_id& name) const;
-  void add_fatal(const kv::write_id& name, std::string reason);
+  void record_run_time(run_stats& stats, std::uint64_t took_us) const;
+  const quarantined_call* find_quarantined_call(const kv::write_id& name) const;
+  void add_quarantined_call(const kv::write_id& name, std::string reason);
 
   std::shared_ptr<const table> functions_;
-  std::uint64_t fatal_us_;
-  std::map<std::string, run_stats> stats_; ///< Statistics by procedure name.
-  std::vector<fatal_call> fatal_calls_;    ///< The most recent calls that must not run again.
-  std::map<std::string, faulty_procedure> faults_; ///< Faults reported by other nodes.
-  std::uint64_t iteration_ = 0;
+  std::uint64_t quarantine_threshold_us_;
+  std::map<std::string, run_stats> stats_;          ///< Statistics by procedure name.
+  std::vector<quarantined_call> quarantined_calls_; ///< The most recent calls that must not run
+                                                    ///< again.
+  std::map<std::string, faulty_procedure> faults_;  ///< Faults reported by other nodes.
+  std::uint64_t event_loop_iteration_ = 0;
 };
 
-kv::procedure_output failure_of(const error& reason);
+kv::procedure_output make_failure_output(const error& reason);
 
 } // namespace quorate::procedures

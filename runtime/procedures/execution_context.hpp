@@ -44,7 +44,7 @@ public:
   std::vector<std::pair<std::string, shared_bytes>> range(const kv::key_range& keys,
                                                           std::size_t limit);
   /// Evaluates a comparison. As in a transaction, it ignores the run's own writes.
-  bool holds(const kv::comparison& condition);
+  bool evaluate_comparison(const kv::comparison& condition);
   void put(std::string key, shared_bytes value, lease_id lease);
   void erase(std::string key);
   /// Fails the run. Only the first error is kept.
@@ -60,15 +60,15 @@ public:
   log_index awaited_index() const noexcept {
     return awaited_index_;
   }
-  key_set take_reads() {
-    return std::move(reads_);
+  key_set take_read_set() {
+    return std::move(read_set_);
   }
   /// Returns the buffered writes as the transaction for a `kv::session_procedure`.
   kv::txn writes() const;
 
   /// Returns the messages that tell the other replicas not to run this call again. It only reads
   /// the node's state, so another thread may call it while the procedure runs.
-  std::function<std::vector<node_mail>(bool crashed)> fault_report;
+  std::function<std::vector<node_mail>(bool crashed)> make_fault_reports;
 
 private:
   struct buffered_write {
@@ -76,25 +76,26 @@ private:
     lease_id lease{};
   };
 
-  const kv::key_version* find_content(const std::string& key);
-  const std::string* first_key_from(const std::string& from, const kv::key_range& keys) const;
-  void depend_on(const kv::key_range& keys);
-  void wait_for(log_index entry);
-  bool require(const result<void>& allowed);
+  const kv::key_version* find_key_version(const std::string& key);
+  const std::string* first_key_at_or_after(const std::string& from,
+                                           const kv::key_range& keys) const;
+  void add_read_dependency(const kv::key_range& keys);
+  void raise_awaited_index(log_index entry);
+  bool check_permitted(const result<void>& allowed);
   bool count_operation(std::size_t read_bytes);
-  bool can_attach_to(lease_id lease);
+  bool can_attach_to_lease(lease_id lease);
   void write(std::string key, buffered_write update);
-  static std::size_t bytes_of(const std::string& key, const buffered_write& update);
+  static std::size_t write_size_bytes(const std::string& key, const buffered_write& update);
 
-  const kv::store& applied_;
-  const unapplied_writes& unapplied_;
+  const kv::store& applied_store_;
+  const unapplied_writes& unapplied_writes_;
   const auth::authorizer& authorizer_;
   const std::string& input_;
-  std::map<std::string, buffered_write> buffered_;
-  key_set reads_;
+  std::map<std::string, buffered_write> buffered_writes_;
+  key_set read_set_;
   log_index awaited_index_{};
   error failure_;
-  std::size_t steps_ = 0;
+  std::size_t operation_count_ = 0;
   std::size_t read_bytes_ = 0;
   std::size_t write_bytes_ = 0;
 };

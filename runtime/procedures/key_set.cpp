@@ -12,14 +12,14 @@ namespace quorate::procedures {
 
 namespace {
 
-bool overlap(const kv::key_range& a, const kv::key_range& b) {
+bool ranges_overlap(const kv::key_range& a, const kv::key_range& b) {
   const auto& later = std::max(a.from, b.from);
   return kv::in_range(a, later) && kv::in_range(b, later);
 }
 
-key_set writes_of_change(const kv::change& change) {
+key_set write_set_of_change(const kv::change& change) {
   if (const auto* transaction = std::get_if<kv::txn>(&change))
-    return writes_of(*transaction);
+    return write_set_of(*transaction);
   if (const auto* grant = std::get_if<kv::lease_grant>(&change))
     return {{}, {}, {grant->lease}};
   if (const auto* revocation = std::get_if<kv::lease_revocation>(&change))
@@ -27,10 +27,10 @@ key_set writes_of_change(const kv::change& change) {
   return {};
 }
 
-key_set writes_of_dispatch(const kv::dispatch& changes) {
+key_set write_set_of_job_dispatch(const kv::dispatch& changes) {
   key_set out;
   for (const auto& transaction : changes.transactions) { // These write single keys only.
-    auto keys = writes_of(transaction).keys;
+    auto keys = write_set_of(transaction).keys;
     std::move(keys.begin(), keys.end(), std::back_inserter(out.keys));
   }
   if (changes.done_lease.lease)
@@ -56,7 +56,7 @@ std::size_t key_set::bytes() const noexcept {
   return out;
 }
 
-key_set writes_of(const kv::txn& transaction) {
+key_set write_set_of(const kv::txn& transaction) {
   key_set out;
   for (const auto& block : transaction.blocks)
     for (const auto* branch : {&block.then, &block.otherwise})
@@ -68,17 +68,17 @@ key_set writes_of(const kv::txn& transaction) {
   return out;
 }
 
-key_set writes_of(const shared_bytes& command) {
+key_set write_set_of(const shared_bytes& command) {
   auto read = kv::read_command(command);
   QUORATE_CHECK(read, "why", to_string(read.error()));
   if (auto* write = std::get_if<kv::session_write>(&read->content))
     return {{std::visit([](auto& x) { return std::move(x.key); }, write->content)}, {}, {}};
   if (const auto* change = std::get_if<kv::session_change>(&read->content))
-    return writes_of_change(change->content);
+    return write_set_of_change(change->content);
   if (const auto* call = std::get_if<kv::session_procedure>(&read->content))
-    return writes_of(call->writes);
+    return write_set_of(call->writes);
   if (const auto* dispatched = std::get_if<kv::dispatch>(&read->content))
-    return writes_of_dispatch(*dispatched);
+    return write_set_of_job_dispatch(*dispatched);
   if (auto* upkeep = std::get_if<kv::housekeeping>(&read->content))
     return {{}, {}, std::move(upkeep->expired_leases)};
   return {};
@@ -86,7 +86,7 @@ key_set writes_of(const shared_bytes& command) {
 
 // -- marks ----------------------------------------------------------------------------------------
 
-void marked_keys::mark(const key_set& accessed, log_index until) {
+void keys_in_use::mark_in_use(const key_set& accessed, log_index until) {
   for (const auto& key : accessed.keys)
     if (auto& known = keys_[key]; known < until) {
       known = until;
@@ -98,7 +98,7 @@ void marked_keys::mark(const key_set& accessed, log_index until) {
     leases_[lease] = std::max(leases_[lease], until);
 }
 
-void marked_keys::remove_up_to(log_index applied) {
+void keys_in_use::remove_up_to(log_index applied) {
   for (; !keys_by_index_.empty() && keys_by_index_.front().first <= applied;
        keys_by_index_.pop_front())
     if (const auto known = keys_.find(keys_by_index_.front().second);
@@ -110,7 +110,7 @@ void marked_keys::remove_up_to(log_index applied) {
     next = next->second <= applied ? leases_.erase(next) : std::next(next);
 }
 
-log_index marked_keys::marked_until(std::string_view key) const {
+log_index keys_in_use::in_use_until_index(std::string_view key) const {
   const auto known = keys_.find(key);
   auto out = known != keys_.end() ? known->second : log_index{};
   for (const auto& [until, keys] : ranges_)
@@ -119,29 +119,29 @@ log_index marked_keys::marked_until(std::string_view key) const {
   return out;
 }
 
-log_index marked_keys::marked_until(const kv::key_range& keys) const {
+log_index keys_in_use::in_use_until_index(const kv::key_range& keys) const {
   log_index out{};
   for (auto [next, end] = kv::find_range(keys_, keys); next != end; ++next)
     out = std::max(out, next->second);
   for (const auto& [until, marked] : ranges_)
-    if (overlap(marked, keys))
+    if (ranges_overlap(marked, keys))
       out = std::max(out, until);
   return out;
 }
 
-log_index marked_keys::marked_until(lease_id lease) const {
+log_index keys_in_use::in_use_until_index(lease_id lease) const {
   const auto known = leases_.find(lease);
   return known != leases_.end() ? known->second : log_index{};
 }
 
-log_index marked_keys::marked_until(const key_set& accessed) const {
+log_index keys_in_use::in_use_until_index(const key_set& accessed) const {
   log_index out{};
   for (const auto& key : accessed.keys)
-    out = std::max(out, marked_until(key));
+    out = std::max(out, in_use_until_index(key));
   for (const auto& keys : accessed.ranges)
-    out = std::max(out, marked_until(keys));
+    out = std::max(out, in_use_until_index(keys));
   for (const auto lease : accessed.leases)
-    out = std::max(out, marked_until(lease));
+    out = std::max(out, in_use_until_index(lease));
   return out;
 }
 

@@ -29,24 +29,24 @@ struct key_set {
 };
 
 /// Returns all keys that the transaction may write in any branch. O(size).
-key_set writes_of(const kv::txn& transaction);
+key_set write_set_of(const kv::txn& transaction);
 /// Returns all keys and leases that the command of a log entry may write.
-key_set writes_of(const shared_bytes& command);
+key_set write_set_of(const shared_bytes& command);
 
 /// Marks keys, ranges and leases until a log index is applied. A lookup returns the highest index
 /// among the overlapping marks, or 0 if there is none.
 ///
 /// Complexity: O(log keys + ranges), plus the keys within a queried range. Range writes are rare.
-class marked_keys {
+class keys_in_use {
 public:
-  void mark(const key_set& accessed, log_index until);
+  void mark_in_use(const key_set& accessed, log_index until);
   /// Removes the marks up to `applied`. Requires that marks were added in ascending index order.
   void remove_up_to(log_index applied);
 
-  log_index marked_until(std::string_view key) const;
-  log_index marked_until(const kv::key_range& keys) const;
-  log_index marked_until(lease_id lease) const;
-  log_index marked_until(const key_set& accessed) const;
+  log_index in_use_until_index(std::string_view key) const;
+  log_index in_use_until_index(const kv::key_range& keys) const;
+  log_index in_use_until_index(lease_id lease) const;
+  log_index in_use_until_index(const key_set& accessed) const;
 
 private:
   using key_map = std::map<std::string, log_index, std::less<>>;

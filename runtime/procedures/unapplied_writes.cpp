@@ -6,23 +6,24 @@
 namespace quorate::procedures {
 
 void unapplied_writes::on_applied(log_index up_to, log_index last_refused_procedure) {
-  if (std::exchange(applied_, up_to) == up_to)
+  if (std::exchange(applied_index_, up_to) == up_to)
     return;
-  if (std::exchange(last_refused_, last_refused_procedure) != last_refused_procedure) {
-    known_.clear();
-    known_by_index_.clear();
+  if (std::exchange(last_refused_index_, last_refused_procedure) != last_refused_procedure) {
+    procedure_writes_.clear();
+    writes_in_log_order_.clear();
   }
-  for (; !known_by_index_.empty() && known_by_index_.front().first <= up_to;
-       known_by_index_.pop_front())
+  for (; !writes_in_log_order_.empty() && writes_in_log_order_.front().first <= up_to;
+       writes_in_log_order_.pop_front())
     // Unless overwritten later.
-    if (const auto [at, key] = known_by_index_.front(); key->second.index == at)
-      known_.erase(key);
-  uncertain_.remove_up_to(up_to);
-  last_ = std::max(last_, up_to);
+    if (const auto [at, key] = writes_in_log_order_.front(); key->second.index == at)
+      procedure_writes_.erase(key);
+  possible_writes_.remove_up_to(up_to);
+  last_tracked_index_ = std::max(last_tracked_index_, up_to);
 }
 
-void unapplied_writes::add_known(log_index index, const kv::txn& writes, const kv::store& applied) {
-  last_ = index;
+void unapplied_writes::add_procedure_writes(log_index index, const kv::txn& writes,
+                                            const kv::store& applied) {
+  last_tracked_index_ = index;
   if (writes.blocks.empty())
     return;
   newest_revision_ = revision{std::max(newest_revision_, applied.current_revision()).value + 1};
@@ -39,19 +40,19 @@ void unapplied_writes::add_known(log_index index, const kv::txn& writes, const k
                  put->lease,
                  0};
     }
-    known_by_index_.emplace_back(
-      index, known_.insert_or_assign(key, write{std::move(content), index}).first);
+    writes_in_log_order_.emplace_back(
+      index, procedure_writes_.insert_or_assign(key, write{std::move(content), index}).first);
   }
 }
 
-void unapplied_writes::add_uncertain(log_index index, const key_set& writes) {
-  last_ = index;
-  uncertain_.mark(writes, index);
+void unapplied_writes::add_possible_writes(log_index index, const key_set& writes) {
+  last_tracked_index_ = index;
+  possible_writes_.mark_in_use(writes, index);
 }
 
 const kv::key_version* unapplied_writes::find(const std::string& key,
                                               const kv::store& applied) const {
-  if (const auto ahead = known_.find(key); ahead != known_.end())
+  if (const auto ahead = procedure_writes_.find(key); ahead != procedure_writes_.end())
     return ahead->second.content ? &ahead->second.content : nullptr;
   const auto* stored = applied.find_entry(key);
   return stored != nullptr && stored->second.current ? &stored->second.current : nullptr;

@@ -35,29 +35,29 @@ public:
   /// because the later entries will be refused too.
   void on_applied(log_index up_to, log_index last_refused_procedure);
   /// Add the next log entry: `add_known` for a procedure's entry, `add_uncertain` for any other.
-  void add_known(log_index index, const kv::txn& writes, const kv::store& applied);
-  void add_uncertain(log_index index, const key_set& writes);
+  void add_procedure_writes(log_index index, const kv::txn& writes, const kv::store& applied);
+  void add_possible_writes(log_index index, const key_set& writes);
 
   /// The last entry that was applied or added.
-  log_index last() const noexcept {
-    return last_;
+  log_index last_tracked_index() const noexcept {
+    return last_tracked_index_;
   }
-  const write_map& known() const noexcept {
-    return known_;
+  const write_map& procedure_writes() const noexcept {
+    return procedure_writes_;
   }
-  const marked_keys& uncertain() const noexcept {
-    return uncertain_;
+  const keys_in_use& possible_writes() const noexcept {
+    return possible_writes_;
   }
   /// Returns the key's content after all unapplied procedure entries, or null if the key is absent.
   const kv::key_version* find(const std::string& key, const kv::store& applied) const;
 
 private:
-  write_map known_;
-  std::deque<std::pair<log_index, write_map::iterator>> known_by_index_;
-  marked_keys uncertain_;
-  log_index applied_{};
-  log_index last_{};
-  log_index last_refused_{};
+  write_map procedure_writes_;
+  std::deque<std::pair<log_index, write_map::iterator>> writes_in_log_order_;
+  keys_in_use possible_writes_;
+  log_index applied_index_{};
+  log_index last_tracked_index_{};
+  log_index last_refused_index_{};
   revision newest_revision_{}; ///< The highest revision in `known_`.
 };
 

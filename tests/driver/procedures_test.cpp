@@ -248,7 +248,7 @@ TEST_F(a_procedure_leader, fails_a_call_that_has_crashed_the_previous_leader) {
   std::vector<node_mail> reports;
   const auto crash = [&](procedures::execution_context& context) {
     ++runs_;
-    reports = context.fault_report(true);
+    reports = context.make_fault_reports(true);
     return procedures::timed_result{std::string{}, 1};
   };
   c_.defaults.procedures = std::make_shared<procedures::table>(procedures::table{{"crash", crash}});

@@ -58,20 +58,21 @@ void procedure_service::schedule(procedures::waiting_call call) {
   const auto& state = node_.state();
   const auto& name = call.request.content.name;
   const auto applied = state.applied().index;
-  const bool has_started = call.start == procedures::start_record::committed;
+  const bool has_started = call.start_status == procedures::start_record_status::committed;
   if (!has_started && !state.sessions().would_execute(call.request.session, call.request.sequence))
-    return propose(std::move(call), {}, procedures::failure_of(make_error(errc::session_expired)));
+    return propose(std::move(call), {},
+                   procedures::make_failure_output(make_error(errc::session_expired)));
   if (const auto allowed = state.authorizer_for(call.caller).require_authenticated_user(); !allowed)
     return refuse(call, allowed.error());
   if (!catalog_.has(name)) {
-    auto output = procedures::failure_of(unknown_procedure_error(name));
+    auto output = procedures::make_failure_output(unknown_procedure_error(name));
     return propose(std::move(call), {}, std::move(output));
   }
   if (!has_started && node_.settings().procedures_without_retry.count(name) != 0)
     return record_start(std::move(call));
   const log_index readable{applied.value + (state.has_partly_applied_entry() ? 1 : 0)};
   const auto until = std::max(
-    {call.awaited_index, leader_->backlog.blocked_until(call.reads), readable});
+    {call.awaited_index, leader_->backlog.blocked_until(call.read_set), readable});
   if (until > applied || !catalog_.has_time_budget(name))
     return postpone(std::move(call), std::max(until, applied));
   run(std::move(call));
@@ -82,9 +83,9 @@ void procedure_service::record_start(procedures::waiting_call call) {
   if (node_.state().nodes().feature_level() < kv::without_retry_feature_level)
     return refuse(
       call, node_.feature_level_error(kv::without_retry_feature_level, "procedures without retry"));
-  call.start = procedures::start_record::proposed;
+  call.start_status = procedures::start_record_status::proposed;
   propose(std::move(call), {},
-          procedures::failure_of(make_error(
+          procedures::make_failure_output(make_error(
             errc::procedure_failed, "The call was interrupted at the leader, and its procedure is "
                                     "not retried. Nothing was written.")));
 }
@@ -100,11 +101,11 @@ void procedure_service::track_unapplied_entries() {
   discard_applied_writes();
   auto& unapplied = leader_->unapplied;
   const auto& log = node_.core().entries();
-  while (unapplied.last() < log.last().index) {
-    const auto& next = log.at(log_index{unapplied.last().value + 1});
-    unapplied.add_uncertain(next.index, next.kind == raft::entry_kind::command
-                                          ? procedures::writes_of(next.payload)
-                                          : procedures::key_set{});
+  while (unapplied.last_tracked_index() < log.last().index) {
+    const auto& next = log.at(log_index{unapplied.last_tracked_index().value + 1});
+    unapplied.add_possible_writes(next.index, next.kind == raft::entry_kind::command
+                                                ? procedures::write_set_of(next.payload)
+                                                : procedures::key_set{});
   }
 }
 
@@ -112,17 +113,17 @@ void procedure_service::run(procedures::waiting_call call) {
   const auto authorizer = node_.state().authorizer_for(call.caller);
   procedures::execution_context context{node_.store(), leader_->unapplied, authorizer,
                                         call.request.content.input};
-  context.fault_report = [this, &call](bool crashed) {
+  context.make_fault_reports = [this, &call](bool crashed) {
     return make_fault_reports(call.request, crashed);
   };
   auto output = catalog_.run(call.request, context);
   const auto writes = output.failure == errc::none ? context.writes() : kv::txn{};
   auto until = context.awaited_index();
   if (!leader_->backlog.empty())
-    until = std::max(until, leader_->backlog.blocked_until(procedures::writes_of(writes)));
+    until = std::max(until, leader_->backlog.blocked_until(procedures::write_set_of(writes)));
   if (until) {
-    catalog_.count_wait(call.request.content.name);
-    call.reads = context.take_reads();
+    catalog_.count_conflict_wait(call.request.content.name);
+    call.read_set = context.take_read_set();
     return postpone(std::move(call), until);
   }
   if (writes.blocks.empty() && mutated(mutant::procedure_answers_without_entry)) {
@@ -139,14 +140,14 @@ void procedure_service::propose(procedures::waiting_call call, const kv::txn& wr
     call.token, id_of_call(request),
     kv::make_procedure_entry({request.session, request.sequence, request.ack_below,
                               node_.state().applied().index, writes, std::move(output),
-                              call.start == procedures::start_record::committed}),
+                              call.start_status == procedures::start_record_status::committed}),
     call.caller);
   if (!index)
     return refuse(call, index.error());
-  leader_->unapplied.add_known(*index, writes, node_.store());
+  leader_->unapplied.add_procedure_writes(*index, writes, node_.store());
   leader_->proposed_bytes += request.content.input.size();
-  call.reads = {};
-  call.arrival = 0;
+  call.read_set = {};
+  call.arrival_order = 0;
   leader_->proposed.emplace_back(*index, std::move(call));
 }
 
@@ -159,9 +160,9 @@ void procedure_service::finish_call(request_token token, log_index entry,
     leader_->proposed_bytes -= call->request.content.input.size();
     leader_->proposed.pop_front();
   }
-  if (call && call->start == procedures::start_record::proposed) {
-    call->start = reply != nullptr ? procedures::start_record::committed
-                                   : procedures::start_record::none;
+  if (call && call->start_status == procedures::start_record_status::proposed) {
+    call->start_status = reply != nullptr ? procedures::start_record_status::committed
+                                          : procedures::start_record_status::none;
     if (reply == nullptr || reply->outcome == errc::none)
       return postpone(std::move(*call), entry);
   }
@@ -211,8 +212,9 @@ bool procedure_service::hold_back(request_token token, const kv::write_id& id,
   if (leader_ == nullptr || leader_->backlog.empty())
     return false;
   auto& backlog = leader_->backlog;
-  procedures::held_write write{token, id, command, procedures::writes_of(command), 0, caller};
-  if (!backlog.blocks(write))
+  procedures::deferred_write write{token, id,    command, procedures::write_set_of(command),
+                                   0,     caller};
+  if (!backlog.blocks_write(write))
     return false;
   if (backlog.is_full()) {
     proposer_.abort(token, id, kv::reply{make_error(errc::overloaded)});
@@ -224,20 +226,20 @@ bool procedure_service::hold_back(request_token token, const kv::write_id& id,
 }
 
 bool procedure_service::has_calls_due() const noexcept {
-  return leader_ != nullptr && leader_->backlog.is_due(node_.state().applied().index);
+  return leader_ != nullptr && leader_->backlog.has_runnable_call(node_.state().applied().index);
 }
 
 bool procedure_service::resume_calls() {
-  catalog_.begin_iteration();
+  catalog_.reset_time_budgets();
   if (!has_calls_due())
     return false;
   for (auto& call : leader_->backlog.take_calls())
     schedule(std::move(call));
   for (auto& write : leader_->backlog.take_unblocked_writes()) {
-    const auto appended = proposer_.append(write.token, write.name, std::move(write.command),
+    const auto appended = proposer_.append(write.token, write.id, std::move(write.command),
                                            write.caller);
     if (!appended)
-      proposer_.abort(write.token, write.name, kv::reply{appended.error()});
+      proposer_.abort(write.token, write.id, kv::reply{appended.error()});
   }
   return true;
 }
@@ -250,7 +252,7 @@ void procedure_service::on_deposed() {
   for (const auto& call : leader_->backlog.take_calls())
     refuse(call, make_error(errc::no_leader));
   for (const auto& write : leader_->backlog.take_unblocked_writes())
-    proposer_.abort(write.token, write.name, kv::reply{make_error(errc::no_leader)});
+    proposer_.abort(write.token, write.id, kv::reply{make_error(errc::no_leader)});
   leader_.reset();
 }
 

@@ -60,7 +60,7 @@ result<std::string> interpret_script(const script& program, Store& on) {
     }
   }
   for (const auto& each : program.comparisons)
-    seen += on.holds(each) ? '1' : '0';
+    seen += on.evaluate_comparison(each) ? '1' : '0';
   for (std::uint64_t i = 0; i < program.more_keys; ++i)
     on.put("more" + std::to_string(i), "x", {});
   return program.refuses ? result<std::string>{make_error(errc::procedure_failed, seen)} : seen;
@@ -85,7 +85,7 @@ public:
         out.emplace_back(key, has.value);
     return out;
   }
-  bool holds(const kv::comparison& condition) const {
+  bool evaluate_comparison(const kv::comparison& condition) const {
     return model_.read({{{{condition}, {}, {}}}}, {}).blocks.front().succeeded;
   }
   void put(const std::string& key, const shared_bytes& value, lease_id lease) {
