@@ -74,7 +74,7 @@ driver::options driver_options(const Options& from) {
   to.snapshot_log_ratio = from.snapshot_log_ratio;
   to.memory_limit_bytes = from.memory_limit_bytes != 0 ? from.memory_limit_bytes
                                                        : memory_for_data();
-  to.queues.zones = api::find_zone;
+  to.queues.time_zones = api::find_zone;
   to.procedures = wrap_procedures(from.procedures);
   to.procedures_without_retry = names_without_retry(from.procedures);
   if constexpr (std::is_same_v<Options, node_options>) {

@@ -24,8 +24,8 @@ std::vector<permission> permissions_for_shards(std::string_view name) {
 }
 
 std::vector<permission> permissions_for_queue(std::string_view name) {
-  auto out = permissions_for_shards(queues::shards_of(name));
-  for (const auto& each : queues::queue_keys{name}.folders())
+  auto out = permissions_for_shards(queues::legacy_shard_set_name(name));
+  for (const auto& each : queues::queue_keys{name}.all_key_ranges())
     out.push_back({access_mode::read_write, {each.from, each.to}});
   return out;
 }

@@ -24,12 +24,12 @@ job_info info_of(job_state state, std::string name, const std::string& text) {
     out.value = text;
   } else {
     const auto stored = state == job_state::failed
-                          ? queues::read_failed(text)
-                          : queues::failed_record{
-                            {}, queues::read_job(text).value_or(queues::job_record{})};
-    out.why = out.cause = stored.summary;
+                          ? queues::parse_failed_job_record(text)
+                          : queues::failed_job_record{
+                            {}, queues::parse_job_record(text).value_or(queues::job_record{})};
+    out.why = out.cause = stored.error_summary;
     out.priority = stored.job.priority;
-    out.attempts = stored.job.attempts;
+    out.attempts = stored.job.failed_attempts;
     out.due_ms = stored.job.due_ms;
     out.value = stored.job.value;
   }
@@ -43,7 +43,7 @@ result<void> add_details(client& store, const queues::queue_keys& keys,
     const auto count = std::min(details_per_read, listed.size() - first);
     txn read;
     for (std::size_t i = 0; i < count; ++i)
-      read.then.emplace_back(range_request{only(keys.details(listed[first + i].name))});
+      read.then.emplace_back(range_request{only(keys.details_key(listed[first + i].name))});
     const auto found = store.run(read);
     if (!found)
       return found.error();
@@ -51,10 +51,10 @@ result<void> add_details(client& store, const queues::queue_keys& keys,
       const auto& entries = std::get<range_result>(found->steps.at(i)).entries;
       if (entries.empty() || entries.front().modified < created[first + i])
         continue;
-      const auto details = queues::read_details(entries.front().value);
+      const auto details = queues::parse_job_details(entries.front().value);
       auto& info = listed[first + i];
-      info.cause = details.cause;
-      info.failed_ms = details.failed_ms;
+      info.cause = details.failure_cause;
+      info.failed_ms = details.last_failure_ms;
       info.crashes = details.crashes;
       if (info.why.empty())
         info.why = info.cause.substr(0, info.cause.find('\n'));
@@ -71,10 +71,10 @@ result<job_page> queue::list(job_state state, const std::string& cursor) {
 
 result<job_page> queue::list(job_state state, const std::string& cursor, std::size_t limit) {
   const queues::queue_keys keys{name_};
-  const auto span = state == job_state::waiting   ? keys.jobs_and_schedules()
-                    : state == job_state::running ? keys.claims()
-                    : state == job_state::done    ? keys.all_done()
-                                                  : keys.all_failed();
+  const auto span = state == job_state::waiting   ? keys.jobs_and_schedules_range()
+                    : state == job_state::running ? keys.claims_range()
+                    : state == job_state::done    ? keys.done_jobs_range()
+                                                  : keys.failed_jobs_range();
   range_options options;
   options.limit = std::clamp<std::size_t>(limit, 1, jobs_per_page_max);
   const auto found = client_.range({std::max(span.from, cursor), span.to}, options);

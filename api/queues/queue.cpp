@@ -143,8 +143,8 @@ result<bool> queue::cancel(const std::string& name) {
     return valid.error();
   const queues::queue_keys keys{name_};
   kv::txn_block block;
-  for (const auto& key :
-       {keys.waiting(name), keys.claim(name), keys.failed(name), keys.details(name)})
+  for (const auto& key : {keys.waiting_key(name), keys.claim_key(name), keys.failed_key(name),
+                          keys.details_key(name)})
     block.then.push_back(queues::erase(key));
   const auto written = api::write_and_wait(client_, {{std::move(block)}});
   if (!written)
@@ -164,11 +164,11 @@ result<std::uint64_t> queue::clear(job_state state) {
   const auto remove = [&](const std::vector<std::string>& names) -> result<std::uint64_t> {
     queues::txn_builder batch;
     for (const auto& name : names) {
-      const auto key = is_waiting ? keys.waiting(name) : keys.failed(name);
+      const auto key = is_waiting ? keys.waiting_key(name) : keys.failed_key(name);
       const kv::comparison exists{
         kv::single_key(key), kv::compare_target::version, kv::relation::greater, 0, {}};
-      batch.add({{exists, queues::mod_revision_equals(keys.claim(name), {})},
-                 {queues::erase(key), queues::erase(keys.details(name))},
+      batch.add({{exists, queues::mod_revision_equals(keys.claim_key(name), {})},
+                 {queues::erase(key), queues::erase(keys.details_key(name))},
                  {}});
     }
     const auto written = api::write_and_wait(client_, std::move(batch).build());
@@ -178,8 +178,8 @@ result<std::uint64_t> queue::clear(job_state state) {
       std::count_if(written->blocks.begin() + 1, written->blocks.end(),
                     [](const auto& block) { return block.succeeded; }));
   };
-  return sum_over_pages(client_, is_waiting ? keys.jobs_and_schedules() : keys.all_failed(),
-                        remove);
+  return sum_over_pages(
+    client_, is_waiting ? keys.jobs_and_schedules_range() : keys.failed_jobs_range(), remove);
 }
 
 result<bool> queue::retry(const std::string& name) {
@@ -187,7 +187,8 @@ result<bool> queue::retry(const std::string& name) {
     return valid.error();
   const queues::queue_keys keys{name_};
   txn read;
-  read.then = {range_request{only(keys.failed(name))}, range_request{only(keys.details(name))}};
+  read.then = {range_request{only(keys.failed_key(name))},
+               range_request{only(keys.details_key(name))}};
   const auto found = client_.run(read);
   if (!found)
     return found.error();
@@ -195,17 +196,18 @@ result<bool> queue::retry(const std::string& name) {
   const auto& details = std::get<range_result>(found->steps.at(1)).entries;
   if (failed.empty())
     return false;
-  auto record = queues::read_failed(failed.front().value).job;
-  record.attempts = 0;
+  auto record = queues::parse_failed_job_record(failed.front().value).job;
+  record.failed_attempts = 0;
   record.due_ms = 0;
   queues::job_details kept;
   if (!details.empty() && details.front().modified >= failed.front().created)
-    kept.timeout_ms = queues::read_details(details.front().value).timeout_ms;
+    kept.timeout_ms = queues::parse_job_details(details.front().value).timeout_ms;
   kv::txn_block block;
-  block.conditions = {queues::mod_revision_equals(keys.failed(name), failed.front().modified)};
-  block.then = {queues::erase(keys.failed(name)), queues::put(keys.waiting(name), to_text(record)),
-                kept.timeout_ms != 0 ? queues::put(keys.details(name), to_text(kept))
-                                     : queues::erase(keys.details(name))};
+  block.conditions = {queues::mod_revision_equals(keys.failed_key(name), failed.front().modified)};
+  block.then = {queues::erase(keys.failed_key(name)),
+                queues::put(keys.waiting_key(name), to_text(record)),
+                kept.timeout_ms != 0 ? queues::put(keys.details_key(name), to_text(kept))
+                                     : queues::erase(keys.details_key(name))};
   const auto written = api::write_and_wait(client_, {{std::move(block)}});
   return written ? result<bool>{written->blocks.at(0).succeeded} : written.error();
 }
@@ -223,7 +225,7 @@ result<std::uint64_t> queue::retry_all() {
     }
     return count;
   };
-  return sum_over_pages(client_, queues::queue_keys{name_}.all_failed(), retry_page);
+  return sum_over_pages(client_, queues::queue_keys{name_}.failed_jobs_range(), retry_page);
 }
 
 // -- pausing --------------------------------------------------------------------------------------
@@ -231,7 +233,7 @@ result<std::uint64_t> queue::retry_all() {
 result<bool> queue::pause() {
   if (auto valid = api::check_queue_name(name_); !valid)
     return valid.error();
-  const auto key = queues::queue_keys{name_}.paused();
+  const auto key = queues::queue_keys{name_}.paused_key();
   const auto written = client_.run(txn{{is_absent(key)}, {put_request{key, ""}}});
   return written ? result<bool>{written->succeeded} : written.error();
 }
@@ -239,7 +241,7 @@ result<bool> queue::pause() {
 result<bool> queue::resume() {
   if (auto valid = api::check_queue_name(name_); !valid)
     return valid.error();
-  const auto erased = client_.erase(erase_request{only(queues::queue_keys{name_}.paused())});
+  const auto erased = client_.erase(erase_request{only(queues::queue_keys{name_}.paused_key())});
   return erased ? result<bool>{erased->count > 0} : erased.error();
 }
 

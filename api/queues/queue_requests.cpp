@@ -43,7 +43,7 @@ job to_public(kv::assigned_job assigned, const queues::queue_keys& keys) {
   out.value = assigned.value.view();
   out.attempt = assigned.failed_attempts + 1;
   out.token = fencing_token{assigned.claim.token.value};
-  out.still_claimed = is_there_since(keys.claim(assigned.claim.name), assigned.claim.token);
+  out.still_claimed = is_there_since(keys.claim_key(assigned.claim.name), assigned.claim.token);
   out.name = std::move(assigned.claim.name);
   out.timeout = std::chrono::milliseconds{
     std::min(assigned.timeout_ms, limits::job_duration_ms_max)};

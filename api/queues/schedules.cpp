@@ -19,18 +19,20 @@ result<void> queue::schedule(const std::string& name, const std::string& rule, s
   const auto parsed = queues::schedule_rule::parse(rule, api::find_zone);
   if (!parsed)
     return parsed.error();
-  const auto key = queues::queue_keys{name_}.schedule(name);
+  const auto key = queues::queue_keys{name_}.schedule_key(name);
   // Each lost race means that the schedule has fired or was changed meanwhile.
   constexpr int races_max = 100;
   for (int race = 0; race < races_max; ++race) {
     const auto found = client_.get(key);
     if (!found)
       return found.error();
-    const auto stored = *found ? queues::read_schedule((*found)->value) : std::nullopt;
+    const auto stored = *found ? queues::parse_schedule_record((*found)->value) : std::nullopt;
     const bool keeps_rule = stored
-                            && queues::canonical_rule(stored->rule).value_or("") == parsed->text();
+                            && queues::normalize_schedule_rule(stored->rule).value_or("")
+                                 == parsed->text();
     const queues::schedule_record declared{
-      keeps_rule ? stored->due_ms : parsed->next_after(actors::unix_time_ms()).value_or(0),
+      keeps_rule ? stored->due_ms
+                 : parsed->next_occurrence_after(actors::unix_time_ms()).value_or(0),
       keeps_rule ? stored->rule : std::string_view{parsed->text()},
       options.all_missed,
       options.skip_overlap,
@@ -52,7 +54,8 @@ result<void> queue::schedule(const std::string& name, const std::string& rule, s
 }
 
 result<bool> queue::unschedule(const std::string& name) {
-  const auto erased = client_.erase(erase_request{only(queues::queue_keys{name_}.schedule(name))});
+  const auto erased = client_.erase(
+    erase_request{only(queues::queue_keys{name_}.schedule_key(name))});
   return erased ? result<bool>{erased->count > 0} : erased.error();
 }
 
@@ -61,8 +64,8 @@ result<std::vector<schedule_info>> queue::schedules() {
     return may.error();
   const queues::queue_keys keys{name_};
   std::vector<std::future<result<range_result>>> shards;
-  for (std::uint32_t shard = 0; shard < queues::shards_of_queue; ++shard) {
-    const auto range = keys.schedules_in(shard);
+  for (std::uint32_t shard = 0; shard < queues::shards_per_queue; ++shard) {
+    const auto range = keys.schedules_range(shard);
     shards.push_back(client_.async_range({range.from, range.to}));
   }
   std::vector<schedule_info> out;
@@ -72,10 +75,10 @@ result<std::vector<schedule_info>> queue::schedules() {
       return found.error();
     for (const auto& entry : found->entries) {
       const auto key = queues::parse_key(entry.key);
-      if (const auto stored = queues::read_schedule(entry.value); key && stored)
+      if (const auto stored = queues::parse_schedule_record(entry.value); key && stored)
         out.push_back({key->name, std::string{stored->rule}, std::string{stored->value},
-                       stored->due_ms, stored->priority, stored->runs_all_missed,
-                       stored->skips_overlap});
+                       stored->due_ms, stored->priority, stored->runs_missed_occurrences,
+                       stored->skips_overlapping_runs});
     }
   }
   std::sort(out.begin(), out.end(),

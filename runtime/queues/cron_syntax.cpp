@@ -15,16 +15,22 @@ namespace {
 
 constexpr std::size_t rule_bytes_max = 4'096;
 
-struct cron_field {
+struct cron_field_spec {
   std::string_view name;
-  int lowest = 0;
-  int highest = 0;
-  int period = 0;         ///< After this many values, a range wraps around.
-  std::string_view names; ///< Three letters for each value from `lowest` on.
+  int value_min = 0;
+  int value_max = 0;
+  int wrap_period = 0;          ///< After this many values, a range wraps around.
+  std::string_view value_names; ///< Three letters for each value from `lowest` on.
 };
 
-enum field_number : std::size_t { minute_field, hour_field, day_field, month_field, weekday_field };
-constexpr std::array<cron_field, 5> cron_field_table{
+enum cron_field_index : std::size_t {
+  minute_field,
+  hour_field,
+  day_field,
+  month_field,
+  weekday_field
+};
+constexpr std::array<cron_field_spec, 5> cron_field_table{
   {{"minute", 0, 59, 60, ""},
    {"hour", 0, 23, 24, ""},
    {"day", 1, 31, 31, ""},
@@ -40,7 +46,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 7> cron_macr
    {"@midnight", "0 0 * * *"},
    {"@hourly", "0 * * * *"}}};
 
-error invalid_rule(std::string message) {
+error invalid_rule_error(std::string message) {
   return make_error(errc::invalid_argument, std::move(message));
 }
 
@@ -60,7 +66,7 @@ std::vector<std::string> split_whitespace(std::string_view text) {
   return split_at(text, " \t\r\n", false);
 }
 
-std::string joined(const std::vector<std::string>& parts, char separator) {
+std::string join_with_separator(const std::vector<std::string>& parts, char separator) {
   std::string out;
   for (std::size_t i = 0; i < parts.size(); ++i)
     out += i == 0 ? parts[i] : separator + parts[i];
@@ -82,44 +88,45 @@ std::optional<int> parse_cron_number(std::string_view text) {
 }
 
 /// Parses a number or a three-letter name. `text` must be lower case.
-std::optional<int> parse_cron_value(const cron_field& field, std::string_view text) {
-  for (std::size_t i = 0; i < field.names.size(); i += 3)
-    if (field.names.substr(i, 3) == text)
-      return field.lowest + static_cast<int>(i / 3);
+std::optional<int> parse_cron_value(const cron_field_spec& field, std::string_view text) {
+  for (std::size_t i = 0; i < field.value_names.size(); i += 3)
+    if (field.value_names.substr(i, 3) == text)
+      return field.value_min + static_cast<int>(i / 3);
   const auto number = parse_cron_number(text);
-  return number && *number >= field.lowest && *number <= field.highest ? number : std::nullopt;
+  return number && *number >= field.value_min && *number <= field.value_max ? number : std::nullopt;
 }
 
 struct value_range {
   std::vector<int> values;
-  bool wraps = false; ///< Like `22-2` or `sat-sun`.
+  bool wraps_around = false; ///< Like `22-2` or `sat-sun`.
 };
 
 /// Parses `5`, `1-5` or `*`, each with an optional step. A range of days may end with `l`.
-std::optional<value_range> parse_cron_range(const cron_field& field, std::string_view part) {
+std::optional<value_range> parse_cron_range(const cron_field_spec& field, std::string_view part) {
   const auto slash = part.find('/');
   const bool has_step = slash != std::string_view::npos;
   const auto step = has_step ? parse_cron_number(part.substr(slash + 1)) : 1;
   const auto range = part.substr(0, slash);
   const auto dash = range.find('-');
-  const auto first = range == "*" ? field.lowest : parse_cron_value(field, range.substr(0, dash));
-  auto last = range == "*" || has_step ? field.highest : first;
+  const auto first = range == "*" ? field.value_min
+                                  : parse_cron_value(field, range.substr(0, dash));
+  auto last = range == "*" || has_step ? field.value_max : first;
   if (dash != std::string_view::npos)
     last = field.name == "day" && range.substr(dash + 1) == "l"
-             ? field.highest
+             ? field.value_max
              : parse_cron_value(field, range.substr(dash + 1));
   if (!first || !last || !step || *step < 1)
     return std::nullopt;
   value_range out;
-  out.wraps = *last < *first;
-  const int end = *last + (out.wraps ? field.period : 0);
-  for (int value = *first; value <= end; value += std::min(*step, 2 * field.period))
-    out.values.push_back(field.lowest + (value - field.lowest) % field.period);
+  out.wraps_around = *last < *first;
+  const int end = *last + (out.wraps_around ? field.wrap_period : 0);
+  for (int value = *first; value <= end; value += std::min(*step, 2 * field.wrap_period))
+    out.values.push_back(field.value_min + (value - field.value_min) % field.wrap_period);
   return out;
 }
 
 /// Parses `5#2` (second Friday), `mon-fri#1`, and `5l` or `l5` (last Friday of the month).
-bool add_special_weekdays(cron_fields& fields, std::string_view part) {
+bool parse_nth_or_last_weekday(cron_fields& fields, std::string_view part) {
   constexpr int weeks_max = 5;
   const auto hash = part.find('#');
   const bool is_last = hash == std::string_view::npos;
@@ -135,11 +142,11 @@ bool add_special_weekdays(cron_fields& fields, std::string_view part) {
   return true;
 }
 
-bool add_part(cron_fields& fields, std::size_t number, const std::string& part) {
+bool parse_cron_list_item(cron_fields& fields, std::size_t number, const std::string& part) {
   if (number == day_field && part == "l")
-    return fields.has_last_day = true;
+    return fields.matches_last_day_of_month = true;
   if (number == weekday_field && part.find_first_of("#l") != std::string::npos)
-    return add_special_weekdays(fields, part);
+    return parse_nth_or_last_weekday(fields, part);
   const auto range = parse_cron_range(cron_field_table[number], part);
   if (!range)
     return false;
@@ -150,38 +157,39 @@ bool add_part(cron_fields& fields, std::size_t number, const std::string& part) 
   return true;
 }
 
-error invalid_field(std::size_t number, const std::string& text) {
+error invalid_field_error(std::size_t number, const std::string& text) {
   const auto& field = cron_field_table[number];
   if (number == day_field && text.find_first_of("wW") != std::string::npos)
-    return invalid_rule("'" + text + "': W, the nearest weekday, isn't supported.");
-  return invalid_rule("'" + text + "' isn't a valid cron " + std::string{field.name} + ": expected "
-                      + std::to_string(field.lowest) + " to " + std::to_string(field.highest)
-                      + (number == day_field       ? ", L"
-                         : number == weekday_field ? ", DAY#N, DAYL"
-                                                   : "")
-                      + ", *, ranges, steps and lists.");
+    return invalid_rule_error("'" + text + "': W, the nearest weekday, isn't supported.");
+  return invalid_rule_error("'" + text + "' isn't a valid cron " + std::string{field.name}
+                            + ": expected " + std::to_string(field.value_min) + " to "
+                            + std::to_string(field.value_max)
+                            + (number == day_field       ? ", L"
+                               : number == weekday_field ? ", DAY#N, DAYL"
+                                                         : "")
+                            + ", *, ranges, steps and lists.");
 }
 
 /// Replaces `?`, ranges that wrap around and ranges up to `L`, which 0.3.0 can't parse.
-std::string portable_field(const cron_field& field, const std::string& text) {
+std::string to_legacy_cron_field(const cron_field_spec& field, const std::string& text) {
   if (text == "?")
     return "*";
   auto parts = split_at(text, ",", true);
   for (auto& part : parts) {
     const auto lower = lower_case(part);
     const auto range = parse_cron_range(field, lower);
-    if (!range || (!range->wraps && lower.find("-l") == std::string::npos))
+    if (!range || (!range->wraps_around && lower.find("-l") == std::string::npos))
       continue;
     std::vector<std::string> values;
     for (const auto value : range->values)
       values.push_back(std::to_string(value));
-    part = joined(values, ',');
+    part = join_with_separator(values, ',');
   }
-  return joined(parts, ',');
+  return join_with_separator(parts, ',');
 }
 
 /// `every 1m30s` becomes `every 90s`, because 0.3.0 reads one number and one unit.
-result<std::string> canonical_interval(const std::string& typed) {
+result<std::string> normalize_interval(const std::string& typed) {
   const auto interval = parse_duration(typed);
   if (!interval)
     return interval.error();
@@ -191,7 +199,7 @@ result<std::string> canonical_interval(const std::string& typed) {
 }
 
 /// Removes a leading `CRON_TZ=ZONE` or `TZ=ZONE`, and `cron` before or after it. Returns the zone.
-std::string take_prefixes(std::vector<std::string>& tokens) {
+std::string strip_cron_and_zone_prefixes(std::vector<std::string>& tokens) {
   std::string zone;
   while (!tokens.empty()) {
     const auto& token = tokens.front();
@@ -206,7 +214,7 @@ std::string take_prefixes(std::vector<std::string>& tokens) {
   return zone;
 }
 
-result<void> expand_macro(std::vector<std::string>& tokens) {
+result<void> expand_cron_macro(std::vector<std::string>& tokens) {
   const auto name = lower_case(tokens.front());
   for (const auto& [macro, fields] : cron_macros)
     if (macro == name) {
@@ -215,9 +223,10 @@ result<void> expand_macro(std::vector<std::string>& tokens) {
       tokens.insert(tokens.begin(), expanded.begin(), expanded.end());
       return {};
     }
-  return invalid_rule("'" + tokens.front()
-                      + "' isn't supported; use @hourly, @daily, @weekly, @monthly, @yearly or "
-                        "@every.");
+  return invalid_rule_error(
+    "'" + tokens.front()
+    + "' isn't supported; use @hourly, @daily, @weekly, @monthly, @yearly or "
+      "@every.");
 }
 
 /// Whether the sixth word is a field, as in Quartz and Spring, instead of a time zone.
@@ -225,54 +234,54 @@ bool has_seconds_field(const std::vector<std::string>& tokens) {
   cron_fields ignored;
   const auto first_part = lower_case(tokens[5].substr(0, tokens[5].find(',')));
   return first_part.find_first_of("0123456789*?") == 0
-         || (!first_part.empty() && add_part(ignored, weekday_field, first_part));
+         || (!first_part.empty() && parse_cron_list_item(ignored, weekday_field, first_part));
 }
 
 } // namespace
 
-result<std::string> canonical_rule(std::string_view text) {
+result<std::string> normalize_schedule_rule(std::string_view text) {
   if (text.size() > rule_bytes_max)
-    return invalid_rule("A schedule's rule is limited to 4,096 bytes.");
+    return invalid_rule_error("A schedule's rule is limited to 4,096 bytes.");
   if (text.substr(0, 3) == "\xef\xbb\xbf") // A byte order mark.
     text.remove_prefix(3);
   auto tokens = split_whitespace(text);
-  const auto zone = take_prefixes(tokens);
+  const auto zone = strip_cron_and_zone_prefixes(tokens);
   const auto first = tokens.empty() ? std::string{} : lower_case(tokens.front());
   if (first == "every" || first == "@every")
-    return canonical_interval(joined({tokens.begin() + 1, tokens.end()}, ' '));
+    return normalize_interval(join_with_separator({tokens.begin() + 1, tokens.end()}, ' '));
   if (!first.empty() && first.front() == '@')
-    if (auto expanded = expand_macro(tokens); !expanded)
+    if (auto expanded = expand_cron_macro(tokens); !expanded)
       return expanded.error();
   if (tokens.size() > 5 && has_seconds_field(tokens))
-    return invalid_rule("Cron rules with six or seven fields, for seconds or years, aren't "
-                        "supported: use five fields, or a rule such as 'every 30s'.");
+    return invalid_rule_error("Cron rules with six or seven fields, for seconds or years, aren't "
+                              "supported: use five fields, or a rule such as 'every 30s'.");
   if (tokens.size() == 6 && !zone.empty())
-    return invalid_rule("The rule names a time zone twice.");
+    return invalid_rule_error("The rule names a time zone twice.");
   if (tokens.size() < 5 || tokens.size() > 6)
-    return invalid_rule(
+    return invalid_rule_error(
       "A schedule must be 'every TIME', or five cron fields, MINUTE HOUR DAY MONTH "
       "WEEKDAY, and an optional time zone; not '"
       + std::string{text} + "'.");
   for (std::size_t i = 0; i < cron_field_table.size(); ++i)
-    tokens[i] = portable_field(cron_field_table[i], tokens[i]);
+    tokens[i] = to_legacy_cron_field(cron_field_table[i], tokens[i]);
   if (!zone.empty())
     tokens.push_back(zone);
-  return "cron " + joined(tokens, ' ');
+  return "cron " + join_with_separator(tokens, ' ');
 }
 
 result<cron_fields> parse_cron(std::string_view text) {
   const auto tokens = split_whitespace(text);
   if (tokens.size() < cron_field_table.size())
-    return invalid_rule("A cron rule needs five fields.");
+    return invalid_rule_error("A cron rule needs five fields.");
   cron_fields out;
   for (std::size_t i = 0; i < cron_field_table.size(); ++i)
     for (const auto& part : split_at(lower_case(tokens[i]), ",", true))
-      if (!add_part(out, i, part))
-        return invalid_field(i, tokens[i]);
-  out.any_hour = tokens[hour_field].front() == '*';
-  out.any_day = tokens[day_field].front() == '*';
-  out.any_weekday = tokens[weekday_field].front() == '*';
-  out.zone = tokens.size() > cron_field_table.size() ? tokens.back() : "UTC";
+      if (!parse_cron_list_item(out, i, part))
+        return invalid_field_error(i, tokens[i]);
+  out.is_hour_wildcard = tokens[hour_field].front() == '*';
+  out.is_day_wildcard = tokens[day_field].front() == '*';
+  out.is_weekday_wildcard = tokens[weekday_field].front() == '*';
+  out.time_zone_name = tokens.size() > cron_field_table.size() ? tokens.back() : "UTC";
   return out;
 }
 

@@ -16,20 +16,20 @@ struct cron_fields {
   std::bitset<64> hours;
   std::bitset<64> days;
   std::bitset<64> months;
-  std::bitset<64> weekdays;      ///< 0 is Sunday.
-  std::bitset<64> nth_weekdays;  ///< `D#N` sets bit 7 * (N - 1) + D.
-  std::bitset<64> last_weekdays; ///< `DL`: the month's last such weekday.
-  bool has_last_day = false;     ///< The day field contains `L`, the month's last day.
+  std::bitset<64> weekdays;               ///< 0 is Sunday.
+  std::bitset<64> nth_weekdays;           ///< `D#N` sets bit 7 * (N - 1) + D.
+  std::bitset<64> last_weekdays;          ///< `DL`: the month's last such weekday.
+  bool matches_last_day_of_month = false; ///< The day field contains `L`, the month's last day.
   /// Whether the respective field starts with `*`.
-  bool any_hour = false;
-  bool any_day = false;
-  bool any_weekday = false;
-  std::string zone;
+  bool is_hour_wildcard = false;
+  bool is_day_wildcard = false;
+  bool is_weekday_wildcard = false;
+  std::string time_zone_name;
 };
 
 /// Normalizes a user's rule to `every DURATION` or `cron FIELDS [ZONE]`. Unless the rule needs `L`
 /// or `#`, workers of release 0.3.0 can parse the result. Errors: `invalid_argument`.
-result<std::string> canonical_rule(std::string_view text);
+result<std::string> normalize_schedule_rule(std::string_view text);
 
 /// Parses the part of a canonical rule after `cron`. Errors: `invalid_argument`.
 result<cron_fields> parse_cron(std::string_view text);

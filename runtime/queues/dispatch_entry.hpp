@@ -18,20 +18,20 @@ namespace quorate::queues {
 
 struct leader_state {
   const kv::store& store;
-  log_index applied{};
+  log_index applied_index{};
   std::uint64_t now_ms = 0;  ///< Monotonic.
   std::uint64_t wall_ms = 0; ///< Unix time.
   bool is_store_full = false;
   /// The memory that results may still add. It includes a reserve above the store's limit.
-  std::uint64_t output_budget_bytes = std::numeric_limits<std::uint64_t>::max();
+  std::uint64_t job_result_budget_bytes = std::numeric_limits<std::uint64_t>::max();
 };
 
 class dispatch_entry {
 public:
   /// `done_lease` is the lease for the names of completed jobs.
   dispatch_entry(const leader_state& leader, lease_id done_lease)
-    : done_lease_(done_lease),
-      output_budget_bytes_(leader.output_budget_bytes) {}
+    : result_lease_(done_lease),
+      job_result_budget_bytes_(leader.job_result_budget_bytes) {}
 
   void add(txn_builder batch) {
     if (batch.empty())
@@ -44,21 +44,21 @@ public:
     return bytes_ + pending_bytes < limits::job_batch_bytes;
   }
   /// Returns the lease for one more completed job.
-  lease_id use_done_lease() noexcept {
-    ++completed_;
-    return done_lease_;
+  lease_id lease_for_completed_job() noexcept {
+    ++completed_job_count_;
+    return result_lease_;
   }
   /// Reserves memory for `bytes` of job results. Returns false if the budget is exhausted.
-  bool reserve_output_bytes(std::uint64_t bytes) noexcept {
+  bool reserve_job_result_bytes(std::uint64_t bytes) noexcept {
     const auto memory_bytes = 2 * bytes; // A value is in the store and in its snapshot.
-    if (memory_bytes > output_budget_bytes_)
+    if (memory_bytes > job_result_budget_bytes_)
       return false;
-    output_budget_bytes_ -= memory_bytes;
+    job_result_budget_bytes_ -= memory_bytes;
     return true;
   }
 
-  std::size_t completed() const noexcept {
-    return completed_;
+  std::size_t completed_job_count() const noexcept {
+    return completed_job_count_;
   }
   std::vector<kv::txn> take_transactions() noexcept {
     return std::move(transactions_);
@@ -67,9 +67,9 @@ public:
 private:
   std::vector<kv::txn> transactions_;
   std::size_t bytes_ = 0;
-  lease_id done_lease_;
-  std::size_t completed_ = 0;
-  std::uint64_t output_budget_bytes_;
+  lease_id result_lease_;
+  std::size_t completed_job_count_ = 0;
+  std::uint64_t job_result_budget_bytes_;
 };
 
 } // namespace quorate::queues

@@ -11,11 +11,12 @@ static_assert(kv::job_claim_key_prefix < kv::job_key_prefix, "the scan starts wi
 
 key_feed::key_feed(const kv::store& store)
   : next_event_(store.events_end_number()),
-    scan_from_(kv::job_claim_key_prefix) {
+    next_scan_key_(kv::job_claim_key_prefix) {
   // nop
 }
 
-bool key_feed::feed_events(const kv::store& store, std::size_t count_max, const receiver& receive) {
+bool key_feed::feed_events(const kv::store& store, std::size_t count_max,
+                           const key_receiver& receive) {
   const auto& events = store.events();
   if (next_event_ < events.first_event_number())
     return false;
@@ -28,24 +29,24 @@ bool key_feed::feed_events(const kv::store& store, std::size_t count_max, const 
   return true;
 }
 
-void key_feed::scan(const kv::store& store, std::size_t count_max, const receiver& receive) {
+void key_feed::scan(const kv::store& store, std::size_t count_max, const key_receiver& receive) {
   const auto end = kv::prefix_range(kv::job_key_prefix).to;
-  while (scan_from_ && count_max > 0) {
-    const auto from = *std::exchange(scan_from_, std::nullopt);
+  while (next_scan_key_ && count_max > 0) {
+    const auto from = *std::exchange(next_scan_key_, std::nullopt);
     store.visit_keys_from(from, [&](const kv::key_entry& entry) {
       if (entry.first >= end)
         return false;
       if (count_max == 0) {
-        scan_from_ = entry.first;
+        next_scan_key_ = entry.first;
         return false;
       }
       --count_max;
       const auto key = parse_key(entry.first);
       if (key && key->kind == key_kind::done) // The index needs no completed jobs.
-        scan_from_ = queue_keys{key->queue}.all_done().to;
+        next_scan_key_ = queue_keys{key->queue}.done_jobs_range().to;
       else if (key)
         receive(*key, entry.second.current, nullptr);
-      return !scan_from_;
+      return !next_scan_key_;
     });
   }
 }

@@ -20,29 +20,29 @@ namespace quorate::queues {
 class key_feed {
 public:
   /// `before` is null during the scan.
-  using receiver = std::function<void(const parsed_key& key, const kv::key_version& now,
-                                      const kv::key_version* before)>;
+  using key_receiver = std::function<void(const parsed_key& key, const kv::key_version& now,
+                                          const kv::key_version* before)>;
 
   explicit key_feed(const kv::store& store);
 
   /// Feeds up to `count_max` events. Returns false if the store has dropped an event that wasn't
   /// fed: the receiver must then start again with a new feed.
-  bool feed_events(const kv::store& store, std::size_t count_max, const receiver& receive);
+  bool feed_events(const kv::store& store, std::size_t count_max, const key_receiver& receive);
   /// Feeds up to `count_max` keys of the scan.
-  void scan(const kv::store& store, std::size_t count_max, const receiver& receive);
+  void scan(const kv::store& store, std::size_t count_max, const key_receiver& receive);
 
-  bool has_scanned() const noexcept {
-    return !scan_from_;
+  bool is_scan_complete() const noexcept {
+    return !next_scan_key_;
   }
   /// Whether the receiver knows the present state of the store.
-  bool is_current(const kv::store& store) const {
-    return has_scanned() && !store.is_erase_in_progress()
+  bool is_caught_up(const kv::store& store) const {
+    return is_scan_complete() && !store.is_erase_in_progress()
            && next_event_ == store.events_end_number();
   }
 
 private:
   kv::event_number next_event_;
-  std::optional<std::string> scan_from_;
+  std::optional<std::string> next_scan_key_;
 };
 
 } // namespace quorate::queues

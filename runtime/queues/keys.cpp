@@ -12,18 +12,18 @@ namespace quorate::queues {
 
 namespace {
 
-static_assert(shards_of_queue <= 100, "shard_folder writes two digits");
+static_assert(shards_per_queue <= 100, "shard_folder writes two digits");
 
 std::string shard_folder(std::uint32_t shard) {
   return {'0', '0', static_cast<char>('0' + shard / 10), static_cast<char>('0' + shard % 10), '/'};
 }
 
 std::string shard_folder_of(std::string_view name) {
-  return shard_folder(sharding::shard_of(name, shards_of_queue));
+  return shard_folder(sharding::shard_of(name, shards_per_queue));
 }
 
-std::string key_in(const std::string& prefix, std::string_view shard, std::string_view folder,
-                   std::string_view name) {
+std::string build_queue_key(const std::string& prefix, std::string_view shard,
+                            std::string_view folder, std::string_view name) {
   std::string out;
   out.reserve(prefix.size() + shard.size() + folder.size() + name.size() + 1);
   out.append(prefix).append(shard).append(folder);
@@ -42,8 +42,8 @@ bool remove_prefix(std::string_view& text, std::string_view prefix) {
 }
 
 /// `folders` is the part of a key between the queue and the name.
-std::optional<key_kind> kind_of_folders(std::string_view folders, std::string_view name,
-                                        bool is_under_claims) {
+std::optional<key_kind> key_kind_from_path(std::string_view folders, std::string_view name,
+                                           bool is_under_claims) {
   if (remove_prefix(folders, shard_folder_of(name))) {
     if (is_under_claims)
       return folders.empty() ? std::optional{key_kind::claim} : std::nullopt;
@@ -63,62 +63,62 @@ std::optional<key_kind> kind_of_folders(std::string_view folders, std::string_vi
 } // namespace
 
 queue_keys::queue_keys(std::string_view queue)
-  : jobs_(std::string{kv::job_key_prefix} + kv::escape_name(queue) + '/'),
-    claims_(std::string{kv::job_claim_key_prefix} + kv::escape_name(queue) + '/') {
+  : jobs_prefix_(std::string{kv::job_key_prefix} + kv::escape_name(queue) + '/'),
+    claims_prefix_(std::string{kv::job_claim_key_prefix} + kv::escape_name(queue) + '/') {
   // nop
 }
 
-std::string queue_keys::waiting(std::string_view name) const {
-  return key_in(jobs_, shard_folder_of(name), "waiting/", name);
+std::string queue_keys::waiting_key(std::string_view name) const {
+  return build_queue_key(jobs_prefix_, shard_folder_of(name), "waiting/", name);
 }
 
-std::string queue_keys::schedule(std::string_view name) const {
-  return key_in(jobs_, shard_folder_of(name), "timer/", name);
+std::string queue_keys::schedule_key(std::string_view name) const {
+  return build_queue_key(jobs_prefix_, shard_folder_of(name), "timer/", name);
 }
 
-std::string queue_keys::claim(std::string_view name) const {
-  return key_in(claims_, shard_folder_of(name), {}, name);
+std::string queue_keys::claim_key(std::string_view name) const {
+  return build_queue_key(claims_prefix_, shard_folder_of(name), {}, name);
 }
 
-std::string queue_keys::done(std::string_view name) const {
-  return key_in(jobs_, {}, "done/", name);
+std::string queue_keys::done_key(std::string_view name) const {
+  return build_queue_key(jobs_prefix_, {}, "done/", name);
 }
 
-std::string queue_keys::failed(std::string_view name) const {
-  return key_in(jobs_, {}, "failed/", name);
+std::string queue_keys::failed_key(std::string_view name) const {
+  return build_queue_key(jobs_prefix_, {}, "failed/", name);
 }
 
-std::string queue_keys::details(std::string_view name) const {
-  return key_in(jobs_, {}, "details/", name);
+std::string queue_keys::details_key(std::string_view name) const {
+  return build_queue_key(jobs_prefix_, {}, "details/", name);
 }
 
-std::string queue_keys::paused() const {
-  return claims_ + "paused";
+std::string queue_keys::paused_key() const {
+  return claims_prefix_ + "paused";
 }
 
 /// Shard numbers sort before the other folders.
-kv::key_range queue_keys::jobs_and_schedules() const {
-  return {jobs_ + '0', jobs_ + ':'};
+kv::key_range queue_keys::jobs_and_schedules_range() const {
+  return {jobs_prefix_ + '0', jobs_prefix_ + ':'};
 }
 
-kv::key_range queue_keys::schedules_in(std::uint32_t shard) const {
-  return kv::prefix_range(jobs_ + shard_folder(shard) + "timer/");
+kv::key_range queue_keys::schedules_range(std::uint32_t shard) const {
+  return kv::prefix_range(jobs_prefix_ + shard_folder(shard) + "timer/");
 }
 
-kv::key_range queue_keys::claims() const {
-  return {claims_ + '0', claims_ + ':'};
+kv::key_range queue_keys::claims_range() const {
+  return {claims_prefix_ + '0', claims_prefix_ + ':'};
 }
 
-kv::key_range queue_keys::all_done() const {
-  return kv::prefix_range(jobs_ + "done/");
+kv::key_range queue_keys::done_jobs_range() const {
+  return kv::prefix_range(jobs_prefix_ + "done/");
 }
 
-kv::key_range queue_keys::all_failed() const {
-  return kv::prefix_range(jobs_ + "failed/");
+kv::key_range queue_keys::failed_jobs_range() const {
+  return kv::prefix_range(jobs_prefix_ + "failed/");
 }
 
-std::array<kv::key_range, 2> queue_keys::folders() const {
-  return {kv::prefix_range(jobs_), kv::prefix_range(claims_)};
+std::array<kv::key_range, 2> queue_keys::all_key_ranges() const {
+  return {kv::prefix_range(jobs_prefix_), kv::prefix_range(claims_prefix_)};
 }
 
 std::optional<parsed_key> parse_key(std::string_view key) {
@@ -134,14 +134,14 @@ std::optional<parsed_key> parse_key(std::string_view key) {
   if (!queue || !name || queue->size() > limits::name_bytes_max
       || name->size() > limits::job_name_bytes_max)
     return std::nullopt;
-  const auto kind = kind_of_folders(key.substr(first_slash + 1, last_slash - first_slash), *name,
-                                    is_under_claims);
+  const auto kind = key_kind_from_path(key.substr(first_slash + 1, last_slash - first_slash), *name,
+                                       is_under_claims);
   if (!kind)
     return std::nullopt;
   return parsed_key{*kind, std::move(*queue), kind == key_kind::paused ? "" : std::move(*name)};
 }
 
-std::string shards_of(std::string_view queue) {
+std::string legacy_shard_set_name(std::string_view queue) {
   return "queue/" + std::string{queue};
 }
 

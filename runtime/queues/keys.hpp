@@ -24,31 +24,31 @@
 
 namespace quorate::queues {
 
-inline constexpr std::uint32_t shards_of_queue = 64;
+inline constexpr std::uint32_t shards_per_queue = 64;
 
 class queue_keys {
 public:
   explicit queue_keys(std::string_view queue);
 
-  std::string waiting(std::string_view name) const;
-  std::string schedule(std::string_view name) const;
-  std::string claim(std::string_view name) const;
-  std::string done(std::string_view name) const;
-  std::string failed(std::string_view name) const;
-  std::string details(std::string_view name) const;
-  std::string paused() const;
+  std::string waiting_key(std::string_view name) const;
+  std::string schedule_key(std::string_view name) const;
+  std::string claim_key(std::string_view name) const;
+  std::string done_key(std::string_view name) const;
+  std::string failed_key(std::string_view name) const;
+  std::string details_key(std::string_view name) const;
+  std::string paused_key() const;
 
-  kv::key_range jobs_and_schedules() const;
-  kv::key_range schedules_in(std::uint32_t shard) const;
-  kv::key_range claims() const;
-  kv::key_range all_done() const;
-  kv::key_range all_failed() const;
+  kv::key_range jobs_and_schedules_range() const;
+  kv::key_range schedules_range(std::uint32_t shard) const;
+  kv::key_range claims_range() const;
+  kv::key_range done_jobs_range() const;
+  kv::key_range failed_jobs_range() const;
   /// All keys of the queue.
-  std::array<kv::key_range, 2> folders() const;
+  std::array<kv::key_range, 2> all_key_ranges() const;
 
 private:
-  std::string jobs_;
-  std::string claims_;
+  std::string jobs_prefix_;
+  std::string claims_prefix_;
 };
 
 enum class key_kind : std::uint8_t { waiting, schedule, claim, done, failed, details, paused };
@@ -63,6 +63,6 @@ struct parsed_key {
 std::optional<parsed_key> parse_key(std::string_view key);
 
 /// The name of the shard set that the workers of 0.3.0 join.
-std::string shards_of(std::string_view queue);
+std::string legacy_shard_set_name(std::string_view queue);
 
 } // namespace quorate::queues

@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint64_t worker_timeout_ms = 3'000;
 
 /// The number of claims that the worker hasn't acknowledged.
-std::size_t count_unacknowledged(const queue_index::claim_set& claims, revision received) {
+std::size_t count_unacknowledged_claims(const queue_index::claim_set& claims, revision received) {
   std::size_t out = 0;
   for (auto next = claims.rbegin(); next != claims.rend() && next->first > received; ++next)
     ++out;
@@ -25,7 +25,7 @@ std::size_t count_unacknowledged(const queue_index::claim_set& claims, revision 
 
 } // namespace
 
-queue_dispatcher::queue_dispatcher(const std::string& name, zone_source zones,
+queue_dispatcher::queue_dispatcher(const std::string& name, time_zone_lookup zones,
                                    std::vector<completed_poll>& replies)
   : state_(name, std::move(zones)),
     replies_(replies) {
@@ -42,21 +42,21 @@ void queue_dispatcher::add_poll(membership::request_token token, kv::poll_reques
   added.deadline_ms = now_ms + std::min(request.wait_ms, limits::poll_wait_ms_max);
   added.request = std::move(request);
   auto& sender = workers_[lease];
-  if (added.request.sequence < sender.sequence)
+  if (added.request.sequence < sender.last_poll_sequence)
     return send_empty_reply(added);
-  if (const auto old = polls_.find(lease); old != polls_.end()) {
+  if (const auto old = open_polls_.find(lease); old != open_polls_.end()) {
     // The client may be waiting for either attempt of a repeated poll.
-    if (added.request.sequence == sender.sequence)
+    if (added.request.sequence == sender.last_poll_sequence)
       replies_.push_back(
         {old->second.token, make_error(errc::no_leader, "The poll was repeated.")});
     else
       send_empty_reply(old->second);
-    polls_.erase(old);
+    open_polls_.erase(old);
   }
-  sender.sequence = added.request.sequence;
+  sender.last_poll_sequence = added.request.sequence;
   sender.active_until_ms = added.request.is_draining ? 0 : now_ms + worker_timeout_ms;
-  active_until_ms_ = std::max(active_until_ms_, sender.active_until_ms);
-  polls_.emplace(lease, std::move(added));
+  workers_active_until_ms_ = std::max(workers_active_until_ms_, sender.active_until_ms);
+  open_polls_.emplace(lease, std::move(added));
 }
 
 void queue_dispatcher::send_empty_reply(const open_poll& poll) {
@@ -65,13 +65,13 @@ void queue_dispatcher::send_empty_reply(const open_poll& poll) {
   replies_.push_back({poll.token, std::move(reply)});
 }
 
-void queue_dispatcher::refuse_polls(const error& reason) {
-  for (const auto& [lease, poll] : std::exchange(polls_, {}))
+void queue_dispatcher::fail_open_polls(const error& reason) {
+  for (const auto& [lease, poll] : std::exchange(open_polls_, {}))
     replies_.push_back({poll.token, reason});
 }
 
 void queue_dispatcher::expire_polls(std::uint64_t now_ms) {
-  for (auto next = polls_.begin(); next != polls_.end();) {
+  for (auto next = open_polls_.begin(); next != open_polls_.end();) {
     // An empty reply would tell a draining worker that it has no claims, so the poll is refused.
     if (now_ms < next->second.deadline_ms + limits::poll_wait_ms_max) {
       ++next;
@@ -79,51 +79,56 @@ void queue_dispatcher::expire_polls(std::uint64_t now_ms) {
     }
     replies_.push_back({next->second.token,
                         make_error(errc::no_leader, "The leader is still indexing the queues.")});
-    next = polls_.erase(next);
+    next = open_polls_.erase(next);
   }
 }
 
 void queue_dispatcher::remove_dead_workers(const kv::store& store) {
   for (auto next = workers_.begin(); next != workers_.end();) {
     const bool is_needed = store.leases().find(next->first) != nullptr
-                           || polls_.count(next->first) != 0 || next->second.unapplied_claims != 0;
+                           || open_polls_.count(next->first) != 0
+                           || next->second.unapplied_claims != 0;
     next = is_needed ? std::next(next) : workers_.erase(next);
   }
 }
 
 // -- planning an entry ----------------------------------------------------------------------------
 
-void queue_dispatcher::plan(const leader_state& leader, base::random& rng, dispatch_entry& entry) {
-  for (; !in_flight_.empty() && in_flight_.front().index <= leader.applied; in_flight_.pop_front())
-    release_reservation(in_flight_.front(), leader.wall_ms);
-  for (auto next = polls_.begin(); next != polls_.end();) {
+void queue_dispatcher::build_log_entry(const leader_state& leader, base::random& rng,
+                                       dispatch_entry& entry) {
+  for (; !unapplied_reservations_.empty()
+         && unapplied_reservations_.front().index <= leader.applied_index;
+       unapplied_reservations_.pop_front())
+    release_reservation(unapplied_reservations_.front(), leader.wall_ms);
+  for (auto next = open_polls_.begin(); next != open_polls_.end();) {
     auto& poll = next->second;
     if (leader.store.leases().find(next->first) == nullptr) {
       replies_.push_back({poll.token, make_error(errc::lease_unknown)});
-      next = polls_.erase(next);
+      next = open_polls_.erase(next);
       continue;
     }
-    if (!poll.is_planned && entry.has_capacity())
-      plan_results(leader, rng, poll, entry);
+    if (!poll.are_results_processed && entry.has_capacity())
+      record_job_results(leader, rng, poll, entry);
     ++next;
   }
-  state_.maintain(leader, rng, has_worker(leader.now_ms), entry, planned_.jobs);
-  if (!state_.is_paused() && state_.index().best_ready() != nullptr)
-    plan_claims(leader, rng, entry);
+  state_.run_maintenance(leader, rng, has_active_worker(leader.now_ms), entry,
+                         current_reservation_.job_names);
+  if (!state_.is_paused() && state_.index().next_ready_job() != nullptr)
+    assign_ready_jobs(leader, rng, entry);
 }
 
-void queue_dispatcher::plan_results(const leader_state& leader, base::random& rng, open_poll& poll,
-                                    dispatch_entry& entry) {
+void queue_dispatcher::record_job_results(const leader_state& leader, base::random& rng,
+                                          open_poll& poll, dispatch_entry& entry) {
   const auto& request = poll.request;
   const auto& keys = state_.keys();
-  poll.is_planned = true;
-  poll.statuses.assign(request.results.size(), kv::result_status::postponed);
+  poll.are_results_processed = true;
+  poll.job_result_statuses.assign(request.results.size(), kv::result_status::postponed);
   txn_builder batch;
   std::set<std::string_view> changed; // A transaction may change a key only once.
   for (std::size_t i = 0; i < request.results.size() && entry.has_capacity(batch.estimated_bytes());
        ++i) {
     const auto& attempt = request.results[i];
-    auto& status = poll.statuses[i];
+    auto& status = poll.job_result_statuses[i];
     const bool holds_claim = state_.index().has_claim(attempt.claim, request.lease)
                              || mutated(mutant::job_recorded_without_claim);
     if (!holds_claim || !changed.insert(attempt.claim.name).second) {
@@ -135,70 +140,71 @@ void queue_dispatcher::plan_results(const leader_state& leader, base::random& rn
     if (!job || attempt.outcome == kv::attempt_outcome::released) {
       batch.add(release_job(keys, attempt.claim));
     } else if (attempt.outcome != kv::attempt_outcome::done) {
-      batch.add(
-        fail_job(state_.context(leader, rng), *job, attempt, request.worker, request.policy));
+      batch.add(fail_job(state_.make_write_context(leader, rng), *job, attempt, request.worker,
+                         request.policy));
     } else {
       const auto growth = attempt.text.size()
                           - std::min(attempt.text.size(), job->record.value.size());
-      const bool keeps_output = entry.reserve_output_bytes(growth);
+      const bool keeps_output = entry.reserve_job_result_bytes(growth);
       if (!keeps_output)
         status = kv::result_status::output_dropped;
       batch.add(complete_job(keys, attempt.claim, keeps_output ? attempt.text : shared_bytes{},
-                             entry.use_done_lease(), state_.has_details(attempt.claim.name)));
+                             entry.lease_for_completed_job(),
+                             state_.has_job_details(attempt.claim.name)));
     }
   }
-  poll.is_in_plan = !batch.empty();
+  poll.has_results_in_entry = !batch.empty();
   entry.add(std::move(batch));
 }
 
 /// A worker with free slots, and the claims that the planned entry has for it.
-struct queue_dispatcher::candidate {
+struct queue_dispatcher::available_worker {
   const kv::poll_request* request = nullptr;
   std::size_t free_slots = 0;
-  std::size_t claimed = 0;
+  std::size_t assigned_job_count = 0;
   std::size_t value_bytes = 0; ///< All claims of one entry are delivered in one reply.
   txn_builder batch;
 };
 
 std::size_t queue_dispatcher::free_slots_of(const open_poll& poll) const {
   const auto& request = poll.request;
-  if (!poll.is_planned || request.is_draining || request.free_slots == 0)
+  if (!poll.are_results_processed || request.is_draining || request.free_slots == 0)
     return 0;
   const auto taken = workers_.at(request.lease).unapplied_claims
-                     + count_unacknowledged(state_.index().claims_of(request.lease),
-                                            request.received);
+                     + count_unacknowledged_claims(state_.index().claims_of(request.lease),
+                                                   request.received);
   return request.free_slots - std::min<std::size_t>(request.free_slots, taken);
 }
 
-std::deque<queue_dispatcher::candidate> queue_dispatcher::candidates() const {
-  std::deque<candidate> out;
-  auto next = polls_.upper_bound(last_assigned_);
-  for (std::size_t i = 0; i < polls_.size(); ++i, ++next) {
-    if (next == polls_.end())
-      next = polls_.begin();
+std::deque<queue_dispatcher::available_worker> queue_dispatcher::available_workers() const {
+  std::deque<available_worker> out;
+  auto next = open_polls_.upper_bound(last_assigned_worker_);
+  for (std::size_t i = 0; i < open_polls_.size(); ++i, ++next) {
+    if (next == open_polls_.end())
+      next = open_polls_.begin();
     if (const auto slots = free_slots_of(next->second); slots != 0)
-      out.push_back({&next->second.request, slots, 0, 0, unless_paused(state_.keys())});
+      out.push_back({&next->second.request, slots, 0, 0, make_txn_unless_paused(state_.keys())});
     else if (mutated(mutant::busy_worker_blocks_queue) && next->second.request.held != 0)
       return {};
   }
   return out;
 }
 
-void queue_dispatcher::plan_claims(const leader_state& leader, base::random& rng,
-                                   dispatch_entry& entry) {
-  auto available = candidates();
-  std::deque<candidate*> order;
+void queue_dispatcher::assign_ready_jobs(const leader_state& leader, base::random& rng,
+                                         dispatch_entry& entry) {
+  auto available = available_workers();
+  std::deque<available_worker*> order;
   for (auto& each : available)
     order.push_back(&each);
   auto& index = state_.index();
   txn_builder poison_jobs;
   std::size_t claim_bytes = 0;
   for (std::size_t i = 0;
-       i < limits::jobs_per_batch_max && !order.empty() && index.best_ready() != nullptr
+       i < limits::jobs_per_batch_max && !order.empty() && index.next_ready_job() != nullptr
        && entry.has_capacity(claim_bytes + poison_jobs.estimated_bytes());
        ++i) {
-    const auto& name = planned_.jobs.emplace_back(*index.best_ready());
-    index.set_reserved(name, true, leader.wall_ms);
+    const auto& name = current_reservation_.job_names.emplace_back(*index.next_ready_job());
+    index.set_job_reserved(name, true, leader.wall_ms);
     const auto job = state_.find_job(leader.store, name);
     QUORATE_CHECK(job.has_value(), "job", name);
     // A retry goes to another worker if another worker has a free slot.
@@ -207,86 +213,91 @@ void queue_dispatcher::plan_claims(const leader_state& leader, base::random& rng
     auto& chosen = *order.front();
     const auto& request = *chosen.request;
     if (job->details.crashes >= request.policy.crashes_max) {
-      poison_jobs.add(dead_letter_poison(state_.context(leader, rng), *job, request.policy));
+      poison_jobs.add(
+        dead_letter_poison_job(state_.make_write_context(leader, rng), *job, request.policy));
       continue;
     }
     claim_bytes -= chosen.batch.estimated_bytes();
-    chosen.batch.add(claim_job(state_.keys(), name, job->modified, request.worker, request.lease));
+    chosen.batch.add(
+      claim_job(state_.keys(), name, job->mod_revision, request.worker, request.lease));
     claim_bytes += chosen.batch.estimated_bytes();
     chosen.value_bytes += job->record.value.size();
-    last_assigned_ = request.lease;
+    last_assigned_worker_ = request.lease;
     order.pop_front();
-    if (++chosen.claimed < chosen.free_slots && chosen.value_bytes < limits::job_batch_bytes)
+    if (++chosen.assigned_job_count < chosen.free_slots
+        && chosen.value_bytes < limits::job_batch_bytes)
       order.push_back(&chosen);
   }
   entry.add(std::move(poison_jobs));
   for (auto& assignee : available) {
-    if (assignee.claimed == 0)
+    if (assignee.assigned_job_count == 0)
       continue;
-    workers_.at(assignee.request->lease).unapplied_claims += assignee.claimed;
-    planned_.claims.emplace_back(assignee.request->lease, assignee.claimed);
+    workers_.at(assignee.request->lease).unapplied_claims += assignee.assigned_job_count;
+    current_reservation_.claim_counts_by_worker.emplace_back(assignee.request->lease,
+                                                             assignee.assigned_job_count);
     entry.add(std::move(assignee.batch));
   }
 }
 
 void queue_dispatcher::on_proposed(const result<log_index>& index, std::uint64_t wall_ms) {
-  auto planned = std::exchange(planned_, {});
+  auto planned = std::exchange(current_reservation_, {});
   planned.index = index.value_or(log_index{});
   if (planned.index)
-    for (const auto& [lease, count] : planned.claims)
-      workers_.at(lease).last_entry = planned.index;
-  for (auto next = polls_.begin(); next != polls_.end();) {
+    for (const auto& [lease, count] : planned.claim_counts_by_worker)
+      workers_.at(lease).last_entry_index = planned.index;
+  for (auto next = open_polls_.begin(); next != open_polls_.end();) {
     auto& poll = next->second;
     auto& sender = workers_.at(next->first);
-    if (std::exchange(poll.is_in_plan, false)) {
+    if (std::exchange(poll.has_results_in_entry, false)) {
       if (!index) {
         replies_.push_back({poll.token, index.error()});
-        next = polls_.erase(next);
+        next = open_polls_.erase(next);
         continue;
       }
-      sender.last_entry = planned.index;
+      sender.last_entry_index = planned.index;
     }
-    if (poll.is_planned && !poll.barrier)
-      poll.barrier = sender.last_entry;
+    if (poll.are_results_processed && !poll.reply_after_index)
+      poll.reply_after_index = sender.last_entry_index;
     ++next;
   }
   if (planned.index)
-    in_flight_.push_back(std::move(planned));
+    unapplied_reservations_.push_back(std::move(planned));
   else
     release_reservation(planned, wall_ms);
 }
 
-void queue_dispatcher::release_reservation(const reservation& ended, std::uint64_t wall_ms) {
-  for (const auto& name : ended.jobs)
-    state_.index().set_reserved(name, false, wall_ms);
-  for (const auto& [lease, count] : ended.claims)
+void queue_dispatcher::release_reservation(const entry_reservation& ended, std::uint64_t wall_ms) {
+  for (const auto& name : ended.job_names)
+    state_.index().set_job_reserved(name, false, wall_ms);
+  for (const auto& [lease, count] : ended.claim_counts_by_worker)
     workers_.at(lease).unapplied_claims -= count;
 }
 
 // -- replies --------------------------------------------------------------------------------------
 
 void queue_dispatcher::send_replies(const leader_state& leader) {
-  for (auto next = polls_.begin(); next != polls_.end();) {
+  for (auto next = open_polls_.begin(); next != open_polls_.end();) {
     const auto& poll = next->second;
-    auto reply = poll.barrier && *poll.barrier <= leader.applied ? reply_to(poll, leader)
-                                                                 : std::nullopt;
+    auto reply = poll.reply_after_index && *poll.reply_after_index <= leader.applied_index
+                   ? try_make_reply(poll, leader)
+                   : std::nullopt;
     if (!reply) {
       ++next;
       continue;
     }
     replies_.push_back({poll.token, std::move(*reply)});
-    next = polls_.erase(next);
+    next = open_polls_.erase(next);
   }
 }
 
 /// Returns `nullopt` if there is nothing to report and the poll should stay open.
-std::optional<kv::poll_reply> queue_dispatcher::reply_to(const open_poll& poll,
-                                                         const leader_state& leader) const {
+std::optional<kv::poll_reply> queue_dispatcher::try_make_reply(const open_poll& poll,
+                                                               const leader_state& leader) const {
   const auto& request = poll.request;
   const auto& claims = state_.index().claims_of(request.lease);
-  const auto unacknowledged = count_unacknowledged(claims, request.received);
+  const auto unacknowledged = count_unacknowledged_claims(claims, request.received);
   kv::poll_reply reply;
-  reply.results = poll.statuses;
+  reply.results = poll.job_result_statuses;
   std::size_t held = request.held;
   for (std::size_t i = 0; i < reply.results.size(); ++i)
     if (state_.index().has_claim(request.results[i].claim, request.lease)) {
@@ -304,14 +315,15 @@ std::optional<kv::poll_reply> queue_dispatcher::reply_to(const open_poll& poll,
     for (const auto& [token, name] : claims)
       if (token <= request.received)
         reply.claims.push_back({std::string{name}, token});
-  add_new_claims(request, leader.store, reply);
-  reply.problem = state_.problem();
+  add_new_claims_to_reply(request, leader.store, reply);
+  reply.problem = state_.schedule_problem();
   return reply;
 }
 
 /// Claims with the same token stay together, because the worker acknowledges by token.
-void queue_dispatcher::add_new_claims(const kv::poll_request& request, const kv::store& store,
-                                      kv::poll_reply& reply) const {
+void queue_dispatcher::add_new_claims_to_reply(const kv::poll_request& request,
+                                               const kv::store& store,
+                                               kv::poll_reply& reply) const {
   const auto& claims = state_.index().claims_of(request.lease);
   std::size_t bytes = 0;
   for (auto next = claims.lower_bound({revision{request.received.value + 1}, {}});
@@ -325,27 +337,29 @@ void queue_dispatcher::add_new_claims(const kv::poll_request& request, const kv:
     bytes += name.size() + job->record.value.size();
     reply.jobs.push_back({{std::move(name), next->first},
                           shared_bytes::copy_of(job->record.value),
-                          job->record.attempts,
+                          job->record.failed_attempts,
                           job->details.timeout_ms});
   }
 }
 
 // -- observers ------------------------------------------------------------------------------------
 
-bool queue_dispatcher::has_backlog(const leader_state& leader) const {
-  const bool has_ready_job = !state_.is_paused() && state_.index().best_ready() != nullptr;
-  return state_.has_maintenance(leader.wall_ms, has_worker(leader.now_ms))
-         || std::any_of(polls_.begin(), polls_.end(), [&](const auto& entry) {
-              return !entry.second.is_planned
-                     || (has_ready_job && in_flight_.empty() && free_slots_of(entry.second) != 0
+bool queue_dispatcher::has_pending_work(const leader_state& leader) const {
+  const bool has_ready_job = !state_.is_paused() && state_.index().next_ready_job() != nullptr;
+  return state_.is_maintenance_due(leader.wall_ms, has_active_worker(leader.now_ms))
+         || std::any_of(open_polls_.begin(), open_polls_.end(), [&](const auto& entry) {
+              return !entry.second.are_results_processed
+                     || (has_ready_job && unapplied_reservations_.empty()
+                         && free_slots_of(entry.second) != 0
                          && !mutated(mutant::busy_worker_blocks_queue));
             });
 }
 
-bool queue_dispatcher::is_due(const leader_state& leader) const {
-  return has_backlog(leader) || std::any_of(polls_.begin(), polls_.end(), [&](const auto& entry) {
-           return leader.now_ms >= entry.second.deadline_ms;
-         });
+bool queue_dispatcher::needs_step(const leader_state& leader) const {
+  return has_pending_work(leader)
+         || std::any_of(open_polls_.begin(), open_polls_.end(), [&](const auto& entry) {
+              return leader.now_ms >= entry.second.deadline_ms;
+            });
 }
 
 kv::queue_summary queue_dispatcher::summary(const leader_state& leader) const {

@@ -9,8 +9,8 @@
 namespace quorate::queues {
 
 bool queue_index::by_priority::operator()(const entry* a, const entry* b) const noexcept {
-  return std::tie(b->second.priority, a->second.created, a->first)
-         < std::tie(a->second.priority, b->second.created, b->first);
+  return std::tie(b->second.priority, a->second.create_revision, a->first)
+         < std::tie(a->second.priority, b->second.create_revision, b->first);
 }
 
 bool queue_index::by_due_time::operator()(const entry* a, const entry* b) const noexcept {
@@ -19,34 +19,34 @@ bool queue_index::by_due_time::operator()(const entry* a, const entry* b) const 
 
 // -- changes of the store -------------------------------------------------------------------------
 
-void queue_index::set_job(const std::string& name, const kv::key_version& now,
-                          std::uint64_t wall_ms) {
-  const auto record = now ? read_job(now.value.view()) : std::nullopt;
+void queue_index::on_job_changed(const std::string& name, const kv::key_version& now,
+                                 std::uint64_t wall_ms) {
+  const auto record = now ? parse_job_record(now.value.view()) : std::nullopt;
   auto found = jobs_.lower_bound(name);
   const bool is_known = found != jobs_.end() && found->first == name;
   if (is_known)
     dequeue_job(*found);
   if (!record) {
     if (is_known) {
-      name_bytes_ -= name.size();
+      total_name_bytes_ -= name.size();
       jobs_.erase(found);
     }
     return;
   }
   if (!is_known) {
-    name_bytes_ += name.size();
+    total_name_bytes_ += name.size();
     found = jobs_.emplace_hint(found, name, job{});
   }
   auto& changed = found->second;
-  changed.created = now.created;
+  changed.create_revision = now.created;
   changed.priority = record->priority;
   changed.has_delay = record->due_ms != 0;
   changed.due_ms = changed.has_delay ? record->due_ms : wall_ms;
   enqueue_job(*found, wall_ms);
 }
 
-void queue_index::set_claim(const std::string& name, const kv::key_version& now,
-                            std::uint64_t wall_ms) {
+void queue_index::on_claim_changed(const std::string& name, const kv::key_version& now,
+                                   std::uint64_t wall_ms) {
   if (const auto old = claims_.find(name); old != claims_.end()) {
     const auto of_lease = claims_by_lease_.find(old->second.lease);
     of_lease->second.erase({old->second.token, old->first});
@@ -64,35 +64,35 @@ void queue_index::set_claim(const std::string& name, const kv::key_version& now,
   }
 }
 
-void queue_index::set_failed(const std::string& name, const kv::key_version& now) {
+void queue_index::on_failed_job_changed(const std::string& name, const kv::key_version& now) {
   if (!now)
-    name_bytes_ -= failed_.erase(name) * name.size();
-  else if (failed_.insert(name).second)
-    name_bytes_ += name.size();
+    total_name_bytes_ -= failed_job_names_.erase(name) * name.size();
+  else if (failed_job_names_.insert(name).second)
+    total_name_bytes_ += name.size();
 }
 
 void queue_index::enqueue_job(entry& listed, std::uint64_t wall_ms) {
-  auto& [name, job] = listed;
-  QUORATE_CHECK(job.state == job_state::unlisted, "job", name);
-  if (job.is_reserved || claims_.count(name) != 0)
+  auto& [name, indexed_job] = listed;
+  QUORATE_CHECK(indexed_job.state == job_state::not_queued, "job", name);
+  if (indexed_job.is_reserved || claims_.count(name) != 0)
     return;
-  if (job.has_delay && job.due_ms > wall_ms) {
-    job.state = job_state::delayed;
-    delayed_.insert(&listed);
+  if (indexed_job.has_delay && indexed_job.due_ms > wall_ms) {
+    indexed_job.state = job_state::delayed;
+    delayed_jobs_.insert(&listed);
     return;
   }
-  job.state = job_state::ready;
-  ready_.insert(ready_.end(), &listed); // New jobs usually belong at the end.
-  ++ready_count_by_second_[job.due_ms / 1'000];
+  indexed_job.state = job_state::ready;
+  ready_jobs_.insert(ready_jobs_.end(), &listed); // New jobs usually belong at the end.
+  ++ready_count_by_second_[indexed_job.due_ms / 1'000];
 }
 
 void queue_index::dequeue_job(entry& listed) {
-  const auto state = std::exchange(listed.second.state, job_state::unlisted);
+  const auto state = std::exchange(listed.second.state, job_state::not_queued);
   if (state == job_state::delayed)
-    delayed_.erase(&listed);
+    delayed_jobs_.erase(&listed);
   if (state != job_state::ready)
     return;
-  ready_.erase(&listed);
+  ready_jobs_.erase(&listed);
   const auto second = ready_count_by_second_.find(listed.second.due_ms / 1'000);
   if (--second->second == 0)
     ready_count_by_second_.erase(second);
@@ -100,23 +100,24 @@ void queue_index::dequeue_job(entry& listed) {
 
 // -- dispatching ----------------------------------------------------------------------------------
 
-bool queue_index::has_due_delayed(std::uint64_t wall_ms) const noexcept {
-  return !delayed_.empty() && (*delayed_.begin())->second.due_ms <= wall_ms;
+bool queue_index::is_delayed_job_due(std::uint64_t wall_ms) const noexcept {
+  return !delayed_jobs_.empty() && (*delayed_jobs_.begin())->second.due_ms <= wall_ms;
 }
 
-void queue_index::wake_delayed(std::uint64_t wall_ms, std::size_t count_max) {
-  for (; count_max > 0 && has_due_delayed(wall_ms); --count_max) {
-    auto& woken = **delayed_.begin();
+void queue_index::make_due_jobs_ready(std::uint64_t wall_ms, std::size_t count_max) {
+  for (; count_max > 0 && is_delayed_job_due(wall_ms); --count_max) {
+    auto& woken = **delayed_jobs_.begin();
     dequeue_job(woken);
     enqueue_job(woken, wall_ms);
   }
 }
 
-const std::string* queue_index::best_ready() const noexcept {
-  return ready_.empty() ? nullptr : &(*ready_.begin())->first;
+const std::string* queue_index::next_ready_job() const noexcept {
+  return ready_jobs_.empty() ? nullptr : &(*ready_jobs_.begin())->first;
 }
 
-void queue_index::set_reserved(const std::string& name, bool is_reserved, std::uint64_t wall_ms) {
+void queue_index::set_job_reserved(const std::string& name, bool is_reserved,
+                                   std::uint64_t wall_ms) {
   const auto found = jobs_.find(name);
   if (found == jobs_.end())
     return;
@@ -133,23 +134,23 @@ const queue_index::claim_set& queue_index::claims_of(lease_id lease) const {
   return found != claims_by_lease_.end() ? found->second : none;
 }
 
-bool queue_index::has_claim(const kv::job_claim& claim, lease_id lease) const {
-  const auto found = claims_.find(claim.name);
-  return found != claims_.end() && found->second.token == claim.token
+bool queue_index::has_claim(const kv::job_claim& reported_claim, lease_id lease) const {
+  const auto found = claims_.find(reported_claim.name);
+  return found != claims_.end() && found->second.token == reported_claim.token
          && found->second.lease == lease;
 }
 
-bool queue_index::has_occurrence_of(const std::string& schedule) const {
+bool queue_index::has_job_from_schedule(const std::string& schedule) const {
   // Digits sort between these bounds.
   const auto first = jobs_.lower_bound(schedule + "@0");
   return first != jobs_.end() && first->first < schedule + "@:";
 }
 
 void queue_index::summarize(kv::queue_summary& summary, std::uint64_t wall_ms) const {
-  summary.ready = ready_.size();
-  summary.delayed = delayed_.size();
-  summary.running = jobs_.size() - ready_.size() - delayed_.size();
-  summary.failed = failed_.size();
+  summary.ready = ready_jobs_.size();
+  summary.delayed = delayed_jobs_.size();
+  summary.running = jobs_.size() - ready_jobs_.size() - delayed_jobs_.size();
+  summary.failed = failed_job_names_.size();
   if (!ready_count_by_second_.empty()) {
     const auto wall_s = wall_ms / 1'000;
     summary.oldest_ready_ms = (wall_s - std::min(wall_s, ready_count_by_second_.begin()->first))
@@ -161,8 +162,8 @@ std::uint64_t queue_index::memory_bytes() const noexcept {
   constexpr std::uint64_t job_bytes = 144; // A node in the map, and a node in one of the sets.
   constexpr std::uint64_t claim_bytes = 160;
   constexpr std::uint64_t failed_bytes = 80;
-  return jobs_.size() * job_bytes + claims_.size() * claim_bytes + failed_.size() * failed_bytes
-         + name_bytes_;
+  return jobs_.size() * job_bytes + claims_.size() * claim_bytes
+         + failed_job_names_.size() * failed_bytes + total_name_bytes_;
 }
 
 } // namespace quorate::queues

@@ -33,30 +33,30 @@ public:
 
   // -- changes of the store; `now` is empty for an erased key -------------------------------------
 
-  void set_job(const std::string& name, const kv::key_version& now, std::uint64_t wall_ms);
-  void set_claim(const std::string& name, const kv::key_version& now, std::uint64_t wall_ms);
-  void set_failed(const std::string& name, const kv::key_version& now);
+  void on_job_changed(const std::string& name, const kv::key_version& now, std::uint64_t wall_ms);
+  void on_claim_changed(const std::string& name, const kv::key_version& now, std::uint64_t wall_ms);
+  void on_failed_job_changed(const std::string& name, const kv::key_version& now);
 
   // -- dispatching --------------------------------------------------------------------------------
 
   /// Makes up to `count_max` delayed jobs ready whose time has come.
-  void wake_delayed(std::uint64_t wall_ms, std::size_t count_max);
-  bool has_due_delayed(std::uint64_t wall_ms) const noexcept;
+  void make_due_jobs_ready(std::uint64_t wall_ms, std::size_t count_max);
+  bool is_delayed_job_due(std::uint64_t wall_ms) const noexcept;
 
   /// The ready job with the highest priority, and among those the oldest. Null: no job is ready.
-  const std::string* best_ready() const noexcept;
+  const std::string* next_ready_job() const noexcept;
 
   /// A reserved job isn't ready, because an unapplied entry changes it. Unknown names are ignored.
-  void set_reserved(const std::string& name, bool is_reserved, std::uint64_t wall_ms);
+  void set_job_reserved(const std::string& name, bool is_reserved, std::uint64_t wall_ms);
 
   // -- observers ----------------------------------------------------------------------------------
 
   const claim_set& claims_of(lease_id lease) const;
-  bool has_claim(const kv::job_claim& claim, lease_id lease) const;
+  bool has_claim(const kv::job_claim& reported_claim, lease_id lease) const;
   /// Whether a job of the schedule is waiting or running.
-  bool has_occurrence_of(const std::string& schedule) const;
+  bool has_job_from_schedule(const std::string& schedule) const;
   bool empty() const noexcept {
-    return jobs_.empty() && claims_.empty() && failed_.empty();
+    return jobs_.empty() && claims_.empty() && failed_job_names_.empty();
   }
   /// Fills in the counts of jobs and the age of the oldest ready job.
   void summarize(kv::queue_summary& summary, std::uint64_t wall_ms) const;
@@ -64,13 +64,13 @@ public:
   std::uint64_t memory_bytes() const noexcept;
 
 private:
-  enum class job_state : std::uint8_t { unlisted, ready, delayed };
+  enum class job_state : std::uint8_t { not_queued, ready, delayed };
   struct job {
-    revision created{};
+    revision create_revision{};
     /// The earliest start, or else when this leader first saw the job.
     std::uint64_t due_ms = 0;
     std::int32_t priority = 0;
-    job_state state = job_state::unlisted;
+    job_state state = job_state::not_queued;
     bool has_delay = false; ///< `due_ms` is the earliest start.
     bool is_reserved = false;
   };
@@ -91,14 +91,14 @@ private:
   void dequeue_job(entry& listed);
 
   job_map jobs_;
-  std::set<entry*, by_priority> ready_;
-  std::set<entry*, by_due_time> delayed_;
+  std::set<entry*, by_priority> ready_jobs_;
+  std::set<entry*, by_due_time> delayed_jobs_;
   /// Ready jobs per second of due time; yields the oldest age.
   std::map<std::uint64_t, std::size_t> ready_count_by_second_;
   std::map<std::string, claim, std::less<>> claims_;
   std::map<lease_id, claim_set> claims_by_lease_;
-  std::set<std::string> failed_;
-  std::uint64_t name_bytes_ = 0; ///< The size of the names in `jobs_` and `failed_`.
+  std::set<std::string> failed_job_names_;
+  std::uint64_t total_name_bytes_ = 0; ///< The size of the names in `jobs_` and `failed_`.
 };
 
 } // namespace quorate::queues

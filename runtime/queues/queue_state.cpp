@@ -8,160 +8,166 @@ namespace quorate::queues {
 namespace {
 
 /// Limits per call of `maintain`; each amounts to a few milliseconds at most.
-constexpr std::size_t woken_jobs_max = 2'000;
-constexpr std::size_t checked_schedules_max = 50;
-constexpr std::size_t checked_details_max = 1'000;
+constexpr std::size_t delayed_jobs_per_step_max = 2'000;
+constexpr std::size_t schedule_checks_per_step_max = 50;
+constexpr std::size_t details_checks_per_step_max = 1'000;
 
 /// After this time, a removal whose write was lost is proposed again.
 constexpr std::uint64_t removal_retry_ms = 1'000;
 /// A full store keeps only the beginning of a failure's cause.
-constexpr std::size_t cause_bytes_when_full = 200;
+constexpr std::size_t full_store_error_bytes_max = 200;
 
 } // namespace
 
-queue_state::queue_state(const std::string& name, zone_source zones)
+queue_state::queue_state(const std::string& name, time_zone_lookup zones)
   : keys_(name),
-    firing_(std::move(zones)) {
+    schedule_firing_(std::move(zones)) {
   // nop
 }
 
-void queue_state::update(const parsed_key& key, const kv::key_version& now,
-                         const kv::key_version* before, const leader_state& leader) {
+void queue_state::on_key_changed(const parsed_key& key, const kv::key_version& now,
+                                 const kv::key_version* before, const leader_state& leader) {
   const auto& name = key.name;
   switch (key.kind) {
   case key_kind::waiting:
-    index_.set_job(name, now, leader.wall_ms);
+    index_.on_job_changed(name, now, leader.wall_ms);
     break;
   case key_kind::failed:
-    index_.set_failed(name, now);
+    index_.on_failed_job_changed(name, now);
     break;
   case key_kind::claim:
     // A claim that disappears with its lease means a crash. Results, releases and cancellations
     // leave the lease alive.
     if (!now && before != nullptr && before->lease
         && leader.store.leases().find(before->lease) == nullptr) {
-      crashed_[name] = before->value.view();
-      index_.set_reserved(name, true, leader.wall_ms);
+      unrecorded_crashes_[name] = before->value.view();
+      index_.set_job_reserved(name, true, leader.wall_ms);
     }
-    return index_.set_claim(name, now, leader.wall_ms);
+    return index_.on_claim_changed(name, now, leader.wall_ms);
   case key_kind::schedule:
     if (now)
-      return schedules_.set(name, 0);
-    schedules_.erase(name);
-    return firing_.remove(name);
+      return schedule_check_times_.set_due_time(name, 0);
+    schedule_check_times_.erase(name);
+    return schedule_firing_.remove(name);
   case key_kind::details:
-    return now ? details_.set(name, 0) : details_.erase(name);
+    return now ? details_check_times_.set_due_time(name, 0) : details_check_times_.erase(name);
   case key_kind::paused:
     is_paused_ = static_cast<bool>(now);
     return;
   case key_kind::done:
     return;
   }
-  if (details_.contains(name))
-    details_.set(name, 0);
+  if (details_check_times_.contains(name))
+    details_check_times_.set_due_time(name, 0);
 }
 
 // -- maintenance ----------------------------------------------------------------------------------
 
-bool queue_state::has_maintenance(std::uint64_t wall_ms, bool has_worker) const noexcept {
-  return !crashed_.empty() || index_.has_due_delayed(wall_ms) || details_.has_due(wall_ms)
-         || (has_worker && schedules_.has_due(wall_ms));
+bool queue_state::is_maintenance_due(std::uint64_t wall_ms, bool has_worker) const noexcept {
+  return !unrecorded_crashes_.empty() || index_.is_delayed_job_due(wall_ms)
+         || details_check_times_.has_due_entry(wall_ms)
+         || (has_worker && schedule_check_times_.has_due_entry(wall_ms));
 }
 
-void queue_state::maintain(const leader_state& leader, base::random& rng, bool has_worker,
-                           dispatch_entry& entry, std::vector<std::string>& reserved) {
-  if (!has_maintenance(leader.wall_ms, has_worker))
+void queue_state::run_maintenance(const leader_state& leader, base::random& rng, bool has_worker,
+                                  dispatch_entry& entry, std::vector<std::string>& reserved) {
+  if (!is_maintenance_due(leader.wall_ms, has_worker))
     return;
-  index_.wake_delayed(leader.wall_ms, woken_jobs_max);
+  index_.make_due_jobs_ready(leader.wall_ms, delayed_jobs_per_step_max);
   txn_builder batch;
-  for (std::size_t i = 0; i < limits::jobs_per_batch_max && !crashed_.empty()
+  for (std::size_t i = 0; i < limits::jobs_per_batch_max && !unrecorded_crashes_.empty()
                           && entry.has_capacity(batch.estimated_bytes());
        ++i) {
-    auto crash = crashed_.extract(crashed_.begin());
+    auto crash = unrecorded_crashes_.extract(unrecorded_crashes_.begin());
     if (const auto job = find_job(leader.store, crash.key()))
-      batch.add(count_crash(context(leader, rng), *job, crash.mapped()));
-    index_.set_reserved(crash.key(), true, leader.wall_ms);
+      batch.add(record_worker_crash(make_write_context(leader, rng), *job, crash.mapped()));
+    index_.set_job_reserved(crash.key(), true, leader.wall_ms);
     reserved.push_back(std::move(crash.key()));
   }
   entry.add(std::exchange(batch, txn_builder{}));
-  for (std::size_t i = 0; i < checked_details_max && details_.has_due(leader.wall_ms)
-                          && entry.has_capacity(batch.estimated_bytes());
-       ++i)
-    check_details(leader, batch);
-  entry.add(std::exchange(batch, txn_builder{}));
   for (std::size_t i = 0;
-       i < checked_schedules_max && has_worker && schedules_.has_due(leader.wall_ms)
+       i < details_checks_per_step_max && details_check_times_.has_due_entry(leader.wall_ms)
        && entry.has_capacity(batch.estimated_bytes());
+       ++i)
+    clean_up_job_details(leader, batch);
+  entry.add(std::exchange(batch, txn_builder{}));
+  for (std::size_t i = 0; i < schedule_checks_per_step_max && has_worker
+                          && schedule_check_times_.has_due_entry(leader.wall_ms)
+                          && entry.has_capacity(batch.estimated_bytes());
        ++i)
     fire_schedule(leader, batch);
   entry.add(std::move(batch));
 }
 
 void queue_state::fire_schedule(const leader_state& leader, txn_builder& batch) {
-  const auto name = schedules_.first();
-  const auto* stored = leader.store.find_content(keys_.schedule(name));
+  const auto name = schedule_check_times_.earliest_name();
+  const auto* stored = leader.store.find_content(keys_.schedule_key(name));
   if (stored == nullptr)
-    return schedules_.erase(name);
+    return schedule_check_times_.erase(name);
   const schedule_state schedule{name, stored->value.view(), stored->modified,
-                                index_.has_occurrence_of(name), leader.is_store_full};
-  schedules_.set(name, firing_.check(keys_, schedule, leader.wall_ms, batch));
+                                index_.has_job_from_schedule(name), leader.is_store_full};
+  schedule_check_times_.set_due_time(
+    name, schedule_firing_.fire_if_due(keys_, schedule, leader.wall_ms, batch));
 }
 
 /// Removes details without a job, and a failed job whose retention is over.
-void queue_state::check_details(const leader_state& leader, txn_builder& batch) {
-  const auto name = details_.first();
-  const auto key = keys_.details(name);
+void queue_state::clean_up_job_details(const leader_state& leader, txn_builder& batch) {
+  const auto name = details_check_times_.earliest_name();
+  const auto key = keys_.details_key(name);
   const auto* details = leader.store.find_content(key);
   if (details == nullptr)
-    return details_.erase(name);
-  const auto* waiting = leader.store.find_content(keys_.waiting(name));
-  const auto* failed = leader.store.find_content(keys_.failed(name));
+    return details_check_times_.erase(name);
+  const auto* waiting = leader.store.find_content(keys_.waiting_key(name));
+  const auto* failed = leader.store.find_content(keys_.failed_key(name));
   const auto* job = waiting != nullptr ? waiting : failed;
   kv::txn_block removal{{mod_revision_equals(key, details->modified)}, {erase(key)}, {}};
   if (job != nullptr && job->created <= details->modified) {
-    const auto expires_ms = job == failed ? read_details(details->value.view()).expires_ms : 0;
+    const auto expires_ms = job == failed ? parse_job_details(details->value.view()).expires_ms : 0;
     if (expires_ms == 0)
-      return details_.set(name, std::numeric_limits<std::uint64_t>::max());
+      return details_check_times_.set_due_time(name, std::numeric_limits<std::uint64_t>::max());
     if (expires_ms > leader.wall_ms)
-      return details_.set(name, expires_ms);
-    removal.conditions.push_back(mod_revision_equals(keys_.failed(name), job->modified));
-    removal.then.push_back(erase(keys_.failed(name)));
+      return details_check_times_.set_due_time(name, expires_ms);
+    removal.conditions.push_back(mod_revision_equals(keys_.failed_key(name), job->modified));
+    removal.then.push_back(erase(keys_.failed_key(name)));
   }
   batch.add(std::move(removal));
-  details_.set(name, leader.wall_ms + removal_retry_ms);
+  details_check_times_.set_due_time(name, leader.wall_ms + removal_retry_ms);
 }
 
 // -- observers ------------------------------------------------------------------------------------
 
 std::optional<stored_job> queue_state::find_job(const kv::store& store,
                                                 const std::string& name) const {
-  const auto* waiting = store.find_content(keys_.waiting(name));
-  const auto record = waiting != nullptr ? read_job(waiting->value.view()) : std::nullopt;
+  const auto* waiting = store.find_content(keys_.waiting_key(name));
+  const auto record = waiting != nullptr ? parse_job_record(waiting->value.view()) : std::nullopt;
   if (!record)
     return std::nullopt;
   stored_job out{name, *record, waiting->modified, {}};
-  const auto* details = has_details(name) ? store.find_content(keys_.details(name)) : nullptr;
+  const auto* details = has_job_details(name) ? store.find_content(keys_.details_key(name))
+                                              : nullptr;
   if (details != nullptr && details->modified >= waiting->created)
-    out.details = read_details(details->value.view());
+    out.details = parse_job_details(details->value.view());
   return out;
 }
 
-write_context queue_state::context(const leader_state& leader, base::random& rng) const {
+job_write_context queue_state::make_write_context(const leader_state& leader,
+                                                  base::random& rng) const {
   if (!leader.is_store_full)
     return {keys_, rng, leader.wall_ms, limits::job_error_text_bytes_max};
-  return {keys_, rng, leader.wall_ms, leader.output_budget_bytes != 0 ? cause_bytes_when_full : 0};
+  return {keys_, rng, leader.wall_ms,
+          leader.job_result_budget_bytes != 0 ? full_store_error_bytes_max : 0};
 }
 
 bool queue_state::empty() const noexcept {
-  return index_.empty() && schedules_.size() == 0 && details_.size() == 0 && crashed_.empty()
-         && !is_paused_;
+  return index_.empty() && schedule_check_times_.size() == 0 && details_check_times_.size() == 0
+         && unrecorded_crashes_.empty() && !is_paused_;
 }
 
 void queue_state::summarize(kv::queue_summary& summary, std::uint64_t wall_ms) const {
   index_.summarize(summary, wall_ms);
-  summary.schedules = schedules_.size();
+  summary.schedules = schedule_check_times_.size();
   summary.is_paused = is_paused_;
-  summary.problem = problem();
+  summary.problem = schedule_problem();
 }
 
 } // namespace quorate::queues

@@ -18,29 +18,29 @@ namespace quorate::queues {
 
 class queue_state {
 public:
-  queue_state(const std::string& name, zone_source zones);
+  queue_state(const std::string& name, time_zone_lookup zones);
 
   /// A key of the queue has changed; see `key_feed::receiver`.
-  void update(const parsed_key& key, const kv::key_version& now, const kv::key_version* before,
-              const leader_state& leader);
+  void on_key_changed(const parsed_key& key, const kv::key_version& now,
+                      const kv::key_version* before, const leader_state& leader);
   /// The wall clock was set back, so the schedules' due times need another plausibility check.
   void recheck_schedules() {
-    schedules_.make_all_due();
+    schedule_check_times_.make_all_due();
   }
 
   /// Schedules fire only while the queue has a worker.
-  bool has_maintenance(std::uint64_t wall_ms, bool has_worker) const noexcept;
+  bool is_maintenance_due(std::uint64_t wall_ms, bool has_worker) const noexcept;
   /// Adds a bounded part of the due maintenance to `entry`, and appends the jobs that stay reserved
   /// until the entry is applied to `reserved`.
-  void maintain(const leader_state& leader, base::random& rng, bool has_worker,
-                dispatch_entry& entry, std::vector<std::string>& reserved);
+  void run_maintenance(const leader_state& leader, base::random& rng, bool has_worker,
+                       dispatch_entry& entry, std::vector<std::string>& reserved);
 
   /// Reads a waiting job. The result is valid until the store changes, and while `name` lives.
   std::optional<stored_job> find_job(const kv::store& store, const std::string& name) const;
-  bool has_details(const std::string& name) const {
-    return details_.contains(name);
+  bool has_job_details(const std::string& name) const {
+    return details_check_times_.contains(name);
   }
-  write_context context(const leader_state& leader, base::random& rng) const;
+  job_write_context make_write_context(const leader_state& leader, base::random& rng) const;
 
   const queue_keys& keys() const noexcept {
     return keys_;
@@ -54,22 +54,23 @@ public:
   bool is_paused() const noexcept {
     return is_paused_;
   }
-  std::string problem() const {
-    return firing_.problem();
+  std::string schedule_problem() const {
+    return schedule_firing_.describe_problem();
   }
   bool empty() const noexcept;
   void summarize(kv::queue_summary& summary, std::uint64_t wall_ms) const;
 
 private:
   void fire_schedule(const leader_state& leader, txn_builder& batch);
-  void check_details(const leader_state& leader, txn_builder& batch);
+  void clean_up_job_details(const leader_state& leader, txn_builder& batch);
 
   queue_keys keys_;
   queue_index index_;
-  agenda schedules_;
-  schedule_firing firing_;
-  agenda details_; ///< When to check whether a job's details are orphaned or expired.
-  std::map<std::string, std::string> crashed_; ///< Jobs with an uncounted crash, and their worker.
+  agenda schedule_check_times_;
+  schedule_firing schedule_firing_;
+  agenda details_check_times_; ///< When to check whether a job's details are orphaned or expired.
+  std::map<std::string, std::string> unrecorded_crashes_; ///< Jobs with an uncounted crash, and
+                                                          ///< their worker.
   bool is_paused_ = false;
 };
 

@@ -7,12 +7,12 @@ namespace quorate::queues {
 
 namespace {
 
-constexpr std::string_view all_missed_flag = "all ";
+constexpr std::string_view run_all_missed_flag = "all ";
 constexpr std::string_view skip_overlap_flag = "skip ";
 
 /// Removes a number and the following space from the front of `text`.
 template <class Number>
-bool take_number(std::string_view& text, Number& number) {
+bool consume_number(std::string_view& text, Number& number) {
   const auto* end = text.data() + text.size();
   const auto read = std::from_chars(text.data(), end, number);
   if (read.ec != std::errc{} || read.ptr == end || *read.ptr != ' ')
@@ -29,7 +29,7 @@ bool consume_flag(std::string_view& text, std::string_view flag) {
 }
 
 template <class... Numbers>
-std::string numbers_text(Numbers... numbers) {
+std::string join_numbers(Numbers... numbers) {
   std::string out;
   ((out += std::to_string(numbers), out += ' '), ...);
   return out;
@@ -38,76 +38,76 @@ std::string numbers_text(Numbers... numbers) {
 } // namespace
 
 std::string to_text(const job_record& job) {
-  auto out = numbers_text(job.priority, job.attempts, job.due_ms);
+  auto out = join_numbers(job.priority, job.failed_attempts, job.due_ms);
   out += job.value;
   return out;
 }
 
-std::optional<job_record> read_job(std::string_view text) {
+std::optional<job_record> parse_job_record(std::string_view text) {
   job_record out;
-  if (!take_number(text, out.priority) || !take_number(text, out.attempts)
-      || !take_number(text, out.due_ms))
+  if (!consume_number(text, out.priority) || !consume_number(text, out.failed_attempts)
+      || !consume_number(text, out.due_ms))
     return std::nullopt;
   out.value = text;
   return out;
 }
 
-std::string to_text(const failed_record& failed) {
-  return std::string{failed.summary.substr(0, failed.summary.find('\n'))} + '\n'
+std::string to_text(const failed_job_record& failed) {
+  return std::string{failed.error_summary.substr(0, failed.error_summary.find('\n'))} + '\n'
          + to_text(failed.job);
 }
 
-failed_record read_failed(std::string_view text) {
+failed_job_record parse_failed_job_record(std::string_view text) {
   const auto line_end = std::min(text.find('\n'), text.size());
-  const auto job = read_job(text.substr(std::min(line_end + 1, text.size())));
+  const auto job = parse_job_record(text.substr(std::min(line_end + 1, text.size())));
   return {text.substr(0, line_end), job.value_or(job_record{})};
 }
 
 std::string to_text(const job_details& details) {
-  auto out = numbers_text(details.timeout_ms, details.crashes, details.failed_ms,
+  auto out = join_numbers(details.timeout_ms, details.crashes, details.last_failure_ms,
                           details.expires_ms, details.worker.size());
-  out.append(details.worker).append(details.cause);
+  out.append(details.worker).append(details.failure_cause);
   return out;
 }
 
-job_details read_details(std::string_view text) {
+job_details parse_job_details(std::string_view text) {
   job_details out;
   std::size_t worker_bytes = 0;
-  if (!take_number(text, out.timeout_ms) || !take_number(text, out.crashes)
-      || !take_number(text, out.failed_ms) || !take_number(text, out.expires_ms)
-      || !take_number(text, worker_bytes) || worker_bytes > text.size())
+  if (!consume_number(text, out.timeout_ms) || !consume_number(text, out.crashes)
+      || !consume_number(text, out.last_failure_ms) || !consume_number(text, out.expires_ms)
+      || !consume_number(text, worker_bytes) || worker_bytes > text.size())
     return {};
   out.worker = text.substr(0, worker_bytes);
-  out.cause = text.substr(worker_bytes);
+  out.failure_cause = text.substr(worker_bytes);
   return out;
 }
 
 std::string to_text(const schedule_record& schedule) {
-  auto out = numbers_text(schedule.due_ms);
-  if (schedule.runs_all_missed)
-    out += all_missed_flag;
-  if (schedule.skips_overlap)
+  auto out = join_numbers(schedule.due_ms);
+  if (schedule.runs_missed_occurrences)
+    out += run_all_missed_flag;
+  if (schedule.skips_overlapping_runs)
     out += skip_overlap_flag;
-  out.append(schedule.rule).append("\n").append(numbers_text(schedule.priority));
+  out.append(schedule.rule).append("\n").append(join_numbers(schedule.priority));
   out += schedule.value;
   return out;
 }
 
-std::optional<schedule_record> read_schedule(std::string_view text) {
+std::optional<schedule_record> parse_schedule_record(std::string_view text) {
   const auto line_end = text.find('\n');
   if (line_end == std::string_view::npos)
     return std::nullopt;
   schedule_record out;
   out.rule = text.substr(0, line_end);
   out.value = text.substr(line_end + 1);
-  if (!take_number(out.rule, out.due_ms) || !take_number(out.value, out.priority))
+  if (!consume_number(out.rule, out.due_ms) || !consume_number(out.value, out.priority))
     return std::nullopt;
-  out.runs_all_missed = consume_flag(out.rule, all_missed_flag);
-  out.skips_overlap = consume_flag(out.rule, skip_overlap_flag);
+  out.runs_missed_occurrences = consume_flag(out.rule, run_all_missed_flag);
+  out.skips_overlapping_runs = consume_flag(out.rule, skip_overlap_flag);
   return out;
 }
 
-std::string occurrence_name(std::string_view schedule, std::uint64_t due_ms) {
+std::string scheduled_job_name(std::string_view schedule, std::uint64_t due_ms) {
   return std::string{schedule} + '@' + std::to_string(due_ms);
 }
 

@@ -15,22 +15,22 @@ namespace quorate::queues {
 /// `PRIORITY ATTEMPTS DUE VALUE`
 struct job_record {
   std::int32_t priority = 0;
-  std::uint32_t attempts = 0; ///< The number of failed attempts.
-  std::uint64_t due_ms = 0;   ///< The earliest start.
+  std::uint32_t failed_attempts = 0; ///< The number of failed attempts.
+  std::uint64_t due_ms = 0;          ///< The earliest start.
   std::string_view value;
 };
 
 std::string to_text(const job_record& job);
-std::optional<job_record> read_job(std::string_view text);
+std::optional<job_record> parse_job_record(std::string_view text);
 
 /// The first line of the cause, a newline, and the job.
-struct failed_record {
-  std::string_view summary;
+struct failed_job_record {
+  std::string_view error_summary;
   job_record job;
 };
 
-std::string to_text(const failed_record& failed);
-failed_record read_failed(std::string_view text);
+std::string to_text(const failed_job_record& failed);
+failed_job_record parse_failed_job_record(std::string_view text);
 
 /// `TIMEOUT CRASHES FAILED EXPIRES WORKER_BYTES WORKER CAUSE`, without a space after WORKER.
 ///
@@ -39,31 +39,31 @@ failed_record read_failed(std::string_view text);
 struct job_details {
   std::uint64_t timeout_ms = 0;
   std::uint32_t crashes = 0;
-  std::uint64_t failed_ms = 0;  ///< The time of the last failure or crash.
-  std::uint64_t expires_ms = 0; ///< When a dead-lettered job is removed; zero: never.
-  std::string_view worker;      ///< The worker of the last failure or crash.
-  std::string_view cause;
+  std::uint64_t last_failure_ms = 0; ///< The time of the last failure or crash.
+  std::uint64_t expires_ms = 0;      ///< When a dead-lettered job is removed; zero: never.
+  std::string_view worker;           ///< The worker of the last failure or crash.
+  std::string_view failure_cause;
 };
 
 std::string to_text(const job_details& details);
 /// Malformed text counts as empty details.
-job_details read_details(std::string_view text);
+job_details parse_job_details(std::string_view text);
 
 /// `DUE [all ][skip ]RULE`, a newline, and `PRIORITY VALUE`. Workers of 0.3.0 can't parse `skip`,
 /// and leave such a schedule to the leader.
 struct schedule_record {
   std::uint64_t due_ms = 0; ///< The next occurrence.
   std::string_view rule;
-  bool runs_all_missed = false;
-  bool skips_overlap = false;
+  bool runs_missed_occurrences = false;
+  bool skips_overlapping_runs = false;
   std::int32_t priority = 0;
   std::string_view value;
 };
 
 std::string to_text(const schedule_record& schedule);
-std::optional<schedule_record> read_schedule(std::string_view text);
+std::optional<schedule_record> parse_schedule_record(std::string_view text);
 
 /// The name of an occurrence's job: `NAME@DUE`.
-std::string occurrence_name(std::string_view schedule, std::uint64_t due_ms);
+std::string scheduled_job_name(std::string_view schedule, std::uint64_t due_ms);
 
 } // namespace quorate::queues

@@ -24,8 +24,8 @@ namespace quorate::queues {
 /// A schedule as it was read, and the state of its queue.
 struct schedule_state {
   const std::string& name;
-  std::string_view text; ///< The value of the schedule's key.
-  revision modified{};
+  std::string_view stored_value; ///< The value of the schedule's key.
+  revision mod_revision{};
   /// Whether a job of an earlier occurrence is waiting or running. Empty: the caller can't tell.
   std::optional<bool> has_unfinished_job;
   bool is_store_full = false;
@@ -33,26 +33,27 @@ struct schedule_state {
 
 class schedule_firing {
 public:
-  explicit schedule_firing(zone_source zones) : zones_(std::move(zones)) {}
+  explicit schedule_firing(time_zone_lookup zones) : time_zones_(std::move(zones)) {}
 
   /// Adds a due occurrence to `batch`. Returns the wall time at which to call again, unless the
   /// schedule's key changes before.
-  std::uint64_t check(const queue_keys& keys, const schedule_state& schedule, std::uint64_t wall_ms,
-                      txn_builder& batch);
+  std::uint64_t fire_if_due(const queue_keys& keys, const schedule_state& schedule,
+                            std::uint64_t wall_ms, txn_builder& batch);
   /// Discards the state of a removed schedule.
   void remove(const std::string& name);
 
   /// Describes why a schedule doesn't fire as declared. Empty if there is no problem.
-  std::string problem() const;
+  std::string describe_problem() const;
 
 private:
-  std::uint64_t report(const std::string& name, const std::string& problem, std::uint64_t retry_ms);
+  std::uint64_t record_problem(const std::string& name, const std::string& problem,
+                               std::uint64_t retry_ms);
   std::uint64_t effective_due_ms(const std::string& name, const schedule_rule& rule,
                                  std::uint64_t stored_ms, std::uint64_t wall_ms);
 
-  zone_source zones_;
-  std::map<std::string, std::string> problems_;
-  std::map<std::string, std::uint64_t> substitute_due_ms_;
+  time_zone_lookup time_zones_;
+  std::map<std::string, std::string> problems_by_schedule_;
+  std::map<std::string, std::uint64_t> due_time_overrides_ms_;
 };
 
 } // namespace quorate::queues

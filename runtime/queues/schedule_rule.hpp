@@ -21,12 +21,12 @@
 namespace quorate::queues {
 
 /// Returns the zone of that name, or null.
-using zone_source = std::function<std::shared_ptr<const time_zone>(const std::string& name)>;
+using time_zone_lookup = std::function<std::shared_ptr<const time_zone>(const std::string& name)>;
 
 class schedule_rule {
 public:
   /// Errors: `invalid_argument`, with the cause.
-  static result<schedule_rule> parse(std::string_view text, const zone_source& zones);
+  static result<schedule_rule> parse(std::string_view text, const time_zone_lookup& zones);
 
   /// The canonical text, which is stored.
   const std::string& text() const noexcept {
@@ -38,14 +38,14 @@ public:
   }
 
   /// The first occurrence after that time, in Unix milliseconds, if there is any.
-  std::optional<std::uint64_t> next_after(std::uint64_t ms) const;
+  std::optional<std::uint64_t> next_occurrence_after(std::uint64_t ms) const;
   /// The last occurrence at or before `now_ms`, counted from the occurrence `due_ms`.
-  std::uint64_t last_missed(std::uint64_t due_ms, std::uint64_t now_ms) const;
+  std::uint64_t last_missed_occurrence(std::uint64_t due_ms, std::uint64_t now_ms) const;
 
 private:
   bool matches_day(const cctz::civil_second& date) const;
-  std::optional<std::int64_t> next_at_fixed_hour(std::int64_t after_s) const;
-  std::optional<std::int64_t> next_in_any_hour(std::int64_t after_s) const;
+  std::optional<std::int64_t> next_fixed_hour_occurrence(std::int64_t after_s) const;
+  std::optional<std::int64_t> next_wildcard_hour_occurrence(std::int64_t after_s) const;
 
   std::string text_;
   std::uint64_t interval_ms_ = 0;

@@ -9,13 +9,13 @@
 
 namespace quorate::queues {
 
-inline constexpr std::int64_t day_s = 86'400;
+inline constexpr std::int64_t seconds_per_day = 86'400;
 
 /// Converts seconds since 1970-01-01 00:00 to a date and time, and back. Neither has a zone.
-inline cctz::civil_second civil_of(std::int64_t seconds) noexcept {
+inline cctz::civil_second to_civil_time(std::int64_t seconds) noexcept {
   return cctz::civil_second{1970} + seconds;
 }
-inline std::int64_t seconds_of(const cctz::civil_second& time) noexcept {
+inline std::int64_t to_epoch_seconds(const cctz::civil_second& time) noexcept {
   return time - cctz::civil_second{1970};
 }
 
@@ -29,10 +29,10 @@ public:
   explicit time_zone(cctz::time_zone zone) : zone_(zone) {}
 
   /// How far local time is ahead of UTC, in seconds.
-  std::int64_t offset_at(std::int64_t utc_s) const;
+  std::int64_t utc_offset_at(std::int64_t utc_s) const;
   /// Converts local time to UTC. A repeated time gives its first occurrence, and a skipped time
   /// gives the moment of the transition.
-  std::int64_t utc_of(std::int64_t local_s) const;
+  std::int64_t local_to_utc(std::int64_t local_s) const;
 
 private:
   cctz::time_zone zone_;

@@ -13,7 +13,7 @@ namespace quorate::queues {
 namespace {
 
 /// The first line of a cause is stored with the failed job itself.
-constexpr std::size_t summary_bytes_max = 1'100;
+constexpr std::size_t error_summary_bytes_max = 1'100;
 
 /// Exponential backoff with equal jitter. `failures` is at least 1.
 std::uint64_t backoff_ms(const kv::retry_policy& policy, std::uint32_t failures,
@@ -23,42 +23,44 @@ std::uint64_t backoff_ms(const kv::retry_policy& policy, std::uint32_t failures,
   return longest / 2 + rng.below(longest / 2 + 1);
 }
 
-void put_details(kv::txn_block& block, const write_context& context, std::string_view name,
-                 job_details details) {
-  if (context.cause_bytes_max == 0)
+void put_job_details(kv::txn_block& block, const job_write_context& context, std::string_view name,
+                     job_details details) {
+  if (context.error_text_bytes_max == 0)
     return;
-  details.failed_ms = context.wall_ms;
-  details.cause = truncated(details.cause, context.cause_bytes_max);
-  block.then.push_back(put(context.keys.details(name), to_text(details)));
+  details.last_failure_ms = context.wall_ms;
+  details.failure_cause = truncate_utf8(details.failure_cause, context.error_text_bytes_max);
+  block.then.push_back(put(context.keys.details_key(name), to_text(details)));
 }
 
-void dead_letter(kv::txn_block& block, const write_context& context, stored_job job,
-                 const kv::retry_policy& policy) {
-  const auto summary = context.cause_bytes_max == 0
+void add_dead_letter_steps(kv::txn_block& block, const job_write_context& context, stored_job job,
+                           const kv::retry_policy& policy) {
+  const auto summary = context.error_text_bytes_max == 0
                          ? "The store was full."
-                         : truncated(job.details.cause,
-                                     std::min(context.cause_bytes_max, summary_bytes_max));
-  block.then.push_back(erase(context.keys.waiting(job.name)));
+                         : truncate_utf8(
+                           job.details.failure_cause,
+                           std::min(context.error_text_bytes_max, error_summary_bytes_max));
+  block.then.push_back(erase(context.keys.waiting_key(job.name)));
   block.then.push_back(
-    put(context.keys.failed(job.name), to_text(failed_record{summary, job.record})));
+    put(context.keys.failed_key(job.name), to_text(failed_job_record{summary, job.record})));
   if (policy.failed_retention_ms != 0)
     job.details.expires_ms = context.wall_ms + policy.failed_retention_ms;
-  put_details(block, context, job.name, job.details);
+  put_job_details(block, context, job.name, job.details);
 }
 
-kv::txn_block if_unclaimed(const queue_keys& keys, std::string_view name, revision modified) {
+kv::txn_block make_block_if_unclaimed(const queue_keys& keys, std::string_view name,
+                                      revision modified) {
   kv::txn_block out;
   out.conditions.reserve(2);
-  out.conditions.push_back(mod_revision_equals(keys.waiting(name), modified));
-  out.conditions.push_back(mod_revision_equals(keys.claim(name), {}));
+  out.conditions.push_back(mod_revision_equals(keys.waiting_key(name), modified));
+  out.conditions.push_back(mod_revision_equals(keys.claim_key(name), {}));
   return out;
 }
 
 } // namespace
 
-txn_builder unless_paused(const queue_keys& keys) {
+txn_builder make_txn_unless_paused(const queue_keys& keys) {
   txn_builder out;
-  out.add_condition(mod_revision_equals(keys.paused(), {}));
+  out.add_condition(mod_revision_equals(keys.paused_key(), {}));
   return out;
 }
 
@@ -66,16 +68,16 @@ txn_builder unless_paused(const queue_keys& keys) {
 
 kv::txn_block claim_job(const queue_keys& keys, std::string_view name, revision modified,
                         const std::string& worker, lease_id lease) {
-  auto out = if_unclaimed(keys, name, modified);
+  auto out = make_block_if_unclaimed(keys, name, modified);
   out.then.push_back(put(out.conditions.back().keys.from, worker, lease));
   if (mutated(mutant::job_leaves_when_claimed))
-    out.then.push_back(erase(keys.waiting(name)));
+    out.then.push_back(erase(keys.waiting_key(name)));
   return out;
 }
 
 kv::txn_block release_job(const queue_keys& keys, const kv::job_claim& claim) {
   constexpr std::size_t steps_max = 4;
-  const auto key = keys.claim(claim.name);
+  const auto key = keys.claim_key(claim.name);
   kv::txn_block out;
   if (!mutated(mutant::job_recorded_without_claim))
     out.conditions.push_back(txns::create_revision_equals(key, claim.token));
@@ -87,80 +89,82 @@ kv::txn_block release_job(const queue_keys& keys, const kv::job_claim& claim) {
 kv::txn_block complete_job(const queue_keys& keys, const kv::job_claim& claim, shared_bytes output,
                            lease_id done_lease, bool erases_details) {
   auto out = release_job(keys, claim);
-  out.then.push_back(erase(keys.waiting(claim.name)));
-  out.then.push_back(put(keys.done(claim.name), std::move(output), done_lease));
+  out.then.push_back(erase(keys.waiting_key(claim.name)));
+  out.then.push_back(put(keys.done_key(claim.name), std::move(output), done_lease));
   if (erases_details)
-    out.then.push_back(erase(keys.details(claim.name)));
+    out.then.push_back(erase(keys.details_key(claim.name)));
   return out;
 }
 
-kv::txn_block fail_job(const write_context& context, const stored_job& job,
+kv::txn_block fail_job(const job_write_context& context, const stored_job& job,
                        const kv::attempt_result& result, const std::string& worker,
                        const kv::retry_policy& policy) {
   auto out = release_job(context.keys, result.claim);
   auto failed = job;
-  failed.record.attempts = std::max(job.record.attempts, job.record.attempts + 1); // Saturates.
+  failed.record.failed_attempts = std::max(job.record.failed_attempts,
+                                           job.record.failed_attempts + 1); // Saturates.
   failed.details.worker = worker;
-  failed.details.cause = result.text.view();
+  failed.details.failure_cause = result.text.view();
   if (result.outcome == kv::attempt_outcome::rejected
-      || failed.record.attempts >= policy.attempts_max) {
-    dead_letter(out, context, failed, policy);
+      || failed.record.failed_attempts >= policy.attempts_max) {
+    add_dead_letter_steps(out, context, failed, policy);
     return out;
   }
-  failed.record.due_ms = context.wall_ms + backoff_ms(policy, failed.record.attempts, context.rng);
-  out.then.push_back(put(context.keys.waiting(job.name), to_text(failed.record)));
-  put_details(out, context, job.name, failed.details);
+  failed.record.due_ms = context.wall_ms
+                         + backoff_ms(policy, failed.record.failed_attempts, context.rng);
+  out.then.push_back(put(context.keys.waiting_key(job.name), to_text(failed.record)));
+  put_job_details(out, context, job.name, failed.details);
   return out;
 }
 
-kv::txn_block count_crash(const write_context& context, const stored_job& job,
-                          const std::string& worker) {
-  auto out = if_unclaimed(context.keys, job.name, job.modified);
+kv::txn_block record_worker_crash(const job_write_context& context, const stored_job& job,
+                                  const std::string& worker) {
+  auto out = make_block_if_unclaimed(context.keys, job.name, job.mod_revision);
   auto details = job.details;
   ++details.crashes;
-  details.worker = truncated(worker, limits::name_bytes_max);
-  details.cause = "The worker's lease ended while the job was running.";
-  details.failed_ms = context.wall_ms;
+  details.worker = truncate_utf8(worker, limits::name_bytes_max);
+  details.failure_cause = "The worker's lease ended while the job was running.";
+  details.last_failure_ms = context.wall_ms;
   // Written even if the store is full; a poison job could otherwise keep the queue from draining.
-  out.then.push_back(put(context.keys.details(job.name), to_text(details)));
+  out.then.push_back(put(context.keys.details_key(job.name), to_text(details)));
   if (details.crashes > 1) {
     auto record = job.record;
     const kv::retry_policy crash_backoff{0, 0, 2'000, 10'000, 0};
     record.due_ms = context.wall_ms + backoff_ms(crash_backoff, details.crashes - 1, context.rng);
-    out.then.push_back(put(context.keys.waiting(job.name), to_text(record)));
+    out.then.push_back(put(context.keys.waiting_key(job.name), to_text(record)));
   }
   return out;
 }
 
-kv::txn_block dead_letter_poison(const write_context& context, const stored_job& job,
-                                 const kv::retry_policy& policy) {
-  auto out = if_unclaimed(context.keys, job.name, job.modified);
+kv::txn_block dead_letter_poison_job(const job_write_context& context, const stored_job& job,
+                                     const kv::retry_policy& policy) {
+  auto out = make_block_if_unclaimed(context.keys, job.name, job.mod_revision);
   const auto cause = "The job's worker crashed or lost its lease "
                      + std::to_string(job.details.crashes) + " times while the job was running.";
   auto poison = job;
-  poison.details.cause = cause;
-  dead_letter(out, context, poison, policy);
+  poison.details.failure_cause = cause;
+  add_dead_letter_steps(out, context, poison, policy);
   return out;
 }
 
 kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_record& record,
                       std::uint64_t timeout_ms) {
-  auto waiting = keys.waiting(name);
+  auto waiting = keys.waiting_key(name);
   kv::txn_block out;
   out.conditions.reserve(3);
   out.conditions.push_back(mod_revision_equals(waiting, {}));
-  out.conditions.push_back(mod_revision_equals(keys.done(name), {}));
-  out.conditions.push_back(mod_revision_equals(keys.failed(name), {}));
+  out.conditions.push_back(mod_revision_equals(keys.done_key(name), {}));
+  out.conditions.push_back(mod_revision_equals(keys.failed_key(name), {}));
   out.then.push_back(put(std::move(waiting), to_text(record)));
   if (timeout_ms != 0) {
     job_details details;
     details.timeout_ms = timeout_ms;
-    out.then.push_back(put(keys.details(name), to_text(details)));
+    out.then.push_back(put(keys.details_key(name), to_text(details)));
   }
   return out;
 }
 
-std::string_view truncated(std::string_view text, std::size_t bytes_max) {
+std::string_view truncate_utf8(std::string_view text, std::size_t bytes_max) {
   if (text.size() <= bytes_max)
     return text;
   while (bytes_max > 0 && (static_cast<unsigned char>(text[bytes_max]) & 0xC0U) == 0x80U)

@@ -33,23 +33,23 @@ using txns::put;
 using txns::txn_builder;
 
 /// Starts a transaction whose blocks don't run while the queue is paused.
-txn_builder unless_paused(const queue_keys& keys);
+txn_builder make_txn_unless_paused(const queue_keys& keys);
 
 /// A waiting job as it was read. The views point into the values that were read.
 struct stored_job {
   std::string_view name;
   job_record record;
-  revision modified{};
+  revision mod_revision{};
   job_details details;
 };
 
 /// The inputs that the blocks of a batch share.
-struct write_context {
+struct job_write_context {
   const queue_keys& keys;
   base::random& rng; ///< For the jitter of backoffs.
   std::uint64_t wall_ms = 0;
   /// The bytes that are stored of a failure's cause. Zero: no details are written at all.
-  std::size_t cause_bytes_max = 0;
+  std::size_t error_text_bytes_max = 0;
 };
 
 kv::txn_block claim_job(const queue_keys& keys, std::string_view name, revision modified,
@@ -63,24 +63,24 @@ kv::txn_block complete_job(const queue_keys& keys, const kv::job_claim& claim, s
                            lease_id done_lease, bool erases_details);
 
 /// Schedules the next attempt, or dead-letters the job.
-kv::txn_block fail_job(const write_context& context, const stored_job& job,
+kv::txn_block fail_job(const job_write_context& context, const stored_job& job,
                        const kv::attempt_result& result, const std::string& worker,
                        const kv::retry_policy& policy);
 
 /// Records a crash: the lease of the job's worker has ended. From the second crash on, a random
 /// backoff separates a poison job from the jobs that ran with it.
-kv::txn_block count_crash(const write_context& context, const stored_job& job,
-                          const std::string& worker);
+kv::txn_block record_worker_crash(const job_write_context& context, const stored_job& job,
+                                  const std::string& worker);
 
 /// Dead-letters a job that has crashed too often.
-kv::txn_block dead_letter_poison(const write_context& context, const stored_job& job,
-                                 const kv::retry_policy& policy);
+kv::txn_block dead_letter_poison_job(const job_write_context& context, const stored_job& job,
+                                     const kv::retry_policy& policy);
 
 /// Adds a job, unless a job of that name is waiting, failed or recently done.
 kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_record& record,
                       std::uint64_t timeout_ms);
 
 /// At most `bytes_max` bytes of `text`, without a partial UTF-8 character at the end.
-std::string_view truncated(std::string_view text, std::size_t bytes_max);
+std::string_view truncate_utf8(std::string_view text, std::size_t bytes_max);
 
 } // namespace quorate::queues

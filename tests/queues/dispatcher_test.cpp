@@ -36,7 +36,7 @@ TEST(the_dispatcher, records_results_and_claims_the_next_jobs_in_one_entry) {
   EXPECT_EQ(reply.jobs.size(), 200U);
   EXPECT_EQ(reply.results, std::vector(200, result_status::recorded));
   EXPECT_EQ(leader.entries, 2U);
-  const auto* done = leader.store.find_content(leader.keys.done("job0"));
+  const auto* done = leader.store.find_content(leader.keys.done_key("job0"));
   ASSERT_NE(done, nullptr);
   EXPECT_GE(leader.store.leases().find(done->lease)->ttl_ms, 600'000U);
 }
@@ -52,7 +52,7 @@ TEST(the_dispatcher, delivers_claims_again_after_a_lost_reply_and_an_election) {
   const auto again = leader.poll_and_wait(unaware);
   ASSERT_EQ(names_in(again), "first");
   EXPECT_EQ(again.jobs[0].claim.token, lost.jobs.at(0).claim.token);
-  EXPECT_FALSE(leader.has(leader.keys.claim("second")));
+  EXPECT_FALSE(leader.has(leader.keys.claim_key("second")));
 }
 
 TEST(the_dispatcher, ignores_a_poll_that_a_newer_poll_has_overtaken) {
@@ -64,19 +64,19 @@ TEST(the_dispatcher, ignores_a_poll_that_a_newer_poll_has_overtaken) {
   leader.poll_and_wait(worker);
   leader.add("job");
   EXPECT_EQ(names_in(leader.poll_and_wait(delayed)), "");
-  EXPECT_FALSE(leader.has(leader.keys.claim("job")));
+  EXPECT_FALSE(leader.has(leader.keys.claim_key("job")));
 }
 
 TEST(the_dispatcher, builds_its_index_in_steps_while_the_store_changes) {
   fake_leader leader;
   for (int i = 0; i < 100; ++i)
     leader.add("job" + std::to_string(i));
-  leader.options.keys_per_step = 10;
+  leader.options.indexed_keys_per_step = 10;
   leader.elect();
   int steps = 0;
   for (; !leader.list(); ++steps) {
     leader.add("new" + std::to_string(steps));
-    leader.write({{}, {erase(leader.keys.waiting("job" + std::to_string(steps)))}, {}});
+    leader.write({{}, {erase(leader.keys.waiting_key("job" + std::to_string(steps)))}, {}});
     leader.step();
   }
   EXPECT_GE(steps, 10);
@@ -86,7 +86,7 @@ TEST(the_dispatcher, builds_its_index_in_steps_while_the_store_changes) {
 TEST(the_dispatcher, rebuilds_its_index_if_the_store_drops_unseen_events) {
   fake_leader leader;
   leader.add("gone");
-  leader.store.execute(kv::txn{{{{}, {erase(leader.keys.waiting("gone"))}, {}}}});
+  leader.store.execute(kv::txn{{{{}, {erase(leader.keys.waiting_key("gone"))}, {}}}});
   for (const auto* name : {"a", "b"})
     leader.store.execute(kv::txn{{add_job(leader.keys, name, {0, 0, 0, "x"}, 0)}});
   leader.store.execute(kv::compaction{leader.store.current_revision()});
@@ -126,7 +126,9 @@ TEST(the_dispatcher, tells_a_waiting_worker_of_a_cancellation) {
   worker.free_slots = 0;
   const auto poll = leader.send(worker);
   leader.write(
-    {{}, {erase(leader.keys.claim("cancelled")), erase(leader.keys.waiting("cancelled"))}, {}});
+    {{},
+     {erase(leader.keys.claim_key("cancelled")), erase(leader.keys.waiting_key("cancelled"))},
+     {}});
   leader.run_for(0);
   const auto& reply = leader.replies.at(poll).value();
   ASSERT_TRUE(reply.lists_claims);
@@ -147,39 +149,39 @@ TEST(the_dispatcher, dead_letters_a_job_after_its_crashes_without_counting_attem
     leader.elect();
     leader.run_for(10'000);
   }
-  const auto failed = leader.value_of(leader.keys.failed("poison"));
-  EXPECT_EQ(read_failed(failed).job.attempts, 0U);
+  const auto failed = leader.value_of(leader.keys.failed_key("poison"));
+  EXPECT_EQ(parse_failed_job_record(failed).job.failed_attempts, 0U);
   EXPECT_NE(failed.find("3 times"), std::string::npos) << failed;
 }
 
 TEST(the_dispatcher, removes_a_failed_job_after_its_retention_but_not_those_of_0_3_0) {
   fake_leader leader;
-  leader.write({{}, {put(leader.keys.failed("old"), std::string{"why\n0 10 0 x"})}, {}});
+  leader.write({{}, {put(leader.keys.failed_key("old"), std::string{"why\n0 10 0 x"})}, {}});
   leader.add("new");
   auto worker = leader.new_worker("w", 1);
   worker.policy.failed_retention_ms = 60'000;
   report(worker, leader.poll_and_wait(worker).jobs.at(0), attempt_outcome::rejected, "one\ntwo");
   leader.poll_and_wait(worker);
-  const auto details = leader.value_of(leader.keys.details("new"));
-  EXPECT_EQ(read_details(details).cause, "one\ntwo");
-  EXPECT_EQ(read_details(details).failed_ms, leader.wall_ms);
+  const auto details = leader.value_of(leader.keys.details_key("new"));
+  EXPECT_EQ(parse_job_details(details).failure_cause, "one\ntwo");
+  EXPECT_EQ(parse_job_details(details).last_failure_ms, leader.wall_ms);
   leader.elect();
   leader.run_for(59'000);
   EXPECT_EQ(leader.summary().failed, 2U);
   leader.run_for(1'000);
   EXPECT_EQ(leader.summary().failed, 1U);
-  EXPECT_TRUE(leader.has(leader.keys.failed("old")));
-  EXPECT_FALSE(leader.has(leader.keys.details("new")));
+  EXPECT_TRUE(leader.has(leader.keys.failed_key("old")));
+  EXPECT_FALSE(leader.has(leader.keys.details_key("new")));
 }
 
 TEST(the_dispatcher, removes_the_details_that_an_older_client_leaves_behind) {
   fake_leader leader;
   leader.write(add_job(leader.keys, "job", {0, 0, 0, "x"}, 5'000));
-  leader.write({{}, {erase(leader.keys.waiting("job"))}, {}});
+  leader.write({{}, {erase(leader.keys.waiting_key("job"))}, {}});
   leader.add("job"); // Another job of that name, without a timeout.
   auto worker = leader.new_worker("w", 1);
   EXPECT_EQ(leader.poll_and_wait(worker).jobs.at(0).timeout_ms, 0U);
-  EXPECT_FALSE(leader.has(leader.keys.details("job")));
+  EXPECT_FALSE(leader.has(leader.keys.details_key("job")));
 }
 
 TEST(the_dispatcher, completes_jobs_in_a_full_store_and_says_when_it_drops_a_result) {
@@ -192,8 +194,8 @@ TEST(the_dispatcher, completes_jobs_in_a_full_store_and_says_when_it_drops_a_res
     report(worker, job, attempt_outcome::done, "result");
   EXPECT_EQ(leader.poll_and_wait(worker).results,
             (std::vector{result_status::output_dropped, result_status::recorded}));
-  EXPECT_EQ(leader.value_of(leader.keys.done("large")), "");
-  EXPECT_EQ(leader.value_of(leader.keys.done("small")), "result");
+  EXPECT_EQ(leader.value_of(leader.keys.done_key("large")), "");
+  EXPECT_EQ(leader.value_of(leader.keys.done_key("small")), "result");
 }
 
 TEST(the_dispatcher, stores_no_causes_once_the_reserve_is_used_up) {
@@ -204,8 +206,8 @@ TEST(the_dispatcher, stores_no_causes_once_the_reserve_is_used_up) {
   report(worker, leader.poll_and_wait(worker).jobs.at(0), attempt_outcome::rejected,
          "a long cause");
   leader.poll_and_wait(worker);
-  EXPECT_EQ(leader.value_of(leader.keys.failed("job")), "The store was full.\n0 1 0 x");
-  EXPECT_FALSE(leader.has(leader.keys.details("job")));
+  EXPECT_EQ(leader.value_of(leader.keys.failed_key("job")), "The store was full.\n0 1 0 x");
+  EXPECT_FALSE(leader.has(leader.keys.details_key("job")));
 }
 
 TEST(the_dispatcher, records_only_the_first_of_two_results_for_one_claim) {
@@ -217,7 +219,7 @@ TEST(the_dispatcher, records_only_the_first_of_two_results_for_one_claim) {
   worker.results.push_back({job.claim, attempt_outcome::failed, {}});
   EXPECT_EQ(leader.poll_and_wait(worker).results,
             (std::vector{result_status::recorded, result_status::stale}));
-  EXPECT_FALSE(leader.has(leader.keys.waiting("job")));
+  EXPECT_FALSE(leader.has(leader.keys.waiting_key("job")));
 }
 
 TEST(the_dispatcher, splits_failures_of_the_largest_jobs_over_several_entries) {
@@ -241,14 +243,14 @@ TEST(the_dispatcher, splits_failures_of_the_largest_jobs_over_several_entries) {
 TEST(the_dispatcher, assigns_nothing_while_the_queue_is_paused) {
   fake_leader leader;
   leader.add("job");
-  leader.write({{}, {put(leader.keys.paused(), {})}, {}});
+  leader.write({{}, {put(leader.keys.paused_key(), {})}, {}});
   leader.run_for(0);
   auto worker = leader.new_worker("w", 1);
   leader.run_for(5'000);
   EXPECT_EQ(names_in(leader.poll_and_wait(worker)), "");
   EXPECT_TRUE(leader.summary().is_paused);
   EXPECT_EQ(leader.summary().oldest_ready_ms, 5'000U);
-  leader.write({{}, {erase(leader.keys.paused())}, {}});
+  leader.write({{}, {erase(leader.keys.paused_key())}, {}});
   EXPECT_EQ(names_in(leader.poll_and_wait(worker)), "job");
 }
 

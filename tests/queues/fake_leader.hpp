@@ -29,7 +29,7 @@ public:
   }
   kv::change_result execute(kv::change change) {
     auto out = store.execute(std::move(change));
-    dispatcher_->index_changes(view());
+    dispatcher_->update_index(view());
     return out;
   }
   void add(const std::string& name, job_record record = {0, 0, 0, "x"}) {
@@ -56,7 +56,7 @@ public:
   /// Sends the poll, and returns the key of its reply in `replies`.
   std::uint64_t send(kv::poll_request& poll) {
     ++poll.sequence;
-    dispatcher_->poll(membership::request_token{++polls_}, poll, view());
+    dispatcher_->handle_poll(membership::request_token{++polls_}, poll, view());
     return polls_;
   }
   /// Sends the poll, waits for the reply, and prepares the worker's next poll.
@@ -76,7 +76,7 @@ public:
     for (auto& entry : std::exchange(unapplied_, {})) {
       store.execute(std::move(entry));
       ++applied_.value;
-      dispatcher_->index_changes(view());
+      dispatcher_->update_index(view());
     }
     dispatcher_->step(view(), [this](kv::dispatch entry) -> result<log_index> {
       unapplied_.push_back(std::move(entry));
@@ -95,7 +95,7 @@ public:
   }
 
   result<kv::queue_list_reply> list() const {
-    return dispatcher_->list({}, view(), [](const auto&) { return true; });
+    return dispatcher_->list_queues({}, view(), [](const auto&) { return true; });
   }
   kv::queue_summary summary() const {
     return list().value().queues.at(0);

@@ -81,9 +81,9 @@ TEST_P(a_worker, fails_only_the_job_whose_result_is_too_large) {
   worker->on_handler_returned(started.at("failing"),
                               make_error(errc::invalid_argument, "no\nreally"));
   run_for(1'000);
-  EXPECT_NE(leader.value_of(leader.keys.failed("large")).find("1 MiB"), std::string::npos);
-  EXPECT_EQ(leader.value_of(leader.keys.failed("failing")), "no\n0 1 0 x");
-  EXPECT_TRUE(leader.has(leader.keys.done("small")));
+  EXPECT_NE(leader.value_of(leader.keys.failed_key("large")).find("1 MiB"), std::string::npos);
+  EXPECT_EQ(leader.value_of(leader.keys.failed_key("failing")), "no\n0 1 0 x");
+  EXPECT_TRUE(leader.has(leader.keys.done_key("small")));
   EXPECT_EQ(started.count("next"), 1U);
 }
 
@@ -93,11 +93,11 @@ TEST_P(a_worker, fails_a_job_at_its_timeout_and_keeps_the_slot_until_the_handler
   EXPECT_TRUE(lost.empty());
   run_for(500);
   EXPECT_EQ(lost, std::set{started.at("slow")});
-  EXPECT_NE(leader.value_of(leader.keys.failed("slow")).find("timed out"), std::string::npos);
+  EXPECT_NE(leader.value_of(leader.keys.failed_key("slow")).find("timed out"), std::string::npos);
   EXPECT_EQ(worker->free_slots(), 2U);
   worker->on_handler_returned(started.at("slow"), std::string{"late"});
   run_for(500);
-  EXPECT_FALSE(leader.has(leader.keys.done("slow")));
+  EXPECT_FALSE(leader.has(leader.keys.done_key("slow")));
 }
 
 TEST_P(a_worker, learns_of_a_cancellation_also_while_it_drains) {
@@ -106,7 +106,8 @@ TEST_P(a_worker, learns_of_a_cancellation_also_while_it_drains) {
   worker->drain();
   leader.add("later");
   run_for(500);
-  leader.write({{}, {erase(leader.keys.claim("job")), erase(leader.keys.waiting("job"))}, {}});
+  leader.write(
+    {{}, {erase(leader.keys.claim_key("job")), erase(leader.keys.waiting_key("job"))}, {}});
   run_for(500);
   EXPECT_EQ(lost, std::set{started.at("job")});
   EXPECT_FALSE(worker->is_drained());
@@ -114,23 +115,23 @@ TEST_P(a_worker, learns_of_a_cancellation_also_while_it_drains) {
   run_for(1'000);
   EXPECT_TRUE(worker->is_drained());
   EXPECT_EQ(started.count("later"), 0U);
-  EXPECT_FALSE(leader.has(leader.keys.claim("later")));
+  EXPECT_FALSE(leader.has(leader.keys.claim_key("later")));
 }
 
 TEST_P(a_worker, releases_a_claim_whose_job_was_deleted) {
-  leader.write({{}, {put(leader.keys.claim("orphan"), std::string{"w"}, lease)}, {}});
+  leader.write({{}, {put(leader.keys.claim_key("orphan"), std::string{"w"}, lease)}, {}});
   run_for(2'000);
-  EXPECT_FALSE(leader.has(leader.keys.claim("orphan")));
+  EXPECT_FALSE(leader.has(leader.keys.claim_key("orphan")));
 }
 
 TEST_P(a_worker, runs_schedules_and_reports_a_missing_time_zone_once) {
   for (const auto& [name, rule] :
        {std::pair{"tick", "every 1h"}, {"berlin", "cron * * * * * Europe/Berlin"}})
     leader.write({{},
-                  {put(leader.keys.schedule(name),
+                  {put(leader.keys.schedule_key(name),
                        to_text(schedule_record{leader.wall_ms, rule, false, false, 0, "x"}))},
                   {}});
-  const auto name = occurrence_name("tick", leader.wall_ms);
+  const auto name = scheduled_job_name("tick", leader.wall_ms);
   run_for(3'000);
   EXPECT_EQ(started.count(name), 1U);
   ASSERT_EQ(problems.size(), 1U);

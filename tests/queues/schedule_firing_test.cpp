@@ -9,7 +9,7 @@ class a_schedule : public ::testing::Test {
 protected:
   void declare(schedule_record record, const std::string& name = "tick") {
     record.due_ms += leader.wall_ms;
-    leader.write({{}, {put(leader.keys.schedule(name), to_text(record))}, {}});
+    leader.write({{}, {put(leader.keys.schedule_key(name), to_text(record))}, {}});
   }
   /// Advances time while a worker without free slots polls. Returns the number of waiting jobs.
   std::uint64_t jobs_after(std::uint64_t ms) {
@@ -29,19 +29,20 @@ TEST_F(a_schedule, waits_for_a_worker_and_then_catches_up_on_the_last_or_all_occ
   leader.run_for(35'000);
   EXPECT_EQ(leader.summary().ready, 0U);
   EXPECT_EQ(jobs_after(1), 4U);
-  EXPECT_TRUE(leader.has(leader.keys.waiting(occurrence_name("last", third_ms))));
+  EXPECT_TRUE(leader.has(leader.keys.waiting_key(scheduled_job_name("last", third_ms))));
 }
 
 TEST_F(a_schedule, skips_occurrences_while_an_earlier_job_is_unfinished) {
   const auto first_ms = leader.wall_ms + 1'000;
   declare({1'000, "every 1s", false, true, 0, "x"});
   EXPECT_EQ(jobs_after(5'000), 1U);
-  leader.write({{}, {erase(leader.keys.waiting(occurrence_name("tick", first_ms)))}, {}});
+  leader.write({{}, {erase(leader.keys.waiting_key(scheduled_job_name("tick", first_ms)))}, {}});
   EXPECT_EQ(jobs_after(2'000), 1U);
 }
 
 TEST_F(a_schedule, does_not_repeat_a_completed_occurrence) {
-  leader.write({{}, {put(leader.keys.done(occurrence_name("tick", leader.wall_ms)), {})}, {}});
+  leader.write(
+    {{}, {put(leader.keys.done_key(scheduled_job_name("tick", leader.wall_ms)), {})}, {}});
   declare({0, "every 1h", false, false, 0, "x"});
   EXPECT_EQ(jobs_after(2'000), 0U);
 }
@@ -59,16 +60,16 @@ TEST_F(a_schedule, keeps_firing_after_a_clock_was_a_year_ahead) {
 
 TEST_F(a_schedule, is_not_rewound_by_a_clock_that_is_behind) {
   declare({10'000, "every 10s", true, false, 0, "x"});
-  const auto stored = leader.value_of(leader.keys.schedule("tick"));
+  const auto stored = leader.value_of(leader.keys.schedule_key("tick"));
   leader.wall_ms -= 86'400'000;
   EXPECT_EQ(jobs_after(20'000), 2U);
-  EXPECT_EQ(leader.value_of(leader.keys.schedule("tick")), stored);
+  EXPECT_EQ(leader.value_of(leader.keys.schedule_key("tick")), stored);
 }
 
 TEST_F(a_schedule, reports_a_missing_time_zone_and_a_full_store) {
   declare({0, "cron * * * * * Europe/Berlin", false, false, 0, "x"}, "berlin");
   EXPECT_NE(leader.poll_and_wait(worker).problem.find("Europe/Berlin"), std::string::npos);
-  leader.write({{}, {erase(leader.keys.schedule("berlin"))}, {}});
+  leader.write({{}, {erase(leader.keys.schedule_key("berlin"))}, {}});
   leader.is_full = true;
   declare({0, "every 1h", false, false, 0, "x"});
   EXPECT_EQ(jobs_after(2'000), 0U);

@@ -20,9 +20,9 @@ std::string occurrences(const std::string& text,
   if (!rule)
     return rule.error().message;
   std::string out;
-  auto ms = static_cast<std::uint64_t>(seconds_of(after)) * 1'000;
+  auto ms = static_cast<std::uint64_t>(to_epoch_seconds(after)) * 1'000;
   for (int i = 0; i < 3; ++i) {
-    ms = rule->next_after(ms).value();
+    ms = rule->next_occurrence_after(ms).value();
     const cctz::time_point<cctz::seconds> at{cctz::seconds{ms / 1'000}};
     out += cctz::format(i == 0 ? "%m-%d %H:%M" : ", %m-%d %H:%M", at, cctz::utc_time_zone());
   }
@@ -39,7 +39,7 @@ TEST(a_rule, is_stored_in_the_syntax_of_0_3_0) {
         {"0 0 29-L nov-feb/2 *", "cron 0 0 29,30,31 11,1 *"},
         {"@every 1m30s", "every 90s"},
         {"every 60s", "every 60s"}})
-    EXPECT_EQ(canonical_rule(typed).value(), stored);
+    EXPECT_EQ(normalize_schedule_rule(typed).value(), stored);
 }
 
 TEST(a_rule, names_last_days_and_numbered_weekdays) {

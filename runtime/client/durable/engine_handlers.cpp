@@ -123,7 +123,7 @@ void engine::finished(activation_id id, handler_result outcome) {
   auto applied = apply(*entity, outcome);
   auto failure = applied ? error{} : applied.error();
   failure.message.resize(
-    queues::truncated(failure.message, limits::job_error_text_bytes_max).size());
+    queues::truncate_utf8(failure.message, limits::job_error_text_bytes_max).size());
   auto changes = std::move(applied).value_or(change_set{});
   if (handled.origin != task::source::request) {
     if (failure.code == errc::none)

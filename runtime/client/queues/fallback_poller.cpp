@@ -39,17 +39,17 @@ std::optional<stored_job> extract_job(const kv::txn_result& found, std::size_t p
   };
   const auto* waiting = record_at(2 * position);
   const auto* details = record_at(2 * position + 1);
-  const auto record = waiting != nullptr ? read_job(waiting->value.view()) : std::nullopt;
+  const auto record = waiting != nullptr ? parse_job_record(waiting->value.view()) : std::nullopt;
   if (!record)
     return std::nullopt;
   const bool has_details = details != nullptr && details->modified >= waiting->created;
   return stored_job{name, *record, waiting->modified,
-                    has_details ? read_details(details->value.view()) : job_details{}};
+                    has_details ? parse_job_details(details->value.view()) : job_details{}};
 }
 
 } // namespace
 
-fallback_poller::fallback_poller(std::string_view queue, zone_source zones,
+fallback_poller::fallback_poller(std::string_view queue, time_zone_lookup zones,
                                  std::uint64_t done_retention_ms, base::random rng)
   : keys_(queue),
     done_job_retention_ms_(done_retention_ms),
@@ -134,8 +134,8 @@ fallback_poller::request_or_result fallback_poller::record_results() {
     if (!poll_.failed_job)
       return start_phase(phase::read_failed_job, make_job_read_request({first.claim}));
     const auto job = extract_job(*poll_.failed_job, 0, first.claim.name);
-    const write_context context{keys_, rng_, poll_.wall_ms,
-                                poll_.is_store_full ? 0 : limits::job_error_text_bytes_max};
+    const job_write_context context{keys_, rng_, poll_.wall_ms,
+                                    poll_.is_store_full ? 0 : limits::job_error_text_bytes_max};
     batch.add(job ? fail_job(context, *job, first, poll_.poll.worker, poll_.poll.policy)
                   : release_job(keys_, first.claim));
     return start_phase(phase::record_results, kv::change{std::move(batch).build()});
@@ -175,7 +175,7 @@ fallback_poller::request_or_result fallback_poller::on_results_recorded(
 // -- claims ---------------------------------------------------------------------------------------
 
 fallback_poller::request_or_result fallback_poller::read_claims(std::string from) {
-  auto keys = keys_.claims();
+  auto keys = keys_.claims_range();
   if (from.empty())
     poll_.reply.claims.clear();
   else
@@ -199,7 +199,7 @@ fallback_poller::request_or_result fallback_poller::on_claims_read(const kv::ran
     return fetch_claimed_jobs();
   if (poll_.poll.is_draining || std::exchange(poll_.has_read_page, true))
     return finish_poll();
-  auto keys = keys_.jobs_and_schedules();
+  auto keys = keys_.jobs_and_schedules_range();
   keys.from = std::max(keys.from, page_cursor_);
   return start_phase(phase::read_job_page, make_range_request(std::move(keys), page_records_max));
 }
@@ -213,15 +213,17 @@ fallback_poller::request_or_result fallback_poller::on_job_page_read(const kv::r
     const auto key = parse_key(record.key);
     if (key && key->kind == key_kind::schedule && fired < blocks_per_txn_max) {
       const auto bytes = occurrences.estimated_bytes();
-      schedule_firing_.check(keys_, {key->name, record.value.view(), record.modified, {}, false},
-                             poll_.wall_ms, occurrences);
+      schedule_firing_.fire_if_due(keys_,
+                                   {key->name, record.value.view(), record.modified, {}, false},
+                                   poll_.wall_ms, occurrences);
       fired += occurrences.estimated_bytes() != bytes ? 1 : 0;
     } else if (key && key->kind == key_kind::waiting && poll_.claimed_names.count(key->name) == 0) {
-      if (const auto job = read_job(record.value.view()); job && job->due_ms <= poll_.wall_ms)
+      if (const auto job = parse_job_record(record.value.view());
+          job && job->due_ms <= poll_.wall_ms)
         ready.emplace(-std::int64_t{job->priority}, record.created, key->name, record.modified);
     }
   }
-  poll_.claim_txn = unless_paused(keys_);
+  poll_.claim_txn = make_txn_unless_paused(keys_);
   auto slots = std::min<std::size_t>(poll_.poll.free_slots, claims_per_write_max);
   for (auto next = ready.begin(); next != ready.end() && slots > 0; ++next, --slots)
     poll_.claim_txn.add(claim_job(keys_, std::get<2>(*next), std::get<3>(*next), poll_.poll.worker,
@@ -257,7 +259,7 @@ kv::store_request fallback_poller::make_job_read_request(
   kv::txn_read_request out;
   auto& steps = out.transaction.blocks.emplace_back().then;
   for (const auto& each : claims)
-    for (const auto& key : {keys_.waiting(each.name), keys_.details(each.name)}) {
+    for (const auto& key : {keys_.waiting_key(each.name), keys_.details_key(each.name)}) {
       kv::range_query query;
       query.keys = kv::single_key(key);
       steps.emplace_back(std::move(query));
@@ -270,7 +272,7 @@ fallback_poller::request_or_result fallback_poller::on_jobs_fetched(const kv::tx
   for (std::size_t i = 0; i < claims.size(); ++i)
     if (const auto job = extract_job(found, i, claims[i].name))
       poll_.reply.jobs.push_back({claims[i], shared_bytes::copy_of(job->record.value),
-                                  job->record.attempts, job->details.timeout_ms});
+                                  job->record.failed_attempts, job->details.timeout_ms});
   poll_.reply.received = claims.front().token;
   return finish_poll();
 }
@@ -278,7 +280,7 @@ fallback_poller::request_or_result fallback_poller::on_jobs_fetched(const kv::tx
 fallback_poller::request_or_result fallback_poller::finish_poll() {
   poll_.reply.lists_claims = true;
   if (poll_.reply.problem.empty())
-    poll_.reply.problem = schedule_firing_.problem();
+    poll_.reply.problem = schedule_firing_.describe_problem();
   return result<kv::poll_reply>{std::exchange(poll_, {}).reply};
 }
 

@@ -24,7 +24,7 @@ public:
   /// The next request to the store, or the end of the poll.
   using request_or_result = std::variant<sharding::request, result<kv::poll_reply>>;
 
-  fallback_poller(std::string_view queue, zone_source zones, std::uint64_t done_retention_ms,
+  fallback_poller(std::string_view queue, time_zone_lookup zones, std::uint64_t done_retention_ms,
                   base::random rng);
 
   /// Starts a poll. No other poll may be in progress.

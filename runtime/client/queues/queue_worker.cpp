@@ -35,7 +35,7 @@ kv::attempt_result to_attempt_result(kv::job_claim claim, result<std::string> re
   return {std::move(claim),
           failure.code == errc::job_rejected ? kv::attempt_outcome::rejected
                                              : kv::attempt_outcome::failed,
-          shared_bytes::copy_of(truncated(cause, limits::job_error_text_bytes_max))};
+          shared_bytes::copy_of(truncate_utf8(cause, limits::job_error_text_bytes_max))};
 }
 
 bool is_invalid_request(errc code) noexcept {

@@ -33,7 +33,7 @@ struct worker_options {
   /// Polls of an earlier worker with the same queue and lease had lower sequence numbers.
   std::uint64_t first_poll_sequence = 1;
   /// For `fallback_poller`.
-  zone_source time_zones;
+  time_zone_lookup time_zones;
   std::uint64_t done_job_retention_ms = 600'000;
 };
 

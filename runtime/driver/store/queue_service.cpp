@@ -12,7 +12,7 @@ namespace {
 
 result<void> authorize_queue_access(const auth::authorizer& authorizer, auth::mode mode,
                                     const queues::queue_keys& keys) {
-  for (const auto& folder : keys.folders())
+  for (const auto& folder : keys.all_key_ranges())
     if (auto allowed = authorizer.check_range_access(mode, folder); !allowed)
       return allowed;
   return {};
@@ -59,7 +59,7 @@ queues::leader_state queue_service::dispatcher_view() const {
     // Job results may take half of the reserve. Processes and shards need the other half.
     const auto output_limit = limit + machine::internal_keys_reserve_bytes(limit) / 2;
     out.is_store_full = used >= limit;
-    out.output_budget_bytes = output_limit - std::min(output_limit, used);
+    out.job_result_budget_bytes = output_limit - std::min(output_limit, used);
   }
   return out;
 }
@@ -75,11 +75,11 @@ void queue_service::submit(request_token token, kv::store_request&& request,
                                             : authorize_job_poll(authorizer, *poll);
     if (!allowed)
       return node_.refuse(token, allowed.error());
-    return dispatcher_->poll(token, std::move(*poll), dispatcher_view());
+    return dispatcher_->handle_poll(token, std::move(*poll), dispatcher_view());
   }
   if (const auto allowed = authorizer.require_authenticated_user(); !allowed)
     return node_.refuse(token, allowed.error());
-  auto page = dispatcher_->list(
+  auto page = dispatcher_->list_queues(
     std::get<kv::queue_list_request>(request).from, dispatcher_view(),
     [&](const auto& keys) { return !!authorize_queue_access(authorizer, auth::mode::read, keys); });
   if (page)
@@ -121,7 +121,7 @@ void queue_service::on_applied(const raft::log_position& entry) {
     leases_.start_ttl(grant.lease, grant.ttl_ms);
     unapplied_grants_.erase(unapplied_grants_.begin());
   }
-  dispatcher_->index_changes(dispatcher_view());
+  dispatcher_->update_index(dispatcher_view());
 }
 
 void queue_service::reply_to_polls() {
@@ -135,7 +135,7 @@ void queue_service::reply_to_polls() {
 void queue_service::refuse_polls() {
   if (dispatcher_ == nullptr)
     return;
-  dispatcher_->refuse_polls(make_error(errc::no_leader));
+  dispatcher_->fail_open_polls(make_error(errc::no_leader));
   reply_to_polls();
 }
 
@@ -148,11 +148,12 @@ void queue_service::on_deposed() {
 void queue_service::add_counters(std::vector<counter>& out) const {
   if (dispatcher_ == nullptr)
     return;
-  const auto page = dispatcher_->list({}, dispatcher_view(), [](const auto&) { return true; });
+  const auto page = dispatcher_->list_queues({}, dispatcher_view(),
+                                             [](const auto&) { return true; });
   if (!page || page->queues.empty())
     return;
   append_counter(out, base::metric::queue_index_build_ms, dispatcher_->index_build_ms());
-  append_counter(out, base::metric::queue_index_bytes, dispatcher_->index_bytes());
+  append_counter(out, base::metric::queue_index_bytes, dispatcher_->index_memory_bytes());
   for (const auto& queue : page->queues)
     add_queue_counters(out, queue);
 }

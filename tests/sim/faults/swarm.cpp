@@ -149,7 +149,7 @@ void draw_additions(std::uint64_t seed, swarm& out) {
   out.auth_users = draw.fork(2'401).chance(8) ? 1 : 0;
   out.limit_clients = draw.fork(2'402).chance(1) ? 1 : 0;
   if (out.workers != 0 && draw.fork(2'405).chance(50)) // The index is built in many steps.
-    out.options.queues.keys_per_step = draw.fork(2'406).between(1, 8);
+    out.options.queues.indexed_keys_per_step = draw.fork(2'406).between(1, 8);
   out.mixed_kinds = draw.fork(2'403).chance(8);
   if (auto zones = draw.fork(2'601); zones.chance(8))
     out.zones = zones.between(2, 4);
@@ -317,7 +317,7 @@ driver::options quick_options() {
   o.discovery_timeout_ms = 200;
   o.controller_report_interval_ms = 100;
   o.snapshot_entries = 100;
-  o.queues.done_retention_ms = 2'000; // A run ends when all leases have expired.
+  o.queues.result_retention_ms = 2'000; // A run ends when all leases have expired.
   return o;
 }
 

@@ -25,7 +25,7 @@ std::string job_checks::value_of(const std::string& name) {
 
 void job_checks::on_job_started(const std::string& process, const kv::assigned_job& job) {
   const auto& [name, token] = job.claim;
-  const auto claim = log_.store().find(queues::queue_keys{queue_name}.claim(name), token);
+  const auto claim = log_.store().find(queues::queue_keys{queue_name}.claim_key(name), token);
   require(claim && claim->created == token && claim->value.view() == process,
           "a job starts only after it is claimed", name, "process", process, "token", token.value);
   require(job.value.view() == value_of(name), "a job starts with its value", name);
@@ -52,11 +52,13 @@ void job_checks::require_no_ready_job(const std::string& process, std::uint64_t 
                                       std::uint64_t now_ms) {
   const queues::queue_keys keys{queue_name};
   const auto& all = log_.store().now();
-  for (auto [next, end] = kv::find_range(all, keys.jobs_and_schedules()); next != end; ++next) {
+  for (auto [next, end] = kv::find_range(all, keys.jobs_and_schedules_range()); next != end;
+       ++next) {
     const auto key = queues::parse_key(next->first).value();
     const std::pair version{key.name, next->second.modified};
-    if (key.kind != queues::key_kind::waiting || all.count(keys.claim(key.name)) != 0
-        || queues::read_job(next->second.value.view()).value().due_ms > first_wall_ms + now_ms) {
+    if (key.kind != queues::key_kind::waiting || all.count(keys.claim_key(key.name)) != 0
+        || queues::parse_job_record(next->second.value.view()).value().due_ms
+             > first_wall_ms + now_ms) {
       ready_since_ms_.erase(version);
       continue;
     }
@@ -70,7 +72,7 @@ std::size_t job_checks::remaining_keys() const {
   // Only a leader's dispatcher removes failed jobs.
   const bool failed_expire = log_.state().nodes().feature_level() >= kv::dispatch_feature_level;
   std::size_t out = 0;
-  for (const auto& folder : queues::queue_keys{queue_name}.folders())
+  for (const auto& folder : queues::queue_keys{queue_name}.all_key_ranges())
     for (auto [next, end] = kv::find_range(log_.store().now(), folder); next != end; ++next) {
       const auto kind = queues::parse_key(next->first).value().kind;
       const bool is_failed = kind == queues::key_kind::failed || kind == queues::key_kind::details;

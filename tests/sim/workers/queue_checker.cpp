@@ -21,8 +21,8 @@ void queue_checker::record_event(const std::string& key, revision at,
   else if (parsed->kind == key_kind::failed && now != nullptr)
     changes_.dead_lettered.insert(name);
   else if (parsed->kind == key_kind::schedule && before && now != nullptr)
-    changes_.occurrences.push_back(
-      queues::occurrence_name(name, queues::read_schedule(before->value.view()).value().due_ms));
+    changes_.occurrences.push_back(queues::scheduled_job_name(
+      name, queues::parse_schedule_record(before->value.view()).value().due_ms));
   else if (parsed->kind == key_kind::waiting && now == nullptr)
     changes_.removed.insert(name);
   else if (parsed->kind == key_kind::waiting && !before)

@@ -85,7 +85,7 @@ void worker_jobs::add_blocking_job() {
 
 /// The schedule exists while there are faults, and is removed afterwards.
 void worker_jobs::maintain_schedule() {
-  const auto key = keys_.schedule(schedule_name);
+  const auto key = keys_.schedule_key(schedule_name);
   const bool exists = world_.log().store().now().count(key) != 0;
   const auto value = job_checks::value_of(schedule_name);
   const queues::schedule_record record{

@@ -86,7 +86,7 @@ worker_options random_worker_options(base::random& rng, bool large_values) {
                                        // unchanged.
   worker_options out;
   out.process.ttl_ms = rng.between(1'000, 3'000);
-  out.shards.name = queues::shards_of(queue_name);
+  out.shards.name = queues::legacy_shard_set_name(queue_name);
   out.shards.shard_count = static_cast<std::uint32_t>(rng.between(1, 12));
   out.shards.callback_timeout_ms = rng.between(200, 2'000);
   out.callback_ms_max = rng.between(1, 150);
