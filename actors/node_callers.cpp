@@ -36,7 +36,7 @@ driver::request_class class_of_content(const client_side::request_content& conte
 
 void node_actor::handle(client_requests& requests) {
   const auto* log = driver_->raft_core();
-  const auto last = log != nullptr ? log->current().last.index : log_index{};
+  const auto last = log != nullptr ? log->current_status().last_log_position.index : log_index{};
   const auto asked_ms = stood_still_ms_ != 0 ? stood_still_ms_ : process_.now_ms(clock());
   const auto now = clock().now();
   for (auto& request : requests.all) {

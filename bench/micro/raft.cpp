@@ -55,7 +55,7 @@ public:
         core->tick();
       settle();
       for (auto& core : cores_)
-        if (core->current().own_term_committed)
+        if (core->current_status().has_committed_in_term)
           leader_ = core.get();
     }
   }
@@ -82,7 +82,7 @@ public:
   /// Keeps the log short, as a node with snapshots would.
   void compact() {
     for (auto& core : cores_)
-      core->compact(core->current().applied, shared_bytes{"image"});
+      core->compact(core->current_status().applied, shared_bytes{"image"});
     settle();
   }
 
@@ -183,13 +183,13 @@ void raft_follower_append(benchmark::State& state) {
     last.value += static_cast<std::uint64_t>(state.range(0));
     if ((since_compaction += state.range(0)) > 10'000) {
       state.PauseTiming();
-      follower->compact(follower->current().applied, shared_bytes{"image"});
+      follower->compact(follower->current_status().applied, shared_bytes{"image"});
       finish(*follower);
       since_compaction = 0;
       state.ResumeTiming();
     }
   }
-  QUORATE_CHECK(follower->current().applied == last, "last", last.value);
+  QUORATE_CHECK(follower->current_status().applied == last, "last", last.value);
   state.SetItemsProcessed(state.iterations() * state.range(0));
 }
 

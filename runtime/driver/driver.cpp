@@ -131,7 +131,7 @@ void driver::restore_from_disk(storage::recovered disk) {
                              + ". Start the node with that name, or on empty storage."));
   }
   raft::boot_state from;
-  from.image = std::move(disk.image);
+  from.latest_snapshot = std::move(disk.image);
   from.entries = std::move(disk.entries);
   if (defer_start_if_restored(from, state))
     return;
@@ -180,7 +180,7 @@ void driver::tick(std::uint64_t now_ms) {
   }
   if (node_.replica != nullptr) {
     node_.replica->tick(node_.now_ms);
-    if (node_.replica->core.current().role == raft::role_kind::leader)
+    if (node_.replica->core.current_status().role == raft::role_kind::leader)
       last_led_ms_ = now_ms;
     watches_.tick(now_ms - std::max(last_led_ms_, node_.last_leader_contact.received_ms));
     housekeeper_.tick();

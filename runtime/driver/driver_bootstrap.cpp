@@ -30,7 +30,8 @@ void driver::on(const std::string& from, membership::founder_word& m) {
   node_.bootstrapper.on(from, m);
   advance_group_bootstrap();
   const bool is_new = node_.replica != nullptr
-                      && node_.replica->core.current().last.index == log_index{1};
+                      && node_.replica->core.current_status().last_log_position.index
+                           == log_index{1};
   if (is_new && node_.bootstrapper.may_start_first_election())
     node_.replica->core.campaign_now();
 }

@@ -46,8 +46,9 @@ void driver::start_replica(raft::boot_state from, machine::machine state) {
   from.boot = boot_number_;
   from.state = saved_hard_state_;
   from.config_floor = node_.floor;
-  from.last_sequence = disk_.last_submitted();
-  from.read_requests = mutated(mutant::read_requests_count_anew) ? 0 : saved_read_request_count_;
+  from.last_write_sequence = disk_.last_submitted();
+  from.last_read_request_id = mutated(mutant::read_requests_count_anew) ? 0
+                                                                        : saved_read_request_count_;
   node_.replica = std::make_unique<replica>(node_.settings, std::move(from), std::move(state),
                                             rng_.fork(rng_.next()), node_.now_ms);
   report_disk_space_to_core();
@@ -119,13 +120,13 @@ bool driver::is_waiting_for_disk() const noexcept {
 
 /// Counts disk stalls for the node's status. The Raft core handles their effect on consensus.
 void driver::check_disk_stall() {
-  const auto timeout_ms = raft::disk_stuck_timeouts * node_.election_timeout_ms();
+  const auto timeout_ms = raft::disk_stuck_election_timeouts * node_.election_timeout_ms();
   if (disk_.update_stall_state(is_waiting_for_disk(), node_.awake_ms, timeout_ms))
     outbox_.stats().count_disk_stall(disk_.is_stalled());
   // A stalled follower can't apply the entries that its reads wait for, so redirect them to the
   // leader.
   if (disk_.is_stalled() && node_.replica != nullptr
-      && node_.replica->core.current().role != raft::role_kind::leader)
+      && node_.replica->core.current_status().role != raft::role_kind::leader)
     fail_confirmed_reads();
 }
 
@@ -164,8 +165,8 @@ bool driver::has_pending_work() const noexcept {
 }
 
 void driver::handle_raft_ready(raft::ready& ready) {
-  if (ready.install != nullptr)
-    install_snapshot(*ready.install);
+  if (ready.snapshot_to_install != nullptr)
+    install_snapshot(*ready.snapshot_to_install);
   for (std::size_t i = 0; i < ready.committed.size() && is_active(); ++i) {
     if (node_.replica->state.has_partly_applied_entry()) {
       node_.replica->unapplied_entries.push_back(std::move(ready.committed[i]));
@@ -232,7 +233,7 @@ void driver::install_snapshot(const raft::snapshot& image) {
 void driver::apply(const raft::entry& entry) {
   if (!is_active())
     return;
-  const auto bytes = raft::cost_of(entry);
+  const auto bytes = raft::approximate_entry_bytes(entry);
   node_.replica->log_bytes_since_snapshot += bytes;
   node_.replica->applied_log_tail.add(entry.index, bytes);
   archive_.add_log_bytes(bytes);
@@ -301,7 +302,7 @@ bool driver::may_have_been_readmitted(const membership::join_reply& confirmed) c
       && version < node_.last_leader_contact.highest_config_version)
     return true;
   return version < core.active_config().version
-         && core.current().last.entry_term >= confirmed.leader_term;
+         && core.current_status().last_log_position.entry_term >= confirmed.leader_term;
 }
 
 /// Drops the log after a quorum-confirmed reply, requested since the node's start, has shown that
@@ -319,7 +320,7 @@ void driver::drop_log(const membership::join_reply& confirmed) {
   if (mutated(mutant::vote_dropped_with_log))
     saved_hard_state_.voted_for = {};
   saved_hard_state_.commit = log_index{};
-  saved_read_request_count_ = core.read_requests();
+  saved_read_request_count_ = core.read_requests_sent();
   node_.floor = {confirmed.current.version, confirmed.applied};
   node_.replica.reset();
   auth_.on_log_dropped();

@@ -124,7 +124,7 @@ void driver::contact_leader() {
   // New labels go straight to the leader, without the backoff that is left from the bootstrap.
   if (is_own_node_record_outdated() && !has_lost_leader_contact()
       && membership::updated_labels(node_.replica->state.nodes(), local_node_info()))
-    if (const auto leader = node_.replica->core.current().leader)
+    if (const auto leader = node_.replica->core.current_status().leader)
       node_.outsider.leader_discovery().on_leader_hint(node_.address_of(leader), node_.now_ms);
   auto target = node_.outsider.leader_discovery().take_target_if_request_due(
     node_.now_ms, static_cast<bool>(node_.marker.id));
@@ -140,10 +140,11 @@ void driver::contact_leader() {
 /// Returns whether the node may no longer be a replica: its active configuration excludes it, or no
 /// leader has contacted it for a while.
 bool driver::has_lost_leader_contact() const {
-  if (node_.replica == nullptr || node_.replica->core.current().role == raft::role_kind::leader)
+  if (node_.replica == nullptr
+      || node_.replica->core.current_status().role == raft::role_kind::leader)
     return false;
   if (!raft::has_replica(node_.replica->core.active_config(), node_.self())
-      && node_.replica->core.current().last.index)
+      && node_.replica->core.current_status().last_log_position.index)
     return true;
   return node_.now_ms - node_.last_leader_contact.received_ms
          > leaderless_timeouts_max * node_.election_timeout_ms();
@@ -152,7 +153,8 @@ bool driver::has_lost_leader_contact() const {
 /// Returns whether the node's row has an outdated address, version or label. The node sends
 /// heartbeats until the row is updated; a leader notifies its controller directly.
 bool driver::is_own_node_record_outdated() const {
-  if (node_.replica == nullptr || node_.replica->core.current().role == raft::role_kind::leader)
+  if (node_.replica == nullptr
+      || node_.replica->core.current_status().role == raft::role_kind::leader)
     return false; // An outsider reports these fields in every heartbeat.
   const auto* row = node_.replica->state.nodes().find(node_.marker.id);
   return row != nullptr

@@ -32,8 +32,8 @@ error make_leader_hint(node_id leader, const std::string& address) {
 }
 
 membership::replica_seen to_replica_report(const raft::peer_status& peer, std::uint64_t tick_ms) {
-  return {peer.peer.id,   peer.match,     peer.ticks_since_contact * tick_ms,
-          peer.contacted, peer.caught_up, peer.snapshot_bytes};
+  return {peer.peer.id,     peer.match,     peer.ticks_since_contact * tick_ms,
+          peer.has_replied, peer.caught_up, peer.acked_snapshot_bytes};
 }
 
 void mark_learners_awaiting_promotion(std::vector<membership::replica_seen>& replicas,
@@ -53,7 +53,7 @@ void mark_learners_awaiting_promotion(std::vector<membership::replica_seen>& rep
 /// Tracks the Raft core's role. Leadership starts with the election, and is established once the
 /// node has applied an entry of its own term; only then does the controller run.
 void driver::update_leadership() {
-  const auto now = node_.replica->core.current();
+  const auto now = node_.replica->core.current_status();
   const bool elected = now.role == raft::role_kind::leader;
   if (node_.outsider.cluster_view().leader != now.leader && !elected)
     fail_confirmed_reads(); // The reads may wait for entries that will never arrive.
@@ -106,9 +106,9 @@ void driver::end_leadership(membership::leadership_lost reason) {
 void driver::leave_joint_config() {
   if (!is_established_leader() || !node_.replica->state.nodes().is_joint())
     return;
-  const auto now = node_.replica->core.current();
+  const auto now = node_.replica->core.current_status();
   const bool settled = now.joint && now.active_config == node_.replica->state.nodes().version();
-  if ((!settled && !mutated(mutant::second_change_in_flight)) || now.transferring)
+  if ((!settled && !mutated(mutant::second_change_in_flight)) || now.is_transferring_leadership)
     return;
   // The proposal fails only while leadership is lost or transferred. The next report retries it.
   static_cast<void>(
@@ -128,7 +128,7 @@ result<raft::log_position> driver::propose_membership_change(membership::delta c
 void driver::report_to_controller() {
   membership::nodes_seen seen;
   seen.now_ms = node_.awake_ms;
-  seen.last = node_.replica->core.current().last.index;
+  seen.last = node_.replica->core.current_status().last_log_position.index;
   seen.gone = node_.processes.collect_stopped_nodes(node_.replica->state.nodes());
   std::set<node_id> caught_up;
   for (const auto& peer : node_.replica->core.peers()) {
@@ -163,12 +163,12 @@ void driver::check_learner_caught_up(node_id id) {
 /// Proposes an empty entry for a health query, because older acknowledgements don't show which
 /// replicas are alive now. If the disks are full, the last log entry is used instead.
 result<membership::log_seen> driver::probe_replication(const ops::health_request& query) {
-  const auto now = node_.replica->core.current();
+  const auto now = node_.replica->core.current_status();
   membership::log_seen out;
   out.leader_term = now.current_term;
   out.entry = query.entry;
   if (query.leader_term != now.current_term || !query.entry) {
-    out.entry = now.last.index;
+    out.entry = now.last_log_position.index;
     if (node_.check_disk_space().code == errc::none) {
       const auto at = node_.replica->core.propose_noop();
       if (!at)
@@ -176,7 +176,7 @@ result<membership::log_seen> driver::probe_replication(const ops::health_request
       out.entry = at->index;
     }
   }
-  out.durable = now.durable;
+  out.durable = now.durable_index;
   for (const auto& peer : node_.replica->core.peers())
     out.replicas.push_back(to_replica_report(peer, node_.settings.tick_ms));
   return out;
@@ -254,7 +254,7 @@ void driver::confirm_join(const membership_check& confirmation) {
   auto reply = membership::make_join_reply(node_.replica->state.nodes(), confirmation.request,
                                            node_.marker.id);
   reply.confirmed = true;
-  reply.leader_term = node_.replica->core.current().current_term;
+  reply.leader_term = node_.replica->core.current_status().current_term;
   reply.applied = node_.replica->state.applied();
   send(confirmation.reply_to, std::move(reply));
 }
@@ -302,7 +302,7 @@ void driver::on_controller_output(const membership::controller_output& output) {
     propose(*change);
   } else if (const auto* to = std::get_if<membership::hand_over>(&output)) {
     if (is_established_leader() && to->leader_term == node_.leadership->elected_term()
-        && !node_.replica->core.transfer(to->to))
+        && !node_.replica->core.transfer_leadership(to->to))
       outbox_.stats().count(errc::no_successor);
   } else if (const auto* intent = std::get_if<membership::intent_answered>(&output)) {
     outbox_.respond(intent->token, intent->reply);

@@ -86,7 +86,7 @@ node_id driver::leader() const noexcept {
   if (!is_active())
     return {};
   if (node_.replica != nullptr)
-    return node_.replica->core.current().leader;
+    return node_.replica->core.current_status().leader;
   return node_.outsider.leader(node_.now_ms);
 }
 
@@ -110,7 +110,7 @@ ops::node_status driver::status() const {
                      : "unknown";
   if (node_.replica == nullptr)
     return out;
-  const auto now = node_.replica->core.current();
+  const auto now = node_.replica->core.current_status();
   const auto& state = node_.replica->state;
   out.position = to_string(state.nodes().position_of(node_.marker.id));
   out.has_log = true;
@@ -118,8 +118,8 @@ ops::node_status driver::status() const {
   out.current_term = now.current_term;
   out.commit = now.commit;
   out.applied = state.applied().index;
-  out.first = now.first;
-  out.snapshot = now.snapshot;
+  out.first = now.first_index;
+  out.snapshot = now.snapshot_index;
   out.snapshot_under_way = state.is_snapshotting() || disk_.is_writing_snapshot();
   out.version = state.nodes().version();
   out.store = state.store().current_revision();
@@ -149,11 +149,11 @@ ops::node_status driver::status() const {
   append_counter(out.counters, metric::memory_limit_bytes, node_.settings.memory_limit_bytes);
   const auto& counts = node_.replica->core.counts();
   append_counter(out.counters, metric::elections_total, counts.elections);
-  append_counter(out.counters, metric::leaderships_total, counts.leaderships);
+  append_counter(out.counters, metric::leaderships_total, counts.elections_won);
   append_counter(out.counters, metric::proposals_total, counts.proposals);
   append_counter(out.counters, metric::proposals_refused_total, counts.proposals_refused);
   append_counter(out.counters, metric::messages_dropped_total, counts.messages_dropped);
-  append_counter(out.counters, metric::floor_refusals_total, counts.floor_refusals);
+  append_counter(out.counters, metric::floor_refusals_total, counts.pre_removal_messages_refused);
   append_counter(out.counters, metric::snapshots_installed_total, counts.snapshots_installed);
   return out;
 }
@@ -177,7 +177,7 @@ nodes_view driver::applied_nodes_config() const {
     return out;
   const auto& nodes = node_.replica->state.nodes();
   out.version = nodes.version();
-  out.leader = node_.replica->core.current().leader;
+  out.leader = node_.replica->core.current_status().leader;
   out.cluster_name = nodes.identity().name;
   out.cluster = nodes.identity().cluster;
   out.policy = nodes.policy();

@@ -20,10 +20,10 @@ constexpr std::uint64_t flush_wait_election_timeouts = 2;
 /// Transfers leadership to the first candidate that is a voter. Returns false if there is none.
 bool driver::transfer_leadership(const std::vector<node_id>& successors) {
   auto& core = node_.replica->core;
-  if (core.current().transferring)
+  if (core.current_status().is_transferring_leadership)
     return true;
   for (auto id : successors)
-    if (core.transfer(id)) {
+    if (core.transfer_leadership(id)) {
       process_raft_ready();
       return true;
     }
@@ -52,7 +52,7 @@ void driver::request(request_token token, ops::transfer_request wanted, const pr
     return outbox_.respond(token, ops::transfer_reply{{}, *target});
   if (node_.replica->leader_transfer || shutdown_)
     return refuse(make_error(errc::transfer_in_progress));
-  if (auto begun = node_.replica->core.transfer(*target); !begun)
+  if (auto begun = node_.replica->core.transfer_leadership(*target); !begun)
     return refuse(begun.error().code == errc::unknown_node
                     ? make_error(errc::transition_in_flight) // Not a voter in both joint halves.
                     : begun.error());
@@ -81,7 +81,7 @@ result<node_id> driver::choose_successor(node_id wanted) const {
 /// `fail_pending_requests`.
 void driver::fail_timed_out_leader_transfer() {
   if (node_.replica == nullptr || !node_.replica->leader_transfer
-      || node_.replica->core.current().transferring)
+      || node_.replica->core.current_status().is_transferring_leadership)
     return;
   const auto ended = *std::exchange(node_.replica->leader_transfer, {});
   const auto* row = node_.replica->state.nodes().find(ended.target);
@@ -138,7 +138,7 @@ void driver::advance_shutdown() {
 bool driver::advance_shutdown_handover() {
   if (node_.replica == nullptr || mutated(mutant::leader_stops_at_once))
     return false;
-  const auto now = node_.replica->core.current();
+  const auto now = node_.replica->core.current_status();
   if (now.role == raft::role_kind::leader) {
     shutdown_->was_leader = true;
     return transfer_leadership(node_.successors(false));

@@ -48,7 +48,8 @@ error local_node::not_leader() const {
   if (!marker.id)
     return make_error(errc::unprovisioned);
   auto out = make_error(errc::not_leader);
-  out.leader = replica != nullptr ? replica->core.current().leader : outsider.cluster_view().leader;
+  out.leader = replica != nullptr ? replica->core.current_status().leader
+                                  : outsider.cluster_view().leader;
   if (out.leader == marker.id)
     out.leader = node_id{}; // This node is elected, but can't serve requests yet.
   if (!out.leader)

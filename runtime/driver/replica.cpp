@@ -31,7 +31,7 @@ replica::replica(const options& config, raft::boot_state from, machine::machine 
   : startup_auth_replay(from.entries),
     core(raft_settings_of(config), std::move(from), rng),
     state(std::move(initial)),
-    startup_commit_index(core.current().commit),
+    startup_commit_index(core.current_status().commit),
     settings(config),
     applied_log_tail(config.log_memory_bytes_min / log_tail_sample_count),
     snapshot_index(state.applied().index) {
@@ -41,18 +41,18 @@ replica::replica(const options& config, raft::boot_state from, machine::machine 
 /// Also frees old log entries. A follower that still needs them gets a new snapshot instead.
 void replica::tick(std::uint64_t now_ms) {
   core.tick();
-  recent_tick_times.add(core.current().now, now_ms);
+  recent_tick_times.add(core.current_status().now_tick, now_ms);
   backup_download.tick(now_ms);
   if (state.is_snapshotting() && !mutated(mutant::log_freed_under_image))
     return; // The entries after the unfinished snapshot are still needed.
   constexpr std::uint64_t part_of_snapshot = 4;
   const auto kept = std::max(settings.log_memory_bytes_min, last_snapshot_bytes / part_of_snapshot);
-  core.free_memory(applied_log_tail.last_index_before_tail(kept));
+  core.release_catch_up_data(applied_log_tail.last_index_before_tail(kept));
 }
 
 std::uint64_t replica::read_lease_expiry_ms() const {
   const auto basis = core.lease_start_tick();
-  if (!basis || state.applied().index != core.current().commit)
+  if (!basis || state.applied().index != core.current_status().commit)
     return 0;
   const auto began_ms = recent_tick_times.time_of_tick_ms(*basis);
   // Use three quarters of the lease, which is safe if each clock drifts by less than 14 %.

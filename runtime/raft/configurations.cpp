@@ -9,29 +9,29 @@ namespace quorate::raft {
 
 namespace {
 
-bool sorted(const std::vector<replica>& list) noexcept {
+bool is_strictly_sorted(const std::vector<replica>& list) noexcept {
   return std::adjacent_find(list.begin(), list.end(),
                             [](const replica& a, const replica& b) { return !(a < b); })
          == list.end();
 }
 
 /// Whether an id that both lists have means the same storage in both.
-bool agree_on_storage(const std::vector<replica>& a, const std::vector<replica>& b) noexcept {
+bool storage_ids_match(const std::vector<replica>& a, const std::vector<replica>& b) noexcept {
   return std::all_of(a.begin(), a.end(), [&](const replica& x) {
     auto found = std::lower_bound(b.begin(), b.end(), x);
     return found == b.end() || found->id != x.id || *found == x;
   });
 }
 
-bool shares_an_id(const std::vector<replica>& a, const std::vector<replica>& b) noexcept {
+bool have_common_node_id(const std::vector<replica>& a, const std::vector<replica>& b) noexcept {
   return std::any_of(a.begin(), a.end(),
                      [&](const replica& x) { return std::binary_search(b.begin(), b.end(), x); });
 }
 
-bool agree_on_storage(const configuration& a, const configuration& b) noexcept {
+bool storage_ids_match(const configuration& a, const configuration& b) noexcept {
   for (const auto* left : {&a.voters, &a.outgoing, &a.learners})
     for (const auto* right : {&b.voters, &b.outgoing, &b.learners})
-      if (!agree_on_storage(*left, *right))
+      if (!storage_ids_match(*left, *right))
         return false;
   return true;
 }
@@ -59,7 +59,7 @@ std::vector<replica> voters_of(const configuration& config) {
   return all;
 }
 
-std::size_t count_differences(const std::vector<replica>& a, const std::vector<replica>& b) {
+std::size_t count_differing_replicas(const std::vector<replica>& a, const std::vector<replica>& b) {
   std::vector<replica> differing;
   std::set_symmetric_difference(a.begin(), a.end(), b.begin(), b.end(),
                                 std::back_inserter(differing));
@@ -67,19 +67,20 @@ std::size_t count_differences(const std::vector<replica>& a, const std::vector<r
 }
 
 bool well_formed(const configuration& config) noexcept {
-  return !config.voters.empty() && sorted(config.voters) && sorted(config.outgoing)
-         && sorted(config.learners) && !shares_an_id(config.voters, config.learners)
-         && agree_on_storage(config, config);
+  return !config.voters.empty() && is_strictly_sorted(config.voters)
+         && is_strictly_sorted(config.outgoing) && is_strictly_sorted(config.learners)
+         && !have_common_node_id(config.voters, config.learners)
+         && storage_ids_match(config, config);
 }
 
-bool may_follow(const configuration& active, const configuration& next) {
-  if (!well_formed(next) || !agree_on_storage(active, next))
+bool is_safe_config_change(const configuration& active, const configuration& next) {
+  if (!well_formed(next) || !storage_ids_match(active, next))
     return false;
   if (active.joint()) // Leaving: exactly the incoming half remains.
     return !next.joint() && next.voters == active.voters;
   if (next.joint()) // Entering: all old voters must be outgoing voters.
     return next.outgoing == active.voters;
-  return count_differences(active.voters, next.voters) <= 1;
+  return count_differing_replicas(active.voters, next.voters) <= 1;
 }
 
 configurations::configurations() {
@@ -88,43 +89,44 @@ configurations::configurations() {
 
 void configurations::reset(log_index index, std::shared_ptr<const configuration> config) {
   QUORATE_CHECK(config != nullptr);
-  list_.clear();
-  list_.push_back({index, std::move(config)});
+  config_entries_.clear();
+  config_entries_.push_back({index, std::move(config)});
 }
 
 void configurations::activate(const entry& x) {
   QUORATE_CHECK(x.config != nullptr, "index", x.index.value);
-  QUORATE_CHECK(x.index > active_since(), "index", x.index.value, "active_since",
-                active_since().value);
-  list_.push_back({x.index, x.config});
+  QUORATE_CHECK(x.index > active_config_index(), "index", x.index.value, "active_since",
+                active_config_index().value);
+  config_entries_.push_back({x.index, x.config});
 }
 
 bool configurations::truncate_from(log_index from) {
   bool changed = false;
-  while (list_.back().since >= from) {
+  while (config_entries_.back().start_index >= from) {
     // The front is in effect at a snapshot, which is committed: no truncation reaches it.
-    QUORATE_CHECK(list_.size() > 1, "from", from.value, "since", list_.back().since.value);
-    list_.pop_back();
+    QUORATE_CHECK(config_entries_.size() > 1, "from", from.value, "since",
+                  config_entries_.back().start_index.value);
+    config_entries_.pop_back();
     changed = true;
   }
   return changed;
 }
 
 void configurations::discard_before(log_index index) {
-  list_.erase(list_.begin(), list_.begin() + position_of(index));
+  config_entries_.erase(config_entries_.begin(), config_entries_.begin() + list_offset_for(index));
 }
 
-const configuration& configurations::at(log_index index) const {
-  return *list_[static_cast<std::size_t>(position_of(index))].config;
+const configuration& configurations::config_at(log_index index) const {
+  return *config_entries_[static_cast<std::size_t>(list_offset_for(index))].config;
 }
 
-std::shared_ptr<const configuration> configurations::shared_at(log_index index) const {
-  return list_[static_cast<std::size_t>(position_of(index))].config;
+std::shared_ptr<const configuration> configurations::shared_config_at(log_index index) const {
+  return config_entries_[static_cast<std::size_t>(list_offset_for(index))].config;
 }
 
-std::vector<replica> configurations::members_since(log_index from) const {
+std::vector<replica> configurations::replicas_since(log_index from) const {
   std::vector<replica> replicas;
-  for (auto i = list_.begin() + position_of(from); i != list_.end(); ++i)
+  for (auto i = config_entries_.begin() + list_offset_for(from); i != config_entries_.end(); ++i)
     for (const auto* part : {&i->config->voters, &i->config->outgoing, &i->config->learners})
       replicas.insert(replicas.end(), part->begin(), part->end());
   std::sort(replicas.begin(), replicas.end());
@@ -132,11 +134,13 @@ std::vector<replica> configurations::members_since(log_index from) const {
   return replicas;
 }
 
-std::ptrdiff_t configurations::position_of(log_index index) const {
-  auto after = std::upper_bound(list_.begin(), list_.end(), index,
-                                [](log_index i, const config_entry& x) { return i < x.since; });
-  QUORATE_CHECK(after != list_.begin(), "index", index.value, "oldest", list_.front().since.value);
-  return std::distance(list_.begin(), after) - 1;
+std::ptrdiff_t configurations::list_offset_for(log_index index) const {
+  auto after = std::upper_bound(
+    config_entries_.begin(), config_entries_.end(), index,
+    [](log_index i, const config_entry& x) { return i < x.start_index; });
+  QUORATE_CHECK(after != config_entries_.begin(), "index", index.value, "oldest",
+                config_entries_.front().start_index.value);
+  return std::distance(config_entries_.begin(), after) - 1;
 }
 
 } // namespace quorate::raft

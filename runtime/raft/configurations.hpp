@@ -31,13 +31,13 @@ bool has_replica(const configuration& config, const replica& node) noexcept;
 /// Returns the incoming and outgoing voters, sorted and without duplicates.
 std::vector<replica> voters_of(const configuration& config);
 /// Returns the size of the symmetric difference of two sorted lists.
-std::size_t count_differences(const std::vector<replica>& a, const std::vector<replica>& b);
+std::size_t count_differing_replicas(const std::vector<replica>& a, const std::vector<replica>& b);
 /// Checks that the lists are sorted, there is a voter, no voter is also a learner, and each id has
 /// one storage id.
 bool well_formed(const configuration& config) noexcept;
 /// Returns whether `next` may follow `active`, which requires that all their quorums intersect.
 /// Compares the voter sets instead of trusting the caller.
-bool may_follow(const configuration& active, const configuration& next);
+bool is_safe_config_change(const configuration& active, const configuration& next);
 
 // -- the list -------------------------------------------------------------------------------------
 
@@ -57,41 +57,41 @@ public:
   void discard_before(log_index index);
 
   const configuration& active() const noexcept {
-    return *list_.back().config;
+    return *config_entries_.back().config;
   }
   /// Returns the index of the entry that introduced the active configuration.
-  log_index active_since() const noexcept {
-    return list_.back().since;
+  log_index active_config_index() const noexcept {
+    return config_entries_.back().start_index;
   }
   /// Returns the configuration in effect at `index`.
-  const configuration& at(log_index index) const;
-  std::shared_ptr<const configuration> shared_at(log_index index) const;
+  const configuration& config_at(log_index index) const;
+  std::shared_ptr<const configuration> shared_config_at(log_index index) const;
   std::size_t size() const noexcept {
-    return list_.size();
+    return config_entries_.size();
   }
 
   /// Returns whether `accepts` holds for any configuration in effect at or after `from`.
   template <class Predicate>
-  bool any_since(log_index from, Predicate accepts) const {
-    return std::any_of(list_.begin() + position_of(from), list_.end(),
+  bool any_config_since(log_index from, Predicate accepts) const {
+    return std::any_of(config_entries_.begin() + list_offset_for(from), config_entries_.end(),
                        [&](const config_entry& x) { return accepts(*x.config); });
   }
   /// Returns the replicas of all configurations in effect at or after `from`, sorted and without
   /// duplicates.
-  std::vector<replica> members_since(log_index from) const;
+  std::vector<replica> replicas_since(log_index from) const;
 
 private:
   friend class invariants;
 
   struct config_entry {
-    log_index since{};
+    log_index start_index{};
     std::shared_ptr<const configuration> config;
   };
 
   /// Returns the offset in `list_` of the configuration in effect at `index`.
-  std::ptrdiff_t position_of(log_index index) const;
+  std::ptrdiff_t list_offset_for(log_index index) const;
 
-  std::deque<config_entry> list_; ///< Never empty; `since` rises strictly.
+  std::deque<config_entry> config_entries_; ///< Never empty; `since` rises strictly.
 };
 
 } // namespace quorate::raft

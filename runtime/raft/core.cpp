@@ -13,7 +13,7 @@ namespace {
 /// Moves the recovered entries out of `from` into a log. Entries before the snapshot are retained
 /// for lagging followers.
 log recover_log(boot_state& from) {
-  auto image_end = from.image ? from.image->last : log_position{};
+  auto image_end = from.latest_snapshot ? from.latest_snapshot->last : log_position{};
   if (from.entries.empty() || from.entries.back().index < image_end.index)
     return log{image_end};
   auto first = from.entries.front().index;
@@ -31,7 +31,8 @@ log recover_log(boot_state& from) {
   log recovered{before};
   for (std::size_t i = begin; i < from.entries.size(); ++i)
     recovered.append_entry(std::move(from.entries[i]));
-  QUORATE_CHECK(!from.image || recovered.contains(image_end), "image", image_end.index.value);
+  QUORATE_CHECK(!from.latest_snapshot || recovered.contains(image_end), "image",
+                image_end.index.value);
   return recovered;
 }
 
@@ -40,15 +41,15 @@ log recover_log(boot_state& from) {
 configurations recover_configurations(const boot_state& from, const log& entries) {
   configurations configs;
   log_index after{};
-  if (from.image) {
-    after = from.image->last.index;
-    configs.reset(after, std::make_shared<const configuration>(from.image->config));
+  if (from.latest_snapshot) {
+    after = from.latest_snapshot->last.index;
+    configs.reset(after, std::make_shared<const configuration>(from.latest_snapshot->config));
   }
   auto last = mutated(mutant::restart_forgets_new_config)
                 ? std::min(from.state.commit, entries.last().index)
                 : entries.last().index;
-  for (auto i = std::max(after.value + 1, entries.first().value); i <= last.value; ++i)
-    if (const auto& next = entries.at(log_index{i}); next.config)
+  for (auto i = std::max(after.value + 1, entries.first_index().value); i <= last.value; ++i)
+    if (const auto& next = entries.entry_at(log_index{i}); next.config)
       configs.activate(next);
   return configs;
 }
@@ -67,14 +68,14 @@ core::core(settings options, boot_state from, base::random rng)
     cluster_(from.cluster),
     self_(from.self),
     boot_(from.boot),
-    floor_(from.config_floor),
+    removal_config_floor_(from.config_floor),
     rng_(rng),
     hard_state_(from.state),
     log_(recover_log(from)),
     configs_(recover_configurations(from, log_)),
-    persistence_(from.last_sequence, log_.last().index, options.writes_in_flight_max),
-    snapshot_(std::move(from.image)),
-    read_requests_(from.read_requests) {
+    persistence_(from.last_write_sequence, log_.last().index, options.writes_in_flight_max),
+    snapshot_(std::move(from.latest_snapshot)),
+    read_requests_sent_(from.last_read_request_id) {
   QUORATE_CHECK(options.election_ticks >= 3, "election_ticks", options.election_ticks);
   QUORATE_CHECK(options.heartbeat_ticks >= 1 && options.heartbeat_ticks < options.election_ticks,
                 "heartbeat_ticks", options.heartbeat_ticks);
@@ -86,27 +87,27 @@ core::core(settings options, boot_state from, base::random rng)
                 hard_state_.current_term.value, "last_term", log_.last().entry_term.value);
   if (snapshot_)
     applied_ = snapshot_->last.index;
-  compacted_ = log_.before().index;
-  promise_at_boot();
+  compacted_index_ = log_.position_before_first().index;
+  assume_leader_lease_at_boot();
   // The stored commit index is only a hint: it may exceed a dropped log, or lag the real commit
   // index.
   commit_ = std::max(applied_, std::min(hard_state_.commit, log_.last().index));
   hard_state_.commit = commit_;
-  restart_timer();
+  reset_election_timer();
   if (from.campaign_within_ticks != 0)
     campaign_soon(from.campaign_within_ticks);
-  checks_.check(*this);
+  invariant_checker_.check(*this);
 }
 
 // -- events ---------------------------------------------------------------------------------------
 
 void core::step(envelope message) {
-  checked_call guard{*this};
-  if (!accepts(message))
-    return count_dropped();
+  invariant_check_guard guard{*this};
+  if (!should_accept_message(message))
+    return count_dropped_message();
   if (std::holds_alternative<not_member>(message.content))
     return on(message, std::get<not_member>(message.content)); // This message's term is ignored.
-  if (reject_non_member(message) || refuses_leader(message) || !handle_term(message))
+  if (reject_non_member(message) || ignores_pre_removal_leader(message) || !handle_term(message))
     return;
   std::visit([&](auto& x) { on(message, x); }, message.content);
 }
@@ -126,7 +127,7 @@ bool core::handle_newer_term(const envelope& m) {
   if (const auto* response = std::get_if<pre_vote_reply>(&m.content); response && response->granted)
     return true;
   if (const auto* vote_request = std::get_if<vote>(&m.content);
-      vote_request && !vote_request->transfer && (has_live_leader() || is_bound_by_lease())
+      vote_request && !vote_request->transfer && (has_live_leader() || is_within_leader_lease())
       && !mutated(mutant::vote_disturbs_followers))
     return false; // A node with a live leader ignores the request and its term (thesis, 4.2.3).
   become_follower(m.sender_term, is_leader_message(m.content) ? m.from : replica{});
@@ -149,10 +150,10 @@ bool core::handle_older_term(const envelope& m) {
 }
 
 void core::tick() {
-  checked_call guard{*this};
-  ++now_;
-  disk_stall_.record_position(persistence_.last_durable().value, persistence_.last_taken().value,
-                              now_);
+  invariant_check_guard guard{*this};
+  ++now_tick_;
+  disk_stall_timer_.record_position(persistence_.last_durable_write().value,
+                                    persistence_.last_submitted_write().value, now_tick_);
   if (auto* self = std::get_if<leader>(&role_))
     tick_leader(*self);
   else
@@ -164,10 +165,10 @@ void core::tick_leader(leader& self) {
   if (!has_quorum_contact(self) && !mutated(mutant::quorum_contact_unchecked))
     return become_follower(hard_state_.current_term, replica{});
   for (auto& [id, peer] : self.peers)
-    peer.observe_log(log_.last().index, now_);
+    peer.update_stall_timer(log_.last().index, now_tick_);
   if (!step_down_if_disk_stalls(self))
     return;
-  continue_transfer(self);
+  advance_leadership_transfer(self);
   if (++self.heartbeat_elapsed >= options_.heartbeat_ticks)
     send_heartbeats(self);
 }
@@ -178,13 +179,13 @@ void core::tick_non_leader() {
     expire_forwarded_reads(*self);
   // A sole voter campaigns immediately, unless it follows a leader that is being removed, which may
   // still lead and hold a read lease.
-  bool alone = std::holds_alternative<follower>(role_) && sole_voter() && !leader_.id;
-  if (is_bound_by_lease() || (election_elapsed_ < election_timeout_ && !alone))
+  bool alone = std::holds_alternative<follower>(role_) && is_sole_voter() && !leader_.id;
+  if (is_within_leader_lease() || (election_elapsed_ < election_timeout_ && !alone))
     return;
   // The vote requests still wait for the disk. Starting another term now would keep a node with a
   // slow disk from ever finishing an election.
   if (const auto* self = std::get_if<candidate>(&role_);
-      self && !persistence_.is_durable(self->own_vote_after))
+      self && !persistence_.is_durable(self->own_vote_write))
     return;
   if (may_campaign() && !is_disk_stuck()) {
     campaign();
@@ -194,17 +195,17 @@ void core::tick_non_leader() {
 }
 
 void core::campaign_now() {
-  checked_call guard{*this};
+  invariant_check_guard guard{*this};
   if (std::holds_alternative<follower>(role_) && !leader_.id && may_campaign()
-      && !is_bound_by_lease() && !is_disk_stuck())
+      && !is_within_leader_lease() && !is_disk_stuck())
     campaign();
 }
 
 void core::peer_down(node_id peer) {
-  checked_call guard{*this};
+  invariant_check_guard guard{*this};
   if (auto* self = std::get_if<leader>(&role_)) {
     if (auto found = self->peers.find(peer); found != self->peers.end()) {
-      found->second.unreachable();
+      found->second.mark_unreachable();
       replication_due_ = true;
     }
   } else if (leader_.id && leader_.id == peer) {
@@ -216,14 +217,14 @@ void core::peer_down(node_id peer) {
 }
 
 void core::persisted(storage::write_sequence sequence) {
-  checked_call guard{*this};
+  invariant_check_guard guard{*this};
   auto done = persistence_.persisted(sequence);
-  disk_stall_.record_position(persistence_.last_durable().value, persistence_.last_taken().value,
-                              now_);
-  if (done.received)
-    finish_install(std::move(done.received));
-  else if (done.taken)
-    drop_prefix(*done.taken);
+  disk_stall_timer_.record_position(persistence_.last_durable_write().value,
+                                    persistence_.last_submitted_write().value, now_tick_);
+  if (done.received_snapshot)
+    finish_snapshot_install(std::move(done.received_snapshot));
+  else if (done.local_snapshot)
+    compact_log_after_snapshot(*done.local_snapshot);
   if (auto* self = std::get_if<candidate>(&role_))
     count_own_vote(*self);
   if (auto* self = std::get_if<leader>(&role_))
@@ -234,30 +235,30 @@ void core::persisted(storage::write_sequence sequence) {
 
 bool core::has_ready() const noexcept {
   const auto* self = std::get_if<leader>(&role_);
-  bool round_due = self && may_begin_round(*self);
+  bool round_due = self && may_start_read_index_round(*self);
   const auto* as_follower = std::get_if<follower>(&role_);
   round_due |= as_follower && !as_follower->reads_waiting.empty();
-  return to_install_ || applicable_index() > applied_ || replication_due_ || round_due
-         || leadership_changed_ || (persistence_.may_write() && !defers_write())
+  return snapshot_to_apply_ || last_applicable_index() > applied_ || replication_due_ || round_due
+         || leadership_changed_ || (persistence_.can_start_write() && !should_defer_log_write())
          || persistence_.has_messages() || !confirmed_reads_.empty() || !failed_reads_.empty();
 }
 
 ready core::take_ready() {
-  checked_call guard{*this};
+  invariant_check_guard guard{*this};
   ready out;
-  out.install = std::exchange(to_install_, nullptr);
+  out.snapshot_to_install = std::exchange(snapshot_to_apply_, nullptr);
   out.committed = take_committed();
   if (std::any_of(out.committed.begin(), out.committed.end(),
                   [](const entry& x) { return x.config != nullptr; }))
-    configuration_applied();
+    on_config_applied();
   if (auto* self = std::get_if<leader>(&role_)) {
-    begin_round(*self);
+    start_read_index_round(*self);
     replicate(*self);
   } else if (auto* as_follower = std::get_if<follower>(&role_)) {
     request_read_index(*as_follower);
   }
-  if (!defers_write())
-    out.write = persistence_.take(log_, hard_state_);
+  if (!should_defer_log_write())
+    out.write = persistence_.take_write(log_, hard_state_);
   out.messages = persistence_.take_messages();
   out.reads = std::exchange(confirmed_reads_, {});
   out.failed_reads = std::exchange(failed_reads_, {});
@@ -268,7 +269,7 @@ ready core::take_ready() {
 
 // -- observers ------------------------------------------------------------------------------------
 
-status core::current() const {
+status core::current_status() const {
   const auto* self = std::get_if<leader>(&role_);
   status now;
   now.role = static_cast<role_kind>(role_.index() + 1);
@@ -276,15 +277,15 @@ status core::current() const {
   now.leader = leader_.id;
   now.commit = commit_;
   now.applied = applied_;
-  now.durable = persistence_.durable();
-  now.last = log_.last();
-  now.first = log_.first();
-  now.snapshot = snapshot_ != nullptr ? snapshot_->last.index : log_index{};
-  now.own_term_committed = self && own_term_committed(*self);
-  now.transferring = self && self->transferring;
+  now.durable_index = persistence_.durable_index();
+  now.last_log_position = log_.last();
+  now.first_index = log_.first_index();
+  now.snapshot_index = snapshot_ != nullptr ? snapshot_->last.index : log_index{};
+  now.has_committed_in_term = self && has_committed_in_term(*self);
+  now.is_transferring_leadership = self && self->active_transfer;
   now.active_config = configs_.active().version;
   now.joint = configs_.active().joint();
-  now.now = now_;
+  now.now_tick = now_tick_;
   now.campaign_suppressed = campaign_suppressed_;
   now.election_elapsed = election_elapsed_;
   now.election_timeout = election_timeout_;
@@ -303,12 +304,12 @@ std::vector<peer_status> core::peers() const {
     info.peer = peer.peer();
     info.learner = !has_voter(configs_.active(), peer.peer());
     info.match = peer.match();
-    info.ticks_since_contact = peer.ticks_since_contact(now_);
-    info.contacted = peer.contacted();
-    info.caught_up = peer.caught_up(log_.last().index, now_, options_.election_ticks,
+    info.ticks_since_contact = peer.ticks_since_contact(now_tick_);
+    info.has_replied = peer.has_replied();
+    info.caught_up = peer.caught_up(log_.last().index, now_tick_, options_.election_ticks,
                                     options_.catch_up_lag_max);
-    info.is_stalled = peer.is_stalled(now_, options_.election_ticks);
-    info.snapshot_bytes = peer.snapshot_bytes();
+    info.is_stalled = peer.is_stalled(now_tick_, options_.election_ticks);
+    info.acked_snapshot_bytes = peer.acked_snapshot_bytes();
     statuses.push_back(info);
   }
   return statuses;
@@ -319,11 +320,11 @@ const configuration& core::active_config() const noexcept {
 }
 
 const configuration& core::committed_config() const noexcept {
-  return configs_.at(commit_);
+  return configs_.config_at(commit_);
 }
 
 const configuration& core::config_at(log_index index) const {
-  return configs_.at(index);
+  return configs_.config_at(index);
 }
 
 const log& core::entries() const noexcept {

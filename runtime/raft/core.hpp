@@ -87,7 +87,7 @@ public:
 
   /// Hands leadership to a voter: brings it up to date, tells it to campaign, gives up after an
   /// election timeout. Refused: `not_leader`, `unknown_node`, `transfer_in_progress`.
-  result<void> transfer(node_id target);
+  result<void> transfer_leadership(node_id target);
 
   /// All writes up to `sequence` are durable. Acknowledgements may come late and merged, never
   /// early.
@@ -96,7 +96,7 @@ public:
   /// Writes the commit index now instead of with the next entry, so that a restart without a leader
   /// applies at least as much as is committed now.
   void persist_commit() noexcept {
-    persistence_.commit_changed();
+    persistence_.mark_commit_changed();
   }
 
   /// Reports that the connection to `peer` closed, which indicates that its process died. If `peer`
@@ -114,7 +114,7 @@ public:
   /// follower needs them later, `ready::snapshot_needed` requests a `compact`, possibly at the same
   /// index. Does nothing for `snapshot_retention_ticks` after a snapshot was taken for a peer or
   /// sent. Call periodically, but not between capturing a snapshot's state and its `compact`.
-  void free_memory(log_index up_to);
+  void release_catch_up_data(log_index up_to);
 
   /// Sets whether the local disk has space for new entries and snapshots; initially true. If not,
   /// their payload is dropped, but the messages still count as leader contact.
@@ -136,7 +136,7 @@ public:
 
   // -- observers ----------------------------------------------------------------------------------
 
-  status current() const;
+  status current_status() const;
   /// Returns the peers' status, sorted by id; empty unless this node leads.
   std::vector<peer_status> peers() const;
   const configuration& active_config() const noexcept;
@@ -149,8 +149,8 @@ public:
   const storage::hard_state& hard_state() const noexcept;
   const replica& self() const noexcept;
   /// Returns the number of read requests sent to leaders since boot.
-  std::uint64_t read_requests() const noexcept {
-    return read_requests_;
+  std::uint64_t read_requests_sent() const noexcept {
+    return read_requests_sent_;
   }
   /// Summarizes the core's state for traces and crash reports.
   std::string describe() const;
@@ -159,27 +159,27 @@ private:
   friend class invariants;
 
   /// Checks the invariants when a public call ends.
-  struct checked_call {
+  struct invariant_check_guard {
     core& self;
-    ~checked_call() {
-      self.checks_.check(self);
+    ~invariant_check_guard() {
+      self.invariant_checker_.check(self);
     }
   };
 
   // -- envelopes.cpp: filtering and addressing of messages ----------------------------------------
 
-  bool accepts(const envelope& m);
-  bool boot_is_current(const envelope& m);
-  void evict_non_member_boot();
+  bool should_accept_message(const envelope& m);
+  bool check_sender_incarnation(const envelope& m);
+  void prune_peer_boot_numbers();
   bool reject_non_member(const envelope& m);
-  bool below_floor(const envelope& m);
-  bool refuses_leader(const envelope& m);
+  bool predates_own_removal(const envelope& m);
+  bool ignores_pre_removal_leader(const envelope& m);
   envelope make_envelope(const replica& to, body content) const;
   void send(const replica& to, body content);
-  void send_after(storage::write_sequence after, const replica& to, body content);
+  void send_when_durable(storage::write_sequence after, const replica& to, body content);
   void reply(const envelope& to, body content);
-  void reply_after(storage::write_sequence after, const envelope& to, body content);
-  void count_dropped() noexcept {
+  void reply_when_durable(storage::write_sequence after, const envelope& to, body content);
+  void count_dropped_message() noexcept {
     ++counts_.messages_dropped;
   }
 
@@ -209,12 +209,12 @@ private:
 
   // -- election.cpp -------------------------------------------------------------------------------
 
-  quorate::error refusal(errc code) const;
+  quorate::error error_with_leader_hint(errc code) const;
   bool is_leader() const noexcept {
     return std::holds_alternative<leader>(role_);
   }
   bool may_campaign() const;
-  bool sole_voter() const;
+  bool is_sole_voter() const;
   bool has_live_leader() const;
   bool has_quorum_contact(const leader& self) const;
   bool is_log_up_to_date(log_position last) const noexcept;
@@ -229,8 +229,8 @@ private:
   void set_term(term t);
   void set_vote(const replica& node);
   void set_role(role next, const replica& known_leader);
-  void restart_timer();
-  ballot_result outcome_of(const std::map<node_id, bool>& ballots) const;
+  void reset_election_timer();
+  ballot_result tally_votes(const std::map<node_id, bool>& ballots) const;
 
   // -- replication.cpp ----------------------------------------------------------------------------
 
@@ -239,11 +239,11 @@ private:
   void store_entries(std::vector<entry> entries);
   void store_entry(entry x);
   void truncate_from(log_index from);
-  progress* peer_of(leader& self, const envelope& m, std::uint64_t round);
+  progress* record_peer_reply(leader& self, const envelope& m, std::uint64_t round);
   void replicate(leader& self);
   void replicate_to(leader& self, progress& peer);
   bool should_send_append(const progress& to) const;
-  bool defers_write() const noexcept;
+  bool should_defer_log_write() const noexcept;
   void send_append(leader& self, progress& peer, std::vector<entry> entries);
   void send_heartbeats(leader& self);
   void send_heartbeat(leader& self, progress& peer);
@@ -253,20 +253,20 @@ private:
 
   // -- commit.cpp ---------------------------------------------------------------------------------
 
-  log_index local_match() const;
-  bool own_term_committed(const leader& self) const noexcept {
-    return commit_ >= self.term_start;
+  log_index local_match_index() const;
+  bool has_committed_in_term(const leader& self) const noexcept {
+    return commit_ >= self.term_start_index;
   }
   void maybe_commit(leader& self);
   void advance_commit(log_index index);
-  log_index applicable_index() const noexcept;
+  log_index last_applicable_index() const noexcept;
   std::vector<entry> take_committed();
 
   // -- reads.cpp ----------------------------------------------------------------------------------
 
-  bool may_begin_round(const leader& self) const noexcept;
-  void begin_round(leader& self);
-  void next_round(leader& self);
+  bool may_start_read_index_round(const leader& self) const noexcept;
+  void start_read_index_round(leader& self);
+  void advance_heartbeat_round(leader& self);
   void confirm_reads(leader& self);
   void complete_read(const waiting_read& read, bool confirmed, log_index index);
   void fail_reads(leader& self);
@@ -276,41 +276,41 @@ private:
 
   // -- read_lease.cpp -----------------------------------------------------------------------------
 
-  std::uint64_t promise_ticks(std::uint64_t lease_ms) const noexcept;
-  void extend_lease_promise();
-  void promise_at_boot();
-  bool is_bound_by_lease() const noexcept {
-    return now_ < promised_until_;
+  std::uint64_t lease_duration_ticks(std::uint64_t lease_ms) const noexcept;
+  void extend_leader_lease();
+  void assume_leader_lease_at_boot();
+  bool is_within_leader_lease() const noexcept {
+    return now_tick_ < leader_lease_end_tick_;
   }
 
   // -- reconfigure.cpp ----------------------------------------------------------------------------
 
   quorate::error check_config_change(const leader& self, const configuration& next) const;
-  quorate::error check_previous_change(const configuration& next) const;
-  void configuration_changed(leader& self);
-  void configuration_applied();
-  void sync_peers(leader& self);
-  void reset_peer(leader& self, node_id peer);
-  void send_last_append(leader& self, progress& peer);
+  quorate::error check_no_pending_config_change(const configuration& next) const;
+  void on_config_appended(leader& self);
+  void on_config_applied();
+  void sync_peers_with_config(leader& self);
+  void reset_peer_progress(leader& self, node_id peer);
+  void send_append_to_removed_peer(leader& self, progress& peer);
   void step_down_after_removal(leader& self);
 
   // -- snapshot.cpp -------------------------------------------------------------------------------
 
-  void offer_snapshot(leader& self, progress& peer);
-  void continue_snapshot(leader& self, progress& peer);
-  void install(const envelope& m, std::uint64_t round);
-  void finish_install(std::shared_ptr<const snapshot> image);
-  void drop_prefix(const snapshot& durable);
+  void start_sending_snapshot(leader& self, progress& peer);
+  void send_snapshot_chunks(leader& self, progress& peer);
+  void start_snapshot_install(const envelope& m, std::uint64_t round);
+  void finish_snapshot_install(std::shared_ptr<const snapshot> image);
+  void compact_log_after_snapshot(const snapshot& durable);
 
   // -- transfer.cpp -------------------------------------------------------------------------------
 
   bool is_transfer_candidate(const progress& peer) const;
-  void continue_transfer(leader& self);
+  void advance_leadership_transfer(leader& self);
 
   // -- stalled_disk.cpp ---------------------------------------------------------------------------
 
   bool is_disk_stuck() const noexcept;
-  bool stalls_commits() const noexcept;
+  bool stuck_disk_blocks_apply() const noexcept;
   bool step_down_if_disk_stalls(leader& self);
 
   // -- state --------------------------------------------------------------------------------------
@@ -319,7 +319,7 @@ private:
   fingerprint cluster_;
   replica self_;
   boot_number boot_;
-  storage::floor floor_;
+  storage::floor removal_config_floor_;
   base::random rng_;
 
   storage::hard_state hard_state_;
@@ -327,14 +327,15 @@ private:
   configurations configs_;
   persistence persistence_;
   std::shared_ptr<const snapshot> snapshot_; ///< The newest snapshot, or null.
-  bool snapshot_released_ = false;           ///< `free_memory` has dropped the snapshot's data.
+  bool snapshot_data_freed_ = false;         ///< `free_memory` has dropped the snapshot's data.
   bool snapshot_needed_ = false; ///< A peer needs a snapshot that connects to the in-memory log.
   /// The tick at which a snapshot was last taken for or sent to a peer; 0: never.
-  std::uint64_t snapshot_used_tick_ = 0;
-  std::unique_ptr<snapshot_receiver> receiving_; ///< A partially received snapshot, or null.
-  std::shared_ptr<const snapshot> installing_;   ///< Received, not durable yet.
-  std::shared_ptr<const snapshot> to_install_;   ///< Received and durable, for the next ready.
-  log_index compacted_{};                        ///< The log on disk starts after this index.
+  std::uint64_t snapshot_last_used_tick_ = 0;
+  std::unique_ptr<snapshot_receiver> snapshot_receiver_; ///< A partially received snapshot, or
+                                                         ///< null.
+  std::shared_ptr<const snapshot> installing_snapshot_;  ///< Received, not durable yet.
+  std::shared_ptr<const snapshot> snapshot_to_apply_; ///< Received and durable, for the next ready.
+  log_index compacted_index_{};                       ///< The log on disk starts after this index.
   log_index commit_{};
   log_index applied_{};
 
@@ -342,13 +343,13 @@ private:
   replica leader_; ///< Empty if the leader is unknown.
   bool campaign_suppressed_ = false;
   bool accepts_entries_ = true;
-  std::uint64_t now_ = 0; ///< In ticks since boot.
+  std::uint64_t now_tick_ = 0; ///< In ticks since boot.
   /// Measures the ticks for which pending writes have made no progress.
-  base::stall_timer disk_stall_;
+  base::stall_timer disk_stall_timer_;
   /// Read lease promise: this node helps elect no other leader before this tick.
-  std::uint64_t promised_until_ = 0;
+  std::uint64_t leader_lease_end_tick_ = 0;
   /// Read requests sent to leaders since boot; also the source of their ids.
-  std::uint64_t read_requests_ = 0;
+  std::uint64_t read_requests_sent_ = 0;
   std::uint64_t election_elapsed_ = 0;
   /// Randomized on every change of role or term; see `settings::election_ticks`.
   std::uint64_t election_timeout_ = 0;
@@ -359,9 +360,9 @@ private:
   std::vector<read_token> failed_reads_;
 
   /// The newest boot number seen from each peer.
-  std::map<std::pair<node_id, storage_id>, boot_number> boots_;
+  std::map<std::pair<node_id, storage_id>, boot_number> peer_boot_numbers_;
   counters counts_;
-  invariants checks_;
+  invariants invariant_checker_;
 };
 
 } // namespace quorate::raft

@@ -10,119 +10,122 @@ namespace quorate::raft {
 namespace {
 
 template <class Number>
-std::string text(Number x) {
+std::string to_text(Number x) {
   return std::to_string(x.value);
 }
 
-std::string text(log_position x) {
-  return text(x.index) + '@' + text(x.entry_term);
+std::string to_text(log_position x) {
+  return to_text(x.index) + '@' + to_text(x.entry_term);
 }
 
-std::string text(bool granted) {
+std::string to_text(bool granted) {
   return granted ? "granted" : "refused";
 }
 
-std::string text(const std::vector<replica>& list) {
+std::string to_text(const std::vector<replica>& list) {
   std::string out;
-  for (const auto& who : list)
-    out += (out.empty() ? "" : " ") + to_string(who.id);
+  for (const auto& node : list)
+    out += (out.empty() ? "" : " ") + to_string(node.id);
   return '{' + out + '}';
 }
 
-std::string round_of(std::uint64_t round) {
+std::string format_round(std::uint64_t round) {
   return " round " + std::to_string(round);
 }
 
-struct describer {
+struct message_formatter {
   std::string operator()(const pre_vote& x) const {
-    return "pre_vote for term " + text(x.next_term) + " log " + text(x.last);
+    return "pre_vote for term " + to_text(x.next_term) + " log " + to_text(x.last);
   }
   std::string operator()(const pre_vote_reply& x) const {
-    return "pre_vote_reply for term " + text(x.next_term) + ' ' + text(x.granted);
+    return "pre_vote_reply for term " + to_text(x.next_term) + ' ' + to_text(x.granted);
   }
   std::string operator()(const vote& x) const {
-    return "vote log " + text(x.last) + (x.transfer ? " transfer" : "");
+    return "vote log " + to_text(x.last) + (x.transfer ? " transfer" : "");
   }
   std::string operator()(const vote_reply& x) const {
-    return "vote_reply " + text(x.granted);
+    return "vote_reply " + to_text(x.granted);
   }
   std::string operator()(const append& x) const {
-    return "append " + text(x.previous) + " +" + std::to_string(x.entries.size()) + " commit "
-           + text(x.commit) + round_of(x.round);
+    return "append " + to_text(x.previous) + " +" + std::to_string(x.entries.size()) + " commit "
+           + to_text(x.commit) + format_round(x.round);
   }
   std::string operator()(const append_accepted& x) const {
-    return "append_accepted " + text(x.match) + round_of(x.round);
+    return "append_accepted " + to_text(x.match) + format_round(x.round);
   }
   std::string operator()(const append_rejected& x) const {
-    return "append_rejected " + text(x.previous) + " hint " + text(x.hint) + round_of(x.round);
+    return "append_rejected " + to_text(x.previous) + " hint " + to_text(x.hint)
+           + format_round(x.round);
   }
   std::string operator()(const heartbeat& x) const {
-    return "heartbeat commit " + text(x.commit) + round_of(x.round);
+    return "heartbeat commit " + to_text(x.commit) + format_round(x.round);
   }
   std::string operator()(const heartbeat_reply& x) const {
-    return "heartbeat_reply" + round_of(x.round);
+    return "heartbeat_reply" + format_round(x.round);
   }
   std::string operator()(const install_snapshot& x) const {
-    return "install_snapshot " + text(x.last) + " bytes " + std::to_string(x.offset) + " +"
+    return "install_snapshot " + to_text(x.last) + " bytes " + std::to_string(x.offset) + " +"
            + std::to_string(x.bytes.size()) + " of " + std::to_string(x.total_bytes)
-           + round_of(x.round);
+           + format_round(x.round);
   }
   std::string operator()(const install_snapshot_reply& x) const {
-    return "install_snapshot_reply " + text(x.last) + " next " + std::to_string(x.next_offset)
-           + (x.gap ? " gap" : "") + round_of(x.round);
+    return "install_snapshot_reply " + to_text(x.last) + " next " + std::to_string(x.next_offset)
+           + (x.gap ? " gap" : "") + format_round(x.round);
   }
   std::string operator()(const read_request& x) const {
     return "read_request " + std::to_string(x.id);
   }
   std::string operator()(const read_reply& x) const {
     return "read_reply " + std::to_string(x.id)
-           + (x.confirmed ? " index " + text(x.index) : std::string{" refused"});
+           + (x.confirmed ? " index " + to_text(x.index) : std::string{" refused"});
   }
   std::string operator()(const timeout_now&) const {
     return "timeout_now";
   }
   std::string operator()(const not_member& x) const {
-    return "not_member version " + text(x.version);
+    return "not_member version " + to_text(x.version);
   }
 };
 
 } // namespace
 
 std::string describe(const body& content) {
-  return std::visit(describer{}, content);
+  return std::visit(message_formatter{}, content);
 }
 
 std::string describe(const envelope& message) {
   return to_string(message.from.id) + " -> " + to_string(message.to.id) + " term "
-         + text(message.sender_term) + ": " + describe(message.content);
+         + to_text(message.sender_term) + ": " + describe(message.content);
 }
 
 std::string describe(const configuration& config) {
-  auto out = 'v' + text(config.version) + ' ' + text(config.voters);
+  auto out = 'v' + to_text(config.version) + ' ' + to_text(config.voters);
   if (config.joint())
-    out += " from " + text(config.outgoing);
+    out += " from " + to_text(config.outgoing);
   if (!config.learners.empty())
-    out += " learners " + text(config.learners);
+    out += " learners " + to_text(config.learners);
   return out;
 }
 
 std::string core::describe() const {
   static constexpr const char* names[] = {"follower", "pre_candidate", "candidate", "leader"};
   auto out = to_string(self_.id) + ' ' + names[role_.index()] + " term "
-             + text(hard_state_.current_term) + " vote " + to_string(hard_state_.voted_for.id)
+             + to_text(hard_state_.current_term) + " vote " + to_string(hard_state_.voted_for.id)
              + " leader " + to_string(leader_.id) + (campaign_suppressed_ ? " quiet" : "")
-             + "\n  log " + text(log_.before()) + " to " + text(log_.last()) + " commit "
-             + text(commit_) + " applied " + text(applied_) + " durable "
-             + text(persistence_.durable()) + "\n  config " + raft::describe(configs_.active())
-             + " since " + text(configs_.active_since());
-  if (floor_)
-    out += " floor v" + text(floor_.version);
+             + "\n  log " + to_text(log_.position_before_first()) + " to " + to_text(log_.last())
+             + " commit " + to_text(commit_) + " applied " + to_text(applied_) + " durable "
+             + to_text(persistence_.durable_index()) + "\n  config "
+             + raft::describe(configs_.active()) + " since "
+             + to_text(configs_.active_config_index());
+  if (removal_config_floor_)
+    out += " floor v" + to_text(removal_config_floor_.version);
   if (snapshot_)
-    out += " image " + text(snapshot_->last);
-  if (receiving_)
-    out += " receiving " + text(receiving_->last()) + " at " + std::to_string(receiving_->size());
-  if (installing_)
-    out += " installing " + text(installing_->last);
+    out += " image " + to_text(snapshot_->last);
+  if (snapshot_receiver_)
+    out += " receiving " + to_text(snapshot_receiver_->last_included()) + " at "
+           + std::to_string(snapshot_receiver_->size());
+  if (installing_snapshot_)
+    out += " installing " + to_text(installing_snapshot_->last);
   if (const auto* self = std::get_if<leader>(&role_))
     for (const auto& [id, peer] : self->peers)
       out += "\n  " + peer.describe();

@@ -28,20 +28,20 @@ void record_ballot(std::map<node_id, bool>& ballots, node_id from, bool granted)
 /// Returns whether this node is a voter in any configuration that isn't known to be superseded. A
 /// leader that removed itself and crashed may be the only node with the newest log (thesis, 4.2.2).
 bool core::may_campaign() const {
-  if (installing_ || campaign_suppressed_)
+  if (installing_snapshot_ || campaign_suppressed_)
     return false;
   // A node that was removed and readmitted first receives an old log prefix in which it was still a
   // voter.
-  bool by_floor = floor_ && !mutated(mutant::floor_campaigns);
-  auto lowest = by_floor ? floor_.version : config_version{};
+  bool by_floor = removal_config_floor_ && !mutated(mutant::floor_campaigns);
+  auto lowest = by_floor ? removal_config_floor_.version : config_version{};
   if (by_floor && configs_.active().version <= lowest)
     return false;
-  return configs_.any_since(commit_, [&](const configuration& x) {
+  return configs_.any_config_since(commit_, [&](const configuration& x) {
     return x.version > lowest && (has_voter(x, self_) || mutated(mutant::learner_campaigns));
   });
 }
 
-bool core::sole_voter() const {
+bool core::is_sole_voter() const {
   const auto& active = configs_.active();
   return active.voters.size() == 1 && active.voters.front() == self_ && !active.joint();
 }
@@ -60,12 +60,12 @@ bool core::has_quorum_contact(const leader& self) const {
       return true;
     auto found = self.peers.find(node.id);
     return found != self.peers.end()
-           && found->second.ticks_since_contact(now_) < options_.election_ticks;
+           && found->second.ticks_since_contact(now_tick_) < options_.election_ticks;
   });
 }
 
-ballot_result core::outcome_of(const std::map<node_id, bool>& ballots) const {
-  return quorum_ballot(configs_.active(), [&](const replica& node) -> std::optional<bool> {
+ballot_result core::tally_votes(const std::map<node_id, bool>& ballots) const {
+  return quorum_vote_result(configs_.active(), [&](const replica& node) -> std::optional<bool> {
     auto found = ballots.find(node.id);
     if (found == ballots.end())
       return std::nullopt;
@@ -81,10 +81,10 @@ void core::campaign() {
   // A node outside the active configuration may win, but doesn't count its own vote.
   if (has_voter(configs_.active(), self_))
     next.ballots[self_.id] = true;
-  if (outcome_of(next.ballots) == ballot_result::won)
+  if (tally_votes(next.ballots) == ballot_result::won)
     return start_election(false);
   set_role(std::move(next), replica{});
-  restart_timer();
+  reset_election_timer();
   for (const auto& voter : voters_of(configs_.active()))
     if (voter != self_)
       send(voter, make_pre_vote());
@@ -115,16 +115,16 @@ void core::start_election(bool transfer) {
   // Wait until the term, the vote and the advertised log are durable. Otherwise a candidate that
   // loses them in a crash could win the same term again with a shorter log, through a delayed
   // grant.
-  next.own_vote_after = persistence_.write_covering_all();
-  auto after = next.own_vote_after;
+  next.own_vote_write = persistence_.sequence_for_all_changes();
+  auto after = next.own_vote_write;
   if (mutated(mutant::candidate_asks_before_durable))
     after = {};
   set_role(std::move(next), replica{});
-  restart_timer();
+  reset_election_timer();
   vote request{log_.last(), transfer};
   for (const auto& voter : voters_of(configs_.active()))
     if (voter != self_)
-      send_after(after, voter, request);
+      send_when_durable(after, voter, request);
 }
 
 /// Shortens the election timeout to at most `ticks_max` from now, randomized to avoid another split
@@ -134,10 +134,10 @@ void core::campaign_soon(std::uint64_t ticks_max) {
 }
 
 void core::count_own_vote(candidate& self) {
-  if (!persistence_.is_durable(self.own_vote_after) || !has_voter(configs_.active(), self_))
+  if (!persistence_.is_durable(self.own_vote_write) || !has_voter(configs_.active(), self_))
     return;
   self.ballots[self_.id] = true;
-  if (outcome_of(self.ballots) == ballot_result::won)
+  if (tally_votes(self.ballots) == ballot_result::won)
     become_leader();
 }
 
@@ -146,7 +146,7 @@ void core::count_own_vote(candidate& self) {
 /// Returns whether a candidate's log that ends at `last` is at least as up-to-date as the local log
 /// (thesis, 3.6.1).
 bool core::is_log_up_to_date(log_position last) const noexcept {
-  return log_.is_covered_by(last) || mutated(mutant::vote_without_log_check);
+  return log_.is_not_newer_than(last) || mutated(mutant::vote_without_log_check);
 }
 
 void core::on(const envelope& m, const pre_vote& request) {
@@ -159,9 +159,9 @@ void core::on(const envelope& m, const pre_vote& request) {
   bool wins_tie = std::holds_alternative<pre_candidate>(role_) && election_elapsed_ == 0
                   && request.last == log_.last() && self_ < m.from;
   bool granted = can_vote && is_log_up_to_date(request.last) && !wins_tie && !has_live_leader()
-                 && !is_bound_by_lease() && !is_disk_stuck() && !below_floor(m);
+                 && !is_within_leader_lease() && !is_disk_stuck() && !predates_own_removal(m);
   if (granted && mutated(mutant::pre_vote_resets_timer))
-    restart_timer();
+    reset_election_timer();
   reply(m, pre_vote_reply{request.next_term, granted});
   if (wins_tie || !is_log_up_to_date(request.last))
     retry_refused_pre_vote(m.from);
@@ -172,18 +172,18 @@ void core::on(const envelope& m, const vote& request) {
   bool repeated = hard_state_.voted_for == m.from;
   bool can_vote = repeated || (!hard_state_.voted_for.id && !leader_.id);
   // A read lease promise applies in any term.
-  bool bound = is_bound_by_lease() && !request.transfer && !repeated;
-  if (!can_vote || !is_log_up_to_date(request.last) || bound || below_floor(m))
+  bool bound = is_within_leader_lease() && !request.transfer && !repeated;
+  if (!can_vote || !is_log_up_to_date(request.last) || bound || predates_own_removal(m))
     return reply(m, vote_reply{false});
   QUORATE_CHECK(!is_leader() && !std::holds_alternative<candidate>(role_), describe());
   set_role(follower{}, replica{});
-  restart_timer();
+  reset_election_timer();
   if (!repeated)
     set_vote(m.from);
-  auto after = persistence_.write_covering_state();
+  auto after = persistence_.sequence_for_hard_state();
   if (mutated(mutant::vote_before_durable))
     after = {};
-  reply_after(after, m, vote_reply{true});
+  reply_when_durable(after, m, vote_reply{true});
 }
 
 void core::on(const envelope& m, const pre_vote_reply& response) {
@@ -191,7 +191,7 @@ void core::on(const envelope& m, const pre_vote_reply& response) {
   if (self == nullptr || response.next_term.value != hard_state_.current_term.value + 1)
     return;
   record_ballot(self->ballots, m.from.id, response.granted);
-  auto result = outcome_of(self->ballots);
+  auto result = tally_votes(self->ballots);
   if (result == ballot_result::won)
     start_election(false);
   else if (result == ballot_result::lost)
@@ -203,7 +203,7 @@ void core::on(const envelope& m, const vote_reply& response) {
   if (self == nullptr)
     return;
   record_ballot(self->ballots, m.from.id, response.granted);
-  auto result = outcome_of(self->ballots);
+  auto result = tally_votes(self->ballots);
   if (result == ballot_result::won)
     become_leader();
   else if (result == ballot_result::lost)
@@ -221,23 +221,23 @@ void core::become_follower(term t, const replica& known_leader) {
   if (t > hard_state_.current_term)
     set_term(t);
   set_role(follower{}, known_leader);
-  restart_timer();
+  reset_election_timer();
 }
 
 void core::become_leader() {
   QUORATE_CHECK(hard_state_.voted_for == self_, describe());
-  QUORATE_CHECK(persistence_.state_durable(), describe());
-  ++counts_.leaderships;
+  QUORATE_CHECK(persistence_.is_hard_state_durable(), describe());
+  ++counts_.elections_won;
   set_role(leader{}, self_);
   auto& self = std::get<leader>(role_);
   for (const auto& uncommitted : log_.slice(log_index{commit_.value + 1}, log_.last().index))
-    self.uncommitted_bytes += cost_of(uncommitted);
-  sync_peers(self);
+    self.uncommitted_bytes += approximate_entry_bytes(uncommitted);
+  sync_peers_with_config(self);
   // A leader doesn't know the commit index until an entry of its own term commits (thesis, 3.6.2
   // and 6.4).
   entry first;
   first.kind = entry_kind::noop;
-  self.term_start = append_as_leader(self, std::move(first));
+  self.term_start_index = append_as_leader(self, std::move(first));
 }
 
 void core::set_term(term t) {
@@ -245,13 +245,13 @@ void core::set_term(term t) {
   hard_state_.current_term = t;
   hard_state_.voted_for = replica{};
   leadership_changed_ = true;
-  persistence_.state_changed();
+  persistence_.mark_hard_state_changed();
 }
 
 void core::set_vote(const replica& node) {
   QUORATE_CHECK(!hard_state_.voted_for.id, describe());
   hard_state_.voted_for = node;
-  persistence_.state_changed();
+  persistence_.mark_hard_state_changed();
 }
 
 void core::set_role(role next, const replica& known_leader) {
@@ -267,13 +267,13 @@ void core::set_role(role next, const replica& known_leader) {
 }
 
 /// Returns an error with a leader hint, if the leader is known.
-error core::refusal(errc code) const {
+error core::error_with_leader_hint(errc code) const {
   auto out = make_error(code);
   out.leader = leader_.id;
   return out;
 }
 
-void core::restart_timer() {
+void core::reset_election_timer() {
   election_elapsed_ = 0;
   const auto jitter = options_.election_jitter_ticks != 0 ? options_.election_jitter_ticks
                                                           : options_.election_ticks;

@@ -12,7 +12,7 @@ namespace quorate::raft {
 namespace {
 
 /// Maximum number of non-members whose boot numbers are tracked.
-constexpr std::size_t non_members_max = 32;
+constexpr std::size_t tracked_non_members_max = 32;
 
 template <class... Bodies>
 bool is_one_of(const body& content) {
@@ -36,29 +36,29 @@ bool has_different_storage(const configuration& config, const replica& node) {
 
 } // namespace
 
-bool core::accepts(const envelope& m) {
+bool core::should_accept_message(const envelope& m) {
   if (m.cluster != cluster_ || m.to != self_ || !m.from.id || m.from == self_)
     return false;
   // Votes and acknowledgements from a different disk with the same node id must not count (etcd
   // #3504, KAFKA-12181).
-  if (configs_.any_since(applied_,
-                         [&](const configuration& x) { return has_different_storage(x, m.from); }))
+  if (configs_.any_config_since(
+        applied_, [&](const configuration& x) { return has_different_storage(x, m.from); }))
     return false;
   if (mutated(mutant::old_boot_accepted))
     return true;
   // A reply to our previous incarnation may refer to writes that this incarnation never made.
   if (is_reply(m.content) && !(m.request_boot == boot_))
     return false;
-  return boot_is_current(m);
+  return check_sender_incarnation(m);
 }
 
 /// Rejects messages from a sender's earlier incarnation, which may promise state that the sender
 /// has since lost.
-bool core::boot_is_current(const envelope& m) {
-  auto [seen, fresh] = boots_.try_emplace({m.from.id, m.from.storage}, m.from_boot);
+bool core::check_sender_incarnation(const envelope& m) {
+  auto [seen, fresh] = peer_boot_numbers_.try_emplace({m.from.id, m.from.storage}, m.from_boot);
   auto& newest = seen->second;
   if (fresh) {
-    evict_non_member_boot();
+    prune_peer_boot_numbers();
     return true;
   }
   if (m.from_boot.counter < newest.counter)
@@ -68,18 +68,18 @@ bool core::boot_is_current(const envelope& m) {
     return m.from_boot.nonce == newest.nonce;
   newest = m.from_boot;
   if (auto* self = std::get_if<leader>(&role_))
-    reset_peer(*self, m.from.id);
+    reset_peer_progress(*self, m.from.id);
   return true;
 }
 
 /// Bounds `boots_` to the members plus `non_members_max`.
-void core::evict_non_member_boot() {
-  auto members = configs_.members_since(applied_);
-  if (boots_.size() <= members.size() + non_members_max)
+void core::prune_peer_boot_numbers() {
+  auto members = configs_.replicas_since(applied_);
+  if (peer_boot_numbers_.size() <= members.size() + tracked_non_members_max)
     return;
-  for (auto i = boots_.begin(); i != boots_.end(); ++i) {
+  for (auto i = peer_boot_numbers_.begin(); i != peer_boot_numbers_.end(); ++i) {
     if (!contains_replica(members, replica{i->first.first, i->first.second})) {
-      boots_.erase(i);
+      peer_boot_numbers_.erase(i);
       return;
     }
   }
@@ -95,7 +95,8 @@ bool core::reject_non_member(const envelope& m) {
   // Only a node with a live leader may send this, and only for an applied removal. Otherwise a lone
   // survivor with an uncommitted removal could suppress the only viable candidate.
   if (!campaigns || !has_live_leader() || m.config >= configs_.active().version
-      || configs_.any_since(since, [&](const configuration& x) { return has_replica(x, m.from); }))
+      || configs_.any_config_since(since,
+                                   [&](const configuration& x) { return has_replica(x, m.from); }))
     return false;
   reply(m, not_member{configs_.active().version});
   return true;
@@ -111,16 +112,17 @@ void core::on(const envelope&, const not_member& x) {
 
 /// Whether this node has dropped its log and `m` was sent under a configuration that may still
 /// count on it.
-bool core::below_floor(const envelope& m) {
-  if (!floor_ || m.config > floor_.version || mutated(mutant::floor_grants))
+bool core::predates_own_removal(const envelope& m) {
+  if (!removal_config_floor_ || m.config > removal_config_floor_.version
+      || mutated(mutant::floor_grants))
     return false;
-  ++counts_.floor_refusals;
+  ++counts_.pre_removal_messages_refused;
   return true;
 }
 
 /// Returns whether `m` is a leader's message below the floor, which is ignored along with its term.
-bool core::refuses_leader(const envelope& m) {
-  return is_one_of<append, heartbeat, install_snapshot>(m.content) && below_floor(m);
+bool core::ignores_pre_removal_leader(const envelope& m) {
+  return is_one_of<append, heartbeat, install_snapshot>(m.content) && predates_own_removal(m);
 }
 
 // -- sending --------------------------------------------------------------------------------------
@@ -133,26 +135,26 @@ envelope core::make_envelope(const replica& to, body content) const {
 
 /// No message leaves before the term that it carries is durable.
 void core::send(const replica& to, body content) {
-  send_after(persistence_.write_covering_state(), to, std::move(content));
+  send_when_durable(persistence_.sequence_for_hard_state(), to, std::move(content));
 }
 
-void core::send_after(storage::write_sequence after, const replica& to, body content) {
-  if (!persistence_.send_after(after, make_envelope(to, std::move(content))))
-    count_dropped();
+void core::send_when_durable(storage::write_sequence after, const replica& to, body content) {
+  if (!persistence_.send_when_durable(after, make_envelope(to, std::move(content))))
+    count_dropped_message();
 }
 
 void core::reply(const envelope& to, body content) {
-  auto after = persistence_.write_covering_state();
+  auto after = persistence_.sequence_for_hard_state();
   if (mutated(mutant::term_said_before_durable))
     after = {};
-  reply_after(after, to, std::move(content));
+  reply_when_durable(after, to, std::move(content));
 }
 
-void core::reply_after(storage::write_sequence after, const envelope& to, body content) {
+void core::reply_when_durable(storage::write_sequence after, const envelope& to, body content) {
   auto response = make_envelope(to.from, std::move(content));
   response.request_boot = to.from_boot;
-  if (!persistence_.send_after(after, std::move(response)))
-    count_dropped();
+  if (!persistence_.send_when_durable(after, std::move(response)))
+    count_dropped_message();
 }
 
 } // namespace quorate::raft

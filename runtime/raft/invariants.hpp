@@ -23,9 +23,9 @@ public:
   void check(const core& self);
 
 private:
-  void check_positions(const core& self) const;
-  void check_deeply(const core& self);
-  void check_changes(const core& self) const;
+  void check_log_index_order(const core& self) const;
+  void run_expensive_checks(const core& self);
+  void check_against_previous_state(const core& self) const;
   void check_role(const core& self) const;
   void check_leader(const core& self) const;
   void check_peers(const core& self) const;
@@ -35,20 +35,20 @@ private:
 
   // The state after the previous call. Present in every build, so that the layout doesn't depend on
   // compiler flags.
-  storage::hard_state state_;
-  log_index commit_{};
-  log_index applied_{};
-  log_index snapshot_index_{};
-  log_index last_{};
-  storage::write_sequence durable_{};
-  std::size_t role_ = 0;
-  struct known_match {
+  storage::hard_state previous_hard_state_;
+  log_index previous_commit_{};
+  log_index previous_applied_{};
+  log_index previous_snapshot_index_{};
+  log_index previous_last_index_{};
+  storage::write_sequence previous_durable_write_{};
+  std::size_t previous_role_index_ = 0;
+  struct saved_peer_match {
     std::uint64_t first_round = 0;
     log_index match{};
   };
   /// The peers' match indexes, if this node led in `state_.current_term`.
-  std::map<node_id, known_match> matches_;
-  std::uint64_t calls_ = 0;
+  std::map<node_id, saved_peer_match> previous_peer_matches_;
+  std::uint64_t check_count_ = 0;
 };
 
 } // namespace quorate::raft

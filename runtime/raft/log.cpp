@@ -8,7 +8,7 @@
 
 namespace quorate::raft {
 
-std::size_t cost_of(const entry& item) noexcept {
+std::size_t approximate_entry_bytes(const entry& item) noexcept {
   constexpr std::size_t fixed = 32;
   constexpr std::size_t each_replica = 20;
   std::size_t cost = fixed + item.payload.size();
@@ -23,25 +23,25 @@ namespace {
 
 /// How many compacted entries are freed per append and per compaction, so that freeing outpaces the
 /// log's growth.
-constexpr std::size_t freed_per_append = 4;
-constexpr std::size_t freed_per_compaction = 1'024;
+constexpr std::size_t entries_freed_per_append = 4;
+constexpr std::size_t entries_freed_per_compaction = 1'024;
 
 } // namespace
 
-log::log(log_position before) : before_(before) {
+log::log(log_position before) : position_before_first_(before) {
   // nop
 }
 
 log_position log::last() const noexcept {
   if (empty())
-    return before_;
+    return position_before_first_;
   return {entries_.back().index, entries_.back().entry_term};
 }
 
 std::optional<term> log::term_at(log_index index) const noexcept {
-  if (index == before_.index)
-    return before_.entry_term;
-  if (index < before_.index || index > last().index)
+  if (index == position_before_first_.index)
+    return position_before_first_.entry_term;
+  if (index < position_before_first_.index || index > last().index)
     return std::nullopt;
   return find(index)->entry_term;
 }
@@ -51,13 +51,13 @@ bool log::contains(log_position position) const noexcept {
   return here && *here == position.entry_term;
 }
 
-const entry& log::at(log_index index) const {
-  QUORATE_CHECK(index >= first() && index <= last().index, "index", index.value, "first",
-                first().value, "last", last().index.value);
+const entry& log::entry_at(log_index index) const {
+  QUORATE_CHECK(index >= first_index() && index <= last().index, "index", index.value, "first",
+                first_index().value, "last", last().index.value);
   return *find(index);
 }
 
-bool log::is_covered_by(log_position other) const noexcept {
+bool log::is_not_newer_than(log_position other) const noexcept {
   auto local = last();
   if (other.entry_term != local.entry_term)
     return other.entry_term > local.entry_term;
@@ -65,14 +65,14 @@ bool log::is_covered_by(log_position other) const noexcept {
 }
 
 log_position log::last_possible_match(log_position limit) const noexcept {
-  if (limit.index < before_.index)
+  if (limit.index < position_before_first_.index)
     return limit;
   // Terms never fall, so the entries with a term that is low enough are a prefix.
   auto end = find(log_index{std::min(limit.index, last().index).value + 1});
   auto above = std::upper_bound(begin(), end, limit.entry_term,
                                 [](term t, const entry& x) { return t < x.entry_term; });
   if (above == begin())
-    return before_;
+    return position_before_first_;
   const auto& found = *std::prev(above);
   return {found.index, found.entry_term};
 }
@@ -80,8 +80,8 @@ log_position log::last_possible_match(log_position limit) const noexcept {
 std::vector<entry> log::slice(log_index from, log_index to) const {
   if (from > to)
     return {};
-  QUORATE_CHECK(from >= first() && to <= last().index, "from", from.value, "to", to.value, "first",
-                first().value, "last", last().index.value);
+  QUORATE_CHECK(from >= first_index() && to <= last().index, "from", from.value, "to", to.value,
+                "first", first_index().value, "last", last().index.value);
   return {find(from), find(log_index{to.value + 1})};
 }
 
@@ -90,11 +90,11 @@ std::vector<entry> log::slice_bounded(log_index from, std::size_t entries_max,
   auto end = last().index;
   if (from > end)
     return {};
-  std::size_t bytes = cost_of(at(from));
+  std::size_t bytes = approximate_entry_bytes(entry_at(from));
   auto last_index = from;
   // Always include one entry, however large; otherwise it could never be replicated.
   while (last_index < end && last_index.value - from.value + 1 < entries_max) {
-    bytes += cost_of(at(log_index{last_index.value + 1}));
+    bytes += approximate_entry_bytes(entry_at(log_index{last_index.value + 1}));
     if (bytes > bytes_max)
       break;
     ++last_index.value;
@@ -111,34 +111,34 @@ void log::append_entry(entry item) {
   QUORATE_CHECK((item.kind == entry_kind::membership) == (item.config != nullptr), "index",
                 item.index.value);
   entries_.push_back(std::move(item));
-  free_some(freed_per_append);
+  free_compacted_entries(entries_freed_per_append);
 }
 
 void log::truncate_from(log_index from) {
-  QUORATE_CHECK(from >= first(), "from", from.value, "first", first().value);
+  QUORATE_CHECK(from >= first_index(), "from", from.value, "first", first_index().value);
   while (!empty() && entries_.back().index >= from)
     entries_.pop_back();
 }
 
 void log::compact_to(log_index index) {
   QUORATE_CHECK(index <= last().index, "to", index.value, "last", last().index.value);
-  if (index < first())
+  if (index < first_index())
     return;
-  const auto count = static_cast<std::size_t>(index.value - before_.index.value);
-  before_ = {index, find(index)->entry_term};
-  unfreed_ += count;
-  free_some(freed_per_compaction);
+  const auto count = static_cast<std::size_t>(index.value - position_before_first_.index.value);
+  position_before_first_ = {index, find(index)->entry_term};
+  unfreed_entry_count_ += count;
+  free_compacted_entries(entries_freed_per_compaction);
 }
 
-void log::free_some(std::size_t count_max) {
-  for (; unfreed_ > 0 && count_max > 0; --count_max, --unfreed_)
+void log::free_compacted_entries(std::size_t count_max) {
+  for (; unfreed_entry_count_ > 0 && count_max > 0; --count_max, --unfreed_entry_count_)
     entries_.pop_front();
 }
 
 void log::reset(log_position before) {
   entries_.clear();
-  unfreed_ = 0;
-  before_ = before;
+  unfreed_entry_count_ = 0;
+  position_before_first_ = before;
 }
 
 } // namespace quorate::raft

@@ -16,7 +16,7 @@
 namespace quorate::raft {
 
 /// Returns an entry's approximate size on the wire and in memory, including its fixed fields.
-std::size_t cost_of(const entry& item) noexcept;
+std::size_t approximate_entry_bytes(const entry& item) noexcept;
 
 class log {
 public:
@@ -28,11 +28,11 @@ public:
   // -- accessors ----------------------------------------------------------------------------------
 
   /// The position before the first entry.
-  log_position before() const noexcept {
-    return before_;
+  log_position position_before_first() const noexcept {
+    return position_before_first_;
   }
-  log_index first() const noexcept {
-    return log_index{before_.index.value + 1};
+  log_index first_index() const noexcept {
+    return log_index{position_before_first_.index.value + 1};
   }
   /// The last entry's position, or `before()` of an empty log.
   log_position last() const noexcept;
@@ -40,18 +40,18 @@ public:
     return size() == 0;
   }
   std::size_t size() const noexcept {
-    return entries_.size() - unfreed_;
+    return entries_.size() - unfreed_entry_count_;
   }
   /// Returns the term of an index from `before().index` to `last().index`, and otherwise `nullopt`.
   std::optional<term> term_at(log_index index) const noexcept;
   /// Whether this log has `position` in it (or ends its compacted prefix there).
   bool contains(log_position position) const noexcept;
-  const entry& at(log_index index) const;
+  const entry& entry_at(log_index index) const;
 
   // -- log matching -------------------------------------------------------------------------------
 
   /// Whether a log that ends at `other` is at least as new as this one (thesis, 3.6.1).
-  bool is_covered_by(log_position other) const noexcept;
+  bool is_not_newer_than(log_position other) const noexcept;
   /// Returns the last position up to `limit.index` whose term is at most `limit.entry_term`; two
   /// logs can't match beyond it. Returns `limit` if that index is compacted.
   log_position last_possible_match(log_position limit) const noexcept;
@@ -76,17 +76,18 @@ private:
   using iterator = std::deque<entry>::const_iterator;
 
   iterator begin() const {
-    return entries_.begin() + static_cast<std::ptrdiff_t>(unfreed_);
+    return entries_.begin() + static_cast<std::ptrdiff_t>(unfreed_entry_count_);
   }
   iterator find(log_index index) const {
-    return begin() + static_cast<std::ptrdiff_t>(index.value - before_.index.value - 1);
+    return begin()
+           + static_cast<std::ptrdiff_t>(index.value - position_before_first_.index.value - 1);
   }
-  void free_some(std::size_t count_max);
+  void free_compacted_entries(std::size_t count_max);
 
-  log_position before_;
+  log_position position_before_first_;
   /// Compacted entries that aren't freed yet, followed by the live entries.
   std::deque<entry> entries_;
-  std::size_t unfreed_ = 0; ///< Number of compacted entries at the front of `entries_`.
+  std::size_t unfreed_entry_count_ = 0; ///< Number of compacted entries at the front of `entries_`.
 };
 
 } // namespace quorate::raft

@@ -30,126 +30,128 @@ public:
 
   // -- changes ------------------------------------------------------------------------------------
 
-  void state_changed() noexcept;
+  void mark_hard_state_changed() noexcept;
   /// Schedules a write of the commit index. No message waits for this write.
-  void commit_changed() noexcept {
-    state_changed_ = true;
+  void mark_commit_changed() noexcept {
+    hard_state_changed_ = true;
   }
-  void entries_appended() noexcept {
+  void on_entries_appended() noexcept {
     log_changed_ = true;
   }
   /// Records a truncation, and drops held acknowledgements of the truncated entries.
-  void log_truncated(log_index from);
-  void snapshot_taken(std::shared_ptr<const snapshot> image);
+  void on_log_truncated(log_index from);
+  void on_snapshot_taken(std::shared_ptr<const snapshot> image);
   /// Schedules a received snapshot to replace the log on disk. The in-memory log must not change
   /// until the snapshot is durable.
-  void snapshot_received(std::shared_ptr<const snapshot> image);
-  void log_compacted(log_index to) noexcept;
+  void on_snapshot_received(std::shared_ptr<const snapshot> image);
+  void on_log_compacted(log_index to) noexcept;
 
   /// Returns the next write, unless nothing has changed or too many writes are in flight.
-  std::optional<storage::write_batch> take(const log& entries, const storage::hard_state& state);
+  std::optional<storage::write_batch> take_write(const log& entries,
+                                                 const storage::hard_state& state);
 
   // -- progress of the disk -----------------------------------------------------------------------
 
-  struct completed {
-    std::shared_ptr<const snapshot> received; ///< A received snapshot that became durable.
-    std::shared_ptr<const snapshot> taken;    ///< A locally taken snapshot that became durable.
+  struct persisted_snapshots {
+    std::shared_ptr<const snapshot> received_snapshot; ///< A received snapshot that became durable.
+    std::shared_ptr<const snapshot> local_snapshot;    ///< A locally taken snapshot that became
+                                                       ///< durable.
   };
 
-  completed persisted(storage::write_sequence sequence);
+  persisted_snapshots persisted(storage::write_sequence sequence);
 
   /// The log in memory is durable up to here.
-  log_index durable() const noexcept {
-    return durable_;
+  log_index durable_index() const noexcept {
+    return durable_index_;
   }
-  bool state_durable() const noexcept {
-    return durable_sequence_ >= state_sequence_;
+  bool is_hard_state_durable() const noexcept {
+    return durable_sequence_ >= hard_state_sequence_;
   }
   bool is_durable(storage::write_sequence sequence) const noexcept {
     return durable_sequence_ >= sequence;
   }
 
   /// The write that covers everything done so far.
-  storage::write_sequence write_covering_all() const noexcept;
+  storage::write_sequence sequence_for_all_changes() const noexcept;
   /// The write that covers term and vote.
-  storage::write_sequence write_covering_state() const noexcept {
-    return state_sequence_;
+  storage::write_sequence sequence_for_hard_state() const noexcept {
+    return hard_state_sequence_;
   }
   /// A write that covers term and vote and the log up to `index`.
-  storage::write_sequence write_covering_log(log_index index) const noexcept;
+  storage::write_sequence sequence_for_log_index(log_index index) const noexcept;
 
   // -- messages -----------------------------------------------------------------------------------
 
   /// Sends `message` once write `after` is durable. Returns false and drops the message if too many
   /// are held.
-  bool send_after(storage::write_sequence after, envelope message);
+  bool send_when_durable(storage::write_sequence after, envelope message);
   bool has_messages() const noexcept {
     return !outbox_.empty();
   }
   std::vector<envelope> take_messages();
 
   /// Whether `take` would return something.
-  bool may_write() const noexcept {
-    return has_write() && pending_.size() < writes_in_flight_max_;
+  bool can_start_write() const noexcept {
+    return has_unsubmitted_changes() && writes_in_flight_.size() < writes_in_flight_max_;
   }
   /// Returns whether the open write contains only new entries.
-  bool has_entries_only() const noexcept {
-    return !state_changed_ && !truncate_from_ && !snapshot_ && !compact_to_;
+  bool next_write_has_only_entries() const noexcept {
+    return !hard_state_changed_ && !truncate_from_ && !snapshot_ && !compact_to_;
   }
   /// Storage has been given the entries up to here.
-  log_index written_to() const noexcept {
-    return written_to_;
+  log_index last_submitted_index() const noexcept {
+    return last_submitted_index_;
   }
-  bool has_write() const noexcept {
-    return state_changed_ || log_changed_ || truncate_from_ || snapshot_ || compact_to_;
+  bool has_unsubmitted_changes() const noexcept {
+    return hard_state_changed_ || log_changed_ || truncate_from_ || snapshot_ || compact_to_;
   }
-  storage::write_sequence last_durable() const noexcept {
+  storage::write_sequence last_durable_write() const noexcept {
     return durable_sequence_;
   }
-  storage::write_sequence last_taken() const noexcept {
-    return taken_sequence_;
+  storage::write_sequence last_submitted_write() const noexcept {
+    return submitted_sequence_;
   }
 
 private:
   /// A write in flight.
   struct pending_write {
     storage::write_sequence sequence{};
-    log_index last{}; ///< The last index on disk after this write.
+    log_index last_index{}; ///< The last index on disk after this write.
     log_index truncate_from{};
     std::shared_ptr<const snapshot> image;
-    bool received = false;
+    bool snapshot_is_from_leader = false;
   };
 
-  struct held_message {
-    storage::write_sequence after{};
+  struct message_awaiting_write {
+    storage::write_sequence awaited_write{};
     envelope message;
   };
 
-  storage::write_sequence open_sequence() const noexcept {
-    return storage::write_sequence{taken_sequence_.value + 1};
+  storage::write_sequence next_write_sequence() const noexcept {
+    return storage::write_sequence{submitted_sequence_.value + 1};
   }
-  void recompute_durable(log_index last_written);
-  void release_messages();
+  void recompute_durable_index(log_index last_written);
+  void release_durable_messages();
 
   std::size_t writes_in_flight_max_;
 
   // The open write.
-  bool state_changed_ = false;
+  bool hard_state_changed_ = false;
   bool log_changed_ = false;
   log_index truncate_from_{};
-  log_index written_to_{}; ///< Entries up to here have been given to storage.
+  log_index last_submitted_index_{}; ///< Entries up to here have been given to storage.
   std::shared_ptr<const snapshot> snapshot_;
   bool snapshot_received_ = false;
   log_index compact_to_{};
 
-  storage::write_sequence taken_sequence_{};
+  storage::write_sequence submitted_sequence_{};
   storage::write_sequence durable_sequence_{};
-  storage::write_sequence state_sequence_{};
-  log_index durable_{};
+  storage::write_sequence hard_state_sequence_{};
+  log_index durable_index_{};
   /// The last index of a received snapshot that isn't durable yet, or zero.
-  log_index install_end_{};
-  std::deque<pending_write> pending_;
-  std::deque<held_message> held_messages_;
+  log_index installing_snapshot_index_{};
+  std::deque<pending_write> writes_in_flight_;
+  std::deque<message_awaiting_write> messages_awaiting_write_;
   std::vector<envelope> outbox_;
 };
 

@@ -50,16 +50,16 @@ public:
   /// Records an append whose last entry is `last`.
   void add(log_index last, std::size_t bytes);
   /// Frees the appends acknowledged through `match`.
-  void free_to(log_index match);
+  void free_acknowledged(log_index match);
   void clear() noexcept {
-    sent_.clear();
+    sent_appends_.clear();
     bytes_ = 0;
   }
   bool full() const noexcept {
-    return sent_.size() >= capacity_.messages_max || bytes_ >= capacity_.bytes_max;
+    return sent_appends_.size() >= capacity_.messages_max || bytes_ >= capacity_.bytes_max;
   }
   std::size_t size() const noexcept {
-    return sent_.size();
+    return sent_appends_.size();
   }
   std::size_t bytes() const noexcept {
     return bytes_;
@@ -67,22 +67,23 @@ public:
 
 private:
   struct sent_append {
-    log_index last{};
+    log_index last_index{};
     std::size_t bytes = 0;
   };
 
   bounds capacity_;
-  std::deque<sent_append> sent_;
+  std::deque<sent_append> sent_appends_;
   std::size_t bytes_ = 0; ///< Total size of `sent_`.
 };
 
 class progress {
 public:
   struct initial_state {
-    log_index next{};        ///< The first index to probe.
-    log_index last{};        ///< The leader's last index, which ends the first catch-up round.
-    std::uint64_t now = 0;   ///< In ticks.
-    std::uint64_t round = 0; ///< The oldest round whose replies are accepted.
+    log_index next{};                    ///< The first index to probe.
+    log_index leader_last_index{};       ///< The leader's last index, which ends the first catch-up
+                                         ///< round.
+    std::uint64_t now_tick = 0;          ///< In ticks.
+    std::uint64_t first_valid_round = 0; ///< The oldest round whose replies are accepted.
     inflight_window::bounds inflight;
   };
 
@@ -105,31 +106,31 @@ public:
   log_index sent_commit() const noexcept {
     return sent_commit_;
   }
-  std::uint64_t first_round() const noexcept {
-    return first_round_;
+  std::uint64_t first_valid_round() const noexcept {
+    return first_valid_round_;
   }
   std::uint64_t acked_round() const noexcept {
     return acked_round_;
   }
   /// Returns the newest round that the peer acknowledged under the leader's configuration, which
   /// implies its read lease promise.
-  std::uint64_t promised_round() const noexcept {
-    return promised_round_;
+  std::uint64_t lease_acked_round() const noexcept {
+    return lease_acked_round_;
   }
-  bool contacted() const noexcept {
-    return contacted_;
+  bool has_replied() const noexcept {
+    return has_replied_;
   }
   std::uint64_t ticks_since_contact(std::uint64_t now) const noexcept {
-    return now - last_contact_;
+    return now - last_contact_tick_;
   }
   log_index pending_snapshot() const noexcept {
-    return sending_ ? sending_->last().index : log_index{};
+    return snapshot_transfer_ ? snapshot_transfer_->last_included().index : log_index{};
   }
-  std::uint64_t snapshot_bytes() const noexcept {
-    return sending_ ? sending_->acknowledged() : 0;
+  std::uint64_t acked_snapshot_bytes() const noexcept {
+    return snapshot_transfer_ ? snapshot_transfer_->acked_bytes() : 0;
   }
   const inflight_window& inflight() const noexcept {
-    return window_;
+    return inflight_appends_;
   }
   bool heartbeat_acked() const noexcept {
     return heartbeat_acked_;
@@ -140,13 +141,13 @@ public:
   /// Returns whether an append with entries may be sent now.
   bool may_send_entries() const noexcept;
   /// Records a sent append that ends at `last`. `bytes` is zero for an empty append.
-  void append_sent(log_index last, log_index commit, std::size_t bytes);
-  void commit_sent(log_index commit) noexcept;
+  void on_append_sent(log_index last, log_index commit, std::size_t bytes);
+  void on_commit_sent(log_index commit) noexcept;
   /// Enters the `snapshot` state.
   void begin_snapshot(snapshot_sender image);
   /// Returns the snapshot transfer in progress. Requires the `snapshot` state.
-  snapshot_sender& sending() noexcept {
-    return *sending_;
+  snapshot_sender& snapshot_transfer() noexcept {
+    return *snapshot_transfer_;
   }
 
   // -- replies ------------------------------------------------------------------------------------
@@ -155,32 +156,32 @@ public:
   void record_reply(std::uint64_t now, std::uint64_t round) noexcept;
   /// Records that the reply to `round` carried a read lease promise under the current
   /// configuration.
-  void record_promise(std::uint64_t round) noexcept {
-    promised_round_ = std::max(promised_round_, round);
+  void record_lease_ack(std::uint64_t round) noexcept {
+    lease_acked_round_ = std::max(lease_acked_round_, round);
   }
   /// The peer's durable log agrees up to `match`. `first` is the oldest entry that the leader still
   /// has.
-  void accepted(log_index match, log_index first);
+  void on_append_accepted(log_index match, log_index first);
   /// Handles the rejection of an append after `previous`; the logs can't match beyond `agreement`.
   /// Returns false if the rejection is stale.
-  bool rejected(log_index previous, log_index agreement);
+  bool on_append_rejected(log_index previous, log_index agreement);
   /// Permits the next probe, and one append that detects lost messages.
   void on_heartbeat_reply() noexcept;
   /// Falls back to probing, because the messages in flight are probably lost.
-  void unreachable() noexcept;
+  void mark_unreachable() noexcept;
 
   // -- catching up (thesis, 4.2.1) ----------------------------------------------------------------
 
   /// Completes a catch-up round once the peer has all entries that existed when the round began.
-  void measure_round(log_index last, std::uint64_t now) noexcept;
+  void update_catch_up_round(log_index last, std::uint64_t now) noexcept;
   /// Updates the stall timer on each tick; `last` is the leader's last index.
-  void observe_log(log_index last, std::uint64_t now) noexcept {
-    stall_.record_position(match_.value, last.value, now);
+  void update_stall_timer(log_index last, std::uint64_t now) noexcept {
+    stall_timer_.record_position(match_.value, last.value, now);
   }
   /// Returns whether the peer lags and has stored no entry for an election timeout, even if it
   /// still replies.
   bool is_stalled(std::uint64_t now, std::uint64_t election_ticks) const noexcept {
-    return stall_.time_without_progress(now) >= election_ticks;
+    return stall_timer_.time_without_progress(now) >= election_ticks;
   }
   bool caught_up(log_index last, std::uint64_t now, std::uint64_t election_ticks,
                  std::uint64_t lag_max) const noexcept;
@@ -195,19 +196,19 @@ private:
   log_index match_{};
   log_index next_{};
   log_index sent_commit_{};
-  std::uint64_t first_round_ = 0;
+  std::uint64_t first_valid_round_ = 0;
   std::uint64_t acked_round_ = 0;
-  std::uint64_t promised_round_ = 0;
-  std::uint64_t last_contact_ = 0;
-  bool contacted_ = false;
+  std::uint64_t lease_acked_round_ = 0;
+  std::uint64_t last_contact_tick_ = 0;
+  bool has_replied_ = false;
   bool probe_sent_ = false;
   bool heartbeat_acked_ = false;
-  inflight_window window_;
-  std::optional<snapshot_sender> sending_; ///< Set exactly in the state `snapshot`.
-  log_index round_end_{};
-  std::uint64_t round_start_ = 0;
-  base::stall_timer stall_;
-  std::uint64_t last_round_ticks_ = UINT64_MAX;
+  inflight_window inflight_appends_;
+  std::optional<snapshot_sender> snapshot_transfer_; ///< Set exactly in the state `snapshot`.
+  log_index catch_up_target_index_{};
+  std::uint64_t catch_up_start_tick_ = 0;
+  base::stall_timer stall_timer_;
+  std::uint64_t last_catch_up_round_ticks_ = UINT64_MAX;
 };
 
 } // namespace quorate::raft

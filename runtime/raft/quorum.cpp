@@ -15,7 +15,7 @@ bool needs_both_majorities(const configuration& config) noexcept {
   return config.joint() && !mutated(mutant::joint_counts_one_half);
 }
 
-std::uint64_t majority_value(std::vector<std::uint64_t> reached) {
+std::uint64_t value_reached_by_majority(std::vector<std::uint64_t> reached) {
   if (reached.empty())
     return 0;
   // In descending order, a majority has reached the value at index `majority - 1`.
@@ -24,7 +24,7 @@ std::uint64_t majority_value(std::vector<std::uint64_t> reached) {
   return *nth;
 }
 
-ballot_result majority_ballot(std::size_t voters, std::size_t yes, std::size_t no) noexcept {
+ballot_result majority_vote_result(std::size_t voters, std::size_t yes, std::size_t no) noexcept {
   QUORATE_CHECK(yes + no <= voters, "voters", voters, "yes", yes, "no", no);
   if (voters == 0)
     return ballot_result::lost;
@@ -35,7 +35,7 @@ ballot_result majority_ballot(std::size_t voters, std::size_t yes, std::size_t n
   return ballot_result::pending;
 }
 
-ballot_result joint_outcome(ballot_result a, ballot_result b) noexcept {
+ballot_result joint_vote_result(ballot_result a, ballot_result b) noexcept {
   if (a == ballot_result::lost || b == ballot_result::lost)
     return ballot_result::lost;
   if (a == ballot_result::won && b == ballot_result::won)

@@ -16,59 +16,61 @@
 namespace quorate::raft {
 
 /// Converts the lease to ticks, plus one because the current tick may be almost over.
-std::uint64_t core::promise_ticks(std::uint64_t lease_ms) const noexcept {
+std::uint64_t core::lease_duration_ticks(std::uint64_t lease_ms) const noexcept {
   return lease_ms == 0 ? 0 : (lease_ms + options_.tick_ms - 1) / options_.tick_ms + 1;
 }
 
 /// Called on each message from the leader.
-void core::extend_lease_promise() {
-  promised_until_ = std::max(promised_until_, now_ + promise_ticks(configs_.active().lease_ms));
+void core::extend_leader_lease() {
+  leader_lease_end_tick_ = std::max(leader_lease_end_tick_,
+                                    now_tick_ + lease_duration_ticks(configs_.active().lease_ms));
 }
 
 /// Assumes a full promise at boot: the previous incarnation's promises aren't stored, but may still
 /// be in effect (braft #365).
-void core::promise_at_boot() {
+void core::assume_leader_lease_at_boot() {
   if (mutated(mutant::promise_ends_with_a_restart))
     return;
   std::uint64_t longest_ms = 0;
-  configs_.any_since(applied_, [&](const configuration& x) {
+  configs_.any_config_since(applied_, [&](const configuration& x) {
     longest_ms = std::max(longest_ms, x.lease_ms);
     return false;
   });
-  promised_until_ = promise_ticks(longest_ms);
+  leader_lease_end_tick_ = lease_duration_ticks(longest_ms);
 }
 
-void core::next_round(leader& self) {
-  ++self.round;
+void core::advance_heartbeat_round(leader& self) {
+  ++self.heartbeat_round;
   if (configs_.active().lease_ms == 0) {
-    self.rounds.clear();
+    self.recent_rounds.clear();
     return;
   }
-  self.rounds.push_back({self.round, now_});
+  self.recent_rounds.push_back({self.heartbeat_round, now_tick_});
   // Older rounds can't be the basis of a lease any more.
-  while (self.rounds.front().tick + promise_ticks(configs_.active().lease_ms) < now_)
-    self.rounds.pop_front();
+  while (self.recent_rounds.front().tick + lease_duration_ticks(configs_.active().lease_ms)
+         < now_tick_)
+    self.recent_rounds.pop_front();
 }
 
 std::optional<std::uint64_t> core::lease_start_tick() const {
   const auto* self = std::get_if<leader>(&role_);
   const auto& active = configs_.active();
-  if (self == nullptr || active.lease_ms == 0 || self->lease_given_up || self->transferring
-      || !own_term_committed(*self))
+  if (self == nullptr || active.lease_ms == 0 || self->read_lease_disabled || self->active_transfer
+      || !has_committed_in_term(*self))
     return std::nullopt;
   auto acked_send_tick = [&](const replica& voter) -> std::uint64_t {
     if (voter == self_)
-      return now_ + 1;
+      return now_tick_ + 1;
     auto found = self->peers.find(voter.id);
     if (found == self->peers.end())
       return 0;
     auto after = std::upper_bound(
-      self->rounds.begin(), self->rounds.end(), found->second.promised_round(),
-      [](std::uint64_t round, const round_start& x) { return round < x.round; });
-    return after == self->rounds.begin() ? 0 : std::prev(after)->tick + 1;
+      self->recent_rounds.begin(), self->recent_rounds.end(), found->second.lease_acked_round(),
+      [](std::uint64_t round, const heartbeat_round_start& x) { return round < x.round; });
+    return after == self->recent_rounds.begin() ? 0 : std::prev(after)->tick + 1;
   };
   // Ticks are offset by one; zero means no reply.
-  auto basis = quorum_value(active, acked_send_tick);
+  auto basis = value_reached_by_quorum(active, acked_send_tick);
   if (basis == 0)
     return std::nullopt;
   return basis - 1;

@@ -16,21 +16,21 @@
 namespace quorate::raft {
 
 result<void> core::read_index(read_token token) {
-  checked_call guard{*this};
+  invariant_check_guard guard{*this};
   if (auto* self = std::get_if<leader>(&role_)) {
-    if (self->reads >= limits::reads_waiting_max)
+    if (self->pending_read_count >= limits::reads_waiting_max)
       return make_error(errc::overloaded);
     self->reads_waiting.push_back({token, {}, {}});
-    ++self->reads;
+    ++self->pending_read_count;
     return {};
   }
   auto* self = std::get_if<follower>(&role_);
   if (self == nullptr || !leader_.id)
-    return refusal(errc::not_leader);
-  if (self->reads >= limits::reads_waiting_max)
+    return error_with_leader_hint(errc::not_leader);
+  if (self->pending_read_count >= limits::reads_waiting_max)
     return make_error(errc::overloaded);
   self->reads_waiting.push_back(token);
-  ++self->reads;
+  ++self->pending_read_count;
   return {};
 }
 
@@ -38,17 +38,18 @@ result<void> core::read_index(read_token token) {
 
 /// Reads wait for a commit in the leader's term, because a new leader doesn't know the commit index
 /// before that (etcd #7331).
-bool core::may_begin_round(const leader& self) const noexcept {
+bool core::may_start_read_index_round(const leader& self) const noexcept {
   return !self.reads_waiting.empty()
-         && (own_term_committed(self) || mutated(mutant::read_before_own_term));
+         && (has_committed_in_term(self) || mutated(mutant::read_before_own_term));
 }
 
-void core::begin_round(leader& self) {
-  if (!may_begin_round(self))
+void core::start_read_index_round(leader& self) {
+  if (!may_start_read_index_round(self))
     return;
   if (!mutated(mutant::read_joins_old_round))
-    next_round(self);
-  self.reads_in_flight.push_back({self.round, commit_, std::exchange(self.reads_waiting, {})});
+    advance_heartbeat_round(self);
+  self.reads_in_flight.push_back(
+    {self.heartbeat_round, commit_, std::exchange(self.reads_waiting, {})});
   send_heartbeats(self);
   confirm_reads(self);
 }
@@ -56,19 +57,20 @@ void core::begin_round(leader& self) {
 void core::confirm_reads(leader& self) {
   if (self.reads_in_flight.empty())
     return;
-  auto confirmed_round = quorum_value(
+  auto confirmed_round = value_reached_by_quorum(
     configs_.active(), [&](const replica& voter) -> std::uint64_t {
       if (voter == self_)
-        return self.round;
+        return self.heartbeat_round;
       auto found = self.peers.find(voter.id);
       return found == self.peers.end() ? 0 : found->second.acked_round();
     });
   if (mutated(mutant::read_without_round))
-    confirmed_round = self.round;
-  while (!self.reads_in_flight.empty() && self.reads_in_flight.front().round <= confirmed_round) {
+    confirmed_round = self.heartbeat_round;
+  while (!self.reads_in_flight.empty()
+         && self.reads_in_flight.front().heartbeat_round <= confirmed_round) {
     auto batch = std::move(self.reads_in_flight.front());
     self.reads_in_flight.pop_front();
-    self.reads -= batch.reads.size();
+    self.pending_read_count -= batch.reads.size();
     for (const auto& read : batch.reads)
       complete_read(read, true, batch.index);
   }
@@ -78,8 +80,9 @@ void core::complete_read(const waiting_read& read, bool confirmed, log_index ind
   if (read.requester.id) {
     auto response = make_envelope(read.requester, read_reply{read.token.value, confirmed, index});
     response.request_boot = read.requester_boot;
-    if (!persistence_.send_after(persistence_.write_covering_state(), std::move(response)))
-      count_dropped();
+    if (!persistence_.send_when_durable(persistence_.sequence_for_hard_state(),
+                                        std::move(response)))
+      count_dropped_message();
   } else if (confirmed) {
     confirmed_reads_.push_back({read.token, index});
   } else {
@@ -97,18 +100,18 @@ void core::fail_reads(leader& self) {
     complete_read(read, false, {});
   self.reads_in_flight.clear();
   self.reads_waiting.clear();
-  self.reads = 0;
+  self.pending_read_count = 0;
 }
 
 void core::on(const envelope& m, const read_request& request) {
   auto* self = std::get_if<leader>(&role_);
   if (self == nullptr || self->peers.count(m.from.id) == 0)
-    return count_dropped();
+    return count_dropped_message();
   const waiting_read read{read_token{request.id}, m.from, m.from_boot};
-  if (self->reads >= limits::reads_waiting_max)
+  if (self->pending_read_count >= limits::reads_waiting_max)
     return complete_read(read, false, {});
   self->reads_waiting.push_back(read);
-  ++self->reads;
+  ++self->pending_read_count;
 }
 
 // -- a follower's side ----------------------------------------------------------------------------
@@ -116,7 +119,7 @@ void core::on(const envelope& m, const read_request& request) {
 void core::request_read_index(follower& self) {
   if (self.reads_waiting.empty())
     return;
-  forwarded_reads next{++read_requests_, now_, std::exchange(self.reads_waiting, {})};
+  forwarded_reads next{++read_requests_sent_, now_tick_, std::exchange(self.reads_waiting, {})};
   send(leader_, read_request{next.id});
   self.reads_in_flight.push_back(std::move(next));
 }
@@ -135,17 +138,17 @@ void core::on(const envelope& m, const read_reply& response) {
     else
       failed_reads_.push_back(token);
   }
-  self->reads -= batch->tokens.size();
+  self->pending_read_count -= batch->tokens.size();
   self->reads_in_flight.erase(batch);
 }
 
 /// Fails the forwarded reads that have had no reply for an election timeout.
 void core::expire_forwarded_reads(follower& self) {
   while (!self.reads_in_flight.empty()
-         && now_ - self.reads_in_flight.front().sent_at >= options_.election_ticks) {
+         && now_tick_ - self.reads_in_flight.front().sent_at_tick >= options_.election_ticks) {
     const auto& tokens = self.reads_in_flight.front().tokens;
     failed_reads_.insert(failed_reads_.end(), tokens.begin(), tokens.end());
-    self.reads -= tokens.size();
+    self.pending_read_count -= tokens.size();
     self.reads_in_flight.pop_front();
   }
 }

@@ -26,7 +26,7 @@ struct read_state {
 struct ready {
   /// A snapshot that was received and is durable: replaces the machine's whole state before
   /// `committed`.
-  std::shared_ptr<const snapshot> install;
+  std::shared_ptr<const snapshot> snapshot_to_install;
   /// Entries to apply in order, before the next call to the core.
   std::vector<entry> committed;
   /// A write to persist and acknowledge with `core::persisted`. Several writes may be in flight.
@@ -45,7 +45,7 @@ struct ready {
   bool leadership_changed = false;
 
   bool empty() const noexcept {
-    return !install && committed.empty() && !write && messages.empty() && reads.empty()
+    return !snapshot_to_install && committed.empty() && !write && messages.empty() && reads.empty()
            && failed_reads.empty() && !snapshot_needed && !leadership_changed;
   }
 };

@@ -17,7 +17,7 @@ namespace quorate::raft {
 namespace {
 
 /// Entries of at least this size are sent without waiting for a batch.
-constexpr std::size_t long_entry_bytes = std::size_t{16} << 10;
+constexpr std::size_t unbatched_entry_bytes_min = std::size_t{16} << 10;
 
 /// Checks that the entries are consecutive, and that their terms never decrease or exceed
 /// `sender_term`.
@@ -44,14 +44,15 @@ void core::on_leader_contact(const envelope& m) {
     become_follower(hard_state_.current_term, m.from);
   election_elapsed_ = 0;
   campaign_suppressed_ = false;
-  extend_lease_promise();
+  extend_leader_lease();
 }
 
 void core::on(const envelope& m, append& request) {
   if (!well_formed(request, m.sender_term))
-    return count_dropped();
+    return count_dropped_message();
   on_leader_contact(m);
-  if (installing_) // The log is frozen until the snapshot is durable; the leader will retry.
+  if (installing_snapshot_) // The log is frozen until the snapshot is durable; the leader will
+                            // retry.
     return;
   if (request.previous.index < commit_) {
     // All logs match through `commit_`, so skip the entries up to that index.
@@ -60,12 +61,12 @@ void core::on(const envelope& m, append& request) {
     request.entries.erase(request.entries.begin(),
                           request.entries.begin() + static_cast<std::ptrdiff_t>(known));
     if (request.entries.empty())
-      return reply_after(persistence_.write_covering_log(commit_), m,
-                         append_accepted{commit_, request.round});
+      return reply_when_durable(persistence_.sequence_for_log_index(commit_), m,
+                                append_accepted{commit_, request.round});
     request.previous = {commit_, *log_.term_at(commit_)};
   }
   if (!accepts_entries_ && !request.entries.empty())
-    return count_dropped();
+    return count_dropped_message();
   accept_entries(m, request);
 }
 
@@ -77,15 +78,15 @@ void core::accept_entries(const envelope& m, append& request) {
   store_entries(std::move(request.entries));
   if (mutated(mutant::truncate_without_conflict))
     truncate_from(log_index{std::max(verified, commit_).value + 1});
-  extend_lease_promise(); // Use the now-active configuration, whose version the reply carries.
+  extend_leader_lease(); // Use the now-active configuration, whose version the reply carries.
   // Commit only through `verified`, because later local entries may differ from the leader's.
   auto limit = mutated(mutant::commit_beyond_verified) ? log_.last().index : verified;
   if (auto commit = std::min(request.commit, limit); commit > commit_)
     advance_commit(commit);
-  auto after = persistence_.write_covering_log(verified);
+  auto after = persistence_.sequence_for_log_index(verified);
   if (mutated(mutant::append_acked_before_durable))
     after = {};
-  reply_after(after, m, append_accepted{verified, request.round});
+  reply_when_durable(after, m, append_accepted{verified, request.round});
 }
 
 /// Stores entries, truncating only on a real conflict. Otherwise a delayed append could remove
@@ -103,8 +104,8 @@ void core::store_entries(std::vector<entry> entries) {
 
 void core::store_entry(entry x) {
   log_.append_entry(std::move(x));
-  persistence_.entries_appended();
-  const auto& stored = log_.at(log_.last().index);
+  persistence_.on_entries_appended();
+  const auto& stored = log_.entry_at(log_.last().index);
   if (stored.config)
     configs_.activate(stored); // Takes effect on append, committed or not.
 }
@@ -115,7 +116,7 @@ void core::truncate_from(log_index from) {
   if (from > log_.last().index)
     return;
   log_.truncate_from(from);
-  persistence_.log_truncated(from);
+  persistence_.on_log_truncated(from);
   if (!mutated(mutant::config_survives_truncation))
     configs_.truncate_from(from);
 }
@@ -123,8 +124,8 @@ void core::truncate_from(log_index from) {
 void core::on(const envelope& m, const heartbeat& request) {
   on_leader_contact(m);
   if (request.commit > log_.last().index) {
-    count_dropped(); // The heartbeat refers to a log that this node has since dropped.
-  } else if (request.commit > commit_ && !installing_) {
+    count_dropped_message(); // The heartbeat refers to a log that this node has since dropped.
+  } else if (request.commit > commit_ && !installing_snapshot_) {
     advance_commit(request.commit); // The leader has capped this index at our match index.
   }
   reply(m, heartbeat_reply{request.round});
@@ -133,7 +134,7 @@ void core::on(const envelope& m, const heartbeat& request) {
 // -- the leader's side ----------------------------------------------------------------------------
 
 result<log_position> core::propose(std::vector<shared_bytes> commands, std::uint64_t log_time_ms) {
-  checked_call guard{*this};
+  invariant_check_guard guard{*this};
   QUORATE_CHECK(!commands.empty());
   std::size_t bytes = 0;
   for (const auto& payload : commands) {
@@ -157,7 +158,7 @@ result<log_position> core::propose(std::vector<shared_bytes> commands, std::uint
 }
 
 result<log_position> core::propose_noop() {
-  checked_call guard{*this};
+  invariant_check_guard guard{*this};
   const auto self = admit_proposal(0);
   if (!self)
     return self.error();
@@ -181,12 +182,12 @@ result<void> core::check_entry_size(const shared_bytes& payload) {
 result<leader*> core::admit_proposal(std::size_t bytes) {
   auto refuse = [this](errc code) {
     ++counts_.proposals_refused;
-    return refusal(code);
+    return error_with_leader_hint(code);
   };
   auto* self = std::get_if<leader>(&role_);
   if (self == nullptr)
     return refuse(errc::not_leader);
-  if (self->transferring)
+  if (self->active_transfer)
     return refuse(errc::transfer_in_progress);
   // With nothing uncommitted, accept any size; otherwise a large proposal could never be accepted.
   if (self->uncommitted_bytes != 0
@@ -199,57 +200,57 @@ log_index core::append_as_leader(leader& self, entry added) {
   added.index.value = log_.last().index.value + 1;
   added.entry_term = hard_state_.current_term;
   auto index = added.index;
-  self.uncommitted_bytes += cost_of(added);
+  self.uncommitted_bytes += approximate_entry_bytes(added);
   bool changes = added.config != nullptr;
   store_entry(std::move(added));
   replication_due_ = true;
   if (changes)
-    configuration_changed(self);
+    on_config_appended(self);
   maybe_commit(self);
   return index;
 }
 
-progress* core::peer_of(leader& self, const envelope& m, std::uint64_t round) {
+progress* core::record_peer_reply(leader& self, const envelope& m, std::uint64_t round) {
   auto found = self.peers.find(m.from.id);
   if (found == self.peers.end() || found->second.peer() != m.from
-      || (round < found->second.first_round() && !mutated(mutant::old_answers_count)))
+      || (round < found->second.first_valid_round() && !mutated(mutant::old_answers_count)))
     return nullptr;
-  found->second.record_reply(now_, round);
+  found->second.record_reply(now_tick_, round);
   if (m.config == configs_.active().version)
-    found->second.record_promise(round);
+    found->second.record_lease_ack(round);
   return &found->second;
 }
 
 void core::on(const envelope& m, const append_accepted& response) {
   auto* self = std::get_if<leader>(&role_);
-  auto* peer = self ? peer_of(*self, m, response.round) : nullptr;
+  auto* peer = self ? record_peer_reply(*self, m, response.round) : nullptr;
   if (peer == nullptr)
     return;
   if (response.match > log_.last().index)
-    return count_dropped(); // The reply refers to a different log.
-  peer->accepted(response.match, log_.first());
-  peer->measure_round(log_.last().index, now_);
+    return count_dropped_message(); // The reply refers to a different log.
+  peer->on_append_accepted(response.match, log_.first_index());
+  peer->update_catch_up_round(log_.last().index, now_tick_);
   replication_due_ = true;
   maybe_commit(*self);
   confirm_reads(*self);
-  if (self->transferring && self->transferring->target == m.from)
-    continue_transfer(*self);
+  if (self->active_transfer && self->active_transfer->target == m.from)
+    advance_leadership_transfer(*self);
 }
 
 void core::on(const envelope& m, const append_rejected& response) {
   auto* self = std::get_if<leader>(&role_);
-  auto* peer = self ? peer_of(*self, m, response.round) : nullptr;
+  auto* peer = self ? record_peer_reply(*self, m, response.round) : nullptr;
   if (peer == nullptr)
     return;
   // Skip whole terms, back to the last position where the logs could match.
-  if (peer->rejected(response.previous, log_.last_possible_match(response.hint).index))
+  if (peer->on_append_rejected(response.previous, log_.last_possible_match(response.hint).index))
     replication_due_ = true;
   confirm_reads(*self);
 }
 
 void core::on(const envelope& m, const heartbeat_reply& response) {
   auto* self = std::get_if<leader>(&role_);
-  auto* peer = self ? peer_of(*self, m, response.round) : nullptr;
+  auto* peer = self ? record_peer_reply(*self, m, response.round) : nullptr;
   if (peer == nullptr)
     return;
   peer->on_heartbeat_reply();
@@ -262,7 +263,7 @@ void core::replicate(leader& self) {
   if (!std::exchange(replication_due_, false))
     return;
   const auto last = log_.last().index;
-  self.sent_to = {};
+  self.highest_sent_index = {};
   bool alone = true;
   for (auto& [id, peer] : self.peers) {
     replicate_to(self, peer);
@@ -270,25 +271,26 @@ void core::replicate(leader& self) {
       continue;
     alone = false;
     const bool busy = peer.state() == progress_state::replicate;
-    self.sent_to = std::max(self.sent_to, busy ? log_index{peer.next().value - 1} : last);
+    self.highest_sent_index = std::max(self.highest_sent_index,
+                                       busy ? log_index{peer.next().value - 1} : last);
   }
   if (alone)
-    self.sent_to = log_index{std::numeric_limits<std::uint64_t>::max()};
+    self.highest_sent_index = log_index{std::numeric_limits<std::uint64_t>::max()};
 }
 
 /// A leader delays writing entries until it sends them. They can't commit before another voter has
 /// them, and the delay lets more entries share one sync.
-bool core::defers_write() const noexcept {
+bool core::should_defer_log_write() const noexcept {
   const auto* self = std::get_if<leader>(&role_);
-  return self != nullptr && persistence_.has_entries_only()
-         && self->sent_to <= persistence_.written_to();
+  return self != nullptr && persistence_.next_write_has_only_entries()
+         && self->highest_sent_index <= persistence_.last_submitted_index();
 }
 
 void core::replicate_to(leader& self, progress& peer) {
   if (peer.state() == progress_state::snapshot)
-    return continue_snapshot(self, peer);
+    return send_snapshot_chunks(self, peer);
   if (!log_.term_at(log_index{peer.next().value - 1}))
-    return offer_snapshot(self, peer);
+    return start_sending_snapshot(self, peer);
   auto last = log_.last().index;
   std::size_t sent = 0;
   while (sent < limits::appends_per_burst_max && peer.may_send_entries() && peer.next() <= last
@@ -313,8 +315,8 @@ void core::replicate_to(leader& self, progress& peer) {
 bool core::should_send_append(const progress& to) const {
   const auto last = log_.last().index;
   return to.inflight().size() == 0
-         || last.value - to.next().value + 1 >= options_.append_batch_entries
-         || cost_of(log_.at(last)) >= long_entry_bytes;
+         || last.value - to.next().value + 1 >= options_.append_batch_entries_min
+         || approximate_entry_bytes(log_.entry_at(last)) >= unbatched_entry_bytes_min;
 }
 
 void core::send_append(leader& self, progress& peer, std::vector<entry> entries) {
@@ -325,23 +327,24 @@ void core::send_append(leader& self, progress& peer, std::vector<entry> entries)
   log_index last{before.value + entries.size()};
   std::size_t bytes = 0;
   for (const auto& x : entries)
-    bytes += cost_of(x);
-  peer.append_sent(last, commit_, bytes);
-  send(peer.peer(), append{{before, *before_term}, std::move(entries), commit_, self.round});
+    bytes += approximate_entry_bytes(x);
+  peer.on_append_sent(last, commit_, bytes);
+  send(peer.peer(),
+       append{{before, *before_term}, std::move(entries), commit_, self.heartbeat_round});
 }
 
 void core::send_heartbeats(leader& self) {
   self.heartbeat_elapsed = 0;
   if (configs_.active().lease_ms != 0)
-    next_round(self); // Each heartbeat round renews the read lease.
+    advance_heartbeat_round(self); // Each heartbeat round renews the read lease.
   for (auto& [id, peer] : self.peers)
     send_heartbeat(self, peer);
 }
 
 void core::send_heartbeat(leader& self, progress& peer) {
   auto commit = mutated(mutant::heartbeat_commits_all) ? commit_ : std::min(peer.match(), commit_);
-  peer.commit_sent(commit);
-  send(peer.peer(), heartbeat{commit, self.round});
+  peer.on_commit_sent(commit);
+  send(peer.peer(), heartbeat{commit, self.heartbeat_round});
 }
 
 } // namespace quorate::raft

@@ -29,14 +29,14 @@ struct waiting_read {
 /// A batch of reads that a follower has forwarded to its leader in one request.
 struct forwarded_reads {
   std::uint64_t id = 0;
-  std::uint64_t sent_at = 0; ///< In ticks.
+  std::uint64_t sent_at_tick = 0; ///< In ticks.
   std::vector<read_token> tokens;
 };
 
 struct follower {
   std::vector<read_token> reads_waiting; ///< Reads not yet forwarded to the leader.
   std::deque<forwarded_reads> reads_in_flight;
-  std::size_t reads = 0; ///< Total number of waiting and in-flight reads.
+  std::size_t pending_read_count = 0; ///< Total number of waiting and in-flight reads.
 };
 
 /// Checks whether the node could win an election before it increments its term (thesis, 9.6).
@@ -47,47 +47,48 @@ struct pre_candidate {
 struct candidate {
   std::map<node_id, bool> ballots;
   /// The candidate's vote for itself counts once this write is durable.
-  storage::write_sequence own_vote_after{};
+  storage::write_sequence own_vote_write{};
 };
 
 /// Reads that are confirmed together when a quorum acknowledges the heartbeat round sent after
 /// them.
 struct read_batch {
-  std::uint64_t round = 0;
+  std::uint64_t heartbeat_round = 0;
   log_index index{};
   std::vector<waiting_read> reads;
 };
 
 /// The start time of a heartbeat round. A reply to the round proves that the peer had leader
 /// contact at or after that time.
-struct round_start {
+struct heartbeat_round_start {
   std::uint64_t round = 0;
   std::uint64_t tick = 0;
 };
 
 /// A leadership transfer in progress (thesis, 3.10).
-struct handover {
+struct leadership_transfer {
   replica target;
-  std::uint64_t started_at = 0; ///< In ticks.
+  std::uint64_t started_at_tick = 0; ///< In ticks.
 };
 
 struct leader {
   std::map<node_id, progress> peers; ///< The replication targets, excluding the leader.
   /// The first entry of this term. The commit index is uncertain until this entry commits.
-  log_index term_start{};
+  log_index term_start_index{};
   /// The round number sent with heartbeats and appends, and echoed in replies.
-  std::uint64_t round = 0;
+  std::uint64_t heartbeat_round = 0;
   std::uint32_t heartbeat_elapsed = 0;
   std::size_t uncommitted_bytes = 0;
-  std::optional<handover> transferring;
+  std::optional<leadership_transfer> active_transfer;
   /// Disables the read lease for the rest of the term. Set after sending `timeout_now`, whose
   /// receiver may be elected at any later time despite lease promises.
-  bool lease_given_up = false;
-  std::deque<round_start> rounds; ///< Recent rounds; tracked only if read leases are enabled.
-  log_index sent_to{};            ///< The highest index sent to any voter.
-  std::vector<waiting_read> reads_waiting; ///< Reads whose round hasn't started.
-  std::deque<read_batch> reads_in_flight;  ///< Reads that await replies to their round.
-  std::size_t reads = 0;                   ///< Total number of waiting and in-flight reads.
+  bool read_lease_disabled = false;
+  std::deque<heartbeat_round_start> recent_rounds; ///< Recent rounds; tracked only if read leases
+                                                   ///< are enabled.
+  log_index highest_sent_index{};                  ///< The highest index sent to any voter.
+  std::vector<waiting_read> reads_waiting;         ///< Reads whose round hasn't started.
+  std::deque<read_batch> reads_in_flight;          ///< Reads that await replies to their round.
+  std::size_t pending_read_count = 0;              ///< Total number of waiting and in-flight reads.
 };
 
 using role = std::variant<follower, pre_candidate, candidate, leader>;

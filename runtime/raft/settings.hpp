@@ -12,7 +12,7 @@ namespace quorate::raft {
 
 /// A disk with pending writes is stuck after this many election timeouts without progress. One is
 /// too few, because shared disks and disks doing garbage collection sometimes stall that long.
-inline constexpr std::uint64_t disk_stuck_timeouts = 2;
+inline constexpr std::uint64_t disk_stuck_election_timeouts = 2;
 
 struct settings {
   /// The election timeout E. A follower campaigns after E to E+J-1 ticks without leader contact; a
@@ -31,7 +31,7 @@ struct settings {
   std::size_t writes_in_flight_max = limits::writes_in_flight_max;
   /// While an append is in flight, the next waits until this many entries have accumulated. 1
   /// disables batching.
-  std::uint64_t append_batch_entries = 32;
+  std::uint64_t append_batch_entries_min = 32;
   std::size_t append_entries_max = limits::append_entries_max;
   std::size_t append_bytes_max = limits::append_bytes_max;
   std::size_t snapshot_chunk_bytes = limits::snapshot_chunk_bytes;
@@ -54,16 +54,16 @@ struct boot_state {
   boot_number boot;
   storage::hard_state state;
   storage::floor config_floor;
-  std::shared_ptr<const snapshot> image; ///< Null if there is no snapshot.
+  std::shared_ptr<const snapshot> latest_snapshot; ///< Null if there is no snapshot.
   std::vector<entry> entries; ///< The stored log, which may start before the snapshot's last index.
   /// The last write made before the core started, such as its identity or boot number.
-  storage::write_sequence last_sequence{};
+  storage::write_sequence last_write_sequence{};
   /// If no leader is expected, the maximum ticks before the first campaign. Zero: a full election
   /// timeout.
   std::uint64_t campaign_within_ticks = 0;
   /// `core::read_requests` of the previous core in this boot, so that a late reply to that core
   /// can't match a new request.
-  std::uint64_t read_requests = 0;
+  std::uint64_t last_read_request_id = 0;
 };
 
 } // namespace quorate::raft

@@ -13,16 +13,18 @@ namespace quorate::raft {
 // -- taking ---------------------------------------------------------------------------------------
 
 void core::compact(log_index index, shared_bytes image) {
-  checked_call guard{*this};
+  invariant_check_guard guard{*this};
   QUORATE_CHECK(index <= applied_, "at", index.value, describe());
   const auto before = snapshot_ != nullptr ? snapshot_->last.index : log_index{};
   // An older local snapshot is useless during or after the installation of a received snapshot.
-  if (installing_ || index.value == 0 || index < before || (index == before && !snapshot_released_))
+  if (installing_snapshot_ || index.value == 0 || index < before
+      || (index == before && !snapshot_data_freed_))
     return;
-  snapshot_released_ = false;
+  snapshot_data_freed_ = false;
   if (std::exchange(snapshot_needed_, false) && is_leader()) {
     replication_due_ = true;
-    snapshot_used_tick_ = now_; // The peer that needs the snapshot may be briefly unreachable.
+    snapshot_last_used_tick_ = now_tick_; // The peer that needs the snapshot may be briefly
+                                          // unreachable.
   }
   if (index == before) { // This snapshot is already on disk.
     snapshot_ = std::make_shared<const snapshot>(
@@ -36,81 +38,85 @@ void core::compact(log_index index, shared_bytes image) {
   // Record the configuration at the snapshot's index, because a later change may never commit
   // (NuRaft #111, canonical #250).
   taken->config = mutated(mutant::snapshot_of_active_config) ? configs_.active()
-                                                             : configs_.at(index);
+                                                             : configs_.config_at(index);
   taken->image = std::move(image);
   snapshot_ = std::move(taken);
   configs_.discard_before(index);
-  persistence_.snapshot_taken(snapshot_);
+  persistence_.on_snapshot_taken(snapshot_);
 }
 
-void core::free_memory(log_index up_to) {
-  checked_call guard{*this};
+void core::release_catch_up_data(log_index up_to) {
+  invariant_check_guard guard{*this};
   QUORATE_CHECK(up_to <= applied_, "to", up_to.value, describe());
-  if (snapshot_used_tick_ != 0 && now_ - snapshot_used_tick_ < options_.snapshot_retention_ticks)
+  if (snapshot_last_used_tick_ != 0
+      && now_tick_ - snapshot_last_used_tick_ < options_.snapshot_retention_ticks)
     return;
   log_.compact_to(up_to);
-  if (snapshot_ == nullptr || snapshot_released_)
+  if (snapshot_ == nullptr || snapshot_data_freed_)
     return;
   snapshot_ = std::make_shared<const snapshot>(snapshot{snapshot_->last, snapshot_->config, {}});
-  snapshot_released_ = true;
+  snapshot_data_freed_ = true;
 }
 
 /// Compacts the log once a local snapshot is durable, retaining some entries for lagging followers.
-void core::drop_prefix(const snapshot& durable) {
-  auto end = std::min({durable.last.index, applied_, persistence_.durable()});
+void core::compact_log_after_snapshot(const snapshot& durable) {
+  auto end = std::min({durable.last.index, applied_, persistence_.durable_index()});
   if (mutated(mutant::log_compacted_beyond_snapshot))
     end = applied_;
   if (end.value <= options_.retained_entries)
     return;
   log_index up_to{end.value - options_.retained_entries};
-  if (up_to <= compacted_)
+  if (up_to <= compacted_index_)
     return;
-  compacted_ = up_to;
+  compacted_index_ = up_to;
   log_.compact_to(up_to);
-  persistence_.log_compacted(up_to);
+  persistence_.on_log_compacted(up_to);
 }
 
 // -- sending --------------------------------------------------------------------------------------
 
-void core::offer_snapshot(leader& self, progress& peer) {
+void core::start_sending_snapshot(leader& self, progress& peer) {
   // Skip an unresponsive peer; its next heartbeat reply triggers another attempt.
-  if (!peer.contacted() || peer.ticks_since_contact(now_) >= options_.election_ticks)
+  if (!peer.has_replied() || peer.ticks_since_contact(now_tick_) >= options_.election_ticks)
     return;
-  const bool has_bytes = !snapshot_released_ || mutated(mutant::released_image_sent);
-  if (snapshot_ == nullptr || !has_bytes || snapshot_->last.index < log_.before().index) {
-    ++counts_.snapshots_wanted;
+  const bool has_bytes = !snapshot_data_freed_ || mutated(mutant::released_image_sent);
+  if (snapshot_ == nullptr || !has_bytes
+      || snapshot_->last.index < log_.position_before_first().index) {
+    ++counts_.snapshots_requested;
     snapshot_needed_ = true;
     return;
   }
   ++counts_.snapshots_sent;
   snapshot_sender::flow_limits flow{options_.snapshot_chunk_bytes,
                                     options_.snapshot_chunks_in_flight_max};
-  peer.begin_snapshot({snapshot_, flow, now_});
-  continue_snapshot(self, peer);
+  peer.begin_snapshot({snapshot_, flow, now_tick_});
+  send_snapshot_chunks(self, peer);
 }
 
-void core::continue_snapshot(leader& self, progress& peer) {
-  if (peer.ticks_since_contact(now_) >= options_.election_ticks)
+void core::send_snapshot_chunks(leader& self, progress& peer) {
+  if (peer.ticks_since_contact(now_tick_) >= options_.election_ticks)
     return;
-  snapshot_used_tick_ = now_;
-  auto& sending = peer.sending();
+  snapshot_last_used_tick_ = now_tick_;
+  auto& sending = peer.snapshot_transfer();
   if (peer.heartbeat_acked())
-    sending.retry_on_timeout(now_, options_.election_ticks);
-  while (sending.may_send()) {
+    sending.retry_on_timeout(now_tick_, options_.election_ticks);
+  while (sending.may_send_chunk()) {
     ++counts_.snapshot_chunks_sent;
-    send(peer.peer(), sending.next_chunk(self.round));
+    send(peer.peer(), sending.next_chunk(self.heartbeat_round));
   }
 }
 
 void core::on(const envelope& m, const install_snapshot_reply& response) {
   auto* self = std::get_if<leader>(&role_);
-  auto* peer = self ? peer_of(*self, m, response.round) : nullptr;
+  auto* peer = self ? record_peer_reply(*self, m, response.round) : nullptr;
   if (peer == nullptr)
     return;
   confirm_reads(*self);
-  if (peer->state() != progress_state::snapshot || peer->sending().last() != response.last)
+  if (peer->state() != progress_state::snapshot
+      || peer->snapshot_transfer().last_included() != response.last)
     return; // The reply is for an earlier snapshot.
-  peer->sending().acknowledged(response.next_offset, response.gap, response.round, now_);
+  peer->snapshot_transfer().on_chunk_reply(response.next_offset, response.gap, response.round,
+                                           now_tick_);
   replication_due_ = true;
 }
 
@@ -118,63 +124,64 @@ void core::on(const envelope& m, const install_snapshot_reply& response) {
 
 void core::on(const envelope& m, const install_snapshot& part) {
   if (!well_formed(part, m.sender_term))
-    return count_dropped();
+    return count_dropped_message();
   on_leader_contact(m);
-  if (installing_) // A snapshot is being written; the leader retransmits if necessary.
+  if (installing_snapshot_) // A snapshot is being written; the leader retransmits if necessary.
     return;
   if (part.last.index <= commit_) { // A stale snapshot must not replace newer state (NuRaft #407).
-    receiving_.reset();             // (NuRaft #407).
-    return reply_after(persistence_.write_covering_log(commit_), m,
-                       append_accepted{commit_, part.round});
+    snapshot_receiver_.reset();     // (NuRaft #407).
+    return reply_when_durable(persistence_.sequence_for_log_index(commit_), m,
+                              append_accepted{commit_, part.round});
   }
   // The log already covers the snapshot, and may have later entries to preserve (willemt/raft #49).
   if (log_.contains(part.last) && !mutated(mutant::image_wipes_longer_log)) {
-    receiving_.reset();
+    snapshot_receiver_.reset();
     advance_commit(part.last.index);
-    return reply_after(persistence_.write_covering_log(part.last.index), m,
-                       append_accepted{part.last.index, part.round});
+    return reply_when_durable(persistence_.sequence_for_log_index(part.last.index), m,
+                              append_accepted{part.last.index, part.round});
   }
   if (!accepts_entries_)
-    return count_dropped();
+    return count_dropped_message();
   // Receive one snapshot at a time: the current leader's snapshot replaces any other partial
   // snapshot.
-  if (!receiving_ || !receiving_->matches(part))
-    receiving_ = std::make_unique<snapshot_receiver>(part);
-  auto taken = receiving_->take(part);
+  if (!snapshot_receiver_ || !snapshot_receiver_->is_same_snapshot(part))
+    snapshot_receiver_ = std::make_unique<snapshot_receiver>(part);
+  auto taken = snapshot_receiver_->add_chunk(part);
   if (taken == snapshot_receiver::result::complete)
-    return install(m, part.round);
-  if (taken == snapshot_receiver::result::damaged)
-    receiving_ = std::make_unique<snapshot_receiver>(part); // Restart at offset 0.
-  bool gap = taken == snapshot_receiver::result::gap || taken == snapshot_receiver::result::damaged;
-  reply(m, install_snapshot_reply{part.last, receiving_->size(), gap, part.round});
+    return start_snapshot_install(m, part.round);
+  if (taken == snapshot_receiver::result::checksum_mismatch)
+    snapshot_receiver_ = std::make_unique<snapshot_receiver>(part); // Restart at offset 0.
+  bool gap = taken == snapshot_receiver::result::gap
+             || taken == snapshot_receiver::result::checksum_mismatch;
+  reply(m, install_snapshot_reply{part.last, snapshot_receiver_->size(), gap, part.round});
 }
 
 /// Starts writing a fully received snapshot. The in-memory log is frozen until the snapshot is
 /// durable.
-void core::install(const envelope& m, std::uint64_t round) {
-  installing_ = std::exchange(receiving_, nullptr)->finish();
-  persistence_.snapshot_received(installing_);
-  auto after = persistence_.write_covering_all();
+void core::start_snapshot_install(const envelope& m, std::uint64_t round) {
+  installing_snapshot_ = std::exchange(snapshot_receiver_, nullptr)->finish();
+  persistence_.on_snapshot_received(installing_snapshot_);
+  auto after = persistence_.sequence_for_all_changes();
   if (mutated(mutant::image_acked_before_durable))
     after = {};
-  reply_after(after, m, append_accepted{installing_->last.index, round});
+  reply_when_durable(after, m, append_accepted{installing_snapshot_->last.index, round});
 }
 
 /// Resets the in-memory state after a received snapshot has replaced the log on disk.
-void core::finish_install(std::shared_ptr<const snapshot> image) {
-  QUORATE_CHECK(image == installing_ && !is_leader(), describe());
+void core::finish_snapshot_install(std::shared_ptr<const snapshot> image) {
+  QUORATE_CHECK(image == installing_snapshot_ && !is_leader(), describe());
   QUORATE_CHECK(image->last.index > commit_, "image", image->last.index.value, describe());
   ++counts_.snapshots_installed;
-  installing_ = nullptr;
+  installing_snapshot_ = nullptr;
   log_.reset(image->last);
   configs_.reset(image->last.index, std::make_shared<const configuration>(image->config));
   commit_ = image->last.index;
   applied_ = commit_;
   hard_state_.commit = commit_;
   snapshot_ = image;
-  snapshot_released_ = false;
-  compacted_ = snapshot_->last.index;
-  to_install_ = std::move(image);
+  snapshot_data_freed_ = false;
+  compacted_index_ = snapshot_->last.index;
+  snapshot_to_apply_ = std::move(image);
 }
 
 } // namespace quorate::raft

@@ -33,106 +33,108 @@ snapshot_sender::snapshot_sender(std::shared_ptr<const snapshot> image, flow_lim
   checksum_ = checksum_of(image_->image.view());
 }
 
-bool snapshot_sender::may_send() const noexcept {
-  return !all_sent_
+bool snapshot_sender::may_send_chunk() const noexcept {
+  return !all_chunks_sent_
          && sent_bytes_ - acked_bytes_ < limits_.chunk_bytes * limits_.chunks_in_flight_max;
 }
 
 install_snapshot snapshot_sender::next_chunk(std::uint64_t round) {
-  QUORATE_CHECK(may_send(), describe());
+  QUORATE_CHECK(may_send_chunk(), describe());
   install_snapshot out;
   out.last = image_->last;
   out.config = config_;
-  out.total_bytes = total();
+  out.total_bytes = total_bytes();
   out.checksum = checksum_;
   out.offset = sent_bytes_;
   out.bytes = image_->image.share(image_->image.view().substr(sent_bytes_, limits_.chunk_bytes));
   out.round = round;
   sent_bytes_ += out.bytes.size();
-  all_sent_ = sent_bytes_ == total();
+  all_chunks_sent_ = sent_bytes_ == total_bytes();
   return out;
 }
 
-void snapshot_sender::acknowledged(std::uint64_t offset, bool gap, std::uint64_t round,
-                                   std::uint64_t now) noexcept {
+void snapshot_sender::on_chunk_reply(std::uint64_t offset, bool gap, std::uint64_t round,
+                                     std::uint64_t now) noexcept {
   if (round < acked_round_)
     return; // A delayed reply; the peer may have started over since.
   const bool newer = std::exchange(acked_round_, round) < round;
-  offset = std::min(offset, total());
+  offset = std::min(offset, total_bytes());
   // The higher offset came from a stale reply.
   const bool has_less = newer && offset < acked_bytes_;
   // The peer may be ahead, if another leader started the transfer.
   sent_bytes_ = std::max(sent_bytes_, offset);
-  all_sent_ = sent_bytes_ == total();
+  all_chunks_sent_ = sent_bytes_ == total_bytes();
   if (offset > acked_bytes_) {
     acked_bytes_ = offset;
     last_progress_tick_ = now;
-    tries_ = 0;
+    retries_since_progress_ = 0;
   }
   // Every chunk after a lost chunk reports the same gap, so rewind at most once per gap and tick.
-  bool known = rewind_offset_ == offset && rewind_tick_ == now;
+  bool known = last_rewind_offset_ == offset && last_rewind_tick_ == now;
   const bool old = offset < acked_bytes_ && offset != 0;
   if (!has_less && (!gap || known || old))
     return;
-  rewind_offset_ = offset;
-  rewind_tick_ = now;
+  last_rewind_offset_ = offset;
+  last_rewind_tick_ = now;
   rewind_to(offset);
 }
 
 void snapshot_sender::retry_on_timeout(std::uint64_t now, std::uint64_t election_ticks) noexcept {
   constexpr std::uint32_t doublings_max = 4;
-  if (now - last_progress_tick_ < election_ticks << std::min(tries_, doublings_max))
+  if (now - last_progress_tick_ < election_ticks
+                                    << std::min(retries_since_progress_, doublings_max))
     return;
   last_progress_tick_ = now;
-  ++tries_;
+  ++retries_since_progress_;
   rewind_to(acked_bytes_);
 }
 
 /// Resumes sending at `offset`. If the peer has all bytes but hasn't confirmed the installation,
 /// resends the last chunk.
 void snapshot_sender::rewind_to(std::uint64_t offset) noexcept {
-  if (offset == total() && total() != 0)
-    offset = (total() - 1) / limits_.chunk_bytes * limits_.chunk_bytes;
+  if (offset == total_bytes() && total_bytes() != 0)
+    offset = (total_bytes() - 1) / limits_.chunk_bytes * limits_.chunk_bytes;
   acked_bytes_ = offset;
   sent_bytes_ = offset;
-  all_sent_ = false;
+  all_chunks_sent_ = false;
 }
 
 std::string snapshot_sender::describe() const {
   return std::to_string(image_->last.index.value) + " bytes " + std::to_string(acked_bytes_) + ' '
-         + std::to_string(sent_bytes_) + " of " + std::to_string(total());
+         + std::to_string(sent_bytes_) + " of " + std::to_string(total_bytes());
 }
 
 // -- receiving ------------------------------------------------------------------------------------
 
 snapshot_receiver::snapshot_receiver(const install_snapshot& first)
-  : last_(first.last),
+  : last_included_(first.last),
     config_(first.config),
     total_bytes_(first.total_bytes),
     checksum_(first.checksum) {
   // nop
 }
 
-bool snapshot_receiver::matches(const install_snapshot& part) const noexcept {
-  return part.last == last_ && part.total_bytes == total_bytes_ && part.checksum == checksum_;
+bool snapshot_receiver::is_same_snapshot(const install_snapshot& part) const noexcept {
+  return part.last == last_included_ && part.total_bytes == total_bytes_
+         && part.checksum == checksum_;
 }
 
-snapshot_receiver::result snapshot_receiver::take(const install_snapshot& part) {
-  QUORATE_CHECK(matches(part));
+snapshot_receiver::result snapshot_receiver::add_chunk(const install_snapshot& part) {
+  QUORATE_CHECK(is_same_snapshot(part));
   if (part.offset > size())
     return result::gap;
   // Another leader may use different chunk boundaries.
   auto known = size() - part.offset;
   if (known >= part.bytes.size() && size() != total_bytes_)
-    return result::repeated;
+    return result::duplicate;
   if (part.bytes.size() == total_bytes_)
     single_chunk_ = part.bytes;
   else if (known < part.bytes.size())
     append_data(part.bytes.view().substr(known));
   if (size() < total_bytes_)
-    return result::taken;
+    return result::appended;
   auto bytes = single_chunk_.empty() ? std::string_view{buffer_} : single_chunk_.view();
-  return checksum_of(bytes) == checksum_ ? result::complete : result::damaged;
+  return checksum_of(bytes) == checksum_ ? result::complete : result::checksum_mismatch;
 }
 
 void snapshot_receiver::append_data(std::string_view more) {
@@ -145,7 +147,7 @@ void snapshot_receiver::append_data(std::string_view more) {
 
 std::shared_ptr<const snapshot> snapshot_receiver::finish() {
   auto out = std::make_shared<snapshot>();
-  out->last = last_;
+  out->last = last_included_;
   out->config = *config_;
   out->image = single_chunk_.empty() ? shared_bytes{std::move(buffer_)} : std::move(single_chunk_);
   return out;

@@ -33,23 +33,23 @@ public:
 
   snapshot_sender(std::shared_ptr<const snapshot> image, flow_limits limits, std::uint64_t now);
 
-  log_position last() const noexcept {
+  log_position last_included() const noexcept {
     return image_->last;
   }
   /// Returns the number of bytes that the peer has acknowledged.
-  std::uint64_t acknowledged() const noexcept {
+  std::uint64_t acked_bytes() const noexcept {
     return acked_bytes_;
   }
   /// Whether something is left to send and the window is open.
-  bool may_send() const noexcept;
+  bool may_send_chunk() const noexcept;
   install_snapshot next_chunk(std::uint64_t round);
 
   /// Handles a reply: the peer has all bytes before `offset`. `gap` means that it has discarded the
   /// later chunks, or everything if `offset` is 0 because the data was corrupt. A peer that started
   /// over may report less than before; `round`, echoed from the chunk, distinguishes that from a
   /// delayed reply.
-  void acknowledged(std::uint64_t offset, bool gap, std::uint64_t round,
-                    std::uint64_t now) noexcept;
+  void on_chunk_reply(std::uint64_t offset, bool gap, std::uint64_t round,
+                      std::uint64_t now) noexcept;
   /// Retransmits the chunks in flight after an election timeout without progress. The timeout
   /// doubles with each retry, because the peer's disk may be slow.
   void retry_on_timeout(std::uint64_t now, std::uint64_t election_ticks) noexcept;
@@ -57,7 +57,7 @@ public:
   std::string describe() const;
 
 private:
-  std::uint64_t total() const noexcept {
+  std::uint64_t total_bytes() const noexcept {
     return image_->image.size();
   }
   void rewind_to(std::uint64_t offset) noexcept;
@@ -69,35 +69,36 @@ private:
   std::uint64_t sent_bytes_ = 0;
   std::uint64_t acked_bytes_ = 0;
   std::uint64_t acked_round_ = 0; ///< The newest round that the peer has replied to.
-  bool all_sent_ = false; ///< A separate flag, because even an empty snapshot needs one chunk.
+  bool all_chunks_sent_ = false;  ///< A separate flag, because even an empty snapshot needs one
+                                  ///< chunk.
   std::uint64_t last_progress_tick_ = 0;
-  std::uint64_t rewind_offset_ = 0; ///< The offset of the last reported gap.
-  std::uint64_t rewind_tick_ = 0;
-  std::uint32_t tries_ = 0; ///< Retries since the last progress.
+  std::uint64_t last_rewind_offset_ = 0; ///< The offset of the last reported gap.
+  std::uint64_t last_rewind_tick_ = 0;
+  std::uint32_t retries_since_progress_ = 0; ///< Retries since the last progress.
 };
 
 /// Assembles one snapshot, possibly from several leaders.
 class snapshot_receiver {
 public:
   enum class result : std::uint8_t {
-    taken = 1,    ///< The chunk extends the received data.
-    repeated = 2, ///< The chunk was already received.
-    gap = 3,      ///< An earlier chunk is missing.
-    complete = 4, ///< The chunk completes the snapshot.
-    damaged = 5,  ///< The snapshot is complete, but its checksum is wrong.
+    appended = 1,          ///< The chunk extends the received data.
+    duplicate = 2,         ///< The chunk was already received.
+    gap = 3,               ///< An earlier chunk is missing.
+    complete = 4,          ///< The chunk completes the snapshot.
+    checksum_mismatch = 5, ///< The snapshot is complete, but its checksum is wrong.
   };
 
   /// Takes the snapshot's metadata from `first`, but not its data.
   explicit snapshot_receiver(const install_snapshot& first);
 
   /// Returns whether `part` belongs to this snapshot.
-  bool matches(const install_snapshot& part) const noexcept;
-  result take(const install_snapshot& part);
+  bool is_same_snapshot(const install_snapshot& part) const noexcept;
+  result add_chunk(const install_snapshot& part);
   std::uint64_t size() const noexcept {
     return single_chunk_.empty() ? buffer_.size() : single_chunk_.size();
   }
-  log_position last() const noexcept {
-    return last_;
+  log_position last_included() const noexcept {
+    return last_included_;
   }
   /// Returns the assembled snapshot, which must be complete.
   std::shared_ptr<const snapshot> finish();
@@ -105,7 +106,7 @@ public:
 private:
   void append_data(std::string_view more);
 
-  log_position last_;
+  log_position last_included_;
   std::shared_ptr<const configuration> config_;
   std::uint64_t total_bytes_ = 0;
   std::uint64_t checksum_ = 0;

@@ -16,34 +16,35 @@
 namespace quorate::raft {
 
 bool core::is_disk_stuck() const noexcept {
-  return disk_stall_.time_without_progress(now_) >= disk_stuck_timeouts * options_.election_ticks
+  return disk_stall_timer_.time_without_progress(now_tick_)
+           >= disk_stuck_election_timeouts * options_.election_ticks
          && !mutated(mutant::hung_disk_leads);
 }
 
-bool core::stalls_commits() const noexcept {
-  return is_disk_stuck() && commit_ > persistence_.durable();
+bool core::stuck_disk_blocks_apply() const noexcept {
+  return is_disk_stuck() && commit_ > persistence_.durable_index();
 }
 
 /// Returns false if the leader has stepped down.
 bool core::step_down_if_disk_stalls(leader& self) {
-  if (!stalls_commits())
+  if (!stuck_disk_blocks_apply())
     return true;
   // The leadership transfer has had a full election timeout to succeed.
-  if (disk_stall_.time_without_progress(now_)
-      > (disk_stuck_timeouts + 1) * options_.election_ticks) {
+  if (disk_stall_timer_.time_without_progress(now_tick_)
+      > (disk_stuck_election_timeouts + 1) * options_.election_ticks) {
     become_follower(hard_state_.current_term, replica{});
     return false;
   }
-  if (self.transferring)
+  if (self.active_transfer)
     return true;
   const progress* best = nullptr;
   for (const auto& [id, peer] : self.peers)
-    if (is_transfer_candidate(peer) && peer.match() > persistence_.durable()
-        && peer.ticks_since_contact(now_) < options_.election_ticks
+    if (is_transfer_candidate(peer) && peer.match() > persistence_.durable_index()
+        && peer.ticks_since_contact(now_tick_) < options_.election_ticks
         && (best == nullptr || peer.match() > best->match()))
       best = &peer;
   if (best != nullptr)
-    self.transferring = handover{best->peer(), now_};
+    self.active_transfer = leadership_transfer{best->peer(), now_tick_};
   return true;
 }
 

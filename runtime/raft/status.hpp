@@ -19,15 +19,15 @@ struct status {
   node_id leader{}; ///< Zero if the leader is unknown.
   log_index commit{};
   log_index applied{};
-  log_index durable{};
-  log_position last;
-  log_index first{};               ///< The oldest entry that is still in the log.
-  log_index snapshot{};            ///< The index of the newest snapshot, or 0.
-  bool own_term_committed = false; ///< Leader only: membership changes and reads are possible.
-  bool transferring = false;
+  log_index durable_index{};
+  log_position last_log_position;
+  log_index first_index{};            ///< The oldest entry that is still in the log.
+  log_index snapshot_index{};         ///< The index of the newest snapshot, or 0.
+  bool has_committed_in_term = false; ///< Leader only: membership changes and reads are possible.
+  bool is_transferring_leadership = false;
   config_version active_config{};
   bool joint = false;
-  std::uint64_t now = 0; ///< In ticks since boot.
+  std::uint64_t now_tick = 0; ///< In ticks since boot.
   /// The node received `not_member`, and doesn't campaign until a leader contacts it.
   bool campaign_suppressed = false;
   /// Ticks without leader contact. A non-leader campaigns when this reaches `election_timeout`.
@@ -43,23 +43,24 @@ struct peer_status {
   log_index match{};
   /// Ticks since the peer's last reply, or else since the election.
   std::uint64_t ticks_since_contact = 0;
-  bool contacted = false; ///< The peer has replied in this term.
+  bool has_replied = false; ///< The peer has replied in this term.
   bool caught_up = false;
   bool is_stalled = false; ///< The peer lags, and has stored no entry for an election timeout.
-  std::uint64_t snapshot_bytes = 0; ///< Acknowledged bytes of the snapshot being sent to the peer.
+  std::uint64_t acked_snapshot_bytes = 0; ///< Acknowledged bytes of the snapshot being sent to the
+                                          ///< peer.
 };
 
 /// Monotonic counters, which higher layers export as metrics.
 struct counters {
   std::uint64_t elections = 0; ///< Excludes pre-votes.
-  std::uint64_t leaderships = 0;
+  std::uint64_t elections_won = 0;
   std::uint64_t proposals = 0;
   std::uint64_t proposals_refused = 0;
   /// For example, messages for a different cluster, storage or boot.
   std::uint64_t messages_dropped = 0;
-  std::uint64_t floor_refusals = 0;
+  std::uint64_t pre_removal_messages_refused = 0;
   /// Snapshots requested from the driver because none was in memory.
-  std::uint64_t snapshots_wanted = 0;
+  std::uint64_t snapshots_requested = 0;
   std::uint64_t snapshots_sent = 0;       ///< Snapshot transfers started.
   std::uint64_t snapshot_chunks_sent = 0; ///< Includes retransmissions.
   std::uint64_t snapshots_installed = 0;

@@ -6,18 +6,18 @@
 
 namespace quorate::raft {
 
-result<void> core::transfer(node_id target) {
-  checked_call guard{*this};
+result<void> core::transfer_leadership(node_id target) {
+  invariant_check_guard guard{*this};
   auto* self = std::get_if<leader>(&role_);
   if (self == nullptr)
-    return refusal(errc::not_leader);
-  if (self->transferring)
+    return error_with_leader_hint(errc::not_leader);
+  if (self->active_transfer)
     return make_error(errc::transfer_in_progress);
   auto found = self->peers.find(target);
   if (found == self->peers.end() || !is_transfer_candidate(found->second))
     return make_error(errc::unknown_node);
-  self->transferring = handover{found->second.peer(), now_};
-  continue_transfer(*self);
+  self->active_transfer = leadership_transfer{found->second.peer(), now_tick_};
+  advance_leadership_transfer(*self);
   return {};
 }
 
@@ -30,18 +30,18 @@ bool core::is_transfer_candidate(const progress& peer) const {
 
 /// Waits until the target has the whole log, then sends `timeout_now` on every tick, because the
 /// message may be lost. Aborts the transfer after an election timeout, and accepts proposals again.
-void core::continue_transfer(leader& self) {
-  if (!self.transferring)
+void core::advance_leadership_transfer(leader& self) {
+  if (!self.active_transfer)
     return;
-  if (now_ - self.transferring->started_at >= options_.election_ticks) {
-    self.transferring.reset();
+  if (now_tick_ - self.active_transfer->started_at_tick >= options_.election_ticks) {
+    self.active_transfer.reset();
     return;
   }
-  auto found = self.peers.find(self.transferring->target.id);
+  auto found = self.peers.find(self.active_transfer->target.id);
   QUORATE_CHECK(found != self.peers.end(), describe());
   if (found->second.match() != log_.last().index && !mutated(mutant::handover_without_catch_up))
     return;
-  self.lease_given_up = true;
+  self.read_lease_disabled = true;
   send(found->second.peer(), timeout_now{});
 }
 

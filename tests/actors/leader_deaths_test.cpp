@@ -84,12 +84,12 @@ bool is_at(deterministic_cluster& in, const story& of, phase when, config_versio
   if (!x || x->change.version() <= base)
     return false;
   const auto& core = *in.pure(*leader)->raft_core();
-  const auto here = core.current().applied;
+  const auto here = core.current_status().applied;
   const auto elsewhere = applied_elsewhere(in, *leader);
   const auto& nodes = in.pure(*leader)->state_machine()->nodes();
   switch (when) {
   case phase::proposed:
-    return core.current().commit < x->index;
+    return core.current_status().commit < x->index;
   case phase::applied_there_only:
     return here >= x->index && elsewhere < x->index;
   case phase::entered:

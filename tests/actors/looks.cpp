@@ -41,8 +41,8 @@ std::vector<logged_change> changes_in_log(const deterministic_cluster& in,
   if (pure == nullptr || pure->raft_core() == nullptr)
     return out;
   const auto& log = pure->raft_core()->entries();
-  for (auto index = log.first(); index <= log.last().index; ++index.value)
-    if (const auto& entry = log.at(index); entry.kind == raft::entry_kind::membership)
+  for (auto index = log.first_index(); index <= log.last().index; ++index.value)
+    if (const auto& entry = log.entry_at(index); entry.kind == raft::entry_kind::membership)
       out.push_back({index, base::decode<membership::delta>(entry.payload.view()).value()});
   return out;
 }
@@ -58,8 +58,9 @@ std::optional<logged_change> newest_change(const deterministic_cluster& in, cons
 
 log_index applied(const deterministic_cluster& in, const std::string& node) {
   const auto* pure = in.pure(node);
-  return pure == nullptr || pure->raft_core() == nullptr ? log_index{}
-                                                         : pure->raft_core()->current().applied;
+  return pure == nullptr || pure->raft_core() == nullptr
+           ? log_index{}
+           : pure->raft_core()->current_status().applied;
 }
 
 std::vector<std::string> others(deterministic_cluster& in, const std::string& node) {

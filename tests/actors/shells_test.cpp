@@ -55,8 +55,8 @@ TEST(a_payload, is_not_copied_on_its_way_to_all_replicas) {
   for (const auto& name : cluster.nodes().running()) {
     const auto& log = cluster.pure(name)->raft_core()->entries();
     std::size_t found = 0;
-    for (auto index = log.first(); index <= log.last().index; ++index.value)
-      if (const auto bytes = log.at(index).payload.view(); bytes.size() > value.size()) {
+    for (auto index = log.first_index(); index <= log.last().index; ++index.value)
+      if (const auto bytes = log.entry_at(index).payload.view(); bytes.size() > value.size()) {
         where.insert(bytes.data());
         ++found;
       }

@@ -27,7 +27,7 @@ public:
     c_.world.at(0).stuck_until = c_.world.now() + sim::seconds(5);
     ready_ = ready_ && c_.comes_true([&] {
       const auto* core = c_.world.at(n1_).core();
-      return core != nullptr && core->current().last.index.value >= 5;
+      return core != nullptr && core->current_status().last_log_position.index.value >= 5;
     });
     c_.world.crash(n1_, false);
     ready_ = ready_ && c_.nodes().learners().empty();

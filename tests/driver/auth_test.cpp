@@ -58,7 +58,7 @@ protected:
   std::string last_user() {
     const auto& log = c_.world.at(leader_).core()->entries();
     principal caller;
-    EXPECT_TRUE(kv::read_command(log.at(log.last().index).payload, caller));
+    EXPECT_TRUE(kv::read_command(log.entry_at(log.last().index).payload, caller));
     return caller.user;
   }
 

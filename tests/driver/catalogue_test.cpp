@@ -42,11 +42,12 @@ TEST(a_write, of_a_leader_that_is_deposed_is_never_answered_by_anothers_entry) {
   const auto session = open_session(c, old);
   ASSERT_TRUE(session);
   c.world.net().split({old}, c.world.size());
-  const auto last = c.world.at(old).core()->current().last.index;
+  const auto last = c.world.at(old).core()->current_status().last_log_position.index;
   std::optional<kv::reply> said;
   c.world.ask(old, write_of(*session, "lost"),
               [&said](const reply_body& body) { said = std::get<kv::reply>(body); });
-  ASSERT_TRUE(c.comes_true([&] { return c.world.at(old).core()->current().last.index > last; }));
+  ASSERT_TRUE(c.comes_true(
+    [&] { return c.world.at(old).core()->current_status().last_log_position.index > last; }));
   ASSERT_TRUE(c.comes_true([&] { return c.world.leader() && *c.world.leader() != old; }));
   c.put("k", "kept");
   c.world.net().mend();
@@ -81,7 +82,7 @@ TEST(a_read, where_nobody_leads_is_answered_at_once) {
   c.found(3);
   const auto f = c.follower();
   c.world.net().split({f}, c.world.size());
-  ASSERT_TRUE(c.comes_true([&] { return !c.world.at(f).core()->current().leader; }));
+  ASSERT_TRUE(c.comes_true([&] { return !c.world.at(f).core()->current_status().leader; }));
   const auto said = c.ask<kv::reply>(
     f, kv::request{kv::read_request{"k", kv::consistency::linearizable}}, sim::ms(1));
   ASSERT_NE(refusal_of(said), nullptr);
@@ -204,7 +205,7 @@ membership::join_reply told_out(cluster& c, std::size_t node) {
   m.boot = p.boot();
   m.current = p.cluster_view();
   m.role = node_role::outsider;
-  m.leader_term = p.raft_core()->current().current_term;
+  m.leader_term = p.raft_core()->current_status().current_term;
   m.applied = p.raft_core()->entries().last();
   return m;
 }

@@ -44,7 +44,7 @@ struct a_liar : testing::Test {
 
   /// Overrides stickiness: whoever hears it goes to that term at once.
   raft::envelope vote_of(std::size_t who, std::size_t to) const {
-    const auto now = node(l).raft_core()->current();
+    const auto now = node(l).raft_core()->current_status();
     raft::envelope m;
     m.cluster = node(who).identity().cluster;
     m.from = {node(who).identity().id, node(who).identity().storage};
@@ -52,7 +52,7 @@ struct a_liar : testing::Test {
     m.to = {node(to).identity().id, node(to).identity().storage};
     m.config = node(l).raft_core()->active_config().version;
     m.sender_term = quorate::term{now.current_term.value + 100};
-    m.content = raft::vote{now.last, true};
+    m.content = raft::vote{now.last_log_position, true};
     return m;
   }
 
@@ -63,11 +63,11 @@ struct a_liar : testing::Test {
 };
 
 TEST_F(a_liar, asks_for_no_vote_as_another_member) {
-  const auto before = node(l).raft_core()->current().current_term;
+  const auto before = node(l).raft_core()->current_status().current_term;
   says(l, vote_of(victim, l));
   EXPECT_EQ(seen_through(l), 1U);
   EXPECT_TRUE(node(l).is_established_leader());
-  EXPECT_EQ(node(l).raft_core()->current().current_term, before);
+  EXPECT_EQ(node(l).raft_core()->current_status().current_term, before);
 }
 
 TEST_F(a_liar, borrows_no_storage_under_its_own_id) {
@@ -108,7 +108,7 @@ TEST_F(a_liar, tells_no_member_in_the_leaders_name_that_it_is_out) {
   m.boot = node(victim).boot();
   m.current.version = node(l).state_machine()->nodes().version();
   m.current.leader = c.id(l);
-  m.leader_term = node(l).raft_core()->current().current_term;
+  m.leader_term = node(l).raft_core()->current_status().current_term;
   m.applied = node(l).raft_core()->entries().last();
   m.confirmed = true;
   says(victim, m);

@@ -42,7 +42,7 @@ public:
 
   bool somebody_leads_apart() const {
     for (auto old : {a_, old_c_})
-      if (c_.world.at(old).core()->current().role == raft::role_kind::leader)
+      if (c_.world.at(old).core()->current_status().role == raft::role_kind::leader)
         return true;
     return false;
   }
@@ -74,7 +74,7 @@ private:
     c_.put("k", "before");
     c_.world.run_for(sim::seconds(1));
     c_.world.net().split({a_}, c_.world.size());
-    a_last_ = c_.world.at(a_).core()->current().last.index;
+    a_last_ = c_.world.at(a_).core()->current_status().last_log_position.index;
     using membership::replaced_fate;
     ASSERT_TRUE(
       c_.intend(membership::replace_intent{c_.id(a_), c_.id(d_), replaced_fate::standby}).changed);
@@ -88,10 +88,11 @@ private:
     ASSERT_TRUE(c_.intend(membership::activate_intent{c_.id(old_c_)}).changed);
     const auto stop_at = behind ? log_index{a_last_.value - 1} : a_last_;
     ASSERT_TRUE(c_.comes_true([&] {
-      return c_.has_log(old_c_) && c_.world.at(old_c_).core()->current().durable >= stop_at;
+      return c_.has_log(old_c_)
+             && c_.world.at(old_c_).core()->current_status().durable_index >= stop_at;
     }))
       << c_.lines.tail();
-    ASSERT_EQ(c_.world.at(old_c_).core()->current().last.index, stop_at);
+    ASSERT_EQ(c_.world.at(old_c_).core()->current_status().last_log_position.index, stop_at);
   }
 
   cluster c_;

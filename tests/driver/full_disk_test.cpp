@@ -49,7 +49,7 @@ public:
     return why != nullptr ? *why : error{};
   }
   log_index last(std::size_t node) {
-    return c.world.at(node).core()->current().last.index;
+    return c.world.at(node).core()->current_status().last_log_position.index;
   }
 
   cluster c;
@@ -119,7 +119,7 @@ TEST_F(a_crowded_disk, hears_its_leader_by_what_it_cannot_take) {
   const auto full = c.follower();
   set_room(full, disk_room::none);
   c.world.net().lose(full, raft::body{raft::heartbeat{}}.index(), true);
-  const auto silence = [&] { return c.world.at(full).core()->current().election_elapsed; };
+  const auto silence = [&] { return c.world.at(full).core()->current_status().election_elapsed; };
   ASSERT_TRUE(c.comes_true([&] { return silence() >= 3; }));
   ASSERT_EQ(c.put("k", "v").outcome, errc::none);
   EXPECT_TRUE(c.comes_true([&] { return silence() < 3; }, sim::ms(2 * c.defaults.tick_ms)));
@@ -129,7 +129,9 @@ TEST_F(a_crowded_disk, takes_no_snapshot_without_any_room_and_gets_it_later) {
   const auto full = c.follower();
   set_room(full, disk_room::none);
   const auto before = last(full);
-  const auto compacted = [&] { return c.world.at(c.leader()).core()->current().first > before; };
+  const auto compacted = [&] {
+    return c.world.at(c.leader()).core()->current_status().first_index > before;
+  };
   for (int i = 0; !compacted() && i < 5'000; ++i)
     ASSERT_EQ(c.put("k", std::to_string(i)).outcome, errc::none);
   ASSERT_TRUE(compacted());

@@ -37,7 +37,7 @@ public:
     return c.comes_true([&] { return c.world.leader() && *c.world.leader() != old; }, within);
   }
   std::uint64_t term(std::size_t node) {
-    return c.world.at(node).core()->current().current_term.value;
+    return c.world.at(node).core()->current_status().current_term.value;
   }
 
   cluster c;
@@ -87,7 +87,7 @@ TEST_F(a_hung_disk, of_a_new_leader_is_detected_before_its_first_commit) {
   const auto next = c.follower();
   c.world.ask(old, ops::transfer_request{c.id(old), c.id(next), false}, nullptr);
   ASSERT_TRUE(c.comes_true(
-    [&] { return c.world.at(next).core()->current().role == raft::role_kind::leader; }));
+    [&] { return c.world.at(next).core()->current_status().role == raft::role_kind::leader; }));
   stall_disk(next); // The new leader's vote is durable, but its first entry isn't.
   EXPECT_TRUE(c.comes_true([&] { return c.world.leader().value_or(next) != next; }, timeouts(7)))
     << c.lines.tail();

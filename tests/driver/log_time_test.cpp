@@ -20,11 +20,11 @@ TEST(log_time, goes_on_from_what_a_leader_applies_after_its_election) {
   const auto begin = log_time_ms(c, old);
   c.world.run_for(sim::seconds(10));
   // A stamp of now, which the others have in their logs, and don't know to be committed.
-  const auto last = c.world.at(old).core()->current().last.index;
+  const auto last = c.world.at(old).core()->current_status().last_log_position.index;
   c.world.ask(old, kv::request{kv::open_session_request{}}, {});
   ASSERT_TRUE(c.comes_true([&] {
     for (std::size_t i = 0; i < 3; ++i)
-      if (c.world.at(i).core()->current().last.index == last)
+      if (c.world.at(i).core()->current_status().last_log_position.index == last)
         return false;
     return true;
   }));
@@ -49,7 +49,7 @@ public:
   }
   bool is_elected() const {
     return node->raft_core() != nullptr
-           && node->raft_core()->current().role == raft::role_kind::leader;
+           && node->raft_core()->current_status().role == raft::role_kind::leader;
   }
   void write_all() {
     const auto todo = node->take_effects();

@@ -48,7 +48,7 @@ void deliver_stale_dismissal() {
   ASSERT_TRUE(c.comes_true([&] { return !c.has_log(f); })) << c.lines.tail();
   auto response = membership::make_join_reply(c.nodes(), heartbeat_of(c, f), c.id(leader));
   response.confirmed = true;
-  response.leader_term = c.world.at(leader).core()->current().current_term;
+  response.leader_term = c.world.at(leader).core()->current_status().current_term;
   response.applied = c.world.at(leader).node->state_machine()->applied();
   ASSERT_TRUE(c.intend(activate_intent{c.id(f)}).changed);
   ASSERT_TRUE(c.settles()) << c.lines.tail();
@@ -80,8 +80,8 @@ raft::envelope first_read_reply(const cluster& c, std::size_t leader, std::size_
   out.to = c.world.at(to).core()->self();
   out.request_boot = c.world.at(to).node->boot();
   out.config = core.active_config().version;
-  out.sender_term = core.current().current_term;
-  out.content = raft::read_reply{1, true, core.current().commit};
+  out.sender_term = core.current_status().current_term;
+  out.content = raft::read_reply{1, true, core.current_status().commit};
   return out;
 }
 
@@ -218,7 +218,7 @@ void write_much_during_a_snapshot() {
   while (state.is_snapshotting() && written < 400)
     put(written++);
   EXPECT_FALSE(state.is_snapshotting());
-  EXPECT_GT(c.world.at(0).core()->current().snapshot.value, 0U);
+  EXPECT_GT(c.world.at(0).core()->current_status().snapshot_index.value, 0U);
 }
 
 TEST(a_snapshot_in_progress, retains_the_log_after_it) {

@@ -34,7 +34,7 @@ void snapshot_often(cluster& c) {
 void forget_log(cluster& c, log_index up_to) {
   const auto forgotten = [&] {
     for (std::size_t i = 0; i < c.world.size(); ++i)
-      if (const auto* core = c.world.at(i).core(); core && core->entries().first() <= up_to)
+      if (const auto* core = c.world.at(i).core(); core && core->entries().first_index() <= up_to)
         return false;
     return true;
   };

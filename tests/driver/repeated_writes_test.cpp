@@ -28,7 +28,7 @@ protected:
   }
 
   log_index last_index() {
-    return c_.world.at(leader_).node->raft_core()->current().last.index;
+    return c_.world.at(leader_).node->raft_core()->current_status().last_log_position.index;
   }
 
   cluster c_;

@@ -15,8 +15,8 @@ struct slow_request_tracking : testing::Test {
   /// Simulates a tick with the given log progress.
   void tick(std::uint64_t at_ms, std::uint64_t submitted, std::uint64_t durable,
             std::uint64_t commit) {
-    log.last.index = log_index{submitted};
-    log.durable = log_index{durable};
+    log.last_log_position.index = log_index{submitted};
+    log.durable_index = log_index{durable};
     log.commit = log_index{commit};
     slow.on_log_submitted_to_disk(log_index{submitted});
     slow.tick(log, at_ms);

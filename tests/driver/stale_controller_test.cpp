@@ -32,24 +32,25 @@ TEST(a_change_of_an_earlier_leadership, isnt_proposed) {
   cluster c;
   c.found(3);
   auto& node = *c.world.at(c.leader()).node;
-  const auto now = node.raft_core()->current();
+  const auto now = node.raft_core()->current_status();
   const quorate::term earlier{now.current_term.value - 1};
   node.on_controller_output(decided_in(earlier, node));
-  EXPECT_EQ(node.raft_core()->current().last, now.last);
+  EXPECT_EQ(node.raft_core()->current_status().last_log_position, now.last_log_position);
   node.on_controller_output(decided_in(now.current_term, node));
-  EXPECT_EQ(node.raft_core()->current().last.index.value, now.last.index.value + 1);
+  EXPECT_EQ(node.raft_core()->current_status().last_log_position.index.value,
+            now.last_log_position.index.value + 1);
 }
 
 TEST(a_handover_of_an_earlier_leadership, isnt_begun) {
   cluster c;
   c.found(3);
   auto& node = *c.world.at(c.leader()).node;
-  const auto now = node.raft_core()->current();
+  const auto now = node.raft_core()->current_status();
   const auto to = c.id(c.follower());
   node.on_controller_output(membership::hand_over{to, quorate::term{now.current_term.value - 1}});
-  EXPECT_FALSE(node.raft_core()->current().transferring);
+  EXPECT_FALSE(node.raft_core()->current_status().is_transferring_leadership);
   node.on_controller_output(membership::hand_over{to, now.current_term});
-  EXPECT_TRUE(node.raft_core()->current().transferring);
+  EXPECT_TRUE(node.raft_core()->current_status().is_transferring_leadership);
 }
 
 // Found by the simulator: a leader whose clock leapt believed that all others had been silent for

@@ -60,7 +60,7 @@ TEST_F(an_operators_handover, only_says_who_it_would_be_if_it_is_a_dry_run) {
   EXPECT_EQ(said.refusal.code, errc::none);
   EXPECT_NE(said.leader, c.id(led));
   EXPECT_TRUE(c.world.at(led).node->is_established_leader());
-  EXPECT_FALSE(c.world.at(led).core()->current().transferring);
+  EXPECT_FALSE(c.world.at(led).core()->current_status().is_transferring_leadership);
 }
 
 TEST_F(an_operators_handover, to_a_node_that_cannot_lead_is_refused_by_name) {

@@ -34,8 +34,8 @@ driver::cluster& lived() {
 std::vector<raft::entry> lived_entries() {
   const auto& log = lived().world.at(lived().leader()).core()->entries();
   std::vector<raft::entry> out;
-  for (auto i = log.first(); i <= log.last().index; ++i.value)
-    out.push_back(log.at(i));
+  for (auto i = log.first_index(); i <= log.last().index; ++i.value)
+    out.push_back(log.entry_at(i));
   return out;
 }
 

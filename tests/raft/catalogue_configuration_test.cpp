@@ -39,7 +39,7 @@ TEST(a_demotion, takes_one_vote_by_a_simple_change) {
   auto commit = g.now(1).commit;
   ASSERT_TRUE(g.propose(1, "x"));
   g.deliver();
-  EXPECT_EQ(g.match_of(1, 3), g.now(1).last.index);
+  EXPECT_EQ(g.match_of(1, 3), g.now(1).last_log_position.index);
   EXPECT_EQ(g.now(1).commit, commit) << "a learner is no quorum";
   g.tick(3, 60);
   EXPECT_EQ(g.now(3).role, role_kind::follower);
@@ -71,7 +71,7 @@ TEST(a_demotion, that_a_voter_learns_by_an_image_is_accepted) {
   g.deliver();
   g.core_of(1).compact(g[1].applied_to, bytes("image"));
   g.pump(1);
-  ASSERT_GT(g.now(1).first, log_index{3});
+  ASSERT_GT(g.now(1).first_index, log_index{3});
   g.heal();
   g.run(10);
   EXPECT_EQ(g[3].installs, 1U);
@@ -88,7 +88,7 @@ TEST(a_change, that_leaves_a_quorum_of_those_who_have_it_commits_without_another
   g.elect(1);
   g.isolate(1);
   ASSERT_TRUE(g.propose(1, "x"));
-  auto at = g.now(1).last.index;
+  auto at = g.now(1).last_log_position.index;
   ASSERT_LT(g.now(1).commit, at);
   g.hold_writes(1); // So that no word of the disk can be the cause.
   ASSERT_TRUE(g.change(1, with_voters(g, 1, {1})));
@@ -109,7 +109,7 @@ TEST(a_hint_that_a_node_is_out, costs_it_nothing_but_its_voice) {
   hint.request_boot = g[2].boot;
   g.step(2, hint);
   EXPECT_TRUE(g.now(2).campaign_suppressed);
-  EXPECT_EQ(g.now(2).last, before.last);
+  EXPECT_EQ(g.now(2).last_log_position, before.last_log_position);
   EXPECT_EQ(g.now(2).commit, before.commit);
   EXPECT_EQ(g[2].durable.entries.size(), on_disk);
   // It still votes for others, and a leader's word gives it back its voice.
@@ -126,7 +126,7 @@ TEST(a_change_that_was_lost, keeps_neither_leader_from_the_next_one) {
   g.elect(1);
   strand_a_change(g, 1, 2);
   g.change_and_settle(2, g.next_config(2));
-  ASSERT_TRUE(g.core_of(2).transfer(node_id{1}));
+  ASSERT_TRUE(g.core_of(2).transfer_leadership(node_id{1}));
   g.pump(2);
   g.deliver();
   ASSERT_EQ(g.leader(), 1U);
@@ -140,8 +140,8 @@ TEST(a_transfer, isnt_refused_because_of_a_change) {
   g.drop_if(is<append_accepted>());
   ASSERT_TRUE(g.change(1, g.next_config(1)));
   g.deliver();
-  ASSERT_LT(g.now(1).commit, g.now(1).last.index) << "the change isn't committed";
-  EXPECT_TRUE(g.core_of(1).transfer(node_id{2}));
+  ASSERT_LT(g.now(1).commit, g.now(1).last_log_position.index) << "the change isn't committed";
+  EXPECT_TRUE(g.core_of(1).transfer_leadership(node_id{2}));
   g.pump(1);
   g.heal();
   g.run(5);
@@ -152,11 +152,11 @@ TEST(a_transfer, isnt_refused_because_of_a_change_that_was_lost) {
   group g{group::options{3, 1, {}, 1}};
   g.elect(1);
   strand_a_change(g, 1, 2);
-  EXPECT_TRUE(g.core_of(2).transfer(node_id{1}));
+  EXPECT_TRUE(g.core_of(2).transfer_leadership(node_id{1}));
   g.pump(2);
   g.deliver();
   ASSERT_EQ(g.leader(), 1U);
-  EXPECT_TRUE(g.core_of(1).transfer(node_id{3}));
+  EXPECT_TRUE(g.core_of(1).transfer_leadership(node_id{3}));
 }
 
 // J5 (etcd #3504, KAFKA-12181): the same id on a new disk is fed by nobody and counts for nothing.
@@ -175,8 +175,8 @@ TEST(an_id_on_a_new_disk, acknowledges_nothing_that_counts_until_it_is_taken_in)
     g.tick(1);
     g.deliver();
   }
-  EXPECT_EQ(g.now(2).last.index, log_index{0});
-  auto ack = g.message(2, 1, term{2}, append_accepted{g.now(1).last.index, 1'000});
+  EXPECT_EQ(g.now(2).last_log_position.index, log_index{0});
+  auto ack = g.message(2, 1, term{2}, append_accepted{g.now(1).last_log_position.index, 1'000});
   ack.from.storage.low = 78;
   ack.request_boot = g[1].boot;
   g.step(1, ack);

@@ -82,7 +82,7 @@ TEST(a_candidate_that_hears_no_answers, doesnt_starve_those_who_grant_its_pre_vo
     return x != nullptr || std::holds_alternative<vote_reply>(m.content);
   });
   for (int i = 0; i < 100 && g.leader() == 0; ++i) {
-    pre_vote asks{term{g.now(2).current_term.value + 1}, g.now(3).last};
+    pre_vote asks{term{g.now(2).current_term.value + 1}, g.now(3).last_log_position};
     g.network().push_back(g.message(3, 2, g.now(3).current_term, asks));
     g.tick(2);
     g.tick(3);
@@ -165,7 +165,7 @@ TEST(a_transfer, is_refused_at_once_by_a_candidate_too) {
   group g{3};
   g.tick(1, 20);
   ASSERT_EQ(g.now(1).role, role_kind::pre_candidate);
-  EXPECT_EQ(g.core_of(1).transfer(node_id{2}).error().code, errc::not_leader);
+  EXPECT_EQ(g.core_of(1).transfer_leadership(node_id{2}).error().code, errc::not_leader);
 }
 
 } // namespace

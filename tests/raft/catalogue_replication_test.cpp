@@ -53,7 +53,7 @@ TEST(logs_that_diverge_in_many_terms, agree_after_no_more_refusals_than_there_ar
   }
   g.deliver();
   ASSERT_EQ(g.leader(), 2U);
-  EXPECT_EQ(g.now(1).last, g.now(2).last);
+  EXPECT_EQ(g.now(1).last_log_position, g.now(2).last_log_position);
   EXPECT_FALSE(refused.empty());
   EXPECT_LE(refused.size(), 4U) << "one for each of 1, 2, 4, 6";
   g.check_logs();
@@ -70,7 +70,7 @@ TEST(logs_that_diverge_by_a_tail_of_any_length, agree_again) {
     lead(g, 2);
     g.heal();
     g.run(2);
-    EXPECT_EQ(g.now(1).last, g.now(2).last) << tail;
+    EXPECT_EQ(g.now(1).last_log_position, g.now(2).last_log_position) << tail;
     EXPECT_EQ(g.now(1).commit, g.now(2).commit) << tail;
     g.check_logs();
   }
@@ -101,7 +101,7 @@ TEST(a_hint, doesnt_make_a_quorum_with_anothers_acknowledgement) {
     g.tick(2);
   }
   EXPECT_GT(hints, 0U);
-  EXPECT_EQ(g.match_of(2, 3), g.now(2).last.index);
+  EXPECT_EQ(g.match_of(2, 3), g.now(2).last_log_position.index);
   EXPECT_EQ(g.match_of(2, 1), log_index{0}) << "it has accepted nothing";
   EXPECT_EQ(g.now(2).commit, commit) << "on 2 and 3 of five";
 }
@@ -135,7 +135,7 @@ TEST(what_is_durable, is_counted_anew_when_the_log_loses_an_end) {
   from.each.retained_entries = 0;
   group g{from};
   give_log(g, 2, {2, 2, 2}, term{2});
-  ASSERT_EQ(g.now(2).durable, log_index{4});
+  ASSERT_EQ(g.now(2).durable_index, log_index{4});
   g.hold_writes(2);
   append x{{log_index{2}, term{2}}, {}, log_index{2}, 1};
   entry e;
@@ -144,14 +144,14 @@ TEST(what_is_durable, is_counted_anew_when_the_log_loses_an_end) {
   e.kind = entry_kind::command;
   x.entries = {e};
   g.step(2, g.message(1, 2, term{3}, x));
-  EXPECT_EQ(g.now(2).last.index, log_index{3});
-  EXPECT_EQ(g.now(2).durable, log_index{2}) << "at once";
+  EXPECT_EQ(g.now(2).last_log_position.index, log_index{3});
+  EXPECT_EQ(g.now(2).durable_index, log_index{2}) << "at once";
   g.sync(2);
-  EXPECT_EQ(g.now(2).durable, log_index{3});
+  EXPECT_EQ(g.now(2).durable_index, log_index{3});
   g.core_of(2).compact(log_index{2}, bytes("image"));
   g.pump(2);
-  EXPECT_EQ(g.now(2).first, log_index{3});
-  EXPECT_EQ(g.now(2).durable, log_index{3});
+  EXPECT_EQ(g.now(2).first_index, log_index{3});
+  EXPECT_EQ(g.now(2).durable_index, log_index{3});
 }
 
 /// Round by round the leader commits without one follower and dies, and that follower alone
@@ -228,7 +228,7 @@ TEST(a_leader_that_comes_back, goes_on_where_its_log_was_cut_off) {
   g.deliver();
   g.heal();
   g.run(3);
-  ASSERT_TRUE(g.core_of(2).transfer(node_id{1}));
+  ASSERT_TRUE(g.core_of(2).transfer_leadership(node_id{1}));
   g.pump(2);
   g.deliver();
   ASSERT_EQ(g.leader(), 1U);
@@ -319,7 +319,7 @@ TEST(a_candidate_that_loses_what_it_boasted_of, doesnt_win_by_a_grant_for_its_ea
     g.step(3, m);
   auto late = g.hold(is_to<vote_reply>(2));
   g.restart(2);
-  ASSERT_EQ(g.now(2).last.index, log_index{2});
+  ASSERT_EQ(g.now(2).last_log_position.index, log_index{2});
   g.step(2, campaign); // It was sent twice.
   ASSERT_EQ(g.now(2).current_term, term{3});
   g.deliver();

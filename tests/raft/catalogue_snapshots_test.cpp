@@ -79,7 +79,7 @@ TEST(an_image, leaves_nothing_of_an_earlier_leadership) {
   propose_some(g, 1, 5);
   compact(g, 1);
   auto end = g[1].durable.image->last;
-  ASSERT_LT(end.index, g.now(3).last.index);
+  ASSERT_LT(end.index, g.now(3).last_log_position.index);
   g.heal();
   g.drop_if([end](const envelope& m) { // Nothing comes behind the image.
     const auto* x = std::get_if<append>(&m.content);
@@ -88,7 +88,7 @@ TEST(an_image, leaves_nothing_of_an_earlier_leadership) {
   for (int i = 0; i < 40 && g[3].installs == 0; ++i)
     g.run(1);
   ASSERT_EQ(g[3].installs, 1U);
-  EXPECT_EQ(g.now(3).last, end);
+  EXPECT_EQ(g.now(3).last_log_position, end);
   EXPECT_TRUE(g.core_of(3).entries().empty());
   EXPECT_TRUE(g[3].durable.entries.empty());
 }
@@ -97,15 +97,15 @@ TEST(an_image, leaves_nothing_of_an_earlier_leadership) {
 TEST(an_append_from_the_beginning, changes_nothing_in_a_log_that_was_compacted) {
   group g{keeps_nothing()};
   g.elect(1);
-  auto first = append{{}, {g.core_of(2).entries().at(log_index{1})}, log_index{1}, 1};
+  auto first = append{{}, {g.core_of(2).entries().entry_at(log_index{1})}, log_index{1}, 1};
   propose_some(g, 1, 5);
   g.run(1);
   compact(g, 2);
   auto before = g.now(2);
-  ASSERT_GT(before.first, log_index{2});
+  ASSERT_GT(before.first_index, log_index{2});
   g.step(2, g.message(1, 2, term{2}, first));
-  EXPECT_EQ(g.now(2).last, before.last);
-  EXPECT_EQ(g.now(2).first, before.first);
+  EXPECT_EQ(g.now(2).last_log_position, before.last_log_position);
+  EXPECT_EQ(g.now(2).first_index, before.first_index);
   auto answers = g.hold(is<append_accepted>());
   ASSERT_EQ(answers.size(), 1U);
   EXPECT_EQ(std::get<append_accepted>(answers[0].content).match, before.commit);

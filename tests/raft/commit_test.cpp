@@ -33,7 +33,7 @@ void figure_eight(group& g) {
     g.deliver();
   }
   ASSERT_EQ(g.leader(), 5U);
-  ASSERT_EQ(g.now(5).last, (log_position{log_index{3}, term{3}}));
+  ASSERT_EQ(g.now(5).last_log_position, (log_position{log_index{3}, term{3}}));
   g.crash(5);
   g.heal();
   g.restart(1);
@@ -57,7 +57,7 @@ void figure_eight(group& g) {
     g.deliver();
   }
   for (unsigned id : {3U, 4U}) {
-    ASSERT_EQ(g.now(id).last, (log_position{log_index{3}, term{2}}));
+    ASSERT_EQ(g.now(id).last_log_position, (log_position{log_index{3}, term{2}}));
     ASSERT_EQ(g.match_of(1, id), log_index{3});
   }
 }
@@ -105,7 +105,7 @@ TEST(a_commit_index, counts_only_as_far_as_its_message_verifies) {
   for (auto& m : g.hold(is_to<append>(2)))
     g.step(2, m);
   g.hold(is<append_accepted>());
-  ASSERT_EQ(g.now(2).last.index, log_index{4});
+  ASSERT_EQ(g.now(2).last_log_position.index, log_index{4});
   // A leader of the next term agrees up to 3, has committed far more, and sends nothing.
   append ask{{log_index{3}, term{2}}, {}, log_index{9}, 1};
   g.step(2, g.message(3, 2, term{3}, ask));

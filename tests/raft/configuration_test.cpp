@@ -126,7 +126,7 @@ void two_leaders_change(group& g) {
     g.core_of(id).peer_down(node_id{1});
   campaign(g, 2);
   ASSERT_EQ(g.now(2).role, role_kind::leader);
-  ASSERT_FALSE(g.now(2).own_term_committed);
+  ASSERT_FALSE(g.now(2).has_committed_in_term);
 }
 
 // C1 (raft-dev 2015, copycat #23, braft #182)
@@ -220,7 +220,7 @@ TEST(a_leader_that_hands_over_to_another_set, may_die_right_after_it_left) {
     g.step(2, m);
   g.crash(1);
   g.elect(2); // It waits for a timeout: the leader might still live.
-  EXPECT_EQ(g.now(2).commit, g.now(2).last.index);
+  EXPECT_EQ(g.now(2).commit, g.now(2).last_log_position.index);
 }
 
 // C5 (canonical/raft #250, #354)

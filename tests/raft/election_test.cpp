@@ -17,7 +17,7 @@ TEST(an_election, makes_one_leader_of_three_and_its_entry_is_applied_by_all) {
   group g{3};
   g.elect(1);
   EXPECT_EQ(g.now(1).current_term, term{2});
-  EXPECT_TRUE(g.now(1).own_term_committed);
+  EXPECT_TRUE(g.now(1).has_committed_in_term);
   for (auto id : g.ids()) {
     EXPECT_EQ(g.now(id).leader, node_id{1});
     EXPECT_EQ(g.now(id).applied, log_index{2});
@@ -47,7 +47,7 @@ TEST(a_sole_voter, leads_at_its_first_tick_once_its_vote_is_durable) {
   EXPECT_EQ(g.now(1).role, role_kind::candidate);
   g.sync(1);
   EXPECT_EQ(g.now(1).role, role_kind::leader);
-  EXPECT_TRUE(g.now(1).own_term_committed);
+  EXPECT_TRUE(g.now(1).has_committed_in_term);
 }
 
 TEST(a_sole_voter, beside_a_learner_leads_at_its_first_tick) {
@@ -154,7 +154,7 @@ TEST(a_restarted_node_with_an_old_term, learns_the_newer_one_from_refusals) {
   g.crash(2);
   for (int i = 0; i < 4; ++i) { // The term rises without node 2.
     auto other = g.leader() == 1 ? 3U : 1U;
-    ASSERT_TRUE(g.core_of(g.leader()).transfer(node_id{other}));
+    ASSERT_TRUE(g.core_of(g.leader()).transfer_leadership(node_id{other}));
     g.pump(g.leader() == 1 ? 1 : 3);
     g.deliver();
     ASSERT_EQ(g.leader(), other);
@@ -265,7 +265,7 @@ TEST(a_vote, never_touches_the_log) {
   ASSERT_TRUE(g.propose(1, "x"));
   for (auto& m : g.hold(is_to<append>(2)))
     g.step(2, m); // It may be committed.
-  auto before = g.now(2).last;
+  auto before = g.now(2).last_log_position;
   ASSERT_EQ(before.index, log_index{3});
   g.step(2, g.message(3, 2, term{8}, vote{{log_index{2}, term{2}}, true}));
   EXPECT_EQ(g.core_of(2).hard_state().voted_for, replica{});
@@ -273,7 +273,7 @@ TEST(a_vote, never_touches_the_log) {
   EXPECT_EQ(g.core_of(2).hard_state().voted_for, group::replica_of(3));
   g.step(2, g.message(3, 2, term{10}, vote{{log_index{2}, term{8}}, true}));
   EXPECT_EQ(g.core_of(2).hard_state().voted_for, group::replica_of(3)) << "newer, and shorter";
-  EXPECT_EQ(g.now(2).last, before);
+  EXPECT_EQ(g.now(2).last_log_position, before);
   EXPECT_EQ(g[2].durable.end(), before);
 }
 

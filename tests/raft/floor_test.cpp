@@ -77,7 +77,7 @@ TEST(a_node_below_its_floor, doesnt_help_an_old_configuration_to_a_leader) {
   leave_two_alone(g);
   campaign_and_write(g, a);
   EXPECT_NE(g.now(a).role, role_kind::leader);
-  EXPECT_GT(g.core_of(c).counts().floor_refusals, 0U);
+  EXPECT_GT(g.core_of(c).counts().pre_removal_messages_refused, 0U);
   EXPECT_TRUE(g.violations().empty());
 }
 
@@ -96,12 +96,12 @@ TEST(a_node_below_its_floor, acknowledges_nothing_of_an_old_configuration) {
   replace_and_park(g);
   g.hold([](const envelope&) { return true; });
   auto t = g.now(c).current_term;
-  auto refusals = g.core_of(c).counts().floor_refusals;
+  auto refusals = g.core_of(c).counts().pre_removal_messages_refused;
   g.step(c, g.message(a, c, term{t.value + 5}, heartbeat{log_index{1}, 1}));
   g.step(c, g.message(a, c, term{t.value + 5}, append{{}, {}, log_index{0}, 1}));
   EXPECT_TRUE(g.network().empty());
   EXPECT_EQ(g.now(c).current_term, t);
-  EXPECT_EQ(g.core_of(c).counts().floor_refusals, refusals + 2);
+  EXPECT_EQ(g.core_of(c).counts().pre_removal_messages_refused, refusals + 2);
 }
 
 /// C is taken in again as a learner, and gets no more than the beginning of the log, in which it
@@ -111,13 +111,14 @@ void take_in_again_halfway(group& g) {
   auto next = g.next_config(b);
   next.learners = replicas({c});
   ASSERT_TRUE(g.change(b, next));
-  for (int i = 0; i < 200 && g.now(c).last.index < g.now(a).last.index; ++i) {
+  for (int i = 0; i < 200 && g.now(c).last_log_position.index < g.now(a).last_log_position.index;
+       ++i) {
     if (g.network().empty())
       g.tick(b);
     else
       g.deliver_at(0);
   }
-  ASSERT_EQ(g.now(c).last, g.now(a).last);
+  ASSERT_EQ(g.now(c).last_log_position, g.now(a).last_log_position);
   ASSERT_EQ(g.core_of(c).active_config().voters, replicas({a, b, c}));
   leave_two_alone(g);
   g.tick(a, 10); // Neither has heard of a leader for a while.

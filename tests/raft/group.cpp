@@ -59,7 +59,7 @@ bool disk::has(log_position position) const {
 
 group::group(const options& from) : settings_(from.each), rng_(from.seed) {
   if (!from.gathers)
-    settings_.append_batch_entries = 1;
+    settings_.append_batch_entries_min = 1;
   configuration first;
   first.version = config_version{1};
   first.lease_ms = from.lease_ms;
@@ -96,9 +96,9 @@ void group::start(node& x) {
   from.boot = x.boot;
   from.state = x.durable.state;
   from.config_floor = x.durable.lowest;
-  from.image = x.durable.image;
+  from.latest_snapshot = x.durable.image;
   from.entries = x.durable.entries;
-  from.last_sequence = x.durable.last;
+  from.last_write_sequence = x.durable.last;
   x.applied.clear();
   x.applied_to = x.durable.image ? x.durable.image->last.index : log_index{};
   x.seen_commit = x.applied_to;
@@ -121,7 +121,7 @@ unsigned group::leader() const {
   for (const auto& [id, x] : nodes_) {
     if (!x.core)
       continue;
-    auto state = x.core->current();
+    auto state = x.core->current_status();
     if (state.role == role_kind::leader && state.current_term > highest) {
       found = id;
       highest = state.current_term;
@@ -159,7 +159,8 @@ void group::drop_log(unsigned id) {
   auto& x = nodes_.at(id);
   storage::write_batch write;
   write.sequence = storage::write_sequence{x.durable.last.value + 1};
-  write.drop_log = storage::floor{x.core->active_config().version, x.core->current().last};
+  write.drop_log = storage::floor{x.core->active_config().version,
+                                  x.core->current_status().last_log_position};
   auto state = x.core->hard_state();
   crash(id);
   write.state = state;
@@ -254,9 +255,9 @@ void group::pump(unsigned id) {
 }
 
 void group::process(node& x, ready todo) {
-  if (todo.install) {
+  if (todo.snapshot_to_install) {
     ++x.installs;
-    x.applied_to = todo.install->last.index;
+    x.applied_to = todo.snapshot_to_install->last.index;
   }
   for (auto& one : todo.committed) {
     EXPECT_EQ(one.index.value, x.applied_to.value + 1) << "a gap in what is applied";

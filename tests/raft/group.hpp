@@ -84,7 +84,7 @@ public:
     return *nodes_.at(id).core;
   }
   status now(unsigned id) {
-    return core_of(id).current();
+    return core_of(id).current_status();
   }
   bool alive(unsigned id) {
     return nodes_.at(id).core != nullptr;

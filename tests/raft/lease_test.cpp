@@ -33,7 +33,7 @@ struct leases : testing::Test {
   }
 
   std::uint64_t now(unsigned id) {
-    return g.now(id).now;
+    return g.now(id).now_tick;
   }
 
   group g;
@@ -96,7 +96,7 @@ TEST_F(leases, outlive_a_restart_of_a_voter) {
   g.isolate(1);
   g.restart(2);
   g.restart(3);
-  vote request{g.now(2).last, false};
+  vote request{g.now(2).last_log_position, false};
   for (int i = 0; i < 11; ++i) {
     g.step(3, g.message(2, 3, term{5}, request));
     for (const auto& m : g.hold(is<vote_reply>()))
@@ -116,7 +116,7 @@ TEST_F(leases, outlive_a_restart_of_a_voter) {
 
 TEST_F(leases, bind_a_voter_whose_term_was_raised_meanwhile) {
   g.step(3, g.message(2, 3, term{6}, append_rejected{log_index{1}, {}, 0}));
-  auto answered = g.message(2, 3, term{6}, vote{g.now(2).last, false});
+  auto answered = g.message(2, 3, term{6}, vote{g.now(2).last_log_position, false});
   g.step(3, answered);
   for (const auto& m : g.hold(is<vote_reply>()))
     EXPECT_FALSE(std::get<vote_reply>(m.content).granted);
@@ -125,17 +125,17 @@ TEST_F(leases, bind_a_voter_whose_term_was_raised_meanwhile) {
 // D4 (tikv #4680)
 TEST_F(leases, end_for_good_before_leadership_is_handed_over) {
   g.drop_if(is<timeout_now>());
-  ASSERT_TRUE(g.core_of(1).transfer(node_id{2}));
+  ASSERT_TRUE(g.core_of(1).transfer_leadership(node_id{2}));
   g.pump(1);
   EXPECT_FALSE(g.core_of(1).lease_start_tick());
   g.run(8); // Nothing came of it; but the request may still be under way.
   ASSERT_EQ(g.leader(), 1U);
-  ASSERT_FALSE(g.now(1).transferring);
+  ASSERT_FALSE(g.now(1).is_transferring_leadership);
   EXPECT_FALSE(g.core_of(1).lease_start_tick());
 }
 
 TEST_F(leases, dont_hinder_a_handover) {
-  ASSERT_TRUE(g.core_of(1).transfer(node_id{2}));
+  ASSERT_TRUE(g.core_of(1).transfer_leadership(node_id{2}));
   g.pump(1);
   g.deliver();
   EXPECT_EQ(g.leader(), 2U);

@@ -36,7 +36,7 @@ TEST(a_log, knows_the_terms_from_before_its_first_entry_to_its_last) {
   EXPECT_EQ(l.term_at(log_index{4}), term{5});
   EXPECT_EQ(l.term_at(log_index{5}), std::nullopt);
   l.compact_to(log_index{2});
-  EXPECT_EQ(l.first(), log_index{3});
+  EXPECT_EQ(l.first_index(), log_index{3});
   EXPECT_EQ(l.term_at(log_index{2}), term{1});
   EXPECT_EQ(l.term_at(log_index{1}), std::nullopt);
   EXPECT_TRUE(l.contains({log_index{2}, term{1}}));
@@ -62,10 +62,10 @@ TEST(a_log, frees_a_long_prefix_little_by_little) {
   l.compact_to(log_index{4'900});
   EXPECT_FALSE(last_gone.expired());
   EXPECT_EQ(l.size(), 100U);
-  EXPECT_EQ(l.first(), log_index{4'901});
-  EXPECT_EQ(l.before(), (log_position{log_index{4'900}, term{5}}));
-  EXPECT_EQ(l.at(log_index{4'901}).payload, bytes("e4901"));
-  EXPECT_EQ(l.last_possible_match({log_index{4'950}, term{4}}), l.before());
+  EXPECT_EQ(l.first_index(), log_index{4'901});
+  EXPECT_EQ(l.position_before_first(), (log_position{log_index{4'900}, term{5}}));
+  EXPECT_EQ(l.entry_at(log_index{4'901}).payload, bytes("e4901"));
+  EXPECT_EQ(l.last_possible_match({log_index{4'950}, term{4}}), l.position_before_first());
   l.truncate_from(log_index{4'901});
   EXPECT_TRUE(l.empty());
   for (std::uint64_t i = 4'901; i <= 6'000; ++i)
@@ -80,11 +80,11 @@ TEST(a_log, frees_a_long_prefix_little_by_little) {
 
 TEST(a_log, is_covered_by_a_later_term_or_a_longer_log) {
   auto l = log_of({1, 3});
-  EXPECT_TRUE(l.is_covered_by({log_index{1}, term{4}}));
-  EXPECT_TRUE(l.is_covered_by({log_index{2}, term{3}}));
-  EXPECT_TRUE(l.is_covered_by({log_index{9}, term{3}}));
-  EXPECT_FALSE(l.is_covered_by({log_index{1}, term{3}}));
-  EXPECT_FALSE(l.is_covered_by({log_index{9}, term{2}}));
+  EXPECT_TRUE(l.is_not_newer_than({log_index{1}, term{4}}));
+  EXPECT_TRUE(l.is_not_newer_than({log_index{2}, term{3}}));
+  EXPECT_TRUE(l.is_not_newer_than({log_index{9}, term{3}}));
+  EXPECT_FALSE(l.is_not_newer_than({log_index{1}, term{3}}));
+  EXPECT_FALSE(l.is_not_newer_than({log_index{9}, term{2}}));
 }
 
 TEST(an_agreement, skips_the_terms_that_the_other_log_cant_have) {
@@ -102,7 +102,10 @@ TEST(a_bounded_slice, has_at_least_one_entry_and_stays_in_its_bounds) {
   auto l = log_of({1, 1, 1, 1});
   EXPECT_EQ(l.slice_bounded(log_index{1}, 3, 1'000'000).size(), 3U);
   EXPECT_EQ(l.slice_bounded(log_index{2}, 100, 1).size(), 1U);
-  EXPECT_EQ(l.slice_bounded(log_index{1}, 100, 2 * cost_of(l.at(log_index{1}))).size(), 2U);
+  EXPECT_EQ(
+    l.slice_bounded(log_index{1}, 100, 2 * approximate_entry_bytes(l.entry_at(log_index{1})))
+      .size(),
+    2U);
   EXPECT_TRUE(l.slice_bounded(log_index{5}, 100, 100).empty());
 }
 
@@ -112,7 +115,7 @@ TEST(a_log, can_be_truncated_and_reset) {
   EXPECT_EQ(l.last(), (log_position{log_index{1}, term{1}}));
   l.reset({log_index{40}, term{7}});
   EXPECT_TRUE(l.empty());
-  EXPECT_EQ(l.first(), log_index{41});
+  EXPECT_EQ(l.first_index(), log_index{41});
   EXPECT_EQ(l.last(), (log_position{log_index{40}, term{7}}));
 }
 
@@ -134,12 +137,12 @@ TEST(configurations, answer_what_was_in_effect_where) {
   list.activate(change_entry(1, 1, replicas({1})));
   list.activate(change_entry(4, 2, replicas({1, 2})));
   list.activate(change_entry(9, 3, replicas({2})));
-  EXPECT_EQ(list.at(log_index{0}).version, config_version{0});
-  EXPECT_EQ(list.at(log_index{3}).version, config_version{1});
-  EXPECT_EQ(list.at(log_index{4}).version, config_version{2});
-  EXPECT_EQ(list.at(log_index{99}).version, config_version{3});
-  EXPECT_EQ(list.members_since(log_index{5}), replicas({1, 2}));
-  EXPECT_EQ(list.members_since(log_index{9}), replicas({2}));
+  EXPECT_EQ(list.config_at(log_index{0}).version, config_version{0});
+  EXPECT_EQ(list.config_at(log_index{3}).version, config_version{1});
+  EXPECT_EQ(list.config_at(log_index{4}).version, config_version{2});
+  EXPECT_EQ(list.config_at(log_index{99}).version, config_version{3});
+  EXPECT_EQ(list.replicas_since(log_index{5}), replicas({1, 2}));
+  EXPECT_EQ(list.replicas_since(log_index{9}), replicas({2}));
 }
 
 TEST(configurations, are_rolled_back_with_the_log) {
@@ -149,7 +152,7 @@ TEST(configurations, are_rolled_back_with_the_log) {
   EXPECT_FALSE(list.truncate_from(log_index{5}));
   EXPECT_TRUE(list.truncate_from(log_index{4}));
   EXPECT_EQ(list.active().version, config_version{1});
-  EXPECT_EQ(list.active_since(), log_index{1});
+  EXPECT_EQ(list.active_config_index(), log_index{1});
 }
 
 TEST(configurations, keep_the_one_in_effect_when_they_forget) {
@@ -157,7 +160,7 @@ TEST(configurations, keep_the_one_in_effect_when_they_forget) {
   list.activate(change_entry(1, 1, replicas({1})));
   list.activate(change_entry(4, 2, replicas({1, 2})));
   list.discard_before(log_index{3});
-  EXPECT_EQ(list.at(log_index{3}).version, config_version{1});
+  EXPECT_EQ(list.config_at(log_index{3}).version, config_version{1});
   EXPECT_EQ(list.size(), 2U);
 }
 
@@ -183,24 +186,24 @@ TEST(what_may_follow, is_decided_by_the_sets) {
   configuration active;
   active.voters = replicas({1, 2, 3});
   auto next = active;
-  EXPECT_TRUE(may_follow(active, next)) << "nothing that consensus looks at";
+  EXPECT_TRUE(is_safe_config_change(active, next)) << "nothing that consensus looks at";
   next.voters = replicas({1, 2});
   next.learners = replicas({3, 4, 5});
-  EXPECT_TRUE(may_follow(active, next)) << "one voter, any learners";
+  EXPECT_TRUE(is_safe_config_change(active, next)) << "one voter, any learners";
   next.learners = {};
   next.voters = replicas({1, 2, 4});
-  EXPECT_FALSE(may_follow(active, next)) << "one for another is two";
+  EXPECT_FALSE(is_safe_config_change(active, next)) << "one for another is two";
   next.outgoing = active.voters;
-  EXPECT_TRUE(may_follow(active, next)) << "joint";
+  EXPECT_TRUE(is_safe_config_change(active, next)) << "joint";
   next.outgoing = replicas({1, 2});
-  EXPECT_FALSE(may_follow(active, next)) << "joint, but not with all of the old voters";
+  EXPECT_FALSE(is_safe_config_change(active, next)) << "joint, but not with all of the old voters";
   active.outgoing = replicas({1, 2, 5});
   next = active;
   next.outgoing.clear();
-  EXPECT_TRUE(may_follow(active, next)) << "leaving";
+  EXPECT_TRUE(is_safe_config_change(active, next)) << "leaving";
   next.voters = replicas({1, 2});
-  EXPECT_FALSE(may_follow(active, next)) << "leaving with another incoming half";
-  EXPECT_FALSE(may_follow(active, active)) << "joint after joint";
+  EXPECT_FALSE(is_safe_config_change(active, next)) << "leaving with another incoming half";
+  EXPECT_FALSE(is_safe_config_change(active, active)) << "joint after joint";
 }
 
 // -- persistence ----------------------------------------------------------------------------------
@@ -213,16 +216,16 @@ struct written_log {
   void append_entries(std::uint64_t last, std::uint64_t t) {
     while (entries.last().index.value < last)
       entries.append_entry(make_entry(entries.last().index.value + 1, t));
-    disk.entries_appended();
+    disk.on_entries_appended();
   }
 
   void truncate(std::uint64_t from) {
     entries.truncate_from(log_index{from});
-    disk.log_truncated(log_index{from});
+    disk.on_log_truncated(log_index{from});
   }
 
   storage::write_batch take() {
-    return *disk.take(entries, state);
+    return *disk.take_write(entries, state);
   }
 };
 
@@ -236,9 +239,9 @@ TEST(a_late_acknowledgement, of_overwritten_entries_makes_nothing_durable) {
   auto second = w.take();
   EXPECT_EQ(second.truncate_from, log_index{2});
   w.disk.persisted(first.sequence);
-  EXPECT_EQ(w.disk.durable(), log_index{1});
+  EXPECT_EQ(w.disk.durable_index(), log_index{1});
   w.disk.persisted(second.sequence);
-  EXPECT_EQ(w.disk.durable(), log_index{4});
+  EXPECT_EQ(w.disk.durable_index(), log_index{4});
 }
 
 TEST(a_late_acknowledgement, of_overwritten_entries_makes_new_ones_durable_if_it_counts) {
@@ -250,7 +253,7 @@ TEST(a_late_acknowledgement, of_overwritten_entries_makes_new_ones_durable_if_it
   w.append_entries(4, 2);
   static_cast<void>(w.take());
   w.disk.persisted(first.sequence);
-  EXPECT_EQ(w.disk.durable(), log_index{4});
+  EXPECT_EQ(w.disk.durable_index(), log_index{4});
 }
 
 TEST(a_late_acknowledgement, knows_of_a_truncation_that_isnt_handed_out_yet) {
@@ -260,7 +263,7 @@ TEST(a_late_acknowledgement, knows_of_a_truncation_that_isnt_handed_out_yet) {
   w.truncate(3);
   w.append_entries(5, 2);
   w.disk.persisted(first.sequence);
-  EXPECT_EQ(w.disk.durable(), log_index{2});
+  EXPECT_EQ(w.disk.durable_index(), log_index{2});
 }
 
 TEST(what_storage_never_saw, needs_no_truncation_there) {
@@ -284,9 +287,9 @@ TEST(acknowledgements_out_of_order, keep_the_highest) {
   EXPECT_EQ(second.sequence.value, first.sequence.value + 1);
   EXPECT_EQ(second.entries.size(), 1U);
   w.disk.persisted(second.sequence);
-  EXPECT_EQ(w.disk.durable(), log_index{3});
+  EXPECT_EQ(w.disk.durable_index(), log_index{3});
   w.disk.persisted(first.sequence);
-  EXPECT_EQ(w.disk.durable(), log_index{3});
+  EXPECT_EQ(w.disk.durable_index(), log_index{3});
 }
 
 TEST(a_gated_acknowledgement, isnt_sent_if_its_entries_were_truncated) {
@@ -296,8 +299,8 @@ TEST(a_gated_acknowledgement, isnt_sent_if_its_entries_were_truncated) {
   ack.content = append_accepted{log_index{4}, 0};
   envelope other;
   other.content = vote_reply{true};
-  ASSERT_TRUE(w.disk.send_after(w.disk.write_covering_all(), ack));
-  ASSERT_TRUE(w.disk.send_after(w.disk.write_covering_all(), other));
+  ASSERT_TRUE(w.disk.send_when_durable(w.disk.sequence_for_all_changes(), ack));
+  ASSERT_TRUE(w.disk.send_when_durable(w.disk.sequence_for_all_changes(), other));
   auto first = w.take();
   EXPECT_TRUE(w.disk.take_messages().empty());
   w.truncate(3);
@@ -312,15 +315,15 @@ TEST(a_received_image, is_written_without_the_log_that_it_replaces) {
   w.append_entries(4, 1);
   auto image = std::make_shared<snapshot>();
   image->last = {log_index{20}, term{3}};
-  w.disk.snapshot_received(image);
+  w.disk.on_snapshot_received(image);
   auto write = w.take();
   EXPECT_TRUE(write.image_replaces_log);
   EXPECT_TRUE(write.entries.empty());
-  w.disk.state_changed();
+  w.disk.mark_hard_state_changed();
   auto later = w.take();
   EXPECT_TRUE(later.entries.empty());
-  EXPECT_EQ(w.disk.persisted(later.sequence).received, image);
-  EXPECT_EQ(w.disk.durable(), log_index{20});
+  EXPECT_EQ(w.disk.persisted(later.sequence).received_snapshot, image);
+  EXPECT_EQ(w.disk.durable_index(), log_index{20});
 }
 
 } // namespace

@@ -24,13 +24,13 @@ bool group::saw(const std::string& what) const {
 }
 
 void group::observe(node& x) {
-  auto state = x.core->current();
+  auto state = x.core->current_status();
   if (x.seen_leading && state.role == role_kind::leader && x.seen_commit < state.commit
       && x.core->entries().term_at(state.commit) != state.current_term)
     violated("a leader commits an entry of an earlier term by counting");
   for (; x.seen_commit < state.commit; ++x.seen_commit.value) {
     log_index next{x.seen_commit.value + 1};
-    if (next >= state.first)
+    if (next >= state.first_index)
       observe_commit(x, next);
   }
   bool leads = state.role == role_kind::leader;
@@ -41,11 +41,11 @@ void group::observe(node& x) {
 
 /// Whatever is committed once is committed for ever, and on a quorum of disks.
 void group::observe_commit(node& x, log_index index) {
-  const auto& mine = x.core->entries().at(index);
+  const auto& mine = x.core->entries().entry_at(index);
   auto [known, fresh] = committed_.try_emplace(index, mine);
   if (known->second.entry_term != mine.entry_term || known->second.payload != mine.payload)
     violated("two entries are committed at " + std::to_string(index.value));
-  if (!fresh || x.core->current().role != role_kind::leader)
+  if (!fresh || x.core->current_status().role != role_kind::leader)
     return;
   bool held = is_quorum(x.core->active_config(), [&](const replica& who) {
     auto found = nodes_.find(who.id.value);
@@ -58,12 +58,12 @@ void group::observe_commit(node& x, log_index index) {
 
 /// One leader a term, and it has everything that is committed.
 void group::observe_leader(node& x) {
-  auto state = x.core->current();
+  auto state = x.core->current_status();
   auto [known, fresh] = leaders_.try_emplace(state.current_term, x.self.id.value);
   if (!fresh && known->second != x.self.id.value)
     violated("two leaders in term " + std::to_string(state.current_term.value));
   for (const auto& [index, one] : committed_)
-    if (index >= state.first && x.core->entries().term_at(index) != one.entry_term)
+    if (index >= state.first_index && x.core->entries().term_at(index) != one.entry_term)
       violated("leader " + to_string(x.self.id) + " lacks the committed entry "
                + std::to_string(index.value));
 }
@@ -95,9 +95,9 @@ void group::check_logs() {
       const auto& right = b->second.core->entries();
       bool agreed = false;
       for (auto i = std::min(left.last().index, right.last().index).value;
-           i >= std::max(left.first(), right.first()).value; --i) {
-        const auto& x = left.at(log_index{i});
-        const auto& y = right.at(log_index{i});
+           i >= std::max(left.first_index(), right.first_index()).value; --i) {
+        const auto& x = left.entry_at(log_index{i});
+        const auto& y = right.entry_at(log_index{i});
         agreed |= x.entry_term == y.entry_term;
         if (agreed && (x.entry_term != y.entry_term || x.payload != y.payload))
           violated("logs differ below an agreement at " + std::to_string(i));

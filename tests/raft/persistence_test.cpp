@@ -15,8 +15,8 @@ TEST(a_vote_request, leaves_when_term_vote_and_log_are_durable) {
   ASSERT_TRUE(g.propose(1, "x"));
   for (auto& m : g.hold(is_to<append>(2)))
     g.step(2, m);
-  ASSERT_EQ(g.now(2).last.index, log_index{3});
-  ASSERT_EQ(g.now(2).durable, log_index{2});
+  ASSERT_EQ(g.now(2).last_log_position.index, log_index{3});
+  ASSERT_EQ(g.now(2).durable_index, log_index{2});
   g.step(2, g.message(1, 2, g.now(1).current_term, timeout_now{}));
   ASSERT_EQ(g.now(2).role, role_kind::candidate);
   EXPECT_TRUE(g.hold(is<vote>()).empty());
@@ -113,10 +113,10 @@ TEST(a_late_acknowledgement_of_overwritten_entries, acknowledges_nothing_of_the_
   g.step(2, append_of(3, 3));
   ASSERT_EQ(g[2].unsynced.size(), 2U);
   g.sync_one(2);
-  EXPECT_EQ(g.now(2).durable, log_index{1});
+  EXPECT_EQ(g.now(2).durable_index, log_index{1});
   EXPECT_TRUE(g.hold(is<append_accepted>()).empty());
   g.sync_one(2);
-  EXPECT_EQ(g.now(2).durable, log_index{4});
+  EXPECT_EQ(g.now(2).durable_index, log_index{4});
   auto acks = g.hold(is<append_accepted>());
   ASSERT_EQ(acks.size(), 1U);
   EXPECT_EQ(acks[0].to.id, node_id{3});

@@ -113,7 +113,7 @@ TEST(a_quorum_ballot, is_right_for_all_answers_of_all_small_configurations) {
         auto said = answers.at(who);
         return said == missing ? std::nullopt : std::optional<bool>{said == yes};
       };
-      ASSERT_EQ(quorum_ballot(config, ask), slow_ballot(config, answers, x.replicas()))
+      ASSERT_EQ(quorum_vote_result(config, ask), slow_ballot(config, answers, x.replicas()))
         << describe(config);
       ++cases;
     } while (answers.next());
@@ -143,7 +143,7 @@ TEST(a_quorum_value, is_right_for_all_values_of_all_small_configurations) {
     digits reached{x.replicas()};
     do {
       auto ask = [&reached](const replica& who) { return reached.at(who); };
-      ASSERT_EQ(quorum_value(config, ask), slow_value(config, reached, x.replicas()))
+      ASSERT_EQ(value_reached_by_quorum(config, ask), slow_value(config, reached, x.replicas()))
         << describe(config);
       auto holds = [&reached](const replica& who) { return reached.at(who) == 2; };
       ASSERT_EQ(is_quorum(config, holds), slow_value(config, reached, x.replicas()) == 2)
@@ -173,7 +173,8 @@ TEST(a_quorum_ballot, is_right_for_all_pairs_of_subsets_of_four_replicas) {
           auto said = answers.at(who);
           return said == missing ? std::nullopt : std::optional<bool>{said == yes};
         };
-        ASSERT_EQ(quorum_ballot(config, ask), slow_ballot(config, answers, 4)) << describe(config);
+        ASSERT_EQ(quorum_vote_result(config, ask), slow_ballot(config, answers, 4))
+          << describe(config);
       } while (answers.next());
     }
 }
@@ -188,7 +189,7 @@ TEST(a_quorum_ballot, that_counts_one_half_is_wrong_somewhere) {
       auto ask = [&answers](const replica& who) -> std::optional<bool> {
         return answers.at(who) == yes;
       };
-      differs |= (quorum_ballot(config, ask) == ballot_result::won)
+      differs |= (quorum_vote_result(config, ask) == ballot_result::won)
                  != (slow_ballot(config, answers, x.replicas()) == ballot_result::won);
     } while (!differs && answers.next());
   });

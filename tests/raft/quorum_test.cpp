@@ -62,16 +62,16 @@ TEST(a_majority, is_more_than_half) {
   EXPECT_EQ(majority_of(3), 2U);
   EXPECT_EQ(majority_of(4), 3U);
   EXPECT_EQ(majority_of(5), 3U);
-  EXPECT_EQ(majority_value({}), 0U);
-  EXPECT_EQ(majority_value({5, 4, 4, 3}), 4U);
-  EXPECT_EQ(majority_value({5, 5, 0, 0}), 0U);
+  EXPECT_EQ(value_reached_by_majority({}), 0U);
+  EXPECT_EQ(value_reached_by_majority({5, 4, 4, 3}), 4U);
+  EXPECT_EQ(value_reached_by_majority({5, 5, 0, 0}), 0U);
 }
 
 TEST(a_quorum_of_nobody, decides_nothing) {
   configuration nobody;
-  EXPECT_EQ(quorum_value(nobody, [](const replica&) { return 7U; }), 0U);
+  EXPECT_EQ(value_reached_by_quorum(nobody, [](const replica&) { return 7U; }), 0U);
   EXPECT_FALSE(is_quorum(nobody, [](const replica&) { return true; }));
-  EXPECT_EQ(quorum_ballot(nobody, [](const replica&) { return std::optional<bool>{true}; }),
+  EXPECT_EQ(quorum_vote_result(nobody, [](const replica&) { return std::optional<bool>{true}; }),
             ballot_result::lost);
 }
 
@@ -85,8 +85,9 @@ TEST(a_quorum_value, is_what_the_slow_twin_says) {
     auto expected = slow_majority_value(config.voters, reached);
     if (config.joint())
       expected = std::min(expected, slow_majority_value(config.outgoing, reached));
-    EXPECT_EQ(quorum_value(config, [&](const replica& who) { return reached.at(who.id); }),
-              expected)
+    EXPECT_EQ(
+      value_reached_by_quorum(config, [&](const replica& who) { return reached.at(who.id); }),
+      expected)
       << describe(config);
   }
 }
@@ -110,7 +111,7 @@ TEST(a_quorum_ballot, is_what_the_slow_twin_says) {
       auto found = answers.find(who.id);
       return found == answers.end() ? std::nullopt : std::optional<bool>{found->second};
     };
-    EXPECT_EQ(quorum_ballot(config, ask), expected) << describe(config);
+    EXPECT_EQ(quorum_vote_result(config, ask), expected) << describe(config);
   }
 }
 
@@ -122,7 +123,7 @@ TEST(two_quorums, of_configurations_that_may_follow_each_other_always_meet) {
     auto next = random_config(rng);
     if (rng.chance(50))
       next.outgoing = active.voters;
-    if (!may_follow(active, next))
+    if (!is_safe_config_change(active, next))
       continue;
     ++followed;
     for (unsigned set = 0; set < 128; ++set) {

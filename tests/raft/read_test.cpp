@@ -242,7 +242,7 @@ TEST(reads, go_on_during_a_transfer) {
   group g{3};
   g.elect(1);
   g.drop_if(is<timeout_now>());
-  ASSERT_TRUE(g.core_of(1).transfer(node_id{2}));
+  ASSERT_TRUE(g.core_of(1).transfer_leadership(node_id{2}));
   ASSERT_TRUE(g.read(1, 4));
   g.deliver();
   EXPECT_EQ(g[1].reads.size(), 1U);

@@ -51,7 +51,7 @@ TEST(small_entries, gather_while_those_before_them_are_on_their_way) {
   const auto sent = g.hold(is_to<append>(2));
   ASSERT_EQ(sent.size(), 1U);
   EXPECT_EQ(std::get<append>(sent[0].content).entries.size(), 1U);
-  EXPECT_EQ(g.core_of(1).current().durable, first->index)
+  EXPECT_EQ(g.core_of(1).current_status().durable_index, first->index)
     << "the leader's own disk waits with them";
   g.step(2, sent[0]);
   const auto answers = g.hold(is_to<append_accepted>(1));
@@ -101,10 +101,10 @@ TEST(stepping_down, never_truncates) {
   g.elect(1);
   g.isolate(1);
   ASSERT_TRUE(g.propose(1, "x"));
-  auto last = g.now(1).last;
+  auto last = g.now(1).last_log_position;
   g.tick(1, 12);
   EXPECT_NE(g.now(1).role, role_kind::leader);
-  EXPECT_EQ(g.now(1).last, last);
+  EXPECT_EQ(g.now(1).last_log_position, last);
 }
 
 /// 1 leads in term 2 with a tail that nobody has; then 2 leads.
@@ -129,7 +129,7 @@ void diverge(group& g, unsigned tail) {
 TEST(a_hint, is_never_counted_as_a_match) {
   group g{3};
   diverge(g, 6);
-  ASSERT_TRUE(g.core_of(2).transfer(node_id{3})); // Who tries where its own log ends.
+  ASSERT_TRUE(g.core_of(2).transfer_leadership(node_id{3})); // Who tries where its own log ends.
   g.pump(2);
   g.deliver();
   ASSERT_EQ(g.leader(), 3U);
@@ -149,7 +149,7 @@ TEST(a_hint, is_never_counted_as_a_match) {
   EXPECT_EQ(g.match_of(3, 1), log_index{0});
   g.heal();
   g.run(3);
-  EXPECT_EQ(g.now(1).last, g.now(2).last);
+  EXPECT_EQ(g.now(1).last_log_position, g.now(2).last_log_position);
   EXPECT_EQ(commands(g[1]), commands(g[2]));
 }
 
@@ -159,7 +159,7 @@ TEST(divergent_logs, agree_again_within_a_few_round_trips) {
   diverge(g, 4); // One beyond, and as long as, the new leader's.
   g.heal();
   g.run(2);
-  EXPECT_EQ(g.now(1).last, g.now(2).last);
+  EXPECT_EQ(g.now(1).last_log_position, g.now(2).last_log_position);
   g.check_logs();
 }
 
@@ -174,10 +174,10 @@ TEST(a_reordered_old_append, doesnt_shorten_the_log) {
   ASSERT_TRUE(g.propose(1, "b"));
   for (auto& m : g.hold(is_to<append>(2)))
     g.step(2, m);
-  auto last = g.now(2).last;
+  auto last = g.now(2).last_log_position;
   ASSERT_EQ(last.index, log_index{4});
   g.step(2, first[0]);
-  EXPECT_EQ(g.now(2).last, last);
+  EXPECT_EQ(g.now(2).last_log_position, last);
 }
 
 TEST(a_reordered_old_append, shortens_the_log_if_it_truncates_without_a_conflict) {
@@ -192,7 +192,7 @@ TEST(a_reordered_old_append, shortens_the_log_if_it_truncates_without_a_conflict
   for (auto& m : g.hold(is_to<append>(2)))
     g.step(2, m);
   g.step(2, first[0]);
-  EXPECT_EQ(g.now(2).last.index, log_index{3});
+  EXPECT_EQ(g.now(2).last_log_position.index, log_index{3});
 }
 
 // R7 (openraft #1500)
@@ -203,7 +203,7 @@ TEST(a_rejection_that_was_overtaken, is_ignored) {
   for (int i = 0; i < 4; ++i)
     ASSERT_TRUE(g.propose(1, "x"));
   g.deliver();
-  ASSERT_TRUE(g.core_of(1).transfer(node_id{2}));
+  ASSERT_TRUE(g.core_of(1).transfer_leadership(node_id{2}));
   g.pump(1);
   g.deliver();
   ASSERT_EQ(g.leader(), 2U);
@@ -224,7 +224,7 @@ TEST(a_rejection_that_was_overtaken, is_ignored) {
   for (std::size_t i = 0; i < before.size(); ++i)
     EXPECT_EQ(before[i].match, after[i].match);
   g.run(2);
-  EXPECT_EQ(g.now(3).last, g.now(2).last);
+  EXPECT_EQ(g.now(3).last_log_position, g.now(2).last_log_position);
 }
 
 // R12 (redpanda #13495)
@@ -242,7 +242,7 @@ TEST(appends, may_come_twice_and_in_any_order) {
     ASSERT_EQ(sent.size(), 12U);
     for (int i = 0; i < 300; ++i)
       g.step(2, sent[rng.below(sent.size())]);
-    EXPECT_EQ(g.now(2).last, g.now(1).last);
+    EXPECT_EQ(g.now(2).last_log_position, g.now(1).last_log_position);
     g.check_logs();
   }
 }
@@ -268,10 +268,10 @@ TEST(a_window_that_was_lost_as_a_whole, is_found_out_by_heartbeats) {
   for (int i = 0; i < 10; ++i)
     ASSERT_TRUE(g.propose(1, "c" + std::to_string(i)));
   g.deliver();
-  EXPECT_EQ(g.now(2).last.index, log_index{2});
+  EXPECT_EQ(g.now(2).last_log_position.index, log_index{2});
   g.heal();
   g.run(8);
-  EXPECT_EQ(g.now(2).last, g.now(1).last);
+  EXPECT_EQ(g.now(2).last_log_position, g.now(1).last_log_position);
   EXPECT_EQ(commands(g[2]).size(), 10U);
 }
 
@@ -287,7 +287,8 @@ TEST(a_follower_that_lacks_much, is_sent_a_little_with_each_answer) {
   g.deliver();
   g.heal();
   std::size_t most = 0;
-  for (int turn = 0; turn < 500 && g.now(2).last != g.now(1).last; ++turn) {
+  for (int turn = 0; turn < 500 && g.now(2).last_log_position != g.now(1).last_log_position;
+       ++turn) {
     if (g.network().empty())
       g.tick(1);
     else
@@ -297,7 +298,7 @@ TEST(a_follower_that_lacks_much, is_sent_a_little_with_each_answer) {
     for (const auto& each : sent)
       g.step(2, each);
   }
-  EXPECT_EQ(g.now(2).last, g.now(1).last);
+  EXPECT_EQ(g.now(2).last_log_position, g.now(1).last_log_position);
   EXPECT_EQ(most, limits::appends_per_burst_max);
 }
 
@@ -322,7 +323,7 @@ TEST(a_malformed_append, is_dropped) {
   gap.kind = entry_kind::command;
   g.step(2, g.message(1, 2, term{2}, append{{log_index{1}, term{1}}, {gap}, log_index{0}, 1}));
   EXPECT_EQ(g.core_of(2).counts().messages_dropped, 1U);
-  EXPECT_EQ(g.now(2).last.index, log_index{1});
+  EXPECT_EQ(g.now(2).last_log_position.index, log_index{1});
 }
 
 } // namespace

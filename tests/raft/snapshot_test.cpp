@@ -21,9 +21,9 @@ TEST(a_compaction, drops_the_log_once_the_image_is_durable) {
   propose_some(g, 1, 10);
   g.hold_writes(1);
   compact(g, 1);
-  EXPECT_EQ(g.now(1).first, log_index{1});
+  EXPECT_EQ(g.now(1).first_index, log_index{1});
   g.sync(1);
-  EXPECT_EQ(g.now(1).first, log_index{11});
+  EXPECT_EQ(g.now(1).first_index, log_index{11});
   EXPECT_EQ(g[1].durable.entries.front().index, log_index{11});
   ASSERT_TRUE(g[1].durable.image);
   EXPECT_EQ(g[1].durable.image->last.index, log_index{12});
@@ -92,14 +92,14 @@ TEST(an_image, isnt_sent_into_the_void) {
 TEST(a_released_image, is_asked_for_again_when_a_follower_needs_it) {
   group g{keeps_little()};
   leave_one_behind(g);
-  g.core_of(1).free_memory({});
+  g.core_of(1).release_catch_up_data({});
   g.run(5);
   EXPECT_FALSE(g[1].image_wanted) << "for somebody who can't be reached";
   g.heal();
   g.run(4);
   EXPECT_TRUE(g[1].image_wanted);
   EXPECT_EQ(g[3].installs, 0U);
-  EXPECT_EQ(g.now(1).snapshot, log_index{12}) << "it is on disk as before";
+  EXPECT_EQ(g.now(1).snapshot_index, log_index{12}) << "it is on disk as before";
   compact(g, 1); // Nothing was written since: the same one.
   g.deliver();
   EXPECT_EQ(g[3].installs, 1U);
@@ -109,7 +109,7 @@ TEST(a_released_image, is_asked_for_again_when_a_follower_needs_it) {
 TEST(a_released_image, can_be_followed_by_a_newer_one) {
   group g{keeps_little()};
   leave_one_behind(g);
-  g.core_of(1).free_memory({});
+  g.core_of(1).release_catch_up_data({});
   propose_some(g, 1, 3);
   g.heal();
   g.run(4);
@@ -125,8 +125,8 @@ TEST(a_log, can_be_shorter_in_memory_than_on_disk) {
   g.isolate(3);
   propose_some(g, 1, 10);
   for (unsigned id : {1U, 2U})
-    g.core_of(id).free_memory(log_index{20});
-  EXPECT_EQ(g.now(1).first, log_index{21});
+    g.core_of(id).release_catch_up_data(log_index{20});
+  EXPECT_EQ(g.now(1).first_index, log_index{21});
   EXPECT_EQ(g[1].durable.entries.front().index, log_index{1});
   g.heal();
   g.run(4);
@@ -137,7 +137,7 @@ TEST(a_log, can_be_shorter_in_memory_than_on_disk) {
   EXPECT_EQ(g[1].durable.entries.front().index, log_index{21}) << "two are retained";
   g.crash(1);
   g.restart(2);
-  EXPECT_EQ(g.now(2).first, log_index{1}) << "it has all of it again";
+  EXPECT_EQ(g.now(2).first_index, log_index{1}) << "it has all of it again";
   g.restart(1);
   g.run(30);
   ASSERT_NE(g.leader(), 0U);
@@ -153,11 +153,11 @@ TEST(an_image_that_is_sent, isnt_released) {
   g.heal();
   g.drop_if(is<install_snapshot>());
   g.run(4);
-  g.core_of(1).free_memory({});
+  g.core_of(1).release_catch_up_data({});
   g.isolate(3); // Its connection breaks, and comes back.
   g.core_of(1).peer_down(node_id{3});
   g.run(10);
-  g.core_of(1).free_memory({});
+  g.core_of(1).release_catch_up_data({});
   g.heal();
   g.run(25);
   EXPECT_FALSE(g[1].image_wanted);
@@ -166,7 +166,7 @@ TEST(an_image_that_is_sent, isnt_released) {
   g.run(20);
   propose_some(g, 1, 10);
   compact(g, 1);
-  g.core_of(1).free_memory({});
+  g.core_of(1).release_catch_up_data({});
   g.heal();
   g.run(4);
   EXPECT_TRUE(g[1].image_wanted) << "later it is released as any other";
@@ -177,7 +177,7 @@ TEST(an_image_that_is_taken_for_a_peer, waits_until_that_is_back) {
   from.each.snapshot_retention_ticks = 20;
   group g{from};
   leave_one_behind(g);
-  g.core_of(1).free_memory(g.now(1).applied);
+  g.core_of(1).release_catch_up_data(g.now(1).applied);
   g.heal();
   g.run(4);
   ASSERT_TRUE(g[1].image_wanted);
@@ -186,7 +186,7 @@ TEST(an_image_that_is_taken_for_a_peer, waits_until_that_is_back) {
   compact(g, 1);
   g[1].image_wanted = false;
   g.run(4);
-  g.core_of(1).free_memory(g.now(1).applied);
+  g.core_of(1).release_catch_up_data(g.now(1).applied);
   g.heal();
   g.run(4);
   EXPECT_FALSE(g[1].image_wanted) << "it would begin anew each time";
@@ -230,7 +230,7 @@ TEST(an_image, that_wasnt_durable_is_forgotten_by_a_crash) {
   g.hold_writes(3);
   g.run(5);
   g.restart(3);
-  EXPECT_EQ(g.now(3).last.index, log_index{2});
+  EXPECT_EQ(g.now(3).last_log_position.index, log_index{2});
   g.run(30);
   EXPECT_EQ(g.now(3).applied, g.now(1).applied);
 }
@@ -250,7 +250,7 @@ TEST(an_image_that_is_older_than_the_commit, takes_nothing_away) {
   propose_some(g, 1, 5);
   auto before = g.now(2);
   g.step(2, image_for(g, 2));
-  EXPECT_EQ(g.now(2).last, before.last);
+  EXPECT_EQ(g.now(2).last_log_position, before.last_log_position);
   EXPECT_EQ(g.now(2).commit, before.commit);
   EXPECT_EQ(g[2].installs, 0U);
   auto answers = g.hold(is<append_accepted>());
@@ -277,8 +277,8 @@ TEST(an_image, wipes_a_log_that_conflicts_with_it) {
   g.heal();
   g.run(5);
   EXPECT_EQ(g[3].installs, 1U);
-  EXPECT_EQ(g.now(3).last, g.now(1).last);
-  EXPECT_EQ(g[3].durable.end(), g.now(1).last);
+  EXPECT_EQ(g.now(3).last_log_position, g.now(1).last_log_position);
+  EXPECT_EQ(g[3].durable.end(), g.now(1).last_log_position);
   g.check_logs();
 }
 
@@ -297,9 +297,9 @@ TEST(an_image_that_the_log_has_already, only_advances_the_commit) {
   g.deliver();
   ASSERT_LT(g.now(2).commit, g.now(1).commit);
   compact(g, 1);
-  auto last = g.now(2).last;
+  auto last = g.now(2).last_log_position;
   g.step(2, image_for(g, 2));
-  EXPECT_EQ(g.now(2).last, last);
+  EXPECT_EQ(g.now(2).last_log_position, last);
   EXPECT_EQ(g.now(2).commit, g.now(1).commit);
   EXPECT_EQ(g[2].installs, 0U);
 }
@@ -327,7 +327,7 @@ std::uint64_t entries_behind_a_late_image(group& g) {
   g.step(2, image_for(g, 2));
   for (const auto& m : answers)
     g.step(1, m);
-  return g.now(2).last.index.value - image.value;
+  return g.now(2).last_log_position.index.value - image.value;
 }
 
 TEST(an_image, leaves_what_the_log_has_behind_it) {

@@ -30,44 +30,44 @@ TEST(a_snapshot_sender, keeps_a_few_chunks_in_flight) {
   auto s = sender("0123456789");
   EXPECT_EQ(s.next_chunk(1).bytes, bytes("0123"));
   EXPECT_EQ(s.next_chunk(1).bytes, bytes("4567"));
-  EXPECT_FALSE(s.may_send());
-  s.acknowledged(4, false, 1, 0);
+  EXPECT_FALSE(s.may_send_chunk());
+  s.on_chunk_reply(4, false, 1, 0);
   auto third = s.next_chunk(1);
   EXPECT_EQ(third.offset, 8U);
   EXPECT_EQ(third.bytes, bytes("89"));
-  s.acknowledged(8, false, 1, 0);
-  EXPECT_FALSE(s.may_send()) << "nothing is left";
+  s.on_chunk_reply(8, false, 1, 0);
+  EXPECT_FALSE(s.may_send_chunk()) << "nothing is left";
 }
 
 TEST(a_snapshot_sender, goes_back_to_a_gap_once_a_tick) {
   auto s = sender("0123456789", 3);
-  while (s.may_send())
+  while (s.may_send_chunk())
     s.next_chunk(1);
-  s.acknowledged(4, true, 1, 5);
+  s.on_chunk_reply(4, true, 1, 5);
   EXPECT_EQ(s.next_chunk(1).offset, 4U);
-  s.acknowledged(4, true, 1, 5); // The chunk behind the lost one says so as well.
+  s.on_chunk_reply(4, true, 1, 5); // The chunk behind the lost one says so as well.
   EXPECT_EQ(s.next_chunk(1).offset, 8U);
 }
 
 TEST(a_snapshot_sender, goes_back_to_each_gap_and_not_to_old_ones) {
   auto s = sender("0123456789abcdef", 4);
-  while (s.may_send())
+  while (s.may_send_chunk())
     s.next_chunk(1);
-  s.acknowledged(4, true, 1, 5);
-  while (s.may_send())
+  s.on_chunk_reply(4, true, 1, 5);
+  while (s.may_send_chunk())
     s.next_chunk(1);
-  s.acknowledged(8, true, 1, 5);
+  s.on_chunk_reply(8, true, 1, 5);
   EXPECT_EQ(s.next_chunk(1).offset, 8U);
-  s.acknowledged(4, true, 1, 6); // Overtaken by the other.
+  s.on_chunk_reply(4, true, 1, 6); // Overtaken by the other.
   EXPECT_EQ(s.next_chunk(1).offset, 12U);
 }
 
 TEST(a_snapshot_sender, begins_anew_when_the_whole_was_damaged) {
   auto s = sender("01234567");
-  while (s.may_send())
+  while (s.may_send_chunk())
     s.next_chunk(1);
-  s.acknowledged(4, false, 1, 5);
-  s.acknowledged(0, true, 1, 5);
+  s.on_chunk_reply(4, false, 1, 5);
+  s.on_chunk_reply(0, true, 1, 5);
   EXPECT_EQ(s.next_chunk(1).offset, 0U);
 }
 
@@ -75,35 +75,35 @@ TEST(a_snapshot_sender, begins_anew_when_the_whole_was_damaged) {
 // late (simulator, seed 207360943636013: the image never arrived).
 TEST(a_snapshot_sender, believes_the_answer_to_the_newest_round) {
   auto s = sender("0123456789abcdef", 4);
-  while (s.may_send())
+  while (s.may_send_chunk())
     s.next_chunk(7);
-  s.acknowledged(12, true, 7, 5);
-  s.acknowledged(4, true, 8, 6);
+  s.on_chunk_reply(12, true, 7, 5);
+  s.on_chunk_reply(4, true, 8, 6);
   EXPECT_EQ(s.next_chunk(8).offset, 4U);
-  s.acknowledged(12, true, 7, 7);
+  s.on_chunk_reply(12, true, 7, 7);
   EXPECT_EQ(s.next_chunk(8).offset, 8U);
 }
 
 TEST(a_snapshot_sender, repeats_what_nobody_answers_later_and_later) {
   auto s = sender("01234567");
-  while (s.may_send())
+  while (s.may_send_chunk())
     s.next_chunk(1);
   s.retry_on_timeout(9, 10);
-  EXPECT_FALSE(s.may_send());
+  EXPECT_FALSE(s.may_send_chunk());
   s.retry_on_timeout(10, 10);
   EXPECT_EQ(s.next_chunk(1).offset, 0U);
   s.next_chunk(1);
   s.retry_on_timeout(29, 10);
-  EXPECT_FALSE(s.may_send());
+  EXPECT_FALSE(s.may_send_chunk());
   s.retry_on_timeout(30, 10);
-  EXPECT_TRUE(s.may_send());
+  EXPECT_TRUE(s.may_send_chunk());
 }
 
 TEST(a_snapshot_sender, asks_about_an_image_that_is_all_there_by_its_last_chunk) {
   auto s = sender("01234567");
-  while (s.may_send())
+  while (s.may_send_chunk())
     s.next_chunk(1);
-  s.acknowledged(8, false, 1, 1);
+  s.on_chunk_reply(8, false, 1, 1);
   s.retry_on_timeout(11, 10);
   EXPECT_EQ(s.next_chunk(1).offset, 4U);
 }
@@ -114,12 +114,12 @@ TEST(a_snapshot_receiver, takes_each_byte_once) {
   auto second = s.next_chunk(1);
   auto third = s.next_chunk(1);
   snapshot_receiver r{first};
-  EXPECT_EQ(r.take(second), taken::gap);
-  EXPECT_EQ(r.take(first), taken::taken);
-  EXPECT_EQ(r.take(first), taken::repeated);
-  EXPECT_EQ(r.take(third), taken::gap);
-  EXPECT_EQ(r.take(second), taken::taken);
-  EXPECT_EQ(r.take(third), taken::complete);
+  EXPECT_EQ(r.add_chunk(second), taken::gap);
+  EXPECT_EQ(r.add_chunk(first), taken::appended);
+  EXPECT_EQ(r.add_chunk(first), taken::duplicate);
+  EXPECT_EQ(r.add_chunk(third), taken::gap);
+  EXPECT_EQ(r.add_chunk(second), taken::appended);
+  EXPECT_EQ(r.add_chunk(third), taken::complete);
   auto got = r.finish();
   EXPECT_EQ(got->image, bytes("0123456789"));
   EXPECT_EQ(got->config, image_of("")->config);
@@ -130,10 +130,10 @@ TEST(a_snapshot_receiver, takes_chunks_that_are_cut_elsewhere) {
   snapshot_sender other{image_of("0123456789"), {7, 2}, 0};
   auto first = s.next_chunk(1);
   snapshot_receiver r{first};
-  EXPECT_EQ(r.take(first), taken::taken);
-  EXPECT_EQ(r.take(other.next_chunk(1)), taken::taken);
+  EXPECT_EQ(r.add_chunk(first), taken::appended);
+  EXPECT_EQ(r.add_chunk(other.next_chunk(1)), taken::appended);
   EXPECT_EQ(r.size(), 7U);
-  EXPECT_EQ(r.take(other.next_chunk(1)), taken::complete);
+  EXPECT_EQ(r.add_chunk(other.next_chunk(1)), taken::complete);
   EXPECT_EQ(r.finish()->image, bytes("0123456789"));
 }
 
@@ -143,16 +143,16 @@ TEST(a_snapshot_receiver, notices_that_the_whole_is_damaged) {
   auto second = s.next_chunk(1);
   second.bytes = bytes("4x67");
   snapshot_receiver r{first};
-  EXPECT_EQ(r.take(first), taken::taken);
-  EXPECT_EQ(r.take(second), taken::damaged);
+  EXPECT_EQ(r.add_chunk(first), taken::appended);
+  EXPECT_EQ(r.add_chunk(second), taken::checksum_mismatch);
 }
 
 TEST(a_snapshot_receiver, takes_an_empty_image) {
   auto s = sender("");
   auto only = s.next_chunk(1);
-  EXPECT_FALSE(s.may_send());
+  EXPECT_FALSE(s.may_send_chunk());
   snapshot_receiver r{only};
-  EXPECT_EQ(r.take(only), taken::complete);
+  EXPECT_EQ(r.add_chunk(only), taken::complete);
   EXPECT_TRUE(r.finish()->image.empty());
 }
 
@@ -240,7 +240,7 @@ TEST_F(in_parts, half_an_image_is_nothing) {
   auto before = g.now(3);
   EXPECT_EQ(before.commit, log_index{2});
   g.restart(3);
-  EXPECT_EQ(g.now(3).last, before.last);
+  EXPECT_EQ(g.now(3).last_log_position, before.last_log_position);
   EXPECT_EQ(g[3].durable.image, nullptr);
   g.heal();
   g.run(30);

@@ -59,7 +59,7 @@ public:
     group_.run(60);
     ASSERT_EQ(group_.leader(), leader) << describe();
     auto state = group_.now(leader);
-    ASSERT_EQ(state.commit, state.last.index) << describe();
+    ASSERT_EQ(state.commit, state.last_log_position.index) << describe();
     for (const auto& who : group_.core_of(leader).active_config().voters)
       EXPECT_EQ(group_.now(who.id.value).applied, state.commit) << describe();
     group_.check_logs();
@@ -223,7 +223,7 @@ private:
   }
 
   void hand_over(unsigned id) {
-    static_cast<void>(group_.core_of(id).transfer(group::replica_of(anyone()).id));
+    static_cast<void>(group_.core_of(id).transfer_leadership(group::replica_of(anyone()).id));
   }
 
   void compact(unsigned id) {

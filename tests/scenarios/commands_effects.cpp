@@ -82,7 +82,7 @@ void elect(world& all, arguments& args) {
   all.campaign(x);
   stabilize(all, args);
   all.take_lines();
-  if (x.core->current().role != role_kind::leader)
+  if (x.core->current_status().role != role_kind::leader)
     args.fail("it doesn't win");
 }
 

@@ -74,7 +74,7 @@ void transfer(world& all, arguments& args) {
   auto to = args.value("to");
   if (!to)
     args.fail("to whom?");
-  auto answer = x.core->transfer(node_id{static_cast<std::uint32_t>(*to)});
+  auto answer = x.core->transfer_leadership(node_id{static_cast<std::uint32_t>(*to)});
   if (!answer)
     say_refusal(all, x, answer);
 }

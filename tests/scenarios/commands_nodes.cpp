@@ -11,7 +11,7 @@ namespace {
 
 settings take_settings(arguments& args) {
   settings all;
-  all.append_batch_entries = 1; // A script shows each entry on its way.
+  all.append_batch_entries_min = 1; // A script shows each entry on its way.
   auto ticks = [&](const char* key, std::uint32_t otherwise) {
     return static_cast<std::uint32_t>(args.value(key, otherwise));
   };
@@ -170,7 +170,8 @@ void drop_log(world& all, arguments& args) {
   auto& x = take_node(all, args);
   storage::write_batch write;
   write.sequence = storage::write_sequence{x.durable.last.value + 1};
-  write.drop_log = storage::floor{x.core->active_config().version, x.core->current().last};
+  write.drop_log = storage::floor{x.core->active_config().version,
+                                  x.core->current_status().last_log_position};
   write.state = x.core->hard_state();
   all.crash(x);
   x.durable.execute(write);

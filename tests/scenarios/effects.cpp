@@ -13,9 +13,9 @@ void world::process_ready(node& x, narration how) {
   bool all = how == narration::everything;
   if (todo.leadership_changed)
     say(role_line(x));
-  if (todo.install) {
-    say(name + " installs the snapshot " + position_text(todo.install->last));
-    x.machine = todo.install->last.index;
+  if (todo.snapshot_to_install) {
+    say(name + " installs the snapshot " + position_text(todo.snapshot_to_install->last));
+    x.machine = todo.snapshot_to_install->last.index;
     x.to_apply.clear();
   }
   if (all && !todo.committed.empty())

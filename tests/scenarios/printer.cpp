@@ -82,7 +82,7 @@ std::string error_text(const quorate::error& err) {
 // -- nodes ----------------------------------------------------------------------------------------
 
 std::string role_line(const node& x) {
-  auto now = x.core->current();
+  auto now = x.core->current_status();
   return name_of(x) + " is " + role_text(now.role) + " in term " + text(now.current_term.value)
          + ", leader " + to_string(now.leader);
 }
@@ -90,21 +90,21 @@ std::string role_line(const node& x) {
 std::string status_line(const node& x) {
   if (!x.core)
     return name_of(x) + " is down";
-  auto now = x.core->current();
-  auto out = role_line(x) + ": log " + position_text(now.last);
-  if (now.first.value > 1)
-    out += " from " + text(now.first.value);
-  out += " durable " + text(now.durable.value) + " commit " + text(now.commit.value) + " applied "
-         + text(x.machine.value) + " v" + text(now.active_config.value);
+  auto now = x.core->current_status();
+  auto out = role_line(x) + ": log " + position_text(now.last_log_position);
+  if (now.first_index.value > 1)
+    out += " from " + text(now.first_index.value);
+  out += " durable " + text(now.durable_index.value) + " commit " + text(now.commit.value)
+         + " applied " + text(x.machine.value) + " v" + text(now.active_config.value);
   for (auto [holds, word] :
-       {std::pair{now.joint, " joint"}, std::pair{now.transferring, " transferring"},
+       {std::pair{now.joint, " joint"}, std::pair{now.is_transferring_leadership, " transferring"},
         std::pair{now.campaign_suppressed, " quiet"}})
     out += holds ? word : "";
   return out;
 }
 
 std::string timer_line(const node& x) {
-  auto now = x.core->current();
+  auto now = x.core->current_status();
   return name_of(x) + " waits " + text(now.election_elapsed) + " of " + text(now.election_timeout);
 }
 
@@ -126,9 +126,9 @@ std::string config_line(const node& x) {
 std::string log_line(const node& x) {
   const auto& log = x.core->entries();
   auto out = name_of(x) + " log";
-  if (log.before().index)
-    out += " after " + position_text(log.before());
-  return out + ": " + entries_text(log.slice(log.first(), log.last().index));
+  if (log.position_before_first().index)
+    out += " after " + position_text(log.position_before_first());
+  return out + ": " + entries_text(log.slice(log.first_index(), log.last().index));
 }
 
 std::string disk_line(const node& x) {
@@ -147,16 +147,17 @@ std::string lease_line(const node& x) {
   if (!basis)
     return name_of(x) + " has no lease";
   return name_of(x) + " has a lease of " + text(x.core->active_config().lease_ms) + " ms from tick "
-         + text(*basis) + ", now is " + text(x.core->current().now);
+         + text(*basis) + ", now is " + text(x.core->current_status().now_tick);
 }
 
 std::string counters_line(const node& x) {
   const auto& all = x.core->counts();
   auto out = name_of(x) + " counts";
   for (auto [value, what] :
-       {std::pair{all.elections, "elections"}, std::pair{all.leaderships, "leaderships"},
+       {std::pair{all.elections, "elections"}, std::pair{all.elections_won, "leaderships"},
         std::pair{all.proposals, "proposals"}, std::pair{all.proposals_refused, "refused"},
-        std::pair{all.messages_dropped, "dropped"}, std::pair{all.floor_refusals, "floor"},
+        std::pair{all.messages_dropped, "dropped"},
+        std::pair{all.pre_removal_messages_refused, "floor"},
         std::pair{all.snapshots_sent, "snapshots_sent"},
         std::pair{all.snapshot_chunks_sent, "parts_sent"},
         std::pair{all.snapshots_installed, "snapshots_installed"}})

@@ -69,11 +69,11 @@ void world::start(node& x, const std::vector<std::uint64_t>& timeouts) {
   from.boot = x.boot;
   from.state = x.durable.state;
   from.config_floor = x.durable.lowest;
-  from.image = x.durable.image;
+  from.latest_snapshot = x.durable.image;
   from.entries = x.durable.entries;
-  from.last_sequence = x.durable.last;
+  from.last_write_sequence = x.durable.last;
   x.handed_over = x.durable.state;
-  x.machine = from.image ? from.image->last.index : log_index{};
+  x.machine = from.latest_snapshot ? from.latest_snapshot->last.index : log_index{};
   auto rng = timeouts.empty() ? base::random{x.self.id.value * 1000ULL + x.boot.counter}
                               : random_that_draws(timeouts, x.options.election_ticks);
   x.core = std::make_unique<raft::core>(x.options, std::move(from), rng);
@@ -89,9 +89,9 @@ void world::crash(node& x) {
 bool world::campaign(node& x) {
   auto limit = 2 * x.options.election_ticks;
   for (unsigned i = 0; i < limit; ++i) {
-    auto before = x.core->current();
+    auto before = x.core->current_status();
     x.core->tick();
-    auto now = x.core->current();
+    auto now = x.core->current_status();
     bool runs = now.role == role_kind::pre_candidate || now.role == role_kind::candidate;
     if (runs && (now.election_elapsed == 0 || before.role == role_kind::follower))
       return true;
@@ -152,11 +152,11 @@ void world::deliver(envelope m) {
     return say("lost " + text);
   auto& core = *receiver->second.core;
   auto dropped = core.counts().messages_dropped;
-  auto refused = core.counts().floor_refusals;
+  auto refused = core.counts().pre_removal_messages_refused;
   core.step(std::move(m));
   if (core.counts().messages_dropped != dropped)
     text += " (dropped)";
-  if (core.counts().floor_refusals != refused)
+  if (core.counts().pre_removal_messages_refused != refused)
     text += " (below the floor)";
   say(text);
 }

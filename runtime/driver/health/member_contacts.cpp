@@ -15,7 +15,7 @@ void member_contacts::on_message_sent(const driver& node, const node_mail& outgo
   if (!std::holds_alternative<raft::pre_vote>(envelope->content))
     return;
   auto& since = pre_votes_by_peer_[envelope->to.id].unanswered_since_tick;
-  since = since.value_or(node.raft_core()->current().now);
+  since = since.value_or(node.raft_core()->current_status().now_tick);
 }
 
 void member_contacts::on_message_received(const node_mail& incoming) {
@@ -71,10 +71,10 @@ void member_contacts::assess_reachability(member_contact& member, const driver& 
   };
   for (const auto& peer : core->peers())
     if (peer.peer.id == member.id)
-      decide(peer.ticks_since_contact, 2, peer.contacted);
+      decide(peer.ticks_since_contact, 2, peer.has_replied);
   if (const auto found = pre_votes_by_peer_.find(member.id);
       found != pre_votes_by_peer_.end() && !node.leader()) {
-    const auto now = core->current().now;
+    const auto now = core->current_status().now_tick;
     const auto since = found->second.unanswered_since_tick.value_or(now);
     decide(now > since ? now - since : 0, 1, found->second.responded);
   }

@@ -34,8 +34,8 @@ void slow_requests::tick(const raft::status& now, std::uint64_t now_ms) {
   records_this_tick_ = 0;
   constexpr std::size_t samples_max = 256;
   samples_.resize(samples_max);
-  samples_[tick_count_++ % samples_.size()] = {now_ms, std::min(submitted_index_, now.last.index),
-                                               now.durable, now.commit};
+  samples_[tick_count_++ % samples_.size()] = {
+    now_ms, std::min(submitted_index_, now.last_log_position.index), now.durable_index, now.commit};
 }
 
 tracked_request slow_requests::track(const kv::request& request, log_index last,

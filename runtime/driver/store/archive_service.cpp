@@ -68,7 +68,7 @@ void archive_service::tick() {
   if (!is_wanted_ || !archive_.is_configured()
       || node_.state().nodes().feature_level() < machine::archive_feature_level)
     return;
-  const auto leader = node_.core().current().leader;
+  const auto leader = node_.core().current_status().leader;
   if (leader == node_.self().id)
     active_->last_request_ms = now_ms;
   if (active_->request_reminder.is_due(leader, node_.self().id, now_ms, archive_upkeep_interval_ms))

@@ -18,7 +18,8 @@ bool auth_service::can_authorize_locally(const principal& caller) const {
     return false;
   const auto& state = node_.state();
   const bool is_replaying = node_.local_replica().startup_auth_replay.has_unapplied_change(
-    state.applied().index, node_.core().current().last.index, state.auth_registry().enabled());
+    state.applied().index, node_.core().current_status().last_log_position.index,
+    state.auth_registry().enabled());
   return !is_replaying || mutated(mutant::restart_forgets_auth_change);
 }
 

@@ -35,7 +35,7 @@ procedure_service::procedure_service(store_context node, const auth_service& aut
 void procedure_service::submit(request_token token, kv::procedure_request request,
                                const principal& caller) {
   // Only an established leader has applied everything that earlier leaders committed.
-  if (!node_.leads() || node_.core().current().role != raft::role_kind::leader)
+  if (!node_.leads() || node_.core().current_status().role != raft::role_kind::leader)
     return node_.refuse(token, node_.not_leader());
   if (node_.state().nodes().feature_level() < kv::procedures_feature_level)
     return node_.refuse(token,
@@ -102,7 +102,7 @@ void procedure_service::track_unapplied_entries() {
   auto& unapplied = leader_->unapplied;
   const auto& log = node_.core().entries();
   while (unapplied.last_tracked_index() < log.last().index) {
-    const auto& next = log.at(log_index{unapplied.last_tracked_index().value + 1});
+    const auto& next = log.entry_at(log_index{unapplied.last_tracked_index().value + 1});
     unapplied.add_possible_writes(next.index, next.kind == raft::entry_kind::command
                                                 ? procedures::write_set_of(next.payload)
                                                 : procedures::key_set{});
@@ -261,7 +261,7 @@ void procedure_service::on_deposed() {
 void procedure_service::announce_procedures() {
   if (catalog_.empty() || node_.state().nodes().feature_level() < kv::procedures_feature_level)
     return;
-  const auto leader = node_.core().current().leader;
+  const auto leader = node_.core().current_status().leader;
   if (announcement_.is_due(leader, node_.self().id, node_.now_ms(), procedure_list_resend_ms))
     node_.send(node_.address_of(leader),
                procedure_list{node_.cluster(), node_.self(), catalog_.names()});

@@ -13,7 +13,8 @@ void write_service::submit(request_token token, const std::optional<kv::write_id
                            const kv::command& decoded) {
   // Until a leader has applied an entry of its own term, it doesn't know whether auth is enabled.
   const bool needs_auth = !is_trusted(caller);
-  if (node_.core().current().role != raft::role_kind::leader || (needs_auth && !node_.leads()))
+  if (node_.core().current_status().role != raft::role_kind::leader
+      || (needs_auth && !node_.leads()))
     return node_.refuse(token, node_.not_leader());
   // A write in another user's session has no effect, and must not join that user's pending write.
   const bool has_session = id && (!needs_auth || auth_.may_use_session(caller, id->session));

@@ -99,11 +99,11 @@ void change_checks::observe(const process& p, micros now) {
     m.ticked_at = now;
   }
   const auto* core = p.core();
-  if (core == nullptr || core->current().role != raft::role_kind::leader) {
+  if (core == nullptr || core->current_status().role != raft::role_kind::leader) {
     m.leads_in = {};
     return;
   }
-  const auto state = core->current();
+  const auto state = core->current_status();
   if (m.leads_in != state.current_term) {
     m.leads_in = state.current_term;
     m.leads_since = now;
@@ -117,9 +117,9 @@ void change_checks::observe(const process& p, micros now) {
   if (state.active_config == m.newest)
     return;
   const auto& log = core->entries();
-  for (auto i = std::max(log.first(), log_index{state.commit.value + 1}); i <= state.last.index;
-       ++i.value)
-    if (const auto& x = log.at(i); x.config && x.config->version > m.newest)
+  for (auto i = std::max(log.first_index(), log_index{state.commit.value + 1});
+       i <= state.last_log_position.index; ++i.value)
+    if (const auto& x = log.entry_at(i); x.config && x.config->version > m.newest)
       proposed(p, m, x, now);
   m.newest = state.active_config;
 }
@@ -135,9 +135,9 @@ void change_checks::remember_silence(const process& p, memory& m, micros now) co
   for (const auto& x : p.core()->peers()) {
     auto& g = gap_of(m, x.peer.id, now);
     // A record that began anew hasn't heard of its peer yet.
-    const bool heard = x.contacted && !is_gone(m, x.peer)
+    const bool heard = x.has_replied && !is_gone(m, x.peer)
                        && (!g.contacted || x.ticks_since_contact <= g.ticks);
-    g.contacted = x.contacted;
+    g.contacted = x.has_replied;
     if (heard) {
       g.answered_at = m.ticks;
       const auto length = now - g.heard_at;
@@ -153,7 +153,7 @@ void change_checks::remember_silence(const process& p, memory& m, micros now) co
 
 void change_checks::remember_fed(const process& p, memory& m, micros now) {
   for (const auto& x : p.core()->peers())
-    if (x.contacted && x.match.value > 0)
+    if (x.has_replied && x.match.value > 0)
       gap_of(m, x.peer.id, now).fed_at = m.ticks;
 }
 
@@ -170,7 +170,7 @@ void change_checks::proposed(const process& p, const memory& m, const raft::entr
 
 void change_checks::check_order(const process& p, const raft::entry& x) const {
   const auto& core = *p.core();
-  const auto state = core.current();
+  const auto state = core.current_status();
   require(core.entries().term_at(state.commit) == state.current_term,
           "no change is proposed before an entry of the leader's own term is committed",
           p.options.name, "version", x.config->version.value);
@@ -211,7 +211,7 @@ void change_checks::check_voters(const process& p, const memory& m, const member
       if (is_lost(p, who.id))
         return false;
       return who == core.self() || heard_within(who, window)
-             || (x != nullptr && x->contacted
+             || (x != nullptr && x->has_replied
                  && x->ticks_since_contact * p.options.tick_ms <= window);
     });
   require(static_cast<std::size_t>(live) * 2 > change.config.voters.size(),
@@ -222,7 +222,7 @@ void change_checks::check_voters(const process& p, const memory& m, const member
     const auto lately = m.gaps.find(who.id);
     const bool was_fed = lately != m.gaps.end() && lately->second.fed_at != 0
                          && (m.ticks - lately->second.fed_at) * p.options.tick_ms <= slack_ms(p);
-    require(was_fed || (x != nullptr && x->contacted && x->match.value > 0),
+    require(was_fed || (x != nullptr && x->has_replied && x->match.value > 0),
             "whoever becomes a voter has begun to get the log", p.options.name,
             to_string(change.op.event), "node", who.id.value, "fed ticks ago",
             lately != m.gaps.end() ? m.ticks - lately->second.fed_at : m.ticks);

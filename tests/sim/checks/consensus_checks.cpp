@@ -39,21 +39,22 @@ void consensus_checks::observe(process& p, const std::vector<std::unique_ptr<pro
 void consensus_checks::observe_counts(process& p, const raft::core& core) {
   const auto& now = core.counts();
   auto& seen = p.seen;
-  situations_.hit(situation::floor_refusal, now.floor_refusals - seen.floor_refusals);
+  situations_.hit(situation::floor_refusal, now.pre_removal_messages_refused - seen.floor_refusals);
   situations_.hit(situation::snapshot_installed,
                   now.snapshots_installed - seen.snapshots_installed);
-  situations_.hit(situation::snapshot_for_a_follower, now.snapshots_wanted - seen.snapshots_wanted);
+  situations_.hit(situation::snapshot_for_a_follower,
+                  now.snapshots_requested - seen.snapshots_wanted);
   situations_.hit(situation::election, now.elections - seen.elections);
-  seen.floor_refusals = now.floor_refusals;
+  seen.floor_refusals = now.pre_removal_messages_refused;
   seen.snapshots_installed = now.snapshots_installed;
-  seen.snapshots_wanted = now.snapshots_wanted;
+  seen.snapshots_wanted = now.snapshots_requested;
   seen.elections = now.elections;
 }
 
 // -- elections ------------------------------------------------------------------------------------------------------
 
 void consensus_checks::observe_role(process& p, const raft::core& core) {
-  const auto now = core.current();
+  const auto now = core.current_status();
   require(now.current_term >= p.seen.current_term, "terms never fall", p.options.name);
   p.seen.current_term = now.current_term;
   if (now.role != raft::role_kind::leader || p.seen.led_term == now.current_term)
@@ -64,15 +65,16 @@ void consensus_checks::observe_role(process& p, const raft::core& core) {
           now.current_term.value);
   // Whatever was committed before its term, a leader has.
   const auto committed = log_.newest_before(now.current_term);
-  require(committed.index <= core.entries().before().index || core.entries().contains(committed),
+  require(committed.index <= core.entries().position_before_first().index
+            || core.entries().contains(committed),
           "a leader has all that was committed before its term", p.options.name, "term",
           now.current_term.value, "lacks", committed.index.value, "of term",
-          committed.entry_term.value, "last", now.last.index.value);
+          committed.entry_term.value, "last", now.last_log_position.index.value);
 }
 
 bool consensus_checks::has_votes(const raft::core& core) const {
   const auto& config = core.active_config();
-  const auto term = core.current().current_term;
+  const auto term = core.current_status().current_term;
   auto majority = [&](const std::vector<raft::replica>& half) {
     const auto votes = std::count_if(half.begin(), half.end(), [&](const raft::replica& who) {
       const auto found = votes_.find({who.storage, term});
@@ -105,7 +107,7 @@ void consensus_checks::votes(const storage_id& storage, quorate::term t,
 /// enough, anybody else takes nothing with none.
 bool consensus_checks::lacks_room(const process& p, const raft::core& core) const {
   const auto most = std::min(p.seen.room, p.node->free_space());
-  const auto now = core.current();
+  const auto now = core.current_status();
   const bool leads = now.role == raft::role_kind::leader && p.seen.led_term == now.current_term;
   return p.seen.has_log && (most == disk_room::none || (leads && most != disk_room::enough));
 }
@@ -116,20 +118,21 @@ void consensus_checks::observe_log(process& p, const raft::core& core) {
   if (p.seen.has_log && p.seen.last == last)
     return;
   const bool overwritten = p.seen.has_log && !log.contains(p.seen.last)
-                           && p.seen.last.index > log.before().index && p.seen.last.index
-                           && log.before().index <= p.seen.commit;
+                           && p.seen.last.index > log.position_before_first().index
+                           && p.seen.last.index
+                           && log.position_before_first().index <= p.seen.commit;
   if (overwritten) {
     situations_.hit(situation::uncommitted_entry_overwritten);
     if (core.active_config().version < p.seen.active)
       situations_.hit(situation::uncommitted_config_overwritten);
   }
   const bool no_room = lacks_room(p, core);
-  for (auto i = last.index; i >= log.first() && i.value > 0; --i.value) {
+  for (auto i = last.index; i >= log.first_index() && i.value > 0; --i.value) {
     // What was there when it was seen last needs no second look.
     if (p.seen.has_log && i <= p.seen.last.index && log.contains(p.seen.last)
-        && p.seen.last.index >= log.first())
+        && p.seen.last.index >= log.first_index())
       break;
-    const auto& x = log.at(i);
+    const auto& x = log.entry_at(i);
     require(!no_room || x.kind != raft::entry_kind::command,
             "what clients write goes to no disk that is almost full", p.options.name, "index",
             i.value);
@@ -153,10 +156,10 @@ void consensus_checks::observe_log(process& p, const raft::core& core) {
 
 void consensus_checks::observe_commit(process& p, const raft::core& core,
                                       const std::vector<std::unique_ptr<process>>& all) {
-  const auto now = core.current();
+  const auto now = core.current_status();
   require(now.commit >= p.seen.commit, "a commit index never falls", p.options.name, "from",
           p.seen.commit.value, "to", now.commit.value);
-  require(now.applied <= now.commit && now.commit <= now.last.index,
+  require(now.applied <= now.commit && now.commit <= now.last_log_position.index,
           "applied, committed, last: in this order", p.options.name);
   if (now.commit == p.seen.commit)
     return;
@@ -172,9 +175,9 @@ void consensus_checks::observe_commit(process& p, const raft::core& core,
             p.options.name, "index", now.commit.value);
     check_on_quorum(core, {now.commit, *at_term}, all);
   }
-  for (auto i = std::max(log_index{p.seen.commit.value + 1}, log.first()); i <= now.commit;
+  for (auto i = std::max(log_index{p.seen.commit.value + 1}, log.first_index()); i <= now.commit;
        ++i.value)
-    log_.commit(log.at(i), now.current_term);
+    log_.commit(log.entry_at(i), now.current_term);
   // Without the entry itself, after a snapshot, its term has to be right.
   require(*log.term_at(now.commit) == log_.at(now.commit).entry.entry_term,
           "a snapshot ends with the committed entry", p.options.name, "index", now.commit.value);
@@ -211,8 +214,8 @@ void consensus_checks::check_on_quorum(const raft::core& core, raft::log_positio
 void consensus_checks::observe_applied(process& p, const raft::core& core) {
   const auto applied = p.node->state_machine()->applied().index;
   // Whoever reads that it has no part any more stops there.
-  require(core.current().applied == applied || p.node->state_machine()->has_partly_applied_entry()
-            || !p.node->is_active(),
+  require(core.current_status().applied == applied
+            || p.node->state_machine()->has_partly_applied_entry() || !p.node->is_active(),
           "core and machine agree on what is applied", p.options.name);
   if (applied == p.seen.applied)
     return;
@@ -257,7 +260,7 @@ void consensus_checks::sent_by_core(const process& p, const raft::envelope& m) {
       && p.node->free_space() != disk_room::enough && !p.node->stopping())
     situations_.hit(situation::hand_over_for_room);
   if (std::holds_alternative<raft::timeout_now>(m.content) && p.core() != nullptr
-      && p.core()->current().is_disk_stuck)
+      && p.core()->current_status().is_disk_stuck)
     situations_.hit(situation::hand_over_for_the_disk);
   if (const auto* x = std::get_if<raft::install_snapshot>(&m.content); x && x->offset != 0)
     situations_.hit(situation::snapshot_in_parts);
@@ -284,7 +287,7 @@ void consensus_checks::received(const process& p, const node_mail& mail) {
 void consensus_checks::answered_by_lease(const process& p, const driver::reply& said) const {
   if (said.read_lease_expiry_ms == 0)
     return; // It came too late, and says so.
-  const auto term = p.core()->current().current_term;
+  const auto term = p.core()->current_status().current_term;
   require(!leaders_.empty() && leaders_.rbegin()->first == term,
           "nobody else leads while a lease holds", p.options.name, "term", term.value, "newest",
           leaders_.empty() ? 0 : leaders_.rbegin()->first.value);

@@ -40,15 +40,15 @@ void lease_checks::scan_leader_log(const process& p, micros now) {
   if (p.core() == nullptr || !p.node->is_established_leader())
     return;
   const auto& core = *p.core();
-  const auto term = core.current().current_term;
+  const auto term = core.current_status().current_term;
   auto& r = tenure_of(p);
   if (r.incarnation != p.life || r.leader_term != term)
-    r = {p.life, term, p.awake_at(now), core.current().commit};
+    r = {p.life, term, p.awake_at(now), core.current_status().commit};
   const auto& log = core.entries();
-  for (r.scanned_to = std::max(r.scanned_to, log.before().index);
+  for (r.scanned_to = std::max(r.scanned_to, log.position_before_first().index);
        r.scanned_to < log.last().index;) {
     ++r.scanned_to.value;
-    const auto& x = log.at(r.scanned_to);
+    const auto& x = log.entry_at(r.scanned_to);
     if (x.entry_term == term)
       record_decision(p, r, x, now);
   }

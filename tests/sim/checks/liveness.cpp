@@ -132,7 +132,7 @@ std::string unsettled_process(const world& in, const process& p, const process& 
   const bool takes_part = nodes.role_of(id) != node_role::outsider;
   if (takes_part != (p.core() != nullptr))
     return p.options.name + (takes_part ? " lacks a log" : " keeps its log");
-  if (takes_part && p.core()->current().applied < leader.core()->current().commit)
+  if (takes_part && p.core()->current_status().applied < leader.core()->current_status().commit)
     return p.options.name + " is behind";
   return {};
 }
@@ -226,7 +226,7 @@ quorate::term newest_term(const world& in) {
   quorate::term newest{};
   for (std::size_t i = 0; i < in.size(); ++i)
     if (const auto* core = in.at(i).core())
-      newest = std::max(newest, core->current().current_term);
+      newest = std::max(newest, core->current_status().current_term);
   return newest;
 }
 

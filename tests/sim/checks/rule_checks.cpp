@@ -44,7 +44,7 @@ raft::envelope outline(const raft::envelope& m) {
 
 bool same_peers(const std::vector<raft::peer_status>& a, const std::vector<raft::peer_status>& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](const auto& x, const auto& y) {
-    return x.peer == y.peer && x.match == y.match && x.contacted == y.contacted
+    return x.peer == y.peer && x.match == y.match && x.has_replied == y.has_replied
            && x.ticks_since_contact == y.ticks_since_contact;
   });
 }
@@ -82,7 +82,7 @@ rule_checks::memory& rule_checks::of(const process& p) {
 }
 
 bool rule_checks::believes_in_a_leader(const process& p, const memory& m) const {
-  const auto now = p.core()->current();
+  const auto now = p.core()->current_status();
   if (now.role == raft::role_kind::leader)
     return hears_quorum(p);
   return now.leader && m.ticks - m.leader_heard_at < p.options.consensus.election_ticks;
@@ -115,7 +115,7 @@ void rule_checks::received_envelope(const process& p, memory& m, const std::stri
   m.hearing = true;
   met.heard = outline(x);
   met.from = from;
-  met.before = core.current();
+  met.before = core.current_status();
   met.voted_for = core.hard_state().voted_for;
   met.commit_max = proven_by(x.content);
   const auto boot = m.boots.find({x.from.id, x.from.storage});
@@ -147,7 +147,7 @@ void rule_checks::observe(const process& p) {
     m.last = {};
     m.installed = core->counts().snapshots_installed;
   }
-  const auto now = core->current();
+  const auto now = core->current_status();
   if (m.in_message && m.met.before.current_term.value != 0)
     check_encounter(p, m, *core);
   check_commit(p, m, *core);
@@ -165,7 +165,7 @@ void rule_checks::observe(const process& p) {
 
 void rule_checks::check_encounter(const process& p, memory& m, const raft::core& core) const {
   const auto& met = m.met;
-  const auto now = core.current();
+  const auto now = core.current_status();
   // It may have been deaf still; then this one isn't the newest that it knows. An answer to an
   // earlier life of this one counts for nothing but that.
   const sender who{met.heard.from.id, met.heard.from.storage};
@@ -194,13 +194,14 @@ void rule_checks::check_encounter(const process& p, memory& m, const raft::core&
 /// What was said in an earlier life, or to one, may speak of what is lost.
 void rule_checks::check_old_life(const process& p, const memory& m, const raft::core& core) const {
   const auto& before = m.met.before;
-  const auto now = core.current();
+  const auto now = core.current_status();
   // In the same turn, a leader may end leases and compact, of its own accord.
-  const bool proposed = now.role == raft::role_kind::leader && before.last.index < now.last.index
-                        && now.last.entry_term == now.current_term;
+  const bool proposed = now.role == raft::role_kind::leader
+                        && before.last_log_position.index < now.last_log_position.index
+                        && now.last_log_position.entry_term == now.current_term;
   const bool same = now.role == before.role && now.current_term == before.current_term
                     && now.leader == before.leader && now.commit == before.commit
-                    && (now.last == before.last || proposed)
+                    && (now.last_log_position == before.last_log_position || proposed)
                     && core.hard_state().voted_for == m.met.voted_for;
   require(same && same_peers(m.met.peers, core.peers()),
           "a message of an earlier life changes nothing", p.options.name,
@@ -210,18 +211,18 @@ void rule_checks::check_old_life(const process& p, const memory& m, const raft::
 /// Who has dropped its log doesn't take part under the configs that may count on it.
 void rule_checks::check_floor(const process& p, const memory& m, const raft::core& core) const {
   const auto& before = m.met.before;
-  const auto now = core.current();
+  const auto now = core.current_status();
   const bool gives_a_vote = core.hard_state().voted_for == m.met.heard.from
                             && m.met.voted_for != m.met.heard.from;
   require(!gives_a_vote, "below its floor a node gives no vote", p.options.name);
   if (from_a_leader(m.met.heard.content))
-    require(now.last == before.last && now.commit == before.commit
+    require(now.last_log_position == before.last_log_position && now.commit == before.commit
               && now.current_term == before.current_term,
             "below its floor a node takes nothing of a leader", p.options.name);
 }
 
 void rule_checks::check_commit(const process& p, const memory& m, const raft::core& core) const {
-  const auto now = core.current();
+  const auto now = core.current_status();
   if (now.commit == m.last.commit || m.last.current_term.value == 0)
     return;
   const bool leads = now.role == raft::role_kind::leader;
@@ -239,7 +240,7 @@ void rule_checks::check_commit(const process& p, const memory& m, const raft::co
 
 /// What a leader believes of others is on their disks.
 void rule_checks::check_match(const process& p, const raft::core& core) const {
-  const auto now = core.current();
+  const auto now = core.current_status();
   for (const auto& x : core.peers()) {
     const auto at = core.entries().term_at(x.match);
     if (!at)
@@ -263,7 +264,7 @@ bool rule_checks::finds_all_voters(const process& p, const raft::configuration& 
 void rule_checks::check_timer(const process& p, memory& m, const raft::core& core) const {
   constexpr std::uint64_t slack = 4; // Its disk may still be silent, or its snapshot under way.
   const auto promised = core.active_config().lease_ms / p.options.tick_ms + 2;
-  const auto now = core.current();
+  const auto now = core.current_status();
   const auto& active = core.active_config();
   const bool waits = now.role == raft::role_kind::follower
                      || now.role == raft::role_kind::pre_candidate;
@@ -312,7 +313,7 @@ void rule_checks::sent_by_core(const process& p, memory& m, const raft::envelope
   const auto* core = p.core();
   if (core == nullptr)
     return;
-  const auto now = core->current();
+  const auto now = core->current_status();
   const bool leads = now.role == raft::role_kind::leader && now.current_term == x.sender_term;
   if (is_one_of<raft::pre_vote, raft::vote>(x.content)) {
     m.idle_since = m.ticks;
@@ -330,8 +331,9 @@ void rule_checks::sent_by_core(const process& p, memory& m, const raft::envelope
               || !raft::has_replica(core->committed_config(), x.to),
             "nobody is told that it is out before that is committed", p.options.name, "told",
             x.to.id.value);
-  if (std::holds_alternative<raft::timeout_now>(x.content) && leads && now.transferring)
-    require(keeps_promise(all_, x.to, now.last, x.sender_term, now.active_config),
+  if (std::holds_alternative<raft::timeout_now>(x.content) && leads
+      && now.is_transferring_leadership)
+    require(keeps_promise(all_, x.to, now.last_log_position, x.sender_term, now.active_config),
             "leadership is handed to who has the whole log", p.options.name, "to", x.to.id.value);
   sent_reply(p, m, x);
 }
@@ -353,24 +355,24 @@ void rule_checks::sent_reply(const process& p, const memory& m, const raft::enve
   const auto* to = accepted != nullptr ? owner_of(all_, x.to) : nullptr;
   if (to == nullptr || to->core() == nullptr)
     return;
-  const auto leader = to->core()->current();
+  const auto leader = to->core()->current_status();
   if (leader.role != raft::role_kind::leader || leader.current_term != x.sender_term)
     return;
   const auto at = to->core()->entries().term_at(accepted->match);
-  require(accepted->match <= leader.last.index
+  require(accepted->match <= leader.last_log_position.index
             && (!at || p.disk.durable().state().current_term > x.sender_term
                 || has_durably(p.disk.durable(), {accepted->match, *at})),
           "what is acknowledged is what the leader has", p.options.name, raft::describe(x));
 }
 
 void rule_checks::check_campaign(const process& p, const raft::core& core) const {
-  const auto now = core.current();
+  const auto now = core.current_status();
   if (now.role != raft::role_kind::candidate && now.role != raft::role_kind::pre_candidate)
     return; // It waited for the disk, and isn't one any more.
   bool voter = raft::has_voter(core.active_config(), core.self())
                || raft::has_voter(core.committed_config(), core.self());
-  for (auto i = now.commit.value + 1; i <= now.last.index.value; ++i)
-    if (const auto& x = core.entries().at(log_index{i}); x.config)
+  for (auto i = now.commit.value + 1; i <= now.last_log_position.index.value; ++i)
+    if (const auto& x = core.entries().entry_at(log_index{i}); x.config)
       voter |= raft::has_voter(*x.config, core.self());
   require(voter, "only a voter campaigns", p.options.name);
   require(!p.node->log_floor() || core.active_config().version > p.node->log_floor().version,

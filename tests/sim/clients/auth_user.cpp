@@ -108,8 +108,8 @@ void auth_user::read_everywhere() {
       node,
       draw_.chance(50) ? world::question{kv::store_request{range}}
                        : world::question{kv::request{kv::read_request{key, range.level}}},
-      [this, node, user, key,
-       request_index = world_.at(node).core()->current().applied](const driver::reply_body& reply) {
+      [this, node, user, key, request_index = world_.at(node).core()->current_status().applied](
+        const driver::reply_body& reply) {
         const auto* refusal = refusal_in(reply);
         check_read(node, request_index, user, key, refusal != nullptr ? refusal->code : errc::none);
       },

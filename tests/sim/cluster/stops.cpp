@@ -50,8 +50,8 @@ void world::end_in_order(process& p) {
   const auto took_ms = local_ms(p) - *p.stop_asked_ms;
   const auto* core = p.core();
   const bool ailing = p.node->halt_reason().code != errc::none || p.disk_failed;
-  const bool leads = core != nullptr && core->current().role == raft::role_kind::leader;
-  if (leads && !ailing && !core->current().joint
+  const bool leads = core != nullptr && core->current_status().role == raft::role_kind::leader;
+  if (leads && !ailing && !core->current_status().joint
       && took_ms + 2 * p.options.tick_ms < election_ms(p))
     require(!p.had_successor, "a leader that stops hands over", p.options.name);
   require(p.disk.unsynced() == 0 || ailing || took_ms + 2 * p.options.tick_ms >= 2 * election_ms(p),

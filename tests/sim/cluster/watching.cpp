@@ -121,7 +121,7 @@ void world::pass_time(process& p) const {
 
 /// Checks that a partitioned node cancels its watches, so that their clients notice.
 void world::require_no_false_peace(process& p) {
-  if (p.core() != nullptr && p.core()->current().role == raft::role_kind::leader)
+  if (p.core() != nullptr && p.core()->current_status().role == raft::role_kind::leader)
     p.leader_ms = p.ticked_ms;
   const auto timeout_ms = p.options.tick_ms * p.options.consensus.election_ticks;
   require(p.watches.empty() || !p.running() || p.ticked_ms - p.leader_ms <= 3 * timeout_ms

@@ -227,7 +227,9 @@ std::optional<std::size_t> world::leader() const {
   std::optional<std::size_t> best;
   for (const auto& p : processes_)
     if (p->running() && p->node->is_established_leader() && !is_foreign(*p)
-        && (!best || p->core()->current().current_term > at(*best).core()->current().current_term))
+        && (!best
+            || p->core()->current_status().current_term
+                 > at(*best).core()->current_status().current_term))
       best = p->index;
   return best;
 }

@@ -251,7 +251,7 @@ std::optional<fault> faults::draw_watched(fault_kind kind, base::random& from) {
   x.kind = kind;
   if (kind == fault_kind::joint_crash) {
     const auto leader = world_.leader();
-    if (!leader || !world_.at(*leader).core()->current().joint || !from.chance(15))
+    if (!leader || !world_.at(*leader).core()->current_status().joint || !from.chance(15))
       return std::nullopt;
     x.nodes = bit(*leader);
     x.flag = from.chance(30);

@@ -34,7 +34,7 @@ void draw_sizes(base::random& draw, swarm& out) {
   o.consensus.retained_entries = draw.chance(50) ? draw.between(0, 10) : draw.between(11, 200);
   o.consensus.inflight_messages_max = draw.chance(50) ? draw.between(1, 4) : 64;
   if (o.consensus.inflight_messages_max < 64)
-    o.consensus.append_batch_entries = 1; // Else small ones are seldom on their way together.
+    o.consensus.append_batch_entries_min = 1; // Else small ones are seldom on their way together.
   o.consensus.append_entries_max = draw.chance(50) ? draw.between(1, 8) : 1'024;
   o.consensus.catch_up_lag_max = draw.between(1, 64);
 }

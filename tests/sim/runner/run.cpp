@@ -332,12 +332,12 @@ private:
     const auto leader = world_.leader();
     const auto* core = leader ? world_.at(*leader).core() : nullptr;
     return core != nullptr
-           && core->entries().last().index.value > core->current().commit.value + usual_max;
+           && core->entries().last().index.value > core->current_status().commit.value + usual_max;
   }
 
   quorate::term term_of_leader() const {
     const auto leader = world_.leader();
-    return leader ? world_.at(*leader).core()->current().current_term : quorate::term{};
+    return leader ? world_.at(*leader).core()->current_status().current_term : quorate::term{};
   }
 
   void require_watchers_see_all() {
