@@ -82,7 +82,7 @@ result<opened> open(const std::string& directory) {
   auto disk = out.store->load();
   if (!disk)
     return disk.error();
-  out.what = examine(directory, *disk);
+  out.what = examine_disk(directory, *disk);
   return result<opened>{std::move(out)};
 }
 
@@ -160,7 +160,7 @@ result<outcome> write_forced(const std::string& directory, const std::string& ph
   if (confirmation_phrase(before) != phrase) // Somebody has started the node meanwhile.
     return another_phrase(directory);
   const auto fresh = base::successor_fingerprint(before.identity.cluster, api::draw_seed());
-  const auto version = plan_of(before).version;
+  const auto version = make_recovery_plan(before).version;
   auto batch = make_recovery_batch(std::move(at->what), fresh);
   if (!batch)
     return batch.error();
@@ -183,7 +183,7 @@ result<report> inspect(const std::vector<std::string>& directories) {
   all.reserve(directories.size());
   for (const auto& each : directories)
     all.push_back(look_at(plain(each)));
-  return compare(std::move(all));
+  return compare_survivors(std::move(all));
 }
 
 result<plan> plan_for(const std::vector<std::string>& directories) {
@@ -199,7 +199,7 @@ result<plan> plan_for(const std::vector<std::string>& directories) {
   const auto newest = require_usable(open(found->survivors[*found->newest].directory));
   if (!newest)
     return newest.error();
-  return plan_of(*newest);
+  return make_recovery_plan(*newest);
 }
 
 result<outcome> apply(const std::string& given, const apply_options& options) {
@@ -209,7 +209,7 @@ result<outcome> apply(const std::string& given, const apply_options& options) {
     return before.error();
   if (const auto version = find_earlier_recovery(*before, options.confirm))
     return outcome{false, before->identity.cluster, *version, {}};
-  if (auto lost = require_lost_majority(compare({before->summary})); !lost)
+  if (auto lost = require_lost_majority(compare_survivors({before->summary})); !lost)
     return lost.error();
   if (confirmation_phrase(*before) != options.confirm)
     return another_phrase(directory);

@@ -12,7 +12,7 @@ namespace quorate::recover {
 
 namespace {
 
-constexpr std::string_view voter_position = "member/voter";
+constexpr std::string_view voter_state_label = "member/voter";
 
 bool is_usable(const survivor& x) noexcept {
   return x.unusable.code == errc::none;
@@ -23,7 +23,8 @@ bool has_cluster_id(const survivor& x) noexcept {
   return static_cast<bool>(x.cluster);
 }
 
-void add_conflicts(const survivor& a, const survivor& b, std::vector<std::string>& objections) {
+void append_identity_conflicts(const survivor& a, const survivor& b,
+                               std::vector<std::string>& objections) {
   const auto both = a.directory + " and " + b.directory;
   if (a.cluster != b.cluster) {
     objections.push_back(both + " are of two clusters, with the fingerprints "
@@ -49,25 +50,25 @@ bool has_majority(const std::vector<named_node>& voters, const report& findings)
 
 } // namespace
 
-bool is_newer(const survivor& a, const survivor& b) noexcept {
-  const bool a_votes = a.position == voter_position;
-  const bool b_votes = b.position == voter_position;
+bool has_newer_log(const survivor& a, const survivor& b) noexcept {
+  const bool a_votes = a.position == voter_state_label;
+  const bool b_votes = b.position == voter_state_label;
   return std::tie(b.last_term, b.last, b_votes, b.commit, a.id)
          < std::tie(a.last_term, a.last, a_votes, a.commit, b.id);
 }
 
-report compare(std::vector<survivor> survivors) {
+report compare_survivors(std::vector<survivor> survivors) {
   report out;
   out.survivors = std::move(survivors);
   const auto& disks = out.survivors;
   for (std::size_t i = 0; i < disks.size(); ++i)
     for (std::size_t k = i + 1; k < disks.size(); ++k)
       if (has_cluster_id(disks[i]) && has_cluster_id(disks[k]))
-        add_conflicts(disks[i], disks[k], out.objections);
+        append_identity_conflicts(disks[i], disks[k], out.objections);
   if (!out.objections.empty())
     return out;
   for (std::size_t i = 0; i < disks.size(); ++i)
-    if (is_usable(disks[i]) && (!out.newest || is_newer(disks[i], disks[*out.newest])))
+    if (is_usable(disks[i]) && (!out.newest || has_newer_log(disks[i], disks[*out.newest])))
       out.newest = i;
   return out;
 }

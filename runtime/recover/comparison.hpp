@@ -11,9 +11,9 @@ namespace quorate::recover {
 
 /// Compares logs as Raft does: by the last entry's term, then its index. Ties prefer a voter, then
 /// the higher commit index, then the lower id.
-bool is_newer(const survivor& a, const survivor& b) noexcept;
+bool has_newer_log(const survivor& a, const survivor& b) noexcept;
 
-report compare(std::vector<survivor> survivors);
+report compare_survivors(std::vector<survivor> survivors);
 
 /// Returns true if the usable survivors form a majority of the newest survivor's voters (of both
 /// halves in a joint change). Such a cluster needs only a restart.

@@ -15,71 +15,73 @@ namespace quorate::recover {
 namespace {
 
 /// "recover" in ASCII. Distinguishes a recovery's op id from the random ids of operator requests.
-constexpr std::uint64_t op_mark = 0x00726563'6f766572ULL;
+constexpr std::uint64_t recovery_op_id_tag = 0x00726563'6f766572ULL;
 
-constexpr std::size_t phrase_digits = 8;
+constexpr std::size_t confirmation_hex_digits = 8;
 
 /// Hashes all the state that the operator's confirmation refers to.
-std::uint64_t digest_of(const examined_disk& from) {
+std::uint64_t disk_state_digest(const examined_disk& from) {
   base::hasher sum;
   for (const auto field :
        {from.identity.storage.high, from.identity.storage.low, from.identity.cluster.high,
         from.identity.cluster.low, std::uint64_t{from.identity.id.value}, from.identity.boots,
-        from.state.current_term.value, std::uint64_t{from.state.voted_for.id.value},
-        from.summary.commit.value, from.summary.last.value, from.summary.last_term.value,
-        from.summary.snapshot.value, from.log_floor.version.value, from.replayed->state_hash()})
+        from.raft_hard_state.current_term.value,
+        std::uint64_t{from.raft_hard_state.voted_for.id.value}, from.summary.commit.value,
+        from.summary.last.value, from.summary.last_term.value, from.summary.snapshot.value,
+        from.log_floor.version.value, from.replayed_state->state_hash()})
     sum.add(field);
   return sum.value();
 }
 
-op_id op_of(const examined_disk& from) {
-  return {op_mark, digest_of(from)};
+op_id recovery_op_id(const examined_disk& from) {
+  return {recovery_op_id_tag, disk_state_digest(from)};
 }
 
-std::string phrase_for(const std::string& cluster_name, const op_id& op) {
+std::string format_confirmation_phrase(const std::string& cluster_name, const op_id& op) {
   constexpr std::size_t digits_before = 16; // The digits of `op_mark`.
-  return cluster_name + '-' + to_string(op).substr(digits_before, phrase_digits);
+  return cluster_name + '-' + to_string(op).substr(digits_before, confirmation_hex_digits);
 }
 
 /// Keeps the survivor and all parked nodes, so that an operator's decision to park survives the
 /// recovery.
-bool is_row_kept(const node_record& row, node_id survivor_id) {
+bool is_node_kept_in_recovery(const node_record& row, node_id survivor_id) {
   return row.id == survivor_id || row.state == node_state::standby;
 }
 
 /// The new version must exceed the floor, or the node would refuse to participate under its own
 /// config (docs/adr/0003).
 config_version version_after_recovery(const examined_disk& from) {
-  return config_version{std::max(from.replayed->nodes().version(), from.log_floor.version).value
-                        + 1};
+  return config_version{
+    std::max(from.replayed_state->nodes().version(), from.log_floor.version).value + 1};
 }
 
 /// Returns the next term, so that the new snapshot is newer than any entry that this disk could
 /// have seen.
 term term_after_recovery(const examined_disk& from) {
-  return term{from.state.current_term.value + 1};
+  return term{from.raft_hard_state.current_term.value + 1};
 }
 
 /// Returns the nodes that the recovery removes, voters first.
 std::vector<named_node> nodes_to_remove(const examined_disk& from) {
   std::vector<named_node> out;
   for (const bool voter : {true, false})
-    for (const auto& [id, row] : from.replayed->nodes().rows())
-      if ((row.state == node_state::member) == voter && !is_row_kept(row, from.summary.id))
+    for (const auto& [id, row] : from.replayed_state->nodes().rows())
+      if ((row.state == node_state::member) == voter
+          && !is_node_kept_in_recovery(row, from.summary.id))
         out.push_back({id, row.name});
   return out;
 }
 
 transition recovery_transition(const examined_disk& from, config_version version) {
-  const auto& nodes = from.replayed->nodes();
+  const auto& nodes = from.replayed_state->nodes();
   const auto removed = nodes_to_remove(from);
   transition out;
   out.version = version;
   out.event = lifecycle_event::reconfigure;
   out.by = initiator::operator_;
-  out.op = op_of(from);
+  out.op = recovery_op_id(from);
   out.why = "a majority was lost for good: recovered by force from " + from.summary.name;
-  out.log_time_ms = from.replayed->log_time_ms();
+  out.log_time_ms = from.replayed_state->log_time_ms();
   for (const auto& each : removed)
     out.nodes.push_back(each.id);
   const bool moved = nodes.find(from.summary.id)->state != node_state::member;
@@ -99,8 +101,9 @@ void push_bounded(std::vector<T>& ring, T value, std::size_t size_max) {
     ring.erase(ring.begin(), ring.end() - static_cast<std::ptrdiff_t>(size_max));
 }
 
-membership::nodes_table table_after_recovery(const examined_disk& from, const fingerprint& fresh) {
-  auto table = from.replayed->nodes().to_table();
+membership::nodes_table nodes_table_after_recovery(const examined_disk& from,
+                                                   const fingerprint& fresh) {
+  auto table = from.replayed_state->nodes().to_table();
   auto done = recovery_transition(from, version_after_recovery(from));
   table.version = done.version;
   table.identity.cluster = fresh;
@@ -112,7 +115,7 @@ membership::nodes_table table_after_recovery(const examined_disk& from, const fi
   std::vector<node_record> rows;
   table.labels.clear();
   for (auto& row : table.rows) {
-    if (!is_row_kept(row, from.summary.id))
+    if (!is_node_kept_in_recovery(row, from.summary.id))
       continue;
     if (row.id == from.summary.id && row.state != node_state::member) {
       row.state = node_state::member;
@@ -121,7 +124,7 @@ membership::nodes_table table_after_recovery(const examined_disk& from, const fi
       row.why = done.event;
       row.by = done.by;
     }
-    if (const auto& labels = from.replayed->nodes().labels_of(row.id); labels.node)
+    if (const auto& labels = from.replayed_state->nodes().labels_of(row.id); labels.node)
       table.labels.push_back(labels);
     rows.push_back(std::move(row));
   }
@@ -143,7 +146,7 @@ std::string format_entry_range(log_index first, log_index last) {
            : "entries " + std::to_string(first.value) + " to " + std::to_string(last.value);
 }
 
-std::vector<std::string> losses_of(const plan& planned) {
+std::vector<std::string> describe_data_loss(const plan& planned) {
   const auto& from = planned.from;
   std::vector<std::string> out;
   out.push_back("Writes that only the lost nodes acknowledged, after entry "
@@ -166,7 +169,7 @@ std::vector<std::string> losses_of(const plan& planned) {
   return out;
 }
 
-std::vector<std::string> steps_of(const plan& planned) {
+std::vector<std::string> describe_recovery_steps(const plan& planned) {
   const auto& from = planned.from;
   std::vector<std::string> out;
   out.push_back("Cluster " + from.cluster_name
@@ -193,27 +196,27 @@ std::vector<std::string> steps_of(const plan& planned) {
 } // namespace
 
 std::string confirmation_phrase(const examined_disk& from) {
-  QUORATE_CHECK(from.replayed.has_value(), to_string(from.summary.unusable));
-  return phrase_for(from.summary.cluster_name, op_of(from));
+  QUORATE_CHECK(from.replayed_state.has_value(), to_string(from.summary.unusable));
+  return format_confirmation_phrase(from.summary.cluster_name, recovery_op_id(from));
 }
 
-plan plan_of(const examined_disk& from) {
+plan make_recovery_plan(const examined_disk& from) {
   plan out;
   out.from = from.summary;
   out.phrase = confirmation_phrase(from);
   out.version = version_after_recovery(from);
   out.current_term = term_after_recovery(from);
   out.removed = nodes_to_remove(from);
-  for (const auto& [id, row] : from.replayed->nodes().rows())
+  for (const auto& [id, row] : from.replayed_state->nodes().rows())
     if (row.state == node_state::standby && id != from.summary.id)
       out.parked.push_back({id, row.name});
   if (from.summary.commit < from.summary.last) {
     out.forced_first = log_index{from.summary.commit.value + 1};
     out.forced_last = from.summary.last;
   }
-  out.losses = losses_of(out);
-  out.steps = steps_of(out);
-  if (from.replayed->store().has_history())
+  out.losses = describe_data_loss(out);
+  out.steps = describe_recovery_steps(out);
+  if (from.replayed_state->store().has_history())
     out.steps.push_back(
       "Revisions continue at "
       + std::to_string(out.from.store.value + machine::recovery_revision_jump)
@@ -224,26 +227,27 @@ plan plan_of(const examined_disk& from) {
 
 std::optional<config_version> find_earlier_recovery(const examined_disk& from,
                                                     const std::string& phrase) {
-  QUORATE_CHECK(from.replayed.has_value(), to_string(from.summary.unusable));
-  const auto& nodes = from.replayed->nodes();
+  QUORATE_CHECK(from.replayed_state.has_value(), to_string(from.summary.unusable));
+  const auto& nodes = from.replayed_state->nodes();
   const auto& history = nodes.history();
   const auto done = std::find_if(history.rbegin(), history.rend(), [&](const transition& x) {
-    return x.op.high == op_mark && phrase_for(nodes.identity().name, x.op) == phrase;
+    return x.op.high == recovery_op_id_tag
+           && format_confirmation_phrase(nodes.identity().name, x.op) == phrase;
   });
   return done != history.rend() ? std::optional{done->version} : std::nullopt;
 }
 
 result<storage::write_batch> make_recovery_batch(examined_disk from, const fingerprint& fresh) {
-  QUORATE_CHECK(from.replayed.has_value(), to_string(from.summary.unusable));
+  QUORATE_CHECK(from.replayed_state.has_value(), to_string(from.summary.unusable));
   QUORATE_CHECK(fresh && fresh != from.identity.cluster, to_string(fresh));
-  auto nodes = membership::nodes_config::load(table_after_recovery(from, fresh));
+  auto nodes = membership::nodes_config::load(nodes_table_after_recovery(from, fresh));
   if (!nodes)
     return nodes.error();
   nodes->check_invariants();
   auto snapshot = std::make_shared<raft::snapshot>();
   snapshot->last = {log_index{from.summary.last.value + 1}, term_after_recovery(from)};
   snapshot->config = nodes->configuration();
-  auto& state = *from.replayed;
+  auto& state = *from.replayed_state;
   state.force_nodes_config(std::move(nodes).value(), snapshot->last);
   snapshot->image = shared_bytes{state.encode_snapshot()};
 

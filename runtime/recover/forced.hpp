@@ -21,7 +21,7 @@ namespace quorate::recover {
 std::string confirmation_phrase(const examined_disk& from);
 
 /// Describes the effect of `make_recovery_batch`. The disk must be usable.
-plan plan_of(const examined_disk& from);
+plan make_recovery_plan(const examined_disk& from);
 
 /// Returns the config version written by an earlier recovery with this phrase, or nullopt if there
 /// was none. The disk must be usable.

@@ -11,44 +11,44 @@ namespace quorate::recover {
 
 namespace {
 
-error bad_entry(const raft::entry& entry, const std::string& reason) {
+error invalid_entry_error(const raft::entry& entry, const std::string& reason) {
   return make_error(errc::malformed,
                     "entry " + std::to_string(entry.index.value) + " can't be applied: " + reason);
 }
 
 /// Applies a membership entry to a scratch config first, because the state machine aborts on
 /// invalid entries.
-result<void> try_membership(const raft::entry& entry, membership::nodes_config& trial) {
+result<void> dry_run_membership_entry(const raft::entry& entry, membership::nodes_config& trial) {
   const auto change = base::decode<membership::delta>(entry.payload.view());
   if (!change)
-    return bad_entry(entry, change.error().message);
+    return invalid_entry_error(entry, change.error().message);
   if (entry.config == nullptr || *entry.config != change->config)
-    return bad_entry(entry, "its configuration isn't that of its change.");
+    return invalid_entry_error(entry, "its configuration isn't that of its change.");
   if (change->feature_level > membership::this_build.feature_level)
     return make_error(errc::feature_level_too_low,
                       "entry " + std::to_string(entry.index.value) + " is of feature level "
                         + std::to_string(change->feature_level)
                         + ": use a build that is as new as the cluster.");
   if (const auto done = trial.apply(*change); !done)
-    return bad_entry(entry, done.error().message);
+    return invalid_entry_error(entry, done.error().message);
   return {};
 }
 
-result<void> try_entry(const raft::entry& entry, membership::nodes_config& trial) {
+result<void> dry_run_entry(const raft::entry& entry, membership::nodes_config& trial) {
   switch (entry.kind) {
   case raft::entry_kind::noop:
     return {};
   case raft::entry_kind::command:
     if (const auto command = kv::read_command(entry.payload); !command)
-      return bad_entry(entry, command.error().message);
+      return invalid_entry_error(entry, command.error().message);
     return {};
   case raft::entry_kind::membership:
-    return try_membership(entry, trial);
+    return dry_run_membership_entry(entry, trial);
   }
-  return bad_entry(entry, "its kind is unknown.");
+  return invalid_entry_error(entry, "its kind is unknown.");
 }
 
-result<machine::machine> replay(const storage::recovered& disk) {
+result<machine::machine> replay_log(const storage::recovered& disk) {
   machine::machine out;
   if (disk.image != nullptr) {
     auto loaded = machine::machine::load(disk.image->image.view(), disk.image->last);
@@ -60,14 +60,14 @@ result<machine::machine> replay(const storage::recovered& disk) {
   for (const auto& entry : disk.entries) {
     if (entry.index <= out.applied().index)
       continue; // Retained for lagging followers; already in the snapshot.
-    if (const auto fits = try_entry(entry, trial); !fits)
+    if (const auto fits = dry_run_entry(entry, trial); !fits)
       return fits.error();
     out.apply(entry);
   }
   return out;
 }
 
-void describe_log(survivor& summary, const storage::recovered& disk) {
+void fill_log_summary(survivor& summary, const storage::recovered& disk) {
   summary.current_term = disk.state.current_term;
   summary.floor = disk.lowest.at.index;
   raft::log_position last;
@@ -86,8 +86,8 @@ void describe_log(survivor& summary, const storage::recovered& disk) {
   summary.commit = std::max(summary.snapshot, std::min(disk.state.commit, last.index));
 }
 
-std::vector<named_node> with_names(const std::vector<raft::replica>& replicas,
-                                   const membership::nodes_config& nodes) {
+std::vector<named_node> to_named_nodes(const std::vector<raft::replica>& replicas,
+                                       const membership::nodes_config& nodes) {
   std::vector<named_node> out;
   for (const auto& each : replicas) {
     const auto* row = nodes.find(each.id);
@@ -96,21 +96,21 @@ std::vector<named_node> with_names(const std::vector<raft::replica>& replicas,
   return out;
 }
 
-void describe_state(survivor& summary, const machine::machine& state) {
+void fill_state_summary(survivor& summary, const machine::machine& state) {
   const auto& nodes = state.nodes();
   const auto config = nodes.configuration();
   summary.cluster_name = nodes.identity().name;
   summary.version = nodes.version();
   summary.position = to_string(nodes.position_of(summary.id));
-  summary.voters = with_names(config.voters, nodes);
-  summary.outgoing = with_names(config.outgoing, nodes);
+  summary.voters = to_named_nodes(config.voters, nodes);
+  summary.outgoing = to_named_nodes(config.outgoing, nodes);
   summary.keys = state.store().size();
   summary.store = state.store().current_revision();
   summary.log_time_ms = state.log_time_ms();
 }
 
 /// Returns an error if the disk's own log shows that it must not vote again.
-error check_eligible(const survivor& disk, const membership::nodes_config& nodes) {
+error check_usable_for_recovery(const survivor& disk, const membership::nodes_config& nodes) {
   if (nodes.identity().cluster != disk.cluster)
     return make_error(errc::malformed, "the nodes config is of cluster "
                                          + to_string(nodes.identity().cluster)
@@ -138,7 +138,7 @@ error check_eligible(const survivor& disk, const membership::nodes_config& nodes
 /// Returns an error if the storage's retirement reason rules it out. A disk that was rolled back,
 /// or whose cluster was recovered without it, may still be the best survivor; its name shows the
 /// reason.
-error check_eligible(errc retirement_reason) {
+error check_usable_for_recovery(errc retirement_reason) {
   const bool is_eligible = retirement_reason == errc::none
                            || retirement_reason == errc::storage_in_use
                            || retirement_reason == errc::foreign_cluster;
@@ -147,7 +147,7 @@ error check_eligible(errc retirement_reason) {
 
 } // namespace
 
-examined_disk examine(std::string directory, const storage::recovered& disk) {
+examined_disk examine_disk(std::string directory, const storage::recovered& disk) {
   examined_disk out;
   auto& about = out.summary;
   errc retirement_reason = errc::none;
@@ -166,9 +166,9 @@ examined_disk examine(std::string directory, const storage::recovered& disk) {
   about.unusable = disk.damage;
   if (disk.damage.code != errc::none)
     return out;
-  out.state = disk.state;
+  out.raft_hard_state = disk.state;
   out.log_floor = disk.lowest;
-  describe_log(about, disk);
+  fill_log_summary(about, disk);
   if (!disk.identity || !about.id || !about.cluster) {
     about.unusable = make_error(errc::unprovisioned, "this node never belonged to a cluster.");
     return out;
@@ -180,17 +180,17 @@ examined_disk examine(std::string directory, const storage::recovered& disk) {
       "cluster's data.");
     return out;
   }
-  auto state = replay(disk);
+  auto state = replay_log(disk);
   if (!state) {
     about.unusable = state.error();
     return out;
   }
-  about.unusable = check_eligible(about, state->nodes());
+  about.unusable = check_usable_for_recovery(about, state->nodes());
   if (about.unusable.code == errc::none)
-    about.unusable = check_eligible(retirement_reason);
-  describe_state(about, *state);
+    about.unusable = check_usable_for_recovery(retirement_reason);
+  fill_state_summary(about, *state);
   if (about.unusable.code == errc::none)
-    out.replayed = std::move(state).value();
+    out.replayed_state = std::move(state).value();
   return out;
 }
 

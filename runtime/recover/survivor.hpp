@@ -17,12 +17,12 @@ namespace quorate::recover {
 struct examined_disk {
   survivor summary;
   storage::marker identity;
-  storage::hard_state state;
+  storage::hard_state raft_hard_state;
   storage::floor log_floor;
-  std::optional<machine::machine> replayed; ///< Empty exactly if `summary.unusable` is set.
+  std::optional<machine::machine> replayed_state; ///< Empty exactly if `summary.unusable` is set.
 };
 
 /// Replays and summarizes `disk`, the storage loaded from `directory`.
-examined_disk examine(std::string directory, const storage::recovered& disk);
+examined_disk examine_disk(std::string directory, const storage::recovered& disk);
 
 } // namespace quorate::recover

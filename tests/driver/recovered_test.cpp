@@ -22,7 +22,7 @@ struct a_recovered_cluster : testing::Test {
       c.world.crash(i, true);
     auto& disk = c.world.at(0).disk;
     old = disk.durable().identity()->cluster;
-    auto batch = recover::make_recovery_batch(recover::examine("n0", disk.durable().content()),
+    auto batch = recover::make_recovery_batch(recover::examine_disk("n0", disk.durable().content()),
                                               base::successor_fingerprint(old, 7));
     EXPECT_TRUE(batch) << to_string(batch.error());
     auto after = disk.durable();

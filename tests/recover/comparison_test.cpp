@@ -25,7 +25,7 @@ survivor of(std::uint32_t id, std::uint64_t last_term, std::uint64_t last, std::
 }
 
 std::string newest_of(std::vector<survivor> all) {
-  const auto what = compare(std::move(all));
+  const auto what = compare_survivors(std::move(all));
   return what.newest ? what.survivors[*what.newest].name : "none";
 }
 
@@ -50,19 +50,19 @@ TEST(the_newest_survivor, is_one_that_can_be_used) {
 TEST(survivors, of_two_clusters_or_of_one_storage_do_not_belong_together) {
   auto foreign = of(2, 4, 10, 10);
   foreign.cluster = fingerprint{1, 3};
-  const auto two = compare({of(1, 4, 10, 10), foreign});
+  const auto two = compare_survivors({of(1, 4, 10, 10), foreign});
   ASSERT_EQ(two.objections.size(), 1U);
   EXPECT_NE(two.objections[0].find("n1 and n2 are of two clusters"), std::string::npos);
   EXPECT_FALSE(two.newest);
 
   auto copy = of(1, 4, 12, 12);
   copy.directory = "copy";
-  const auto copies = compare({of(1, 4, 10, 10), copy});
+  const auto copies = compare_survivors({of(1, 4, 10, 10), copy});
   ASSERT_EQ(copies.objections.size(), 1U);
   EXPECT_NE(copies.objections[0].find("copies of one storage"), std::string::npos);
 
   copy.storage = storage_id{8, 8};
-  const auto twins = compare({of(1, 4, 10, 10), copy});
+  const auto twins = compare_survivors({of(1, 4, 10, 10), copy});
   ASSERT_EQ(twins.objections.size(), 1U);
   EXPECT_NE(twins.objections[0].find("two storages of one node"), std::string::npos);
 }
@@ -70,18 +70,21 @@ TEST(survivors, of_two_clusters_or_of_one_storage_do_not_belong_together) {
 TEST(survivors, with_nothing_known_of_them_are_compared_with_nobody) {
   survivor unknown;
   unknown.unusable = make_error(errc::storage_unreadable);
-  const auto what = compare({unknown, unknown, of(1, 4, 10, 10)});
+  const auto what = compare_survivors({unknown, unknown, of(1, 4, 10, 10)});
   EXPECT_TRUE(what.objections.empty());
   EXPECT_EQ(what.newest, 2U);
 }
 
 TEST(survivors, that_are_a_majority_need_no_recovery) {
-  EXPECT_FALSE(has_surviving_majority(compare({of(1, 4, 10, 10), of(2, 4, 10, 10)})));
-  EXPECT_TRUE(has_surviving_majority(compare({of(1, 4, 10, 10), of(2, 4, 9, 9), of(5, 4, 8, 8)})));
+  EXPECT_FALSE(has_surviving_majority(compare_survivors({of(1, 4, 10, 10), of(2, 4, 10, 10)})));
+  EXPECT_TRUE(
+    has_surviving_majority(compare_survivors({of(1, 4, 10, 10), of(2, 4, 9, 9), of(5, 4, 8, 8)})));
   auto damaged = of(5, 4, 10, 10);
   damaged.unusable = make_error(errc::storage_corrupt);
-  EXPECT_FALSE(has_surviving_majority(compare({of(1, 4, 10, 10), of(2, 4, 9, 9), damaged})));
-  EXPECT_FALSE(has_surviving_majority(compare({of(1, 4, 10, 10), of(2, 4, 9, 9), of(6, 4, 8, 8)})))
+  EXPECT_FALSE(
+    has_surviving_majority(compare_survivors({of(1, 4, 10, 10), of(2, 4, 9, 9), damaged})));
+  EXPECT_FALSE(
+    has_surviving_majority(compare_survivors({of(1, 4, 10, 10), of(2, 4, 9, 9), of(6, 4, 8, 8)})))
     << "one of them has no vote";
 }
 
@@ -89,8 +92,8 @@ TEST(survivors, of_a_joint_change_have_to_be_a_majority_of_both_halves) {
   auto x = of(1, 4, 10, 10);
   x.voters = {{node_id{1}, "n1"}};
   x.outgoing = {{node_id{1}, "n1"}, {node_id{2}, "n2"}, {node_id{3}, "n3"}};
-  EXPECT_FALSE(has_surviving_majority(compare({x})));
-  EXPECT_TRUE(has_surviving_majority(compare({x, of(3, 4, 9, 9)})));
+  EXPECT_FALSE(has_surviving_majority(compare_survivors({x})));
+  EXPECT_TRUE(has_surviving_majority(compare_survivors({x, of(3, 4, 9, 9)})));
 }
 
 } // namespace

@@ -43,7 +43,7 @@ public:
     const auto loaded = store.load();
     if (!loaded)
       return loaded.error();
-    auto batch = make_recovery_batch(examine("/n1", *loaded), fresh);
+    auto batch = make_recovery_batch(examine_disk("/n1", *loaded), fresh);
     EXPECT_TRUE(batch) << to_string(batch.error());
     if (auto done = store.write(std::move(batch).value()); !done)
       return done;
@@ -56,7 +56,7 @@ public:
     storage::rocksdb_store store{how_};
     auto loaded = store.load();
     EXPECT_TRUE(loaded) << to_string(loaded.error());
-    return loaded ? examine("/n1", *loaded) : examined_disk{};
+    return loaded ? examine_disk("/n1", *loaded) : examined_disk{};
   }
 
   std::shared_ptr<simulated_disk> disk = std::make_shared<simulated_disk>();
@@ -68,17 +68,17 @@ private:
 /// As it was, or as it shall be; and then the same phrase leads on.
 void expect_one_or_the_other(a_dying_disk& x, const std::string& phrase, bool acknowledged) {
   const auto after = x.read();
-  ASSERT_TRUE(after.replayed) << to_string(after.summary.unusable);
-  EXPECT_EQ(after.replayed->store().size(), 20U);
+  ASSERT_TRUE(after.replayed_state) << to_string(after.summary.unusable);
+  EXPECT_EQ(after.replayed_state->store().size(), 20U);
   if (after.identity.cluster == fresh) {
-    EXPECT_EQ(after.replayed->nodes().identity().cluster, fresh);
-    EXPECT_EQ(after.replayed->nodes().members().size(), 1U);
+    EXPECT_EQ(after.replayed_state->nodes().identity().cluster, fresh);
+    EXPECT_EQ(after.replayed_state->nodes().members().size(), 1U);
     EXPECT_TRUE(find_earlier_recovery(after, phrase));
     return;
   }
   EXPECT_FALSE(acknowledged);
   EXPECT_EQ(confirmation_phrase(after), phrase);
-  EXPECT_EQ(after.replayed->nodes().members().size(), 3U);
+  EXPECT_EQ(after.replayed_state->nodes().members().size(), 3U);
   ASSERT_TRUE(x.apply()) << "it can be tried again";
   EXPECT_TRUE(find_earlier_recovery(x.read(), phrase));
 }

@@ -30,7 +30,7 @@ left_disk of_three_and_a_learner() {
 /// The disk after the write, as the node finds it when it starts.
 storage::recovered written(const left_disk& disk) {
   storage::image on_disk{disk.found};
-  const auto batch = make_recovery_batch(examine("d", disk.found), fresh);
+  const auto batch = make_recovery_batch(examine_disk("d", disk.found), fresh);
   EXPECT_TRUE(batch) << to_string(batch.error());
   on_disk.apply(*batch);
   return on_disk.content();
@@ -133,12 +133,12 @@ TEST(a_forced_cluster, goes_on_by_the_same_rules) {
 
 TEST(a_forced_cluster, can_be_made_of_a_learner) {
   const left_disk learner{written_cluster{}.members({1, 2, 3}).learners({4}), 4};
-  const auto from = examine("d", learner.found);
+  const auto from = examine_disk("d", learner.found);
   const auto nodes = state_of(written(learner)).nodes();
   EXPECT_EQ(nodes.members(), (std::set<node_id>{node_id{4}}));
   EXPECT_TRUE(nodes.learners().empty());
   EXPECT_EQ(nodes.find(node_id{4})->since, nodes.version());
-  const auto plan = plan_of(from);
+  const auto plan = make_recovery_plan(from);
   EXPECT_NE(plan.losses.back().find("auto_join/learner"), std::string::npos);
 }
 
@@ -162,7 +162,7 @@ TEST(a_forced_cluster, is_above_the_floor_of_a_node_that_had_dropped_its_log) {
   disk.found.lowest = {config_version{60}, {log_index{99}, term{6}}};
   const auto after = written(disk);
   EXPECT_EQ(state_of(after).nodes().version(), config_version{61});
-  const auto plan = plan_of(examine("d", disk.found));
+  const auto plan = make_recovery_plan(examine_disk("d", disk.found));
   EXPECT_TRUE(std::any_of(plan.losses.begin(), plan.losses.end(), [](const std::string& x) {
     return x.find("had once applied entry 99") != std::string::npos;
   }));
@@ -188,20 +188,20 @@ TEST(a_forced_cluster, keeps_its_rings_bounded) {
 TEST(a_plan, says_which_entries_become_committed_by_force) {
   auto disk = of_three_and_a_learner();
   disk.commit(51);
-  const auto some = plan_of(examine("d", disk.found));
+  const auto some = make_recovery_plan(examine_disk("d", disk.found));
   EXPECT_EQ(some.forced_first, log_index{52});
   EXPECT_EQ(some.forced_last, log_index{53});
   EXPECT_EQ(some.losses.size(), 2U);
   EXPECT_NE(some.losses[1].find("entries 52 to 53"), std::string::npos) << some.losses[1];
   disk.commit(53);
-  const auto none = plan_of(examine("d", disk.found));
+  const auto none = make_recovery_plan(examine_disk("d", disk.found));
   EXPECT_FALSE(none.forced_first);
   EXPECT_EQ(none.losses.size(), 1U) << "what the lost ones alone had can't be known";
 }
 
 TEST(a_plan, agrees_with_what_is_written) {
   const auto disk = of_three_and_a_learner();
-  const auto plan = plan_of(examine("d", disk.found));
+  const auto plan = make_recovery_plan(examine_disk("d", disk.found));
   const auto after = written(disk);
   EXPECT_EQ(plan.version, state_of(after).nodes().version());
   EXPECT_EQ(plan.current_term, after.state.current_term);
@@ -214,26 +214,26 @@ TEST(a_plan, agrees_with_what_is_written) {
 
 TEST(a_phrase, names_the_cluster_and_fits_one_state_of_one_storage_only) {
   const auto disk = of_three_and_a_learner();
-  const auto phrase = confirmation_phrase(examine("d", disk.found));
+  const auto phrase = confirmation_phrase(examine_disk("d", disk.found));
   EXPECT_EQ(phrase.substr(0, 5), "home-");
   EXPECT_EQ(phrase.size(), 13U);
-  EXPECT_EQ(confirmation_phrase(examine("elsewhere", disk.found)), phrase);
+  EXPECT_EQ(confirmation_phrase(examine_disk("elsewhere", disk.found)), phrase);
   auto other = disk.found;
   ++other.identity->boots;
-  EXPECT_NE(confirmation_phrase(examine("d", other)), phrase) << "it was started meanwhile";
+  EXPECT_NE(confirmation_phrase(examine_disk("d", other)), phrase) << "it was started meanwhile";
   other = disk.found;
   other.entries.pop_back();
-  EXPECT_NE(confirmation_phrase(examine("d", other)), phrase);
+  EXPECT_NE(confirmation_phrase(examine_disk("d", other)), phrase);
 }
 
 TEST(a_phrase, that_was_carried_out_is_recognised_afterwards) {
   const auto disk = of_three_and_a_learner();
-  const auto before = examine("d", disk.found);
+  const auto before = examine_disk("d", disk.found);
   const auto phrase = confirmation_phrase(before);
   EXPECT_FALSE(find_earlier_recovery(before, phrase));
-  const auto after = examine("d", written(disk));
-  ASSERT_TRUE(after.replayed) << to_string(after.summary.unusable);
-  EXPECT_EQ(find_earlier_recovery(after, phrase), after.replayed->nodes().version());
+  const auto after = examine_disk("d", written(disk));
+  ASSERT_TRUE(after.replayed_state) << to_string(after.summary.unusable);
+  EXPECT_EQ(find_earlier_recovery(after, phrase), after.replayed_state->nodes().version());
   EXPECT_FALSE(find_earlier_recovery(after, "home-00000000"));
   EXPECT_FALSE(find_earlier_recovery(after, "home"));
   EXPECT_NE(confirmation_phrase(after), phrase);

@@ -23,15 +23,15 @@ left_disk of_three() {
 }
 
 errc unusable(const storage::recovered& disk) {
-  const auto out = examine("d", disk);
-  EXPECT_EQ(out.replayed.has_value(), out.summary.unusable.code == errc::none);
+  const auto out = examine_disk("d", disk);
+  EXPECT_EQ(out.replayed_state.has_value(), out.summary.unusable.code == errc::none);
   return out.summary.unusable.code;
 }
 
 TEST(a_survivor, is_read_to_the_end_of_its_log_and_says_what_it_knew_to_be_committed) {
   auto disk = of_three();
   disk.commit(52);
-  const auto x = examine("data/n1", disk.found);
+  const auto x = examine_disk("data/n1", disk.found);
   ASSERT_EQ(x.summary.unusable.code, errc::none) << to_string(x.summary.unusable);
   EXPECT_EQ(x.summary.directory, "data/n1");
   EXPECT_EQ(x.summary.name, "node-1");
@@ -48,7 +48,7 @@ TEST(a_survivor, is_read_to_the_end_of_its_log_and_says_what_it_knew_to_be_commi
             (std::vector<named_node>{
               {node_id{1}, "node-1"}, {node_id{2}, "node-2"}, {node_id{3}, "node-3"}}));
   EXPECT_EQ(x.summary.keys, 2U);
-  EXPECT_EQ(x.replayed->state_hash(), disk.now.state_hash());
+  EXPECT_EQ(x.replayed_state->state_hash(), disk.now.state_hash());
 }
 
 TEST(a_survivor, with_entries_that_its_snapshot_covers_applies_none_of_them_twice) {
@@ -62,19 +62,19 @@ TEST(a_survivor, with_entries_that_its_snapshot_covers_applies_none_of_them_twic
   image->config = halfway->nodes().configuration();
   image->image = shared_bytes{halfway->encode_snapshot()};
   disk.found.image = image;
-  const auto x = examine("d", disk.found);
-  ASSERT_TRUE(x.replayed) << to_string(x.summary.unusable);
-  EXPECT_EQ(x.replayed->state_hash(), disk.now.state_hash());
+  const auto x = examine_disk("d", disk.found);
+  ASSERT_TRUE(x.replayed_state) << to_string(x.summary.unusable);
+  EXPECT_EQ(x.replayed_state->state_hash(), disk.now.state_hash());
 }
 
 TEST(a_survivor, that_is_damaged_says_so_and_whose_it_is) {
   storage::recovered disk;
   disk.identity = of_three().found.identity;
   disk.damage = make_error(errc::storage_corrupt, "entry 7 is unreadable.");
-  const auto x = examine("d", disk);
+  const auto x = examine_disk("d", disk);
   EXPECT_EQ(x.summary.unusable.code, errc::storage_corrupt);
   EXPECT_EQ(x.summary.name, "node-1");
-  EXPECT_FALSE(x.replayed);
+  EXPECT_FALSE(x.replayed_state);
 }
 
 TEST(a_survivor, without_a_cluster_or_without_a_log_is_none) {
@@ -100,8 +100,8 @@ TEST(a_survivor, that_was_removed_or_lost_by_its_own_log_never_votes_again) {
 TEST(a_survivor, that_was_told_never_to_vote_again_says_so_and_may_begin_anew_if_it_has_all) {
   auto disk = of_three().found;
   disk.identity->name = base::name_of_retired_storage("node-1", errc::storage_in_use);
-  const auto x = examine("d", disk);
-  EXPECT_TRUE(x.replayed);
+  const auto x = examine_disk("d", disk);
+  EXPECT_TRUE(x.replayed_state);
   EXPECT_EQ(x.summary.name, "node-1 (storage_in_use: never votes again)");
   EXPECT_EQ(x.identity.name, "node-1") << "as the only voter of another cluster it does vote";
   disk.identity->name = base::name_of_retired_storage("node-1", errc::storage_lost);
