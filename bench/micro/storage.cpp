@@ -26,16 +26,16 @@ raft::entry entry_of(std::size_t bytes) {
 void record_seal(benchmark::State& state) {
   const std::vector<raft::entry> one{entry_of(static_cast<std::size_t>(state.range(0)))};
   for (auto _ : state)
-    benchmark::DoNotOptimize(storage::seal_run(one, 0));
+    benchmark::DoNotOptimize(storage::encode_entry_run(one, 0));
   state.SetBytesProcessed(state.iterations() * state.range(0));
 }
 
 void record_unseal(benchmark::State& state) {
   const std::vector<raft::entry> one{entry_of(static_cast<std::size_t>(state.range(0)))};
   const auto key = storage::entry_key(one.front().index);
-  const auto record = storage::seal_run(one, 0).record;
+  const auto record = storage::encode_entry_run(one, 0).record;
   for (auto _ : state) {
-    auto read = storage::unseal_run(key, record);
+    auto read = storage::decode_entry_run(key, record);
     QUORATE_CHECK(read, "bytes", record.size());
     benchmark::DoNotOptimize(read);
   }
@@ -46,7 +46,7 @@ void record_unseal(benchmark::State& state) {
 void record_seal_state(benchmark::State& state) {
   const storage::hard_state now{term{3}, {node_id{1}, storage_id{1, 2}}, log_index{1'000'000}};
   for (auto _ : state)
-    benchmark::DoNotOptimize(storage::seal(storage::state_key, now));
+    benchmark::DoNotOptimize(storage::encode_with_checksum(storage::hard_state_key, now));
   state.SetItemsProcessed(state.iterations());
 }
 

@@ -151,8 +151,9 @@ std::optional<earlier_restoration> find_earlier_restoration(const file_header& h
   if (!state
       || state->nodes().find_transition_by_op(base::restore_op_id(hash_of(header))) == nullptr)
     return std::nullopt;
-  return earlier_restoration{state->nodes().identity().name,
-                             !storage::is_unused(disk.state, disk.image, disk.entries)};
+  return earlier_restoration{
+    state->nodes().identity().name,
+    !storage::has_only_initial_snapshot(disk.state, disk.image, disk.entries)};
 }
 
 } // namespace quorate::backup

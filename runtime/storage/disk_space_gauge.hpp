@@ -19,7 +19,7 @@ public:
   }
 
   /// Updates and returns the level. `wanted_bytes` is a future peak demand on top of the reserve.
-  disk_room update(std::uint64_t free_bytes, std::uint64_t wanted_bytes);
+  disk_room update_level(std::uint64_t free_bytes, std::uint64_t wanted_bytes);
 
   disk_room level() const noexcept {
     return level_;

@@ -51,46 +51,46 @@ public:
     fail_next_sync_ = true;
   }
 
-  void set_room(disk_room now) noexcept {
+  void set_free_space_level(disk_room now) noexcept {
     free_space_ = now;
   }
 
   /// Makes a durable entry unreadable. Returns false if it is absent or already corrupt.
   bool corrupt_entry(log_index at);
   /// Returns the last log index that was acknowledged as durable.
-  log_index durable_mark() const noexcept {
-    return durable_mark_;
+  log_index last_durable_index() const noexcept {
+    return last_durable_index_;
   }
   /// Makes term and vote unreadable.
   void corrupt_hard_state() noexcept {
-    is_state_corrupt_ = true;
+    is_hard_state_corrupt_ = true;
   }
 
   /// Returns the state that is guaranteed to survive a power failure.
-  const image& durable() const noexcept {
-    return durable_;
+  const image& durable_state() const noexcept {
+    return durable_state_;
   }
 
   /// Returns the number of accepted but unsynced writes.
-  std::size_t unsynced() const noexcept {
-    return unsynced_.size();
+  std::size_t unsynced_write_count() const noexcept {
+    return unsynced_writes_.size();
   }
 
 private:
-  void end_incarnation(std::size_t survivors);
-  raw_disk_state read() const;
+  void simulate_process_exit(std::size_t survivors);
+  raw_disk_state read_raw_state() const;
   void make_durable(std::size_t count);
 
-  image durable_;
-  log_index durable_mark_{};            ///< The last index acknowledged as durable.
+  image durable_state_;
+  log_index last_durable_index_{};      ///< The last index acknowledged as durable.
   std::set<log_index> corrupt_entries_; ///< Unreadable entries.
-  bool is_state_corrupt_ = false;
+  bool is_hard_state_corrupt_ = false;
   bool has_torn_write_ = false; ///< The last crash left a partly written entry.
-  std::deque<write_batch> unsynced_;
-  write_sequence last_sequence_{}; ///< The last write accepted in this incarnation.
+  std::deque<write_batch> unsynced_writes_;
+  write_sequence last_write_sequence_{}; ///< The last write accepted in this incarnation.
   bool loaded_ = false;
   bool fail_next_sync_ = false;
-  bool failed_ = false;
+  bool has_sync_failed_ = false;
   std::optional<disk_room> free_space_;
 };
 

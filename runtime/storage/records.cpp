@@ -13,7 +13,7 @@ namespace quorate::storage {
 namespace {
 
 constexpr std::size_t checksum_bytes = 8;
-constexpr char entry_letter = 'e';
+constexpr char entry_key_prefix = 'e';
 constexpr std::string_view snapshot_file_prefix = "image-";
 
 std::uint64_t record_checksum(std::string_view key, std::string_view content) {
@@ -28,14 +28,14 @@ std::uint64_t record_checksum(std::string_view key, std::string_view content) {
 // -- keys -----------------------------------------------------------------------------------------
 
 std::string entry_key(log_index index) {
-  std::string out(1, entry_letter);
+  std::string out(1, entry_key_prefix);
   for (int shift = 56; shift >= 0; shift -= 8) // Big-endian, so that keys sort in log order.
     out.push_back(static_cast<char>(index.value >> shift));
   return out;
 }
 
-std::optional<log_index> index_of(std::string_view key) {
-  if (key.size() != 9 || key.front() != entry_letter)
+std::optional<log_index> parse_entry_key(std::string_view key) {
+  if (key.size() != 9 || key.front() != entry_key_prefix)
     return std::nullopt;
   std::uint64_t out = 0;
   for (auto c : key.substr(1))
@@ -64,21 +64,21 @@ std::uint64_t checksum_of(std::string_view bytes) {
   return sum.value();
 }
 
-void append_fixed(std::string& to, std::uint64_t x) {
+void append_fixed64(std::string& to, std::uint64_t x) {
   for (int shift = 0; shift < 64; shift += 8)
     to.push_back(static_cast<char>(x >> shift));
 }
 
-std::uint64_t fixed_at(std::string_view from, std::size_t at) {
+std::uint64_t read_fixed64(std::string_view from, std::size_t at) {
   std::uint64_t out = 0;
   for (std::size_t i = 0; i < 8; ++i)
     out |= static_cast<std::uint64_t>(static_cast<unsigned char>(from[at + i])) << (8 * i);
   return out;
 }
 
-std::uint64_t digest(const metadata_checksums& x) {
+std::uint64_t combine_metadata_checksums(const metadata_checksums& x) {
   base::hasher sum;
-  for (const auto each : {x.identity, x.state, x.floor, x.begin, x.image})
+  for (const auto each : {x.identity, x.raft_hard_state, x.log_floor, x.log_start, x.snapshot})
     sum.add(each);
   return sum.value();
 }
@@ -86,7 +86,7 @@ std::uint64_t digest(const metadata_checksums& x) {
 // -- records --------------------------------------------------------------------------------------
 
 std::string with_checksum(std::string_view key, std::string content) {
-  append_fixed(content, record_checksum(key, content));
+  append_fixed64(content, record_checksum(key, content));
   return content;
 }
 
@@ -94,7 +94,7 @@ result<std::string_view> verified_content(std::string_view key, std::string_view
   if (record.size() < 1 + checksum_bytes)
     return make_error(errc::storage_corrupt, "a record is truncated.");
   const auto content = record.substr(0, record.size() - checksum_bytes);
-  if (fixed_at(record, content.size()) != record_checksum(key, content))
+  if (read_fixed64(record, content.size()) != record_checksum(key, content))
     return make_error(errc::storage_corrupt, "a record fails its checksum.");
   const auto format = static_cast<std::uint8_t>(content.front());
   if (format > record_format)
@@ -107,20 +107,20 @@ result<std::string_view> verified_content(std::string_view key, std::string_view
   return content.substr(1);
 }
 
-entry_run seal_run(const std::vector<raft::entry>& from, std::size_t first) {
-  entry_run out;
+encoded_entry_run encode_entry_run(const std::vector<raft::entry>& from, std::size_t first) {
+  encoded_entry_run out;
   out.record.push_back(static_cast<char>(record_format));
   base::encoder f{out.record};
   do {
-    f.value(from[first + out.entries]);
-    ++out.entries;
-  } while (first + out.entries < from.size() && out.entries < run_entries_max
-           && out.record.size() < run_bytes_max);
+    f.value(from[first + out.entry_count]);
+    ++out.entry_count;
+  } while (first + out.entry_count < from.size() && out.entry_count < entries_per_record_max
+           && out.record.size() < entry_record_bytes_max);
   out.record = with_checksum(entry_key(from[first].index), std::move(out.record));
   return out;
 }
 
-result<std::vector<raft::entry>> unseal_run(std::string_view key, std::string_view record) {
+result<std::vector<raft::entry>> decode_entry_run(std::string_view key, std::string_view record) {
   const auto content = verified_content(key, record);
   if (!content)
     return content.error();
@@ -132,7 +132,7 @@ result<std::vector<raft::entry>> unseal_run(std::string_view key, std::string_vi
   if (auto whole = f.finish(); !whole)
     return make_error(errc::storage_corrupt,
                       "entries are sealed and can't be read: " + whole.error().message);
-  auto expected = index_of(key);
+  auto expected = parse_entry_key(key);
   const bool consecutive = expected && !out.empty()
                            && std::all_of(out.begin(), out.end(), [&](const raft::entry& x) {
                                 return x.index.value == expected->value++;

@@ -26,57 +26,57 @@ inline constexpr std::uint8_t record_format = 2;
 // -- keys: one letter; entry keys append the first entry's big-endian index -----------------------
 
 inline constexpr std::string_view identity_key = "i";   ///< A `marker`.
-inline constexpr std::string_view state_key = "s";      ///< A `hard_state`.
-inline constexpr std::string_view floor_key = "f";      ///< A `floor`.
+inline constexpr std::string_view hard_state_key = "s"; ///< A `hard_state`.
+inline constexpr std::string_view log_floor_key = "f";  ///< A `floor`.
 inline constexpr std::string_view log_start_key = "b";  ///< The first index that isn't compacted.
 inline constexpr std::string_view snapshot_key = "m";   ///< An `snapshot_record`.
 inline constexpr std::string_view last_write_key = "n"; ///< A `last_write`.
-inline constexpr std::string_view entries_end = "f";    ///< Sorts after all entry keys.
+inline constexpr std::string_view entry_keys_upper_bound = "f"; ///< Sorts after all entry keys.
 
 std::string entry_key(log_index index);
 /// Returns nullopt if `key` isn't an entry key.
-std::optional<log_index> index_of(std::string_view key);
+std::optional<log_index> parse_entry_key(std::string_view key);
 
 /// The metadata of the newest snapshot, whose data is in a separate file.
 struct snapshot_record {
-  raft::log_position last;
+  raft::log_position last_included;
   raft::configuration config;
-  std::uint64_t file = 0; ///< File number; never reused in this directory.
+  std::uint64_t file_number = 0; ///< File number; never reused in this directory.
   std::uint64_t bytes = 0;
   std::uint64_t checksum = 0; ///< XXH3 of the bytes.
 };
 
 template <class Inspector>
 inspected<Inspector, snapshot_record> inspect(Inspector& f, snapshot_record& x) {
-  return f.object(x).fields(f.field("last", x.last), f.field("config", x.config),
-                            f.field("file", x.file), f.field("bytes", x.bytes),
+  return f.object(x).fields(f.field("last", x.last_included), f.field("config", x.config),
+                            f.field("file", x.file_number), f.field("bytes", x.bytes),
                             f.field("checksum", x.checksum));
 }
 
 /// Summarizes the database after its last write, to detect missing or stale records: the engine
 /// doesn't report the loss of its own files.
-struct last_write {
-  std::uint64_t number = 0; ///< Counts from 1, across restarts.
+struct last_write_record {
+  std::uint64_t write_number = 0; ///< Counts from 1, across restarts.
   log_index log_end{};
   std::uint64_t metadata_digest = 0; ///< `digest` of the `metadata_checksums`.
 };
 
 template <class Inspector>
-inspected<Inspector, last_write> inspect(Inspector& f, last_write& x) {
-  return f.object(x).fields(f.field("number", x.number), f.field("log_end", x.log_end),
+inspected<Inspector, last_write_record> inspect(Inspector& f, last_write_record& x) {
+  return f.object(x).fields(f.field("number", x.write_number), f.field("log_end", x.log_end),
                             f.field("small", x.metadata_digest));
 }
 
 /// The XXH3 of each stored record other than entries and `last_write`; 0 if the record is absent.
 struct metadata_checksums {
   std::uint64_t identity = 0;
-  std::uint64_t state = 0;
-  std::uint64_t floor = 0;
-  std::uint64_t begin = 0;
-  std::uint64_t image = 0;
+  std::uint64_t raft_hard_state = 0;
+  std::uint64_t log_floor = 0;
+  std::uint64_t log_start = 0;
+  std::uint64_t snapshot = 0;
 };
 
-std::uint64_t digest(const metadata_checksums& x);
+std::uint64_t combine_metadata_checksums(const metadata_checksums& x);
 
 /// Returns the file name `image-<number>`.
 std::string snapshot_file_name(std::uint64_t number);
@@ -87,8 +87,8 @@ std::optional<std::uint64_t> snapshot_file_number(std::string_view file);
 std::uint64_t checksum_of(std::string_view bytes);
 
 /// Write and read a 64-bit little-endian number.
-void append_fixed(std::string& to, std::uint64_t x);
-std::uint64_t fixed_at(std::string_view from, std::size_t at);
+void append_fixed64(std::string& to, std::uint64_t x);
+std::uint64_t read_fixed64(std::string_view from, std::size_t at);
 
 // -- records --------------------------------------------------------------------------------------
 
@@ -100,7 +100,7 @@ std::string with_checksum(std::string_view key, std::string content);
 result<std::string_view> verified_content(std::string_view key, std::string_view record);
 
 template <class T>
-std::string seal(std::string_view key, const T& x) {
+std::string encode_with_checksum(std::string_view key, const T& x) {
   std::string out(1, static_cast<char>(record_format));
   base::encoder f{out};
   f.value(x);
@@ -108,7 +108,7 @@ std::string seal(std::string_view key, const T& x) {
 }
 
 template <class T>
-result<T> unseal(std::string_view key, std::string_view record) {
+result<T> verify_and_decode(std::string_view key, std::string_view record) {
   auto content = verified_content(key, record);
   if (!content)
     return content.error();
@@ -126,20 +126,20 @@ result<T> unseal(std::string_view key, std::string_view record) {
 
 /// Entries per run. Also bounds how far back loading searches for the run with the log's first
 /// entry.
-inline constexpr std::size_t run_entries_max = 256;
+inline constexpr std::size_t entries_per_record_max = 256;
 /// Bounds the memory for building a run. A run always has at least one entry.
-inline constexpr std::size_t run_bytes_max = std::size_t{256} << 10;
+inline constexpr std::size_t entry_record_bytes_max = std::size_t{256} << 10;
 
-struct entry_run {
+struct encoded_entry_run {
   std::string record;
-  std::size_t entries = 0;
+  std::size_t entry_count = 0;
 };
 
 /// Encodes consecutive entries, starting at `from[first]`, as a record for that entry's key.
-entry_run seal_run(const std::vector<raft::entry>& from, std::size_t first);
+encoded_entry_run encode_entry_run(const std::vector<raft::entry>& from, std::size_t first);
 
 /// Errors: as for `verified_content`; also `storage_corrupt` unless the indexes are consecutive
 /// from the key's index.
-result<std::vector<raft::entry>> unseal_run(std::string_view key, std::string_view record);
+result<std::vector<raft::entry>> decode_entry_run(std::string_view key, std::string_view record);
 
 } // namespace quorate::storage

@@ -33,17 +33,17 @@ struct raw_disk_state {
   bool has_data = false;          ///< The storage isn't empty.
   std::optional<marker> identity; ///< Empty if absent or unreadable.
   floor log_floor;
-  bool floor_intact = true;
-  std::optional<hard_state> state;             ///< The newest intact hard state.
-  bool state_written = false;                  ///< A hard state exists, even if corrupt.
-  std::shared_ptr<const raft::snapshot> image; ///< The newest intact snapshot.
+  bool is_log_floor_intact = true;
+  std::optional<hard_state> raft_hard_state;      ///< The newest intact hard state.
+  bool has_hard_state = false;                    ///< A hard state exists, even if corrupt.
+  std::shared_ptr<const raft::snapshot> snapshot; ///< The newest intact snapshot.
   std::deque<raw_entry> log; ///< A deque, so that growth doesn't move the many entries.
-  log_index durable_mark{};
+  log_index last_durable_index{};
   /// The last readable write and the last write known to be acknowledged, if the engine numbers
   /// writes.
-  std::uint64_t last_write = 0;
-  std::uint64_t acknowledged_write = 0;
-  bool matches_last_write = true; ///< False if some records are stale.
+  std::uint64_t last_readable_write_number = 0;
+  std::uint64_t last_acked_write_number = 0;
+  bool is_metadata_current = true; ///< False if some records are stale.
 };
 
 /// Validates the disk, and returns the node's initial state. If `recovered::damage` is set, the
@@ -56,7 +56,8 @@ struct raw_disk_state {
 recovered recover(raw_disk_state disk);
 
 /// Returns true if the storage holds only its initial snapshot, with no vote or entry since.
-bool is_unused(const hard_state& state, const std::shared_ptr<const raft::snapshot>& image,
-               const std::vector<raft::entry>& log);
+bool has_only_initial_snapshot(const hard_state& state,
+                               const std::shared_ptr<const raft::snapshot>& image,
+                               const std::vector<raft::entry>& log);
 
 } // namespace quorate::storage

@@ -16,18 +16,18 @@ constexpr std::size_t raises_without_sync_max = 256;
 
 std::string encode(const write_mark& x) {
   std::string out;
-  append_fixed(out, x.number);
-  append_fixed(out, x.log_end.value);
-  append_fixed(out, checksum_of(out));
+  append_fixed64(out, x.number);
+  append_fixed64(out, x.log_end.value);
+  append_fixed64(out, checksum_of(out));
   return out;
 }
 
 std::optional<write_mark> decode_mark(std::string_view bytes) {
   constexpr std::size_t content_bytes = 16;
   if (bytes.size() < content_bytes + 8
-      || fixed_at(bytes, content_bytes) != checksum_of(bytes.substr(0, content_bytes)))
+      || read_fixed64(bytes, content_bytes) != checksum_of(bytes.substr(0, content_bytes)))
     return std::nullopt;
-  return write_mark{fixed_at(bytes, 0), log_index{fixed_at(bytes, 8)}};
+  return write_mark{read_fixed64(bytes, 0), log_index{read_fixed64(bytes, 8)}};
 }
 
 result<durable_mark> durable_mark::load(rocksdb_engine& from, bool fresh) {

@@ -31,7 +31,7 @@ result<void> rocksdb_store::life::write(const write_batch& batch) {
 /// One of the small records.
 template <class T>
 void rocksdb_store::life::put(std::string_view key, std::uint64_t& small, const T& content) {
-  const auto record = seal(key, content);
+  const auto record = encode_with_checksum(key, content);
   small = checksum_of(record);
   engine_->put(key, record);
 }
@@ -40,27 +40,27 @@ void rocksdb_store::life::gather(const write_batch& batch) {
   if (batch.identity)
     put(identity_key, small_.identity, *batch.identity);
   if (batch.drop_log) {
-    put(floor_key, small_.floor, *batch.drop_log);
+    put(log_floor_key, small_.log_floor, *batch.drop_log);
     erase_entries({});
     engine_->erase(log_start_key);
-    small_.begin = 0;
+    small_.log_start = 0;
     begin_ = log_index{1};
     forget_image();
     engine_->erase(snapshot_key);
-    small_.image = 0;
+    small_.snapshot = 0;
   }
   if (batch.state)
-    put(state_key, small_.state, *batch.state);
+    put(hard_state_key, small_.raft_hard_state, *batch.state);
   if (batch.image != nullptr)
     gather_image(batch);
   if (batch.truncate_from)
     erase_entries(batch.truncate_from);
   for (std::size_t i = 0; i < batch.entries.size();) {
     const auto first = batch.entries[i].index;
-    const auto next = seal_run(batch.entries, i);
+    const auto next = encode_entry_run(batch.entries, i);
     engine_->put(entry_key(first), next.record);
     runs_.push_back(first);
-    i += next.entries;
+    i += next.entry_count;
   }
   if (batch.compact_to) {
     compact_to_ = std::max(compact_to_, batch.compact_to);
@@ -70,7 +70,7 @@ void rocksdb_store::life::gather(const write_batch& batch) {
 
 /// Those from there on. What is left of them in the run before doesn't count: the log ends before.
 void rocksdb_store::life::erase_entries(log_index from) {
-  engine_->erase_range(entry_key(from), entries_end);
+  engine_->erase_range(entry_key(from), entry_keys_upper_bound);
   while (!runs_.empty() && runs_.back() >= from)
     runs_.pop_back();
 }
@@ -89,7 +89,7 @@ void rocksdb_store::life::gather_image(const write_batch& batch) {
   name_image(*received_, received_file_, checksum_of(received_->image.view()));
   erase_entries({});
   begin_ = log_index{received_->last.index.value + 1};
-  put(log_start_key, small_.begin, begin_.value);
+  put(log_start_key, small_.log_start, begin_.value);
 }
 
 /// Up to the snapshot that is on disk; the rest waits for the one that is being written.
@@ -98,7 +98,7 @@ void rocksdb_store::life::gather_compaction() {
   if (to < begin_)
     return;
   begin_ = log_index{to.value + 1};
-  put(log_start_key, small_.begin, begin_.value);
+  put(log_start_key, small_.log_start, begin_.value);
   if (runs_.empty())
     return;
   // A run goes with the last of its entries.
@@ -120,7 +120,7 @@ void rocksdb_store::life::name_image(const raft::snapshot& x, std::uint64_t file
   image_file_ = file;
   image_bytes_ = x.image.size();
   const snapshot_record record{x.last, x.config, file, x.image.size(), checksum};
-  put(snapshot_key, small_.image, record);
+  put(snapshot_key, small_.snapshot, record);
 }
 
 /// The log that they belong to goes: the newest one, and whatever was on its way to be it.
@@ -186,9 +186,9 @@ result<void> rocksdb_store::life::expect_all_acknowledged() const {
   const auto record = engine_->get(last_write_key);
   if (!record)
     return record.error();
-  const auto last = *record ? unseal<last_write>(last_write_key, **record)
-                            : result<last_write>{last_write{}};
-  if (last && last->number >= acknowledged)
+  const auto last = *record ? verify_and_decode<last_write_record>(last_write_key, **record)
+                            : result<last_write_record>{last_write_record{}};
+  if (last && last->write_number >= acknowledged)
     return {};
   return make_error(errc::storage_failed, "write " + std::to_string(acknowledged)
                                             + " was durable, but was lost when the disk was full.");
@@ -217,8 +217,10 @@ result<void> rocksdb_store::life::write_all() {
       return done;
   if (engine_->gathered()) {
     const write_mark now{++writes_, rules_.log().last().index};
-    engine_->put(last_write_key,
-                 seal(last_write_key, last_write{now.number, now.log_end, digest(small_)}));
+    engine_->put(
+      last_write_key,
+      encode_with_checksum(last_write_key, last_write_record{now.number, now.log_end,
+                                                             combine_metadata_checksums(small_)}));
     if (auto done = engine_->commit(); !done)
       return done;
     unmarked_ = now;
@@ -287,7 +289,7 @@ std::optional<disk_room> rocksdb_store::life::room() {
   const auto next = taking_ ? taking_->what->image.size() : image_bytes_;
   const auto has = taking_ ? std::max<std::uint64_t>(taking_->reused, taking_->written)
                            : spare_bytes_;
-  return room_.update(*free, next > has ? next - has : 0);
+  return room_.update_level(*free, next > has ? next - has : 0);
 }
 
 /// That the disk is full is what `room` says.

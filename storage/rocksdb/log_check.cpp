@@ -26,8 +26,8 @@ std::string_view bytes_in(const Slice& x) {
 }
 
 std::optional<std::uint64_t> write_number_of(std::string_view record) {
-  const auto last = unseal<last_write>(last_write_key, record);
-  return last ? std::optional{last->number} : std::nullopt;
+  const auto last = verify_and_decode<last_write_record>(last_write_key, record);
+  return last ? std::optional{last->write_number} : std::nullopt;
 }
 
 /// Extracts a batch's first and last write number. They differ if a failed write was retried with

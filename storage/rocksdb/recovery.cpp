@@ -47,8 +47,8 @@ result<raw_disk_state> rocksdb_store::life::read() {
   if (!mark)
     return mark.error();
   mark_ = *mark;
-  out.acknowledged_write = mark_->newest().number;
-  out.has_data |= out.acknowledged_write != 0;
+  out.last_acked_write_number = mark_->newest().number;
+  out.has_data |= out.last_acked_write_number != 0;
   if (auto done = read_log(out); !done)
     return done.error();
   if (auto done = read_image(out); !done)
@@ -65,16 +65,16 @@ result<void> rocksdb_store::life::read_last_write(raw_disk_state& to) {
     return record.error();
   if (!*record)
     return {};
-  const auto last = unseal<last_write>(last_write_key, **record);
+  const auto last = verify_and_decode<last_write_record>(last_write_key, **record);
   if (!last)
     return last.error();
-  writes_ = last->number;
-  to.last_write = last->number;
-  to.durable_mark = last->log_end; // Of the table itself, so it doesn't lag.
+  writes_ = last->write_number;
+  to.last_readable_write_number = last->write_number;
+  to.last_durable_index = last->log_end; // Of the table itself, so it doesn't lag.
   cut_off(to.log, log_index{last->log_end.value + 1});
   const bool begins = to.log.empty() || !to.log.front().intact
                       || to.log.front().content.index == begin_;
-  to.matches_last_write = begins && last->metadata_digest == digest(small_);
+  to.is_metadata_current = begins && last->metadata_digest == combine_metadata_checksums(small_);
   return {};
 }
 
@@ -90,7 +90,7 @@ result<void> rocksdb_store::life::read_marker(raw_disk_state& to) {
     if (!written)
       return {};
     sum = checksum_of(**record);
-    auto unsealed = unseal<content>(key, **record);
+    auto unsealed = verify_and_decode<content>(key, **record);
     if (unsealed)
       into = std::move(unsealed).value();
     else if (unsealed.error().code == errc::storage_format_newer)
@@ -100,15 +100,17 @@ result<void> rocksdb_store::life::read_marker(raw_disk_state& to) {
   bool written = false;
   if (auto done = read(identity_key, to.identity, small_.identity, written); !done)
     return done;
-  if (auto done = read(state_key, to.state, small_.state, to.state_written); !done)
+  if (auto done = read(hard_state_key, to.raft_hard_state, small_.raft_hard_state,
+                       to.has_hard_state);
+      !done)
     return done;
   std::optional<floor> lowest;
-  if (auto done = read(floor_key, lowest, small_.floor, written); !done)
+  if (auto done = read(log_floor_key, lowest, small_.log_floor, written); !done)
     return done;
-  to.floor_intact = !written || lowest;
+  to.is_log_floor_intact = !written || lowest;
   to.log_floor = lowest.value_or(floor{});
   std::optional<std::uint64_t> begin;
-  if (auto done = read(log_start_key, begin, small_.begin, written); !done)
+  if (auto done = read(log_start_key, begin, small_.log_start, written); !done)
     return done;
   begin_ = log_index{begin.value_or(1)}; // It only spares the way over what was erased.
   return {};
@@ -117,12 +119,12 @@ result<void> rocksdb_store::life::read_marker(raw_disk_state& to) {
 result<void> rocksdb_store::life::read_log(raw_disk_state& to) {
   error newer;
   const auto take = [&](std::string_view key, std::string_view record) {
-    auto run = unseal_run(key, record);
+    auto run = decode_entry_run(key, record);
     if (!run && run.error().code == errc::storage_format_newer) {
       newer = run.error();
       return false;
     }
-    if (const auto first = index_of(key)) {
+    if (const auto first = parse_entry_key(key)) {
       runs_.push_back(*first);
       cut_off(to.log, *first);
     }
@@ -135,8 +137,9 @@ result<void> rocksdb_store::life::read_log(raw_disk_state& to) {
     return true;
   };
   // The first one may be in the middle of its run.
-  const log_index first{begin_.value - std::min<std::uint64_t>(begin_.value, run_entries_max)};
-  auto done = engine_->scan(entry_key(first), entries_end, take);
+  const log_index first{begin_.value
+                        - std::min<std::uint64_t>(begin_.value, entries_per_record_max)};
+  auto done = engine_->scan(entry_key(first), entry_keys_upper_bound, take);
   return done && newer.code != errc::none ? result<void>{newer} : done;
 }
 
@@ -148,16 +151,16 @@ result<void> rocksdb_store::life::read_image(raw_disk_state& to) {
     return record.error();
   if (!*record)
     return {};
-  small_.image = checksum_of(**record);
-  auto named = unseal<snapshot_record>(snapshot_key, **record);
+  small_.snapshot = checksum_of(**record);
+  auto named = verify_and_decode<snapshot_record>(snapshot_key, **record);
   if (!named)
     return named.error().code == errc::storage_format_newer ? result<void>{named.error()}
                                                             : result<void>{};
-  image_end_ = named->last.index;
-  image_file_ = named->file;
+  image_end_ = named->last_included.index;
+  image_file_ = named->file_number;
   image_bytes_ = named->bytes;
-  files_made_ = named->file;
-  auto file = engine_->read_file(snapshot_file_name(named->file));
+  files_made_ = named->file_number;
+  auto file = engine_->read_file(snapshot_file_name(named->file_number));
   if (!file)
     return file.error().code == errc::storage_corrupt ? result<void>{} : file.error();
   auto& bytes = *file;
@@ -167,10 +170,10 @@ result<void> rocksdb_store::life::read_image(raw_disk_state& to) {
   if (checksum_of(*bytes) != named->checksum)
     return {};
   auto image = std::make_shared<raft::snapshot>();
-  image->last = named->last;
+  image->last = named->last_included;
   image->config = std::move(named->config);
   image->image = shared_bytes{std::move(*bytes)};
-  to.image = std::move(image);
+  to.snapshot = std::move(image);
   return {};
 }
 

@@ -10,7 +10,7 @@ namespace {
 
 /// All or nothing: an id and a first entry, or neither.
 void expect_whole(cluster& c, std::uint64_t k) {
-  const auto& disk = c.world.at(0).disk.durable();
+  const auto& disk = c.world.at(0).disk.durable_state();
   const bool named = disk.identity() && disk.identity()->id;
   EXPECT_EQ(named, !disk.entries().empty()) << k;
   EXPECT_EQ(named, static_cast<bool>(disk.state().current_term)) << k;
@@ -31,9 +31,9 @@ TEST(founding, that_a_crash_interrupts_is_whole_or_has_not_begun) {
       c.world.step();
     c.world.crash(0, false);
     expect_whole(c, k);
-    const bool was_founded = !c.world.at(0).disk.durable().entries().empty();
+    const bool was_founded = !c.world.at(0).disk.durable_state().entries().empty();
     ++(was_founded ? founded : not_founded);
-    const auto cluster_before = was_founded ? c.world.at(0).disk.durable().identity()->cluster
+    const auto cluster_before = was_founded ? c.world.at(0).disk.durable_state().identity()->cluster
                                             : fingerprint{};
     c.world.start(0);
     c.world.run_for(sim::ms(100));

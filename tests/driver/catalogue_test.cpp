@@ -119,7 +119,7 @@ public:
       said.insert(said.end(), todo.replies.begin(), todo.replies.end());
       for (auto& batch : todo.writes)
         EXPECT_TRUE(disk_.write(std::move(batch)));
-      if (disk_.unsynced() != 0)
+      if (disk_.unsynced_write_count() != 0)
         node->on_persisted({disk_.sync().value(), {}});
     }
     return said;

@@ -11,7 +11,7 @@ std::size_t start_copy(cluster& c, std::size_t of) {
   auto options = c.world.at(of).options;
   options.address += "-copy";
   const auto twin = c.world.add(std::move(options));
-  c.world.at(twin).disk.replace_disk(c.world.at(of).disk.durable());
+  c.world.at(twin).disk.replace_disk(c.world.at(of).disk.durable_state());
   c.world.start(twin);
   return twin;
 }
@@ -101,7 +101,7 @@ TEST(a_rolled_back_disk, is_told_by_the_boots_that_others_have_heard) {
   cluster c;
   c.found(3);
   const auto f = c.follower();
-  const auto old = c.world.at(f).disk.durable();
+  const auto old = c.world.at(f).disk.durable_state();
   c.restart(f);
   ASSERT_TRUE(c.settles());
   c.world.watch_no_more();

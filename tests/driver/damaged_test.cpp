@@ -24,16 +24,16 @@ TEST(a_node_whose_log_is_corrupt, takes_no_part_and_changes_nothing) {
   const auto lost = c.follower();
   const auto mailed = c.situations.of(sim::situation::crash);
   const auto& node = restart_spoiled(c, lost, [](storage::memory_store& disk) {
-    ASSERT_TRUE(disk.corrupt_entry(disk.durable().last().index));
+    ASSERT_TRUE(disk.corrupt_entry(disk.durable_state().last().index));
   });
   EXPECT_EQ(c.situations.of(sim::situation::crash), mailed + 1);
   EXPECT_EQ(node.halt_reason().code, errc::storage_corrupt);
   EXPECT_EQ(node.status().halted.code, errc::storage_corrupt);
   EXPECT_EQ(node.raft_core(), nullptr);
-  EXPECT_EQ(c.world.at(lost).disk.unsynced(), 0U);
-  const auto boots = c.world.at(lost).disk.durable().identity()->boots;
+  EXPECT_EQ(c.world.at(lost).disk.unsynced_write_count(), 0U);
+  const auto boots = c.world.at(lost).disk.durable_state().identity()->boots;
   restart_spoiled(c, lost, [](storage::memory_store&) {});
-  EXPECT_EQ(c.world.at(lost).disk.durable().identity()->boots, boots) << "not even that";
+  EXPECT_EQ(c.world.at(lost).disk.durable_state().identity()->boots, boots) << "not even that";
   c.put("k", "w"); // The others go on.
   EXPECT_EQ(*c.get("k").value, shared_bytes{"w"});
 }

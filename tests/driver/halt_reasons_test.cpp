@@ -13,7 +13,7 @@ namespace {
 /// index.
 std::size_t roll_back_a_follower(cluster& c) {
   const auto f = c.follower();
-  const auto old = c.world.at(f).disk.durable();
+  const auto old = c.world.at(f).disk.durable_state();
   c.restart(f);
   EXPECT_TRUE(c.settles());
   c.world.watch_no_more();
@@ -51,7 +51,7 @@ TEST(a_rolled_back_disk, is_marked_durably_before_the_halt_is_reported) {
   cluster c;
   c.found(3);
   const auto f = roll_back_a_follower(c);
-  const auto& kept = c.world.at(f).disk.durable().identity();
+  const auto& kept = c.world.at(f).disk.durable_state().identity();
   ASSERT_TRUE(kept);
   EXPECT_EQ(base::parse_marker_name(kept->name).retirement_reason, errc::storage_in_use);
 }

@@ -90,7 +90,7 @@ TEST(parking, retires_the_log_behind_a_floor_and_activation_brings_a_learner_bac
   ASSERT_TRUE(c.settles()) << c.lines.tail();
   EXPECT_FALSE(c.has_log(f));
   EXPECT_TRUE(c.world.at(f).node->log_floor());
-  EXPECT_TRUE(c.world.at(f).disk.durable().entries().empty());
+  EXPECT_TRUE(c.world.at(f).disk.durable_state().entries().empty());
   EXPECT_EQ(c.nodes().members().size(), 3U) << "the spare has taken its place";
   ASSERT_TRUE(c.intend(activate_intent{id}).changed);
   ASSERT_TRUE(c.settles()) << c.lines.tail();

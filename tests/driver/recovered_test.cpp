@@ -21,11 +21,12 @@ struct a_recovered_cluster : testing::Test {
     for (std::size_t i = 0; i < 3; ++i)
       c.world.crash(i, true);
     auto& disk = c.world.at(0).disk;
-    old = disk.durable().identity()->cluster;
-    auto batch = recover::make_recovery_batch(recover::examine_disk("n0", disk.durable().content()),
-                                              base::successor_fingerprint(old, 7));
+    old = disk.durable_state().identity()->cluster;
+    auto batch = recover::make_recovery_batch(
+      recover::examine_disk("n0", disk.durable_state().content()),
+      base::successor_fingerprint(old, 7));
     EXPECT_TRUE(batch) << to_string(batch.error());
-    auto after = disk.durable();
+    auto after = disk.durable_state();
     after.apply(*batch);
     disk.replace_disk(std::move(after));
   }

@@ -52,7 +52,7 @@ std::vector<std::string> records_corpus() {
     record_of('s', storage::hard_state{term{7}, {node_id{3}, {5, 8}}, log_index{298}}),
     record_of('f', storage::floor{config_version{3}, {log_index{4}, term{5}}}),
     record_of('b', std::uint64_t{300}),
-    record_of('n', storage::last_write{8, log_index{9}, 10}),
+    record_of('n', storage::last_write_record{8, log_index{9}, 10}),
   };
   for (const auto& x : lived_entries()) {
     auto first = x;

@@ -19,8 +19,8 @@ namespace quorate::fuzz {
 
 namespace {
 
-using storage::seal;
-using storage::unseal;
+using storage::encode_with_checksum;
+using storage::verify_and_decode;
 
 /// What is read from a record is written as the same record, but for its format.
 template <class Read, class Write>
@@ -38,14 +38,14 @@ void read_record(std::string_view key, std::string_view content, Read read, Writ
 
 template <class T>
 void read_record(std::string_view key, std::string_view content) {
-  read_record(key, content, unseal<T>, seal<T>);
+  read_record(key, content, verify_and_decode<T>, encode_with_checksum<T>);
 }
 
 void read_run(std::string_view content) {
   const auto write = [](std::string_view, const std::vector<raft::entry>& run) {
-    return storage::seal_run(run, 0).record;
+    return storage::encode_entry_run(run, 0).record;
   };
-  read_record(storage::entry_key(log_index{1}), content, storage::unseal_run, write);
+  read_record(storage::entry_key(log_index{1}), content, storage::decode_entry_run, write);
 }
 
 storage::raw_disk_state found_in(found_table x) {
@@ -53,23 +53,23 @@ storage::raw_disk_state found_in(found_table x) {
   out.has_data = x.anything;
   out.identity = x.identity;
   out.log_floor = x.lowest;
-  out.floor_intact = (x.flags & 1) == 0;
-  out.state = x.state;
-  out.state_written = x.state || (x.flags & 2) != 0;
-  out.matches_last_write = (x.flags & 4) == 0;
+  out.is_log_floor_intact = (x.flags & 1) == 0;
+  out.raft_hard_state = x.state;
+  out.has_hard_state = x.state || (x.flags & 2) != 0;
+  out.is_metadata_current = (x.flags & 4) == 0;
   if (x.image_end != 0) {
     auto image = std::make_shared<raft::snapshot>();
     image->last = {log_index{x.image_end}, term{1}};
-    out.image = std::move(image);
+    out.snapshot = std::move(image);
   }
   for (auto& each : x.log)
     out.log.push_back({std::move(each), true});
   for (const auto at : x.torn)
     if (at < out.log.size())
       out.log[at].intact = false;
-  out.durable_mark = log_index{x.durable_mark};
-  out.last_write = x.last_write;
-  out.acknowledged_write = x.acknowledged_write;
+  out.last_durable_index = log_index{x.durable_mark};
+  out.last_readable_write_number = x.last_write;
+  out.last_acked_write_number = x.acknowledged_write;
   return out;
 }
 
@@ -82,21 +82,21 @@ void run_records(std::string_view bytes) {
   if (bytes.empty())
     return;
   const auto content = bytes.substr(1);
-  static_cast<void>(storage::index_of(bytes));
+  static_cast<void>(storage::parse_entry_key(bytes));
   static_cast<void>(storage::snapshot_file_number(bytes));
   switch (bytes.front()) {
   case 'i':
     return read_record<storage::marker>(storage::identity_key, content);
   case 's':
-    return read_record<storage::hard_state>(storage::state_key, content);
+    return read_record<storage::hard_state>(storage::hard_state_key, content);
   case 'f':
-    return read_record<storage::floor>(storage::floor_key, content);
+    return read_record<storage::floor>(storage::log_floor_key, content);
   case 'b':
     return read_record<std::uint64_t>(storage::log_start_key, content);
   case 'm':
     return read_record<storage::snapshot_record>(storage::snapshot_key, content);
   case 'n':
-    return read_record<storage::last_write>(storage::last_write_key, content);
+    return read_record<storage::last_write_record>(storage::last_write_key, content);
   default:
     return read_run(content);
   }

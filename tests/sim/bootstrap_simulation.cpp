@@ -150,7 +150,7 @@ private:
   /// members.
   bool may_lose_disk() {
     for (const auto& [cluster, disks] : clusters_on_disks())
-      if (has_lost_member_disk_ || world_.at(disks.front()).disk.durable().entries().empty()
+      if (has_lost_member_disk_ || world_.at(disks.front()).disk.durable_state().entries().empty()
           || members_of(world_.at(disks.front())) < 3)
         return false;
     has_lost_member_disk_ |= !clusters_on_disks().empty();
@@ -158,20 +158,20 @@ private:
   }
 
   static std::size_t members_of(const process& p) {
-    const auto& first = p.disk.durable().entries().front();
+    const auto& first = p.disk.durable_state().entries().front();
     return first.config != nullptr ? first.config->voters.size() : 0;
   }
 
   // -- invariants ---------------------------------------------------------------------------------
 
   static bool has_log(const process& p) {
-    return has_log(p.disk.durable());
+    return has_log(p.disk.durable_state());
   }
 
   /// Includes lost disks, whose acknowledgements counted at the time.
   bool had_log(const raft::replica& member) const {
     for (std::size_t i = 0; i < world_.size(); ++i)
-      for (const auto* disk : {&world_.at(i).disk.durable(), &world_.at(i).lost_disk})
+      for (const auto* disk : {&world_.at(i).disk.durable_state(), &world_.at(i).lost_disk})
         if (has_log(*disk) && disk->identity()->storage == member.storage)
           return true;
     return false;
@@ -188,7 +188,7 @@ private:
     clusters out;
     for (std::size_t i = 0; i < world_.size(); ++i)
       if (const auto& p = world_.at(i); has_log(p))
-        out[key_of(p.disk.durable().identity()->cluster)].push_back(i);
+        out[key_of(p.disk.durable_state().identity()->cluster)].push_back(i);
     return out;
   }
 
@@ -245,16 +245,16 @@ private:
   bool has_lost_majority() const {
     const auto is_there = [this](const raft::replica& member) {
       for (std::size_t i = 0; i < world_.size(); ++i)
-        if (const auto& disk = world_.at(i).disk.durable();
+        if (const auto& disk = world_.at(i).disk.durable_state();
             disk.identity() && disk.identity()->storage == member.storage)
           return true;
       return false;
     };
     for (std::size_t i = 0; i < world_.size(); ++i) {
       const auto& p = world_.at(i);
-      if (!has_log(p) || p.disk.durable().entries().empty() || members_of(p) == 0)
+      if (!has_log(p) || p.disk.durable_state().entries().empty() || members_of(p) == 0)
         continue;
-      const auto& members = p.disk.durable().entries().front().config->voters;
+      const auto& members = p.disk.durable_state().entries().front().config->voters;
       const auto left = std::count_if(members.begin(), members.end(), is_there);
       if (2 * static_cast<std::size_t>(left) <= members.size())
         return true;

@@ -45,16 +45,18 @@ snapshot_record image() {
 std::map<std::string, std::string> written() {
   std::map<std::string, std::string> out;
   const auto put = [&](const std::string& name, std::string_view key, const auto& content) {
-    out[name] = base::hexadecimal(key) + ' ' + base::hexadecimal(seal(key, content));
+    out[name] = base::hexadecimal(key) + ' '
+                + base::hexadecimal(encode_with_checksum(key, content));
   };
   put("identity", identity_key, identity());
-  put("state", state_key, hard_state{term{7}, {node_id{3}, storage_id{5, 8}}, log_index{298}});
-  put("floor", floor_key, storage::floor{config_version{9}, {log_index{200}, term{6}}});
+  put("state", hard_state_key, hard_state{term{7}, {node_id{3}, storage_id{5, 8}}, log_index{298}});
+  put("floor", log_floor_key, storage::floor{config_version{9}, {log_index{200}, term{6}}});
   put("begin", log_start_key, std::uint64_t{250});
   put("image", snapshot_key, image());
   out["entries"] = base::hexadecimal(entry_key(log_index{300})) + ' '
-                   + base::hexadecimal(seal_run({command(), membership()}, 0).record);
-  put("write", last_write_key, last_write{17, log_index{301}, digest({1, 2, 3, 4, 5})});
+                   + base::hexadecimal(encode_entry_run({command(), membership()}, 0).record);
+  put("write", last_write_key,
+      last_write_record{17, log_index{301}, combine_metadata_checksums({1, 2, 3, 4, 5})});
   out["mark"] = "- " + base::hexadecimal(encode(write_mark{17, log_index{301}}));
   return out;
 }
@@ -79,12 +81,12 @@ public:
 
   template <class T>
   T read(const std::string& name) const {
-    auto x = unseal<T>(part(name, 0), part(name, 1));
+    auto x = verify_and_decode<T>(part(name, 0), part(name, 1));
     EXPECT_TRUE(x) << name << ": " << to_string(x.error());
     return *x;
   }
   std::vector<raft::entry> read_run(const std::string& name) const {
-    auto x = unseal_run(part(name, 0), part(name, 1));
+    auto x = decode_entry_run(part(name, 0), part(name, 1));
     EXPECT_TRUE(x) << name << ": " << to_string(x.error());
     return *x;
   }
@@ -107,8 +109,8 @@ void mean_what_they_meant(const records_of& from) {
   EXPECT_EQ(from.read<storage::floor>("floor").at.index, log_index{200});
   EXPECT_EQ(from.read<std::uint64_t>("begin"), 250U);
   EXPECT_EQ(from.read<snapshot_record>("image").config, image().config);
-  EXPECT_EQ(from.read<snapshot_record>("image").file, 12U);
-  EXPECT_EQ(from.read<last_write>("write").number, 17U);
+  EXPECT_EQ(from.read<snapshot_record>("image").file_number, 12U);
+  EXPECT_EQ(from.read<last_write_record>("write").write_number, 17U);
   const auto mark = decode_mark(from.part("mark", 1));
   ASSERT_TRUE(mark);
   EXPECT_EQ(mark->number, 17U);

@@ -116,14 +116,16 @@ void write_raw_batch(const std::string& directory, const std::vector<raft::entry
                      std::uint64_t number) {
   const auto table = open_raw_database(directory);
   ASSERT_NE(table, nullptr);
-  const auto small = digest({stored_checksum(*table, identity_key),
-                             stored_checksum(*table, state_key), stored_checksum(*table, floor_key),
-                             stored_checksum(*table, log_start_key),
-                             stored_checksum(*table, snapshot_key)});
+  const auto small = combine_metadata_checksums(
+    {stored_checksum(*table, identity_key), stored_checksum(*table, hard_state_key),
+     stored_checksum(*table, log_floor_key), stored_checksum(*table, log_start_key),
+     stored_checksum(*table, snapshot_key)});
   rocksdb::WriteBatch writes;
   ASSERT_TRUE(
-    writes.Put(slice(entry_key(entries.front().index)), slice(seal_run(entries, 0).record)).ok());
-  const auto last = seal(last_write_key, last_write{number, entries.back().index, small});
+    writes.Put(slice(entry_key(entries.front().index)), slice(encode_entry_run(entries, 0).record))
+      .ok());
+  const auto last = encode_with_checksum(last_write_key,
+                                         last_write_record{number, entries.back().index, small});
   ASSERT_TRUE(writes.Put(slice(last_write_key), slice(last)).ok());
   rocksdb::WriteOptions durable;
   durable.sync = true;

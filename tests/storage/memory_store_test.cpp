@@ -48,11 +48,11 @@ public:
 
 TEST_F(memory, forgets_all_unsynced_writes_if_asked_to) {
   write_unsynced(3);
-  EXPECT_EQ(store.unsynced(), 3u);
+  EXPECT_EQ(store.unsynced_write_count(), 3u);
   store.drop_unsynced();
   open();
   EXPECT_TRUE(found.entries.empty());
-  EXPECT_EQ(store.unsynced(), 0u);
+  EXPECT_EQ(store.unsynced_write_count(), 0u);
 }
 
 TEST_F(memory, keeps_any_prefix_of_unsynced_writes_after_a_crash) {
@@ -71,9 +71,9 @@ TEST_F(memory, keeps_any_prefix_of_unsynced_writes_after_a_crash) {
 
 TEST_F(memory, shows_what_is_durable_only_after_a_sync) {
   write_unsynced(2);
-  EXPECT_EQ(store.durable().last().index, log_index{});
+  EXPECT_EQ(store.durable_state().last().index, log_index{});
   EXPECT_TRUE(store.sync());
-  EXPECT_EQ(store.durable().last().index, log_index{2});
+  EXPECT_EQ(store.durable_state().last().index, log_index{2});
 }
 
 TEST_F(memory, fails_for_good_after_a_failed_sync) {
@@ -82,7 +82,7 @@ TEST_F(memory, fails_for_good_after_a_failed_sync) {
   EXPECT_EQ(store.sync().error().code, errc::storage_failed);
   EXPECT_EQ(store.write(batch(3).state(2)).error().code, errc::storage_failed);
   EXPECT_EQ(store.sync().error().code, errc::storage_failed);
-  EXPECT_EQ(store.durable().last().index, log_index{});
+  EXPECT_EQ(store.durable_state().last().index, log_index{});
 }
 
 TEST_F(memory, works_again_in_the_life_after_a_failure) {

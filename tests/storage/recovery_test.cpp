@@ -23,11 +23,11 @@ raw_disk_state whole(std::uint64_t last) {
   raw_disk_state out;
   out.has_data = true;
   out.identity = marker{};
-  out.state = hard_state{term{2}, {}, log_index{last}};
-  out.state_written = true;
+  out.raft_hard_state = hard_state{term{2}, {}, log_index{last}};
+  out.has_hard_state = true;
   for (std::uint64_t i = 1; i <= last; ++i)
     out.log.push_back({entry_of(i, 2), true});
-  out.durable_mark.value = last;
+  out.last_durable_index.value = last;
   return out;
 }
 
@@ -77,7 +77,7 @@ TEST(an_entry_that_was_durable, is_missed_when_it_is_gone) {
 
 TEST(an_unreadable_entry, before_a_readable_one_is_no_torn_end) {
   auto disk = whole(5);
-  disk.durable_mark.value = 2; // It lags.
+  disk.last_durable_index.value = 2; // It lags.
   disk.log[3].intact = false;
   EXPECT_EQ(recover(disk).damage.code, errc::storage_corrupt);
 }
@@ -93,7 +93,7 @@ TEST(a_log, with_a_hole_or_a_falling_term_contradicts_itself) {
 
 TEST(a_log, of_a_later_term_than_the_nodes_contradicts_it) {
   auto disk = whole(5);
-  disk.state->current_term.value = 1;
+  disk.raft_hard_state->current_term.value = 1;
   EXPECT_EQ(recover(disk).damage.code, errc::storage_corrupt);
 }
 
@@ -101,23 +101,23 @@ TEST(a_log, whose_beginning_is_in_no_snapshot_is_amnesia) {
   auto disk = whole(5);
   disk.log.erase(disk.log.begin(), disk.log.begin() + 2);
   EXPECT_EQ(recover(disk).damage.code, errc::storage_amnesiac);
-  disk.image = image_up_to(1);
+  disk.snapshot = image_up_to(1);
   EXPECT_EQ(recover(disk).damage.code, errc::storage_amnesiac);
-  disk.image = image_up_to(2);
+  disk.snapshot = image_up_to(2);
   EXPECT_EQ(recover(disk).damage.code, errc::none);
-  disk.image = image_up_to(9); // Received, and the old log isn't gone yet.
+  disk.snapshot = image_up_to(9); // Received, and the old log isn't gone yet.
   EXPECT_EQ(recover(disk).damage.code, errc::none);
 }
 
 // E13 (KAFKA-16526)
 TEST(lost_votes, are_amnesia) {
   auto disk = whole(5);
-  disk.state.reset();
+  disk.raft_hard_state.reset();
   EXPECT_EQ(recover(disk).damage.code, errc::storage_amnesiac);
   disk.log.clear();
-  disk.durable_mark = {};
+  disk.last_durable_index = {};
   EXPECT_EQ(recover(disk).damage.code, errc::storage_amnesiac) << "some were written";
-  disk.state_written = false;
+  disk.has_hard_state = false;
   EXPECT_EQ(recover(disk).damage.code, errc::none) << "a node that died while it was born";
 }
 

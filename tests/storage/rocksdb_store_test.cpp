@@ -253,7 +253,7 @@ TEST_F(on_disk, an_unreadable_floor_is_amnesia) {
   {
     auto engine = rocksdb_engine::open({directory, nullptr});
     ASSERT_TRUE(engine);
-    (*engine)->put(floor_key, "\1rubbish rubbish");
+    (*engine)->put(log_floor_key, "\1rubbish rubbish");
     ASSERT_TRUE((*engine)->commit());
   }
   open();

@@ -19,7 +19,7 @@ std::uint64_t pending_restore_backup_id(const raft::boot_state& log,
                                         const storage::hard_state& vote,
                                         const machine::machine& state) {
   const auto& history = state.nodes().history();
-  const bool is_new = storage::is_unused(vote, log.latest_snapshot, log.entries)
+  const bool is_new = storage::has_only_initial_snapshot(vote, log.latest_snapshot, log.entries)
                       && history.size() == 1;
   return is_new ? base::backup_hash_of(history.front().op) : 0;
 }

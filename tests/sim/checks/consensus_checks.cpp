@@ -190,7 +190,7 @@ void consensus_checks::check_on_quorum(const raft::core& core, raft::log_positio
     for (std::size_t i = 0; i < all.size() * 2; ++i) {
       // A disk that was lost since had it when it said so, and says nothing else any more.
       const auto& p = all[i / 2];
-      const auto& disk = i % 2 == 0 ? p->disk.durable() : p->lost_disk;
+      const auto& disk = i % 2 == 0 ? p->disk.durable_state() : p->lost_disk;
       if (!disk.identity() || disk.identity()->storage != who.storage)
         continue;
       if (disk.lowest().at.index >= at.index)
@@ -222,7 +222,7 @@ void consensus_checks::observe_applied(process& p, const raft::core& core) {
   require(applied > p.seen.applied, "an applied index never falls", p.options.name);
   require(p.node->state_machine()->state_hash() == log_.at(applied).state_hash,
           "equal entries make equal states", p.options.name, "applied", applied.value);
-  const auto& disk = p.disk.durable();
+  const auto& disk = p.disk.durable_state();
   require(disk.last().index >= applied, "the machine never runs ahead of its disk", p.options.name,
           "applied", applied.value);
   p.seen.applied = applied;
@@ -237,7 +237,7 @@ void consensus_checks::sent(const process& p, const node_mail& mail) {
 
 /// Whatever is promised is on disk before it is said.
 void consensus_checks::sent_by_core(const process& p, const raft::envelope& m) {
-  const auto& disk = p.disk.durable();
+  const auto& disk = p.disk.durable_state();
   const auto term = disk.state().current_term;
   require(term >= m.sender_term, "a term is durable before it is said", p.options.name,
           raft::describe(m));
@@ -294,7 +294,7 @@ void consensus_checks::answered_by_lease(const process& p, const driver::reply& 
 }
 
 void consensus_checks::durable(const process& p) {
-  const auto& disk = p.disk.durable();
+  const auto& disk = p.disk.durable_state();
   if (!disk.identity())
     return;
   const auto& state = disk.state();

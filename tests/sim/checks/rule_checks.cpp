@@ -289,7 +289,7 @@ void rule_checks::check_timer(const process& p, memory& m, const raft::core& cor
 
 void rule_checks::sent(const process& p, const node_mail& mail) {
   auto& m = of(p);
-  const auto& identity = p.disk.durable().identity();
+  const auto& identity = p.disk.durable_state().identity();
   // But who founds asks its seeds at once, without a name.
   const bool nameless = std::holds_alternative<discover_request>(mail.message);
   require(nameless || (identity && identity->boots >= p.node->boot().counter),
@@ -360,8 +360,8 @@ void rule_checks::sent_reply(const process& p, const memory& m, const raft::enve
     return;
   const auto at = to->core()->entries().term_at(accepted->match);
   require(accepted->match <= leader.last_log_position.index
-            && (!at || p.disk.durable().state().current_term > x.sender_term
-                || has_durably(p.disk.durable(), {accepted->match, *at})),
+            && (!at || p.disk.durable_state().state().current_term > x.sender_term
+                || has_durably(p.disk.durable_state(), {accepted->match, *at})),
           "what is acknowledged is what the leader has", p.options.name, raft::describe(x));
 }
 

@@ -16,7 +16,7 @@ using process_list = std::vector<std::unique_ptr<process>>;
 /// Whose storage it is at present; null: nobody's.
 inline const process* owner_of(const process_list& all, const raft::replica& who) {
   for (const auto& p : all) {
-    const auto& identity = p->disk.durable().identity();
+    const auto& identity = p->disk.durable_state().identity();
     if (identity && identity->storage == who.storage)
       return p.get();
   }
@@ -29,8 +29,8 @@ inline const storage::image* disk_of(const process_list& all, const raft::replic
     return disk.identity() && disk.identity()->storage == who.storage;
   };
   for (const auto& p : all) {
-    if (is_its(p->disk.durable()))
-      return &p->disk.durable();
+    if (is_its(p->disk.durable_state()))
+      return &p->disk.durable_state();
     if (is_its(p->lost_disk))
       return &p->lost_disk;
   }

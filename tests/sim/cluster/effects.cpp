@@ -165,7 +165,7 @@ void world::hang(std::size_t i, bool now) {
 
 void world::set_room(std::size_t i, disk_room now) {
   auto& p = at(i);
-  p.disk.set_room(now);
+  p.disk.set_free_space_level(now);
   tell_room(p);
 }
 

@@ -127,7 +127,8 @@ struct process {
   }
   storage_id storage() const {
     return node ? node->identity().storage
-                : (disk.durable().identity() ? disk.durable().identity()->storage : storage_id{});
+                : (disk.durable_state().identity() ? disk.durable_state().identity()->storage
+                                                   : storage_id{});
   }
 };
 

@@ -54,7 +54,8 @@ void world::end_in_order(process& p) {
   if (leads && !ailing && !core->current_status().joint
       && took_ms + 2 * p.options.tick_ms < election_ms(p))
     require(!p.had_successor, "a leader that stops hands over", p.options.name);
-  require(p.disk.unsynced() == 0 || ailing || took_ms + 2 * p.options.tick_ms >= 2 * election_ms(p),
+  require(p.disk.unsynced_write_count() == 0 || ailing
+            || took_ms + 2 * p.options.tick_ms >= 2 * election_ms(p),
           "what a node that stops has written is durable", p.options.name);
   lines_.line(now(), p.index, "stops", "after ms ", took_ms);
   auto draw = end(p);

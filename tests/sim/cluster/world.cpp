@@ -103,10 +103,10 @@ void world::crash(std::size_t i, bool forget) {
   situations_.hit(situation::crash);
   if (p.node->is_established_leader())
     situations_.hit(situation::leader_killed);
-  const auto unsynced = p.disk.unsynced();
+  const auto unsynced = p.disk.unsynced_write_count();
   if (unsynced != 0)
     situations_.hit(situation::crash_lost_unsynced_writes);
-  lines_.line(now(), i, "crashes", "unsynced ", p.disk.unsynced());
+  lines_.line(now(), i, "crashes", "unsynced ", p.disk.unsynced_write_count());
   auto draw = end(p);
   if (forget)
     p.disk.drop_unsynced();
@@ -154,22 +154,22 @@ void world::wipe(std::size_t i) {
   QUORATE_CHECK(!p.running());
   situations_.hit(situation::disk_wiped);
   lines_.line(now(), i, "disk", "is wiped");
-  if (p.disk.durable().identity())
-    p.lost_disk = p.disk.durable();
+  if (p.disk.durable_state().identity())
+    p.lost_disk = p.disk.durable_state();
   p.disk.replace_disk({});
 }
 
 void world::rot(std::size_t i, std::uint64_t salt) {
   auto& p = at(i);
   QUORATE_CHECK(!p.running());
-  const auto& entries = p.disk.durable().entries();
+  const auto& entries = p.disk.durable_state().entries();
   if (entries.empty())
     return;
   // Mostly the last one, which looks like a torn end.
   const auto which = salt % 3 == 0 ? salt / 3 % entries.size() : entries.size() - 1;
   const auto index = entries[which].index;
-  const auto& image = p.disk.durable().snapshot();
-  if (index > p.disk.durable_mark() || (image && image->last.index >= index))
+  const auto& image = p.disk.durable_state().snapshot();
+  if (index > p.disk.last_durable_index() || (image && image->last.index >= index))
     return; // It survived a crash by luck, or a snapshot has it.
   p.rotten = p.disk.corrupt_entry(index);
   situations_.hit(situation::disk_rotten);

@@ -64,7 +64,7 @@ std::size_t start_on(world& in, std::size_t of, storage::image disk) {
 void copy(world& in, std::size_t i, bool at_rest, micros patience) {
   if (at_rest)
     in.crash(i, false);
-  const auto twin = start_on(in, i, in.at(i).disk.durable());
+  const auto twin = start_on(in, i, in.at(i).disk.durable_state());
   in.start(i);
   in.situations().hit(situation::disk_copied);
   const bool noticed = in.run_until(
@@ -79,7 +79,7 @@ void copy(world& in, std::size_t i, bool at_rest, micros patience) {
 
 /// To what it was some restarts ago, of which others have heard.
 void roll_back(world& in, std::size_t i, std::uint64_t restarts, micros patience) {
-  const auto old = in.at(i).disk.durable();
+  const auto old = in.at(i).disk.durable_state();
   for (std::uint64_t k = 0; k < restarts; ++k) {
     in.crash(i, false);
     in.start(i);

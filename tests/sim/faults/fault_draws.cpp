@@ -258,7 +258,7 @@ std::optional<fault> faults::draw_watched(fault_kind kind, base::random& from) {
   } else {
     const auto i = any(from);
     const auto& p = world_.at(i);
-    if (!p.running() || !p.syncing || p.disk.unsynced() < 2)
+    if (!p.running() || !p.syncing || p.disk.unsynced_write_count() < 2)
       return std::nullopt;
     x.nodes = bit(i);
   }
