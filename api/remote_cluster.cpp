@@ -33,7 +33,7 @@ std::string describe_mismatch(const remote_options& options, const tls::identity
 /// Without TLS, roles can't be verified, so every client acts as an operator.
 tls::identity identity_of(const remote_options& options, network::tls_files* tls) {
   if (tls != nullptr)
-    return tls->current()->self();
+    return tls->current()->local_identity();
   return {options.cluster_name, wire::peer_role::operator_,
           options.name.empty() ? "unnamed" : options.name};
 }

@@ -58,7 +58,7 @@ result<std::string> content_of(const char* option, const std::string& path, tls_
   }
   // What is no key, but in its place, is told as that later on.
   const bool is_secret = kind == tls_file_kind::secret
-                         || (kind == tls_file_kind::key && tls::holds_key(out));
+                         || (kind == tls_file_kind::key && tls::contains_private_key(out));
   if (is_secret && is_for_others(facts))
     return unusable(option, path,
                     "is readable by other users: chmod 600 " + path
@@ -70,7 +70,7 @@ result<tls::pem_files> read_shared_secret(const std::string& path, const tls::id
   const auto secret = content_of("tls_secret_file", path, tls_file_kind::secret);
   if (!secret)
     return secret.error();
-  auto derived = tls::derive_from_secret(*secret, owner);
+  auto derived = tls::derive_pem_files_from_secret(*secret, owner);
   if (!derived)
     return make_error(errc::tls_unusable,
                       "tls_secret_file: " + path + ": " + derived.error().message);
@@ -79,7 +79,7 @@ result<tls::pem_files> read_shared_secret(const std::string& path, const tls::id
 
 } // namespace
 
-tls_files::tls_files(tls_options where, tls::protocols spoken,
+tls_files::tls_files(tls_options where, tls::protocol_options spoken,
                      std::optional<tls::identity> secret_owner)
   : where_(std::move(where)),
     spoken_(std::move(spoken)),
@@ -88,7 +88,7 @@ tls_files::tls_files(tls_options where, tls::protocols spoken,
 }
 
 result<std::shared_ptr<tls_files>> tls_files::open(const tls_options& where,
-                                                   tls::protocols spoken) {
+                                                   tls::protocol_options spoken) {
   return load(std::shared_ptr<tls_files>{new tls_files(where, std::move(spoken), std::nullopt)});
 }
 
@@ -126,10 +126,10 @@ std::shared_ptr<const tls::credentials> tls_files::current() {
     return current_;
   }
   seen_ = now_seen;
-  if ((*found)->self() != current_->self()) {
+  if ((*found)->local_identity() != current_->local_identity()) {
     failure_ = unusable("certificate_file", where_.certificate_file,
-                        "now belongs to " + tls::to_uri((*found)->self()) + ", but this process is "
-                          + tls::to_uri(current_->self()));
+                        "now belongs to " + tls::to_uri((*found)->local_identity())
+                          + ", but this process is " + tls::to_uri(current_->local_identity()));
     return current_;
   }
   failure_ = error{};
@@ -169,7 +169,8 @@ result<std::shared_ptr<const tls::credentials>> tls_files::read() const {
 }
 
 result<tls::pem_files> tls_files::read_pem_files() const {
-  const bool omits_ca = spoken_.external_ca && spoken_.may_be_anonymous && where_.ca_file.empty();
+  const bool omits_ca = spoken_.uses_external_ca && spoken_.allow_anonymous_clients
+                        && where_.ca_file.empty();
   auto ca = omits_ca ? result<std::string>{std::string{}}
                      : content_of("ca_file", where_.ca_file, tls_file_kind::certificates);
   if (!ca)

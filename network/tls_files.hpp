@@ -27,7 +27,7 @@ public:
   /// can't be read, is longer than `limits::pem_bytes_max`; a key that others can read; and all
   /// that `tls::credentials::make` finds.
   static result<std::shared_ptr<tls_files>> open(const tls_options& where,
-                                                 tls::protocols spoken = {});
+                                                 tls::protocol_options spoken = {});
 
   /// Reads a shared secret, and derives credentials for `self`. Errors: `tls_unusable`.
   static result<std::shared_ptr<tls_files>> open_secret(const std::string& path,
@@ -62,7 +62,8 @@ private:
   };
   using stamps = std::array<stamp, 3>;
 
-  tls_files(tls_options where, tls::protocols spoken, std::optional<tls::identity> secret_owner);
+  tls_files(tls_options where, tls::protocol_options spoken,
+            std::optional<tls::identity> secret_owner);
   static result<std::shared_ptr<tls_files>> load(std::shared_ptr<tls_files> out);
   static stamp stamp_of(const std::string& path);
   stamps stamps_now() const;
@@ -70,7 +71,7 @@ private:
   result<tls::pem_files> read_pem_files() const;
 
   const tls_options where_;
-  const tls::protocols spoken_;
+  const tls::protocol_options spoken_;
   const std::optional<tls::identity> secret_owner_; ///< If set, the key file is a shared secret.
   mutable std::mutex mutex_;                        ///< Guards what follows.
   std::shared_ptr<const tls::credentials> current_;

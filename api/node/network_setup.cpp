@@ -16,7 +16,7 @@ result<std::shared_ptr<network::tls_files>> open_tls_files(const tls_options& op
   auto files = network::tls_files::open(options);
   if (!files)
     return files;
-  const auto& self = (*files)->current()->self();
+  const auto& self = (*files)->current()->local_identity();
   if (const auto mismatch = check(self); !mismatch.empty())
     return make_error(errc::tls_unusable, "certificate_file: " + options.certificate_file
                                             + " belongs to " + tls::to_uri(self) + mismatch + '.');

@@ -127,7 +127,7 @@ const std::string& node::listens_at() const noexcept {
 
 std::optional<std::int64_t> node::certificate_expires_s() const {
   auto* files = state_->tls();
-  return files != nullptr ? std::optional{files->current()->expires_s()} : std::nullopt;
+  return files != nullptr ? std::optional{files->current()->expires_at_s()} : std::nullopt;
 }
 
 error node::certificate_failure() const {

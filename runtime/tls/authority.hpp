@@ -43,9 +43,10 @@ result<key_pair_pem> issue(std::string_view ca_pem, std::string_view ca_key_pem,
 
 /// A CA with the given key, for any cluster. It is valid from 1970 to 2200, so clocks don't matter.
 /// Errors: `tls_unusable`.
-result<key_pair_pem> make_permanent_ca(evp_pkey_st& key);
+result<key_pair_pem> make_non_expiring_ca(evp_pkey_st& key);
 
 /// Issues a certificate with the validity period of a permanent CA. Errors: as for `issue`.
-result<key_pair_pem> issue_permanent(const key_pair_pem& authority, const identity& owner);
+result<key_pair_pem> issue_non_expiring_certificate(const key_pair_pem& authority,
+                                                    const identity& owner);
 
 } // namespace quorate::tls

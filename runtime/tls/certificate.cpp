@@ -16,7 +16,7 @@ namespace quorate::tls {
 
 namespace {
 
-std::string printable(const X509_NAME* name) {
+std::string format_x509_name(const X509_NAME* name) {
   const bio_ptr out{BIO_new(BIO_s_mem())};
   if (!out || X509_NAME_print_ex(out.get(), name, 0, XN_FLAG_RFC2253) < 0)
     return {};
@@ -25,8 +25,9 @@ std::string printable(const X509_NAME* name) {
   return size > 0 ? std::string{begin, static_cast<std::size_t>(size)} : std::string{};
 }
 
-std::string hexadecimal(const ASN1_INTEGER* number) {
-  const std::unique_ptr<BIGNUM, freed_by<BN_free>> value{ASN1_INTEGER_to_BN(number, nullptr)};
+std::string to_hex_string(const ASN1_INTEGER* number) {
+  const std::unique_ptr<BIGNUM, openssl_deleter<BN_free>> value{
+    ASN1_INTEGER_to_BN(number, nullptr)};
   if (!value)
     return {};
   char* digits = BN_bn2hex(value.get());
@@ -35,12 +36,13 @@ std::string hexadecimal(const ASN1_INTEGER* number) {
   return out;
 }
 
-result<std::int64_t> seconds_of(const ASN1_TIME* time) {
-  const std::unique_ptr<ASN1_TIME, freed_by<ASN1_TIME_free>> epoch{ASN1_TIME_set(nullptr, 0)};
+result<std::int64_t> to_unix_seconds(const ASN1_TIME* time) {
+  const std::unique_ptr<ASN1_TIME, openssl_deleter<ASN1_TIME_free>> epoch{
+    ASN1_TIME_set(nullptr, 0)};
   int days = 0;
   int rest = 0;
   if (!epoch || ASN1_TIME_diff(&days, &rest, epoch.get(), time) != 1)
-    return malformed("A time in the certificate can't be read.");
+    return malformed_error("A time in the certificate can't be read.");
   return std::int64_t{days} * 86'400 + rest;
 }
 
@@ -60,7 +62,7 @@ result<std::vector<std::string>> quorate_uris(const X509& certificate) {
   const general_names_ptr names{static_cast<GENERAL_NAMES*>(
     X509_get_ext_d2i(&certificate, NID_subject_alt_name, &found, nullptr))};
   if (!names && found != -1)
-    return malformed("The subject alternative name of the certificate can't be read.");
+    return malformed_error("The subject alternative name of the certificate can't be read.");
   std::vector<std::string> out;
   for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
     const auto* name = sk_GENERAL_NAME_value(names.get(), i);
@@ -76,22 +78,22 @@ result<std::vector<std::string>> quorate_uris(const X509& certificate) {
 }
 
 /// Sets the owner and cluster name from the URIs.
-result<void> find_owner(const std::vector<std::string>& uris, certificate_info& out) {
+result<void> parse_owner_from_uris(const std::vector<std::string>& uris, certificate_info& out) {
   if (uris.size() > 1)
-    return malformed("The certificate names more than one owner.");
+    return malformed_error("The certificate names more than one owner.");
   if (out.is_ca) {
     if (uris.empty())
       return {};
     auto cluster = parse_cluster_uri(uris.front());
     if (!cluster)
-      return malformed(
+      return malformed_error(
         "The certificate is a CA certificate, but also names a node, client or operator.");
     out.cluster_name = std::move(*cluster);
     return {};
   }
   if (uris.empty())
-    return malformed("The certificate names no owner: its subject alternative name has no "
-                     "quorate: URI.");
+    return malformed_error("The certificate names no owner: its subject alternative name has no "
+                           "quorate: URI.");
   auto owner = parse_identity(uris.front());
   if (!owner)
     return owner.error();
@@ -103,7 +105,7 @@ result<void> find_owner(const std::vector<std::string>& uris, certificate_info& 
 } // namespace
 
 result<std::int64_t> not_after_s(const X509& certificate) {
-  return seconds_of(X509_get0_notAfter(&certificate));
+  return to_unix_seconds(X509_get0_notAfter(&certificate));
 }
 
 result<certificate_info> parse_certificate(X509& certificate) {
@@ -111,9 +113,9 @@ result<certificate_info> parse_certificate(X509& certificate) {
   certificate_info out;
   const auto flags = X509_get_extension_flags(&certificate);
   if ((flags & EXFLAG_INVALID) != 0)
-    return malformed("An extension of the certificate can't be read.");
+    return malformed_error("An extension of the certificate can't be read.");
   out.is_ca = (flags & EXFLAG_CA) != 0;
-  const auto from = seconds_of(X509_get0_notBefore(&certificate));
+  const auto from = to_unix_seconds(X509_get0_notBefore(&certificate));
   if (!from)
     return from.error();
   const auto until = not_after_s(certificate);
@@ -121,13 +123,13 @@ result<certificate_info> parse_certificate(X509& certificate) {
     return until.error();
   out.not_before_s = *from;
   out.not_after_s = *until;
-  out.subject = printable(X509_get_subject_name(&certificate));
-  out.issuer = printable(X509_get_issuer_name(&certificate));
-  out.serial = hexadecimal(X509_get0_serialNumber(&certificate));
+  out.subject = format_x509_name(X509_get_subject_name(&certificate));
+  out.issuer = format_x509_name(X509_get_issuer_name(&certificate));
+  out.serial = to_hex_string(X509_get0_serialNumber(&certificate));
   const auto uris = quorate_uris(certificate);
   if (!uris)
     return uris.error();
-  const auto known = find_owner(*uris, out);
+  const auto known = parse_owner_from_uris(*uris, out);
   if (!known)
     return known.error();
   return out;
@@ -140,7 +142,7 @@ result<certificate_info> parse_certificate(std::string_view pem) {
   return parse_certificate(*found->front());
 }
 
-result<bool> is_for_host(std::string_view pem, const std::string& host) {
+result<bool> certificate_covers_host(std::string_view pem, const std::string& host) {
   const error_queue_guard queue;
   const auto found = read_certificates(pem);
   if (!found)

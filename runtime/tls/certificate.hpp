@@ -34,11 +34,11 @@ result<certificate_info> parse_certificate(std::string_view pem);
 
 /// Returns whether the first certificate in `pem` covers the DNS name or IP address. Errors:
 /// `malformed`.
-result<bool> is_for_host(std::string_view pem, const std::string& host);
+result<bool> certificate_covers_host(std::string_view pem, const std::string& host);
 
 /// Returns whether `pem` contains the PEM header of a private key or a certificate, respectively.
-bool holds_key(std::string_view pem);
-bool holds_certificate(std::string_view pem);
+bool contains_private_key(std::string_view pem);
+bool contains_certificate(std::string_view pem);
 
 /// Formats Unix time as `2026-11-27T05:37:00Z`, or as seconds if it is out of range.
 std::string format_utc(std::int64_t seconds);

@@ -21,11 +21,11 @@ tls::identity identity_of(const certificate_owner& x) {
   return {x.cluster_name, static_cast<wire::peer_role>(x.role), x.name};
 }
 
-certificate_owner owner_of(tls::identity x) {
+certificate_owner to_certificate_owner(tls::identity x) {
   return {std::move(x.cluster_name), static_cast<certificate_role>(x.role), std::move(x.name)};
 }
 
-result<certificate_pem> public_form(result<tls::key_pair_pem> x) {
+result<certificate_pem> to_certificate_pem(result<tls::key_pair_pem> x) {
   if (!x)
     return x.error();
   return certificate_pem{std::move(x->certificate), std::move(x->key)};
@@ -43,15 +43,15 @@ std::string to_string(const certificate_owner& owner) {
 
 result<certificate_pem> make_authority(const std::string& cluster_name,
                                        const certificate_validity& valid) {
-  return public_form(tls::make_ca(cluster_name, valid.now_s, valid.days));
+  return to_certificate_pem(tls::make_ca(cluster_name, valid.now_s, valid.days));
 }
 
 result<certificate_pem> issue_certificate(const certificate_pem& authority,
                                           const certificate_owner& owner,
                                           const certificate_validity& valid,
                                           const std::vector<std::string>& hosts) {
-  return public_form(tls::issue(authority.certificate, authority.key, identity_of(owner),
-                                valid.now_s, valid.days, hosts));
+  return to_certificate_pem(tls::issue(authority.certificate, authority.key, identity_of(owner),
+                                       valid.now_s, valid.days, hosts));
 }
 
 result<certificate_description> describe_certificate(const std::string& pem) {
@@ -60,7 +60,7 @@ result<certificate_description> describe_certificate(const std::string& pem) {
     return facts.error();
   certificate_description out;
   if (facts->owner)
-    out.owner = owner_of(std::move(*facts->owner));
+    out.owner = to_certificate_owner(std::move(*facts->owner));
   out.cluster_name = std::move(facts->cluster_name);
   out.subject = std::move(facts->subject);
   out.issuer = std::move(facts->issuer);
@@ -72,7 +72,7 @@ result<certificate_description> describe_certificate(const std::string& pem) {
 }
 
 result<bool> certificate_is_for(const std::string& pem, const std::string& host) {
-  return tls::is_for_host(pem, host);
+  return tls::certificate_covers_host(pem, host);
 }
 
 } // namespace quorate

@@ -12,30 +12,30 @@ namespace quorate::tls {
 
 namespace {
 
-const unsigned char* bytes_of(const std::string& x) {
+const unsigned char* as_unsigned_bytes(const std::string& x) {
   return reinterpret_cast<const unsigned char*>(x.data());
 }
 
 /// Frees the stack, but not its certificates.
-void free_stack(STACK_OF(X509) * x) {
+void free_x509_stack(STACK_OF(X509) * x) {
   sk_X509_free(x);
 }
 
-error unusable(const char* file, const std::string& sentence) {
-  return make_error(errc::tls_unusable, std::string{file} + ": " + sentence);
+error unusable_file_error(const char* file, const std::string& message) {
+  return make_error(errc::tls_unusable, std::string{file} + ": " + message);
 }
 
-bool are_swapped(const pem_files& x) {
-  return holds_key(x.certificate) && !holds_certificate(x.certificate) && holds_certificate(x.key)
-         && !holds_key(x.key);
+bool are_cert_and_key_swapped(const pem_files& x) {
+  return contains_private_key(x.certificate) && !contains_certificate(x.certificate)
+         && contains_certificate(x.key) && !contains_private_key(x.key);
 }
 
-int choose_protocol(SSL*, const unsigned char** out, unsigned char* out_size,
-                    const unsigned char* offered, unsigned offered_size, void* own) {
+int select_alpn_protocol(SSL*, const unsigned char** out, unsigned char* out_size,
+                         const unsigned char* offered, unsigned offered_size, void* own) {
   const auto& ours = *static_cast<const std::string*>(own);
   unsigned char* chosen = nullptr;
-  if (SSL_select_next_proto(&chosen, out_size, bytes_of(ours), static_cast<unsigned>(ours.size()),
-                            offered, offered_size)
+  if (SSL_select_next_proto(&chosen, out_size, as_unsigned_bytes(ours),
+                            static_cast<unsigned>(ours.size()), offered, offered_size)
       != OPENSSL_NPN_NEGOTIATED)
     return SSL_TLSEXT_ERR_ALERT_FATAL;
   *out = chosen;
@@ -43,51 +43,54 @@ int choose_protocol(SSL*, const unsigned char** out, unsigned char* out_size,
 }
 
 /// Adds the CAs to the trust store, after checking that they are CAs for this cluster.
-result<void> trust_cas(X509_STORE* store, const std::vector<certificate_ptr>& authorities,
-                       const std::string& cluster_name) {
+result<void> add_trusted_cas(X509_STORE* store, const std::vector<certificate_ptr>& authorities,
+                             const std::string& cluster_name) {
   for (const auto& ca : authorities) {
-    const auto facts = parse_certificate(*ca);
-    if (!facts)
-      return unusable("ca", facts.error().message);
-    if (!facts->is_ca)
-      return unusable("ca", "It contains a certificate that isn't a CA certificate ("
-                              + facts->subject + ").");
-    if (!facts->cluster_name.empty() && facts->cluster_name != cluster_name)
-      return unusable("ca", "It is the CA of the cluster " + percent_encoded(facts->cluster_name)
-                              + "; the certificate is for " + percent_encoded(cluster_name) + '.');
+    const auto info = parse_certificate(*ca);
+    if (!info)
+      return unusable_file_error("ca", info.error().message);
+    if (!info->is_ca)
+      return unusable_file_error("ca", "It contains a certificate that isn't a CA certificate ("
+                                         + info->subject + ").");
+    if (!info->cluster_name.empty() && info->cluster_name != cluster_name)
+      return unusable_file_error(
+        "ca", "It is the CA of the cluster " + percent_encoded(info->cluster_name)
+                + "; the certificate is for " + percent_encoded(cluster_name) + '.');
     if (X509_STORE_add_cert(store, ca.get()) != 1)
-      return unusable("ca", last_openssl_error() + '.');
+      return unusable_file_error("ca", last_openssl_error() + '.');
   }
   return {};
 }
 
-result<void> check_times(const certificate_info& leaf, std::int64_t now_s) {
+result<void> check_validity_period(const certificate_info& leaf, std::int64_t now_s) {
   if (now_s >= leaf.not_after_s)
-    return unusable("certificate", "It expired at " + format_utc(leaf.not_after_s)
-                                     + "; create a new certificate with 'quorate cert'.");
+    return unusable_file_error("certificate",
+                               "It expired at " + format_utc(leaf.not_after_s)
+                                 + "; create a new certificate with 'quorate cert'.");
   if (now_s < leaf.not_before_s)
-    return unusable("certificate", "It isn't valid before " + format_utc(leaf.not_before_s)
-                                     + "; check the system clock.");
+    return unusable_file_error("certificate", "It isn't valid before "
+                                                + format_utc(leaf.not_before_s)
+                                                + "; check the system clock.");
   return {};
 }
 
 result<void> trust_client_authorities(SSL_CTX* context, const std::string& pem) {
   const auto authorities = read_certificates(pem);
   if (!authorities)
-    return unusable("ca", authorities.error().message);
+    return unusable_file_error("ca", authorities.error().message);
   auto* store = SSL_CTX_get_cert_store(context);
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
   for (const auto& authority : *authorities)
     if (X509_STORE_add_cert(store, authority.get()) != 1
         || SSL_CTX_add_client_CA(context, authority.get()) != 1)
-      return unusable("ca", last_openssl_error() + '.');
+      return unusable_file_error("ca", last_openssl_error() + '.');
   return {};
 }
 
 } // namespace
 
-credentials::credentials(const protocols& supported) : protocols_(supported) {
-  for (const auto& name : supported.names)
+credentials::credentials(const protocol_options& supported) : protocol_options_(supported) {
+  for (const auto& name : supported.alpn_names)
     alpn_list_ += static_cast<char>(name.size()) + name;
 }
 
@@ -97,17 +100,18 @@ credentials::~credentials() {
 
 bool credentials::accepts_protocol(std::string_view protocol) const {
   if (protocol.empty())
-    return protocols_.alpn_optional;
-  return std::find(protocols_.names.begin(), protocols_.names.end(), protocol)
-         != protocols_.names.end();
+    return protocol_options_.alpn_optional;
+  return std::find(protocol_options_.alpn_names.begin(), protocol_options_.alpn_names.end(),
+                   protocol)
+         != protocol_options_.alpn_names.end();
 }
 
-result<void> credentials::configure() {
+result<void> credentials::create_ssl_context() {
   context_ = SSL_CTX_new(TLS_method());
   if (context_ == nullptr || SSL_CTX_set_min_proto_version(context_, TLS1_3_VERSION) != 1
       || SSL_CTX_set_max_proto_version(context_, TLS1_3_VERSION) != 1
       || SSL_CTX_set_num_tickets(context_, 0) != 1
-      || SSL_CTX_set_alpn_protos(context_, bytes_of(alpn_list_),
+      || SSL_CTX_set_alpn_protos(context_, as_unsigned_bytes(alpn_list_),
                                  static_cast<unsigned>(alpn_list_.size()))
            != 0)
     return make_error(errc::tls_unusable, "TLS 1.3 isn't available: " + last_openssl_error() + '.');
@@ -120,89 +124,91 @@ result<void> credentials::configure() {
   SSL_CTX_set_max_cert_list(context_, static_cast<long>(limits::tls_chain_bytes_max));
   SSL_CTX_set_verify_depth(context_, limits::tls_intermediate_cas_max);
   SSL_CTX_set_verify(
-    context_, SSL_VERIFY_PEER | (protocols_.may_be_anonymous ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT),
+    context_,
+    SSL_VERIFY_PEER
+      | (protocol_options_.allow_anonymous_clients ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT),
     nullptr);
-  SSL_CTX_set_cert_verify_callback(context_, verify_peer, &self_);
-  SSL_CTX_set_alpn_select_cb(context_, choose_protocol, &alpn_list_);
+  SSL_CTX_set_cert_verify_callback(context_, verify_peer, &local_identity_);
+  SSL_CTX_set_alpn_select_cb(context_, select_alpn_protocol, &alpn_list_);
   return {};
 }
 
 result<std::shared_ptr<const credentials>> credentials::make(const pem_files& from,
                                                              std::int64_t now_s,
-                                                             const protocols& supported) {
+                                                             const protocol_options& supported) {
   const error_queue_guard queue;
-  if (are_swapped(from))
-    return unusable("certificate", "The certificate and key files are swapped.");
-  if (supported.external_ca)
-    return make_external(from, now_s, supported);
+  if (are_cert_and_key_swapped(from))
+    return unusable_file_error("certificate", "The certificate and key files are swapped.");
+  if (supported.uses_external_ca)
+    return make_with_external_ca(from, now_s, supported);
   const auto authorities = read_certificates(from.ca);
   if (!authorities)
-    return unusable("ca", authorities.error().message);
+    return unusable_file_error("ca", authorities.error().message);
   const auto certificates = read_certificates(from.certificate);
   if (!certificates)
-    return unusable("certificate", certificates.error().message);
+    return unusable_file_error("certificate", certificates.error().message);
   const auto key = read_key(from.key);
   if (!key)
-    return unusable("key", key.error().message);
+    return unusable_file_error("key", key.error().message);
   auto* leaf = certificates->front().get();
-  const auto facts = parse_certificate(*leaf);
-  if (!facts)
-    return unusable("certificate", facts.error().message);
-  if (!facts->owner)
-    return unusable(
+  const auto info = parse_certificate(*leaf);
+  if (!info)
+    return unusable_file_error("certificate", info.error().message);
+  if (!info->owner)
+    return unusable_file_error(
       "certificate",
       "It is a CA certificate; connections need a certificate that the CA has signed.");
   if (X509_check_private_key(leaf, key->get()) != 1)
-    return unusable("key", "The key doesn't match the certificate.");
-  const auto valid = check_times(*facts, now_s);
+    return unusable_file_error("key", "The key doesn't match the certificate.");
+  const auto valid = check_validity_period(*info, now_s);
   if (!valid)
     return valid.error();
 
   std::shared_ptr<credentials> out{new credentials{supported}};
-  out->self_ = *facts->owner;
-  const auto configured = out->configure();
+  out->local_identity_ = *info->owner;
+  const auto configured = out->create_ssl_context();
   if (!configured)
     return configured.error();
   auto* store = SSL_CTX_get_cert_store(out->context_);
   // Trust every certificate in `ca`, even an intermediate CA.
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
-  const auto trusted = trust_cas(store, *authorities, facts->cluster_name);
+  const auto trusted = add_trusted_cas(store, *authorities, info->cluster_name);
   if (!trusted)
     return trusted.error();
-  const std::unique_ptr<STACK_OF(X509), freed_by<free_stack>> intermediates{sk_X509_new_null()};
+  const std::unique_ptr<STACK_OF(X509), openssl_deleter<free_x509_stack>> intermediates{
+    sk_X509_new_null()};
   for (auto i = certificates->begin() + 1; i != certificates->end(); ++i)
     if (!intermediates || sk_X509_push(intermediates.get(), i->get()) <= 0)
-      return unusable("certificate", last_openssl_error() + '.');
-  const auto expires_s = verify_local(store, leaf, intermediates.get(), now_s);
+      return unusable_file_error("certificate", last_openssl_error() + '.');
+  const auto expires_s = verify_local_certificate(store, leaf, intermediates.get(), now_s);
   if (!expires_s)
     return expires_s.error();
-  out->expires_s_ = *expires_s;
+  out->expires_at_s_ = *expires_s;
   if (SSL_CTX_use_cert_and_key(out->context_, leaf, key->get(), intermediates.get(), 1) != 1)
-    return unusable("certificate", last_openssl_error() + '.');
+    return unusable_file_error("certificate", last_openssl_error() + '.');
   return std::shared_ptr<const credentials>{std::move(out)};
 }
 
-result<std::shared_ptr<const credentials>> credentials::make_external(const pem_files& from,
-                                                                      std::int64_t now_s,
-                                                                      const protocols& supported) {
+result<std::shared_ptr<const credentials>> credentials::make_with_external_ca(
+  const pem_files& from, std::int64_t now_s, const protocol_options& supported) {
   const auto chain = read_certificates(from.certificate);
   if (!chain)
-    return unusable("certificate", chain.error().message);
+    return unusable_file_error("certificate", chain.error().message);
   const auto key = read_key(from.key);
   if (!key)
-    return unusable("key", key.error().message);
+    return unusable_file_error("key", key.error().message);
   auto* leaf = chain->front().get();
   if (X509_check_private_key(leaf, key->get()) != 1)
-    return unusable("key", "The key doesn't match the certificate.");
+    return unusable_file_error("key", "The key doesn't match the certificate.");
   const auto expires_s = not_after_s(*leaf);
   if (!expires_s)
-    return unusable("certificate", expires_s.error().message);
+    return unusable_file_error("certificate", expires_s.error().message);
   if (now_s >= *expires_s)
-    return unusable("certificate", "It expired at " + format_utc(*expires_s) + '.');
+    return unusable_file_error("certificate", "It expired at " + format_utc(*expires_s) + '.');
 
   std::shared_ptr<credentials> out{new credentials{supported}};
-  out->expires_s_ = *expires_s;
-  if (auto configured = out->configure(); !configured)
+  out->expires_at_s_ = *expires_s;
+  if (auto configured = out->create_ssl_context(); !configured)
     return configured.error();
   auto* context = out->context_;
   // HTTP/2 requires forward secrecy and AEAD (RFC 9113, section 9.2.2).
@@ -210,16 +216,16 @@ result<std::shared_ptr<const credentials>> credentials::make_external(const pem_
       || SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1)
     return make_error(errc::tls_unusable, "TLS 1.2 isn't available: " + last_openssl_error() + '.');
   SSL_CTX_set_cert_verify_callback(context, verify_external_client, nullptr);
-  if (from.ca.empty() && supported.may_be_anonymous)
+  if (from.ca.empty() && supported.allow_anonymous_clients)
     SSL_CTX_set_verify(context, SSL_VERIFY_NONE, nullptr);
   else if (auto trusted = trust_client_authorities(context, from.ca); !trusted)
     return trusted.error();
   if (SSL_CTX_use_certificate(context, leaf) != 1
       || SSL_CTX_use_PrivateKey(context, key->get()) != 1)
-    return unusable("certificate", last_openssl_error() + '.');
+    return unusable_file_error("certificate", last_openssl_error() + '.');
   for (auto i = chain->begin() + 1; i != chain->end(); ++i)
     if (SSL_CTX_add1_chain_cert(context, i->get()) != 1)
-      return unusable("certificate", last_openssl_error() + '.');
+      return unusable_file_error("certificate", last_openssl_error() + '.');
   return std::shared_ptr<const credentials>{std::move(out)};
 }
 

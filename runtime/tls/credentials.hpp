@@ -23,17 +23,17 @@ struct pem_files {
 };
 
 /// The application protocols on top of TLS (ALPN, RFC 7301), and which peers to accept.
-struct protocols {
+struct protocol_options {
   /// In order of preference; each name has 1 to 255 bytes.
-  std::vector<std::string> names{"quorate/1"};
+  std::vector<std::string> alpn_names{"quorate/1"};
   /// Accept peers that negotiate no protocol. Off by default, because such a peer could be an
   /// unrelated server that trusts the same CA.
   bool alpn_optional = false;
   /// A server also accepts peers without a certificate, as unnamed clients.
-  bool may_be_anonymous = false;
+  bool allow_anonymous_clients = false;
   /// For a server only: certificates have no quorate identity, and TLS 1.2 is accepted. A peer is
   /// a client that is named by its common name.
-  bool external_ca = false;
+  bool uses_external_ca = false;
 };
 
 /// By default: TLS 1.3 only, mutual authentication, only the given CAs are trusted, and sessions
@@ -47,40 +47,39 @@ public:
   ///
   /// Errors: `tls_unusable`, with a message that begins with `ca`, `certificate` or `key`.
   static result<std::shared_ptr<const credentials>> make(const pem_files& from, std::int64_t now_s,
-                                                         const protocols& supported = {});
+                                                         const protocol_options& supported = {});
 
   credentials(const credentials&) = delete;
   credentials& operator=(const credentials&) = delete;
   ~credentials();
 
   /// Returns the identity in the local certificate.
-  const identity& self() const noexcept {
-    return self_;
+  const identity& local_identity() const noexcept {
+    return local_identity_;
   }
 
   /// Returns the earliest expiry time in the local certificate chain.
-  std::int64_t expires_s() const noexcept {
-    return expires_s_;
+  std::int64_t expires_at_s() const noexcept {
+    return expires_at_s_;
   }
 
 private:
   friend class session;
 
-  explicit credentials(const protocols& supported);
-  result<void> configure();
-  static result<std::shared_ptr<const credentials>> make_external(const pem_files& from,
-                                                                  std::int64_t now_s,
-                                                                  const protocols& supported);
+  explicit credentials(const protocol_options& supported);
+  result<void> create_ssl_context();
+  static result<std::shared_ptr<const credentials>> make_with_external_ca(
+    const pem_files& from, std::int64_t now_s, const protocol_options& supported);
   /// Returns whether the negotiated protocol is acceptable. An empty name means that none was
   /// negotiated.
   bool accepts_protocol(std::string_view protocol) const;
 
   ssl_ctx_st* context_ = nullptr;
-  const protocols protocols_;
+  const protocol_options protocol_options_;
   /// The protocol names in ALPN wire format, each prefixed with its length.
   std::string alpn_list_;
-  identity self_;
-  std::int64_t expires_s_ = 0;
+  identity local_identity_;
+  std::int64_t expires_at_s_ = 0;
 };
 
 } // namespace quorate::tls

@@ -9,10 +9,10 @@ namespace quorate::tls {
 
 struct peer_check;
 
-error malformed(std::string message);
+error malformed_error(std::string message);
 
 /// `code` is the first error in OpenSSL's queue. Returns `untrusted_peer` for a problem with either
 /// side's certificate, and otherwise `malformed`.
-error failure_of(unsigned long code, const peer_check& found);
+error translate_openssl_error(unsigned long code, const peer_check& found);
 
 } // namespace quorate::tls

@@ -12,51 +12,51 @@ namespace quorate::tls {
 
 namespace {
 
-constexpr std::string_view scheme = "quorate://";
-constexpr std::string_view digits = "0123456789ABCDEF";
-constexpr std::array roles{wire::peer_role::node, wire::peer_role::client,
-                           wire::peer_role::operator_};
+constexpr std::string_view uri_scheme = "quorate://";
+constexpr std::string_view hex_digits = "0123456789ABCDEF";
+constexpr std::array all_peer_roles{wire::peer_role::node, wire::peer_role::client,
+                                    wire::peer_role::operator_};
 /// Two fully escaped names, plus the scheme and role.
 constexpr std::size_t uri_bytes_max = 6 * limits::name_bytes_max + 32;
 
 /// Returns whether `c` needs no escaping (RFC 3986, section 2.3).
-bool unreserved(char c) {
+bool is_uri_unreserved(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-'
          || c == '.' || c == '_' || c == '~';
 }
 
 /// Percent-decodes a URI segment.
-result<std::string> decoded(std::string_view segment) {
+result<std::string> percent_decode(std::string_view segment) {
   std::string out;
   for (std::size_t i = 0; i < segment.size(); ++i) {
-    if (unreserved(segment[i])) {
+    if (is_uri_unreserved(segment[i])) {
       out += segment[i];
       continue;
     }
     if (segment[i] != '%')
-      return malformed("An identity has a character that has to be escaped.");
+      return malformed_error("An identity has a character that has to be escaped.");
     const bool whole = segment.size() - i > 2;
-    const auto high = whole ? digits.find(segment[i + 1]) : digits.npos;
-    const auto low = whole ? digits.find(segment[i + 2]) : digits.npos;
-    if (high == digits.npos || low == digits.npos)
-      return malformed(
+    const auto high = whole ? hex_digits.find(segment[i + 1]) : hex_digits.npos;
+    const auto low = whole ? hex_digits.find(segment[i + 2]) : hex_digits.npos;
+    if (high == hex_digits.npos || low == hex_digits.npos)
+      return malformed_error(
         "An identity has a '%' that isn't followed by two uppercase hexadecimal digits.");
     const auto byte = static_cast<char>(high * 16 + low);
-    if (unreserved(byte))
-      return malformed("An identity escapes a character that needs no escape.");
+    if (is_uri_unreserved(byte))
+      return malformed_error("An identity escapes a character that needs no escape.");
     out += byte;
     i += 2;
   }
   if (out.empty() || out.size() > limits::name_bytes_max)
-    return malformed("A cluster and a name in an identity have 1 to 255 bytes.");
+    return malformed_error("A cluster and a name in an identity have 1 to 255 bytes.");
   return out;
 }
 
 /// Returns the URI without its scheme, or `nullopt` if the scheme is wrong or the URI is too long.
 std::optional<std::string_view> strip_scheme(std::string_view uri) {
-  if (uri.size() > uri_bytes_max || uri.substr(0, scheme.size()) != scheme)
+  if (uri.size() > uri_bytes_max || uri.substr(0, uri_scheme.size()) != uri_scheme)
     return std::nullopt;
-  return uri.substr(scheme.size());
+  return uri.substr(uri_scheme.size());
 }
 
 } // namespace
@@ -76,20 +76,20 @@ std::string_view to_string(wire::peer_role role) noexcept {
 std::string percent_encoded(std::string_view bytes) {
   std::string out;
   for (const char c : bytes) {
-    if (unreserved(c)) {
+    if (is_uri_unreserved(c)) {
       out += c;
       continue;
     }
     const auto byte = static_cast<unsigned char>(c);
     out += '%';
-    out += digits[byte / 16];
-    out += digits[byte % 16];
+    out += hex_digits[byte / 16];
+    out += hex_digits[byte % 16];
   }
   return out;
 }
 
 std::string cluster_uri(std::string_view cluster_name) {
-  return std::string{scheme} + percent_encoded(cluster_name);
+  return std::string{uri_scheme} + percent_encoded(cluster_name);
 }
 
 std::string to_uri(const identity& owner) {
@@ -100,8 +100,8 @@ std::string to_uri(const identity& owner) {
 result<std::string> parse_cluster_uri(std::string_view uri) {
   const auto rest = strip_scheme(uri);
   if (!rest)
-    return malformed("A CA's URI must be quorate://CLUSTER.");
-  return decoded(*rest); // Rejects an unescaped slash.
+    return malformed_error("A CA's URI must be quorate://CLUSTER.");
+  return percent_decode(*rest); // Rejects an unescaped slash.
 }
 
 result<identity> parse_identity(std::string_view uri) {
@@ -109,22 +109,22 @@ result<identity> parse_identity(std::string_view uri) {
                     ".../operator/NAME.";
   const auto rest = strip_scheme(uri);
   if (!rest)
-    return malformed(form);
+    return malformed_error(form);
   const auto first = rest->find('/');
   const auto second = first == rest->npos ? first : rest->find('/', first + 1);
   if (second == rest->npos)
-    return malformed(form);
-  auto cluster = decoded(rest->substr(0, first));
+    return malformed_error(form);
+  auto cluster = percent_decode(rest->substr(0, first));
   if (!cluster)
     return cluster.error();
-  auto name = decoded(rest->substr(second + 1)); // Rejects a third unescaped slash.
+  auto name = percent_decode(rest->substr(second + 1)); // Rejects a third unescaped slash.
   if (!name)
     return name.error();
   const auto role_name = rest->substr(first + 1, second - first - 1);
-  for (const auto role : roles)
+  for (const auto role : all_peer_roles)
     if (role_name == to_string(role))
       return identity{std::move(*cluster), role, std::move(*name)};
-  return malformed(form);
+  return malformed_error(form);
 }
 
 result<void> validate(const identity& owner) {

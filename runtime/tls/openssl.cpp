@@ -12,11 +12,11 @@ namespace quorate::tls {
 namespace {
 
 /// Keeps OpenSSL from prompting for a password on the terminal.
-int no_password(char*, int, int, void*) {
+int refuse_password_prompt(char*, int, int, void*) {
   return -1;
 }
 
-result<bio_ptr> reader_of(std::string_view pem) {
+result<bio_ptr> make_pem_reader(std::string_view pem) {
   if (pem.size() > limits::pem_bytes_max)
     return make_error(errc::malformed, "A PEM file is limited to 256 KiB.");
   if (pem.empty())
@@ -33,23 +33,24 @@ result<bio_ptr> reader_of(std::string_view pem) {
 
 /// Checks that the key's PEM block is complete. Cheaper than decoding, for which OpenSSL first
 /// spends 50 us preparing its decoders.
-bool holds_whole_key(BIO& in) {
+bool has_complete_key_block(BIO& reader) {
   unsigned char* bytes = nullptr;
   long size = 0;
-  if (PEM_bytes_read_bio(&bytes, &size, nullptr, PEM_STRING_EVP_PKEY, &in, no_password, nullptr)
+  if (PEM_bytes_read_bio(&bytes, &size, nullptr, PEM_STRING_EVP_PKEY, &reader,
+                         refuse_password_prompt, nullptr)
       != 1)
     return false;
   OPENSSL_clear_free(bytes, static_cast<std::size_t>(size));
-  return BIO_reset(&in) == 1;
+  return BIO_reset(&reader) == 1;
 }
 
 } // namespace
 
-bool holds_key(std::string_view pem) {
+bool contains_private_key(std::string_view pem) {
   return pem.find("PRIVATE KEY-----") != pem.npos;
 }
 
-bool holds_certificate(std::string_view pem) {
+bool contains_certificate(std::string_view pem) {
   return pem.find("CERTIFICATE-----") != pem.npos;
 }
 
@@ -68,12 +69,13 @@ std::string last_openssl_error() {
 
 result<std::vector<certificate_ptr>> read_certificates(std::string_view pem) {
   const error_queue_guard queue;
-  const auto in = reader_of(pem);
-  if (!in)
-    return in.error();
+  const auto reader = make_pem_reader(pem);
+  if (!reader)
+    return reader.error();
   std::vector<certificate_ptr> out;
   for (;;) {
-    certificate_ptr next{PEM_read_bio_X509(in->get(), nullptr, no_password, nullptr)};
+    certificate_ptr next{
+      PEM_read_bio_X509(reader->get(), nullptr, refuse_password_prompt, nullptr)};
     if (!next)
       break;
     if (out.size() == limits::pem_certificates_max)
@@ -87,19 +89,20 @@ result<std::vector<certificate_ptr>> read_certificates(std::string_view pem) {
                                          + last_openssl_error() + '.');
   if (out.empty())
     return make_error(errc::malformed, std::string{"It contains no certificate"}
-                                         + (holds_key(pem) ? ", but a key." : "."));
+                                         + (contains_private_key(pem) ? ", but a key." : "."));
   return out;
 }
 
 result<key_ptr> read_key(std::string_view pem) {
   const error_queue_guard queue;
-  const auto in = reader_of(pem);
-  if (!in)
-    return in.error();
-  if (!holds_key(pem))
+  const auto reader = make_pem_reader(pem);
+  if (!reader)
+    return reader.error();
+  if (!contains_private_key(pem))
     return make_error(errc::malformed, "It contains no private key.");
-  if (holds_whole_key(*in->get()))
-    if (key_ptr out{PEM_read_bio_PrivateKey(in->get(), nullptr, no_password, nullptr)})
+  if (has_complete_key_block(*reader->get()))
+    if (key_ptr out{
+          PEM_read_bio_PrivateKey(reader->get(), nullptr, refuse_password_prompt, nullptr)})
       return out;
   if (pem.find("ENCRYPTED") != pem.npos)
     return make_error(

@@ -18,20 +18,20 @@
 namespace quorate::tls {
 
 template <auto Free>
-struct freed_by {
+struct openssl_deleter {
   template <class T>
   void operator()(T* x) const noexcept {
     Free(x);
   }
 };
 
-using bio_ptr = std::unique_ptr<BIO, freed_by<BIO_free>>;
-using key_ptr = std::unique_ptr<EVP_PKEY, freed_by<EVP_PKEY_free>>;
-using certificate_ptr = std::unique_ptr<X509, freed_by<X509_free>>;
-using context_ptr = std::unique_ptr<SSL_CTX, freed_by<SSL_CTX_free>>;
-using ssl_ptr = std::unique_ptr<SSL, freed_by<SSL_free>>;
-using chain_check_ptr = std::unique_ptr<X509_STORE_CTX, freed_by<X509_STORE_CTX_free>>;
-using general_names_ptr = std::unique_ptr<GENERAL_NAMES, freed_by<GENERAL_NAMES_free>>;
+using bio_ptr = std::unique_ptr<BIO, openssl_deleter<BIO_free>>;
+using key_ptr = std::unique_ptr<EVP_PKEY, openssl_deleter<EVP_PKEY_free>>;
+using certificate_ptr = std::unique_ptr<X509, openssl_deleter<X509_free>>;
+using context_ptr = std::unique_ptr<SSL_CTX, openssl_deleter<SSL_CTX_free>>;
+using ssl_ptr = std::unique_ptr<SSL, openssl_deleter<SSL_free>>;
+using x509_store_ctx_ptr = std::unique_ptr<X509_STORE_CTX, openssl_deleter<X509_STORE_CTX_free>>;
+using general_names_ptr = std::unique_ptr<GENERAL_NAMES, openssl_deleter<GENERAL_NAMES_free>>;
 
 /// Clears OpenSSL's thread-local error queue on construction and destruction, so that a leftover
 /// error isn't attributed to a later call.

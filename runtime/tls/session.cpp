@@ -17,8 +17,8 @@ namespace quorate::tls {
 namespace {
 
 // The valid types of a connection's first record (RFC 8446, section 5.1).
-constexpr char alert_record = 21;
-constexpr char handshake_record = 22;
+constexpr char alert_record_type = 21;
+constexpr char handshake_record_type = 22;
 
 constexpr std::size_t record_bytes_max = std::size_t{16} << 10;
 
@@ -29,17 +29,19 @@ public:
   bytes_pipe pipe;
   peer_check verification;
   std::string protocol;
-  ssl_ptr ssl;                     // Destroyed before the members that it refers to.
-  std::size_t handshake_bytes = 0; ///< Bytes received during the handshake.
-  std::uint64_t records = 0; ///< Records written and read under the current keys; may overcount.
+  ssl_ptr ssl;                                 // Destroyed before the members that it refers to.
+  std::size_t handshake_bytes = 0;             ///< Bytes received during the handshake.
+  std::uint64_t records_under_current_key = 0; ///< Records written and read under the current keys;
+                                               ///< may overcount.
   bool established = false;
   bool closing = false;
   bool closed_by_peer = false;
 };
 
-session::session(std::shared_ptr<const credentials> local, side end, std::uint64_t records_per_key)
+session::session(std::shared_ptr<const credentials> local, side local_side,
+                 std::uint64_t records_per_key)
   : credentials_(std::move(local)),
-    side_(end),
+    side_(local_side),
     records_per_key_(records_per_key) {
   QUORATE_CHECK(credentials_ != nullptr);
 }
@@ -52,7 +54,7 @@ void session::fail(errc code, std::string message) {
   failure_ = make_error(code, std::move(message));
 }
 
-void session::open() {
+void session::create_ssl_state() {
   state_ = std::make_unique<ssl_state>();
   auto& state = *state_;
   state.ssl.reset(SSL_new(credentials_->context_));
@@ -72,7 +74,7 @@ void session::start() {
   const error_queue_guard queue;
   if (side_ == side::acceptor || state_ || failure_.code != errc::none)
     return;
-  open();
+  create_ssl_state();
   continue_handshake();
 }
 
@@ -88,7 +90,7 @@ void session::handle_ssl_error(int returned) {
       fail(errc::malformed, "The peer closed the connection during the TLS handshake.");
     return;
   default:
-    failure_ = failure_of(ERR_peek_error(), state.verification);
+    failure_ = translate_openssl_error(ERR_peek_error(), state.verification);
   }
 }
 
@@ -99,7 +101,7 @@ void session::continue_handshake() {
   const auto done = SSL_do_handshake(state.ssl.get());
   if (done != 1)
     return handle_ssl_error(done);
-  if (side_ == side::acceptor && credentials_->protocols_.may_be_anonymous
+  if (side_ == side::acceptor && credentials_->protocol_options_.allow_anonymous_clients
       && SSL_get0_peer_certificate(state.ssl.get()) == nullptr)
     state.verification.peer.emplace();
   QUORATE_CHECK(state.verification.peer.has_value(), "found", state.verification.refusal);
@@ -113,7 +115,7 @@ void session::continue_handshake() {
 }
 
 /// Decrypts the next record if no data is pending, to detect a close_notify or an alert.
-void session::look_ahead() {
+void session::peek_next_record() {
   auto& state = *state_;
   if (!state.established || state.closed_by_peer || failure_.code != errc::none)
     return;
@@ -133,12 +135,12 @@ result<void> session::received(std::string_view ciphertext) {
     return {};
   if (!state_ || state_->handshake_bytes == 0) {
     const auto first = ciphertext.front();
-    if (first != handshake_record && (side_ == side::acceptor || first != alert_record)) {
+    if (first != handshake_record_type && (side_ == side::acceptor || first != alert_record_type)) {
       fail(errc::malformed, "The peer doesn't speak TLS.");
       return failure_;
     }
     if (!state_)
-      open();
+      create_ssl_state();
   }
   if (failure_.code != errc::none)
     return failure_;
@@ -155,7 +157,7 @@ result<void> session::received(std::string_view ciphertext) {
   if (failure_.code != errc::none)
     return failure_;
   state.pipe.feed(ciphertext);
-  look_ahead();
+  peek_next_record();
   return failure_;
 }
 
@@ -164,7 +166,7 @@ result<std::size_t> session::read(std::string& plain, std::size_t bytes_max) {
   std::size_t total = 0;
   while (state_ && total < bytes_max) {
     auto* ssl = state_->ssl.get();
-    look_ahead();
+    peek_next_record();
     const auto waiting = static_cast<std::size_t>(std::max(0, SSL_pending(ssl)));
     if (waiting == 0 || failure_.code != errc::none)
       break;
@@ -178,10 +180,10 @@ result<std::size_t> session::read(std::string& plain, std::size_t bytes_max) {
       break;
     }
     total += got;
-    ++state_->records;
+    ++state_->records_under_current_key;
   }
   if (state_ && total == bytes_max && failure_.code == errc::none)
-    look_ahead(); // Detect a close_notify that directly follows the data.
+    peek_next_record(); // Detect a close_notify that directly follows the data.
   if (total == 0 && failure_.code != errc::none)
     return failure_;
   return total;
@@ -196,7 +198,7 @@ result<void> session::write(std::string_view plain) {
                       "A TLS connection is written to between its handshake and its end.");
   if (plain.empty())
     return {};
-  auto& records = state_->records;
+  auto& records = state_->records_under_current_key;
   // Request a key update from the peer too, which may send far more and need not count its records.
   if (records >= records_per_key_ && SSL_version(state_->ssl.get()) == TLS1_3_VERSION
       && SSL_key_update(state_->ssl.get(), SSL_KEY_UPDATE_REQUESTED) == 1)
@@ -205,7 +207,7 @@ result<void> session::write(std::string_view plain) {
   std::size_t written = 0;
   const auto done = SSL_write_ex(state_->ssl.get(), plain.data(), plain.size(), &written);
   if (done != 1) // A write never blocks, because the output buffer is unbounded.
-    failure_ = failure_of(ERR_peek_error(), state_->verification);
+    failure_ = translate_openssl_error(ERR_peek_error(), state_->verification);
   return failure_;
 }
 

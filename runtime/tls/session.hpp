@@ -40,7 +40,7 @@ inline constexpr std::uint64_t records_per_key_max = std::uint64_t{1} << 23;
 class session {
 public:
   /// Both sides update their keys after `records_per_key` records.
-  session(std::shared_ptr<const credentials> local, side end,
+  session(std::shared_ptr<const credentials> local, side local_side,
           std::uint64_t records_per_key = records_per_key_max);
   session(session&&) noexcept;
   session& operator=(session&&) noexcept;
@@ -84,9 +84,9 @@ public:
 private:
   class ssl_state;
 
-  void open();
+  void create_ssl_state();
   void continue_handshake();
-  void look_ahead();
+  void peek_next_record();
   void handle_ssl_error(int returned);
   void fail(errc code, std::string message);
 

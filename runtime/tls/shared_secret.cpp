@@ -19,7 +19,7 @@ namespace {
 constexpr std::size_t secret_length_min = 32;
 constexpr std::size_t secrets_max = 2;
 
-error invalid_secret(const std::string& cause) {
+error invalid_secret_error(const std::string& cause) {
   return make_error(errc::tls_unusable, cause + "; create a secret with 'openssl rand -hex 32'.");
 }
 
@@ -38,13 +38,14 @@ result<std::vector<std::string_view>> split_secrets(std::string_view text) {
     // A comment must never become a trusted secret.
     const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
     if (line.front() == '#' || !std::all_of(line.begin(), line.end(), is_visible))
-      return invalid_secret("Each line must be one word of printable ASCII, and not a comment");
+      return invalid_secret_error(
+        "Each line must be one word of printable ASCII, and not a comment");
     if (line.size() < secret_length_min)
-      return invalid_secret("A secret needs at least 32 random characters");
+      return invalid_secret_error("A secret needs at least 32 random characters");
     secrets.push_back(line);
   }
   if (secrets.empty() || secrets.size() > secrets_max)
-    return invalid_secret("The file must contain one secret, or two during a rotation");
+    return invalid_secret_error("The file must contain one secret, or two during a rotation");
   return secrets;
 }
 
@@ -58,9 +59,9 @@ key_ptr derive_ca_key(std::string_view secret) {
                                       secret.size()),
     OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_INFO, label.data(), label.size()),
     OSSL_PARAM_construct_end()};
-  const std::unique_ptr<EVP_KDF, freed_by<EVP_KDF_free>> hkdf{
+  const std::unique_ptr<EVP_KDF, openssl_deleter<EVP_KDF_free>> hkdf{
     EVP_KDF_fetch(nullptr, "HKDF", nullptr)};
-  const std::unique_ptr<EVP_KDF_CTX, freed_by<EVP_KDF_CTX_free>> context{
+  const std::unique_ptr<EVP_KDF_CTX, openssl_deleter<EVP_KDF_CTX_free>> context{
     EVP_KDF_CTX_new(hkdf.get())};
   std::array<unsigned char, 32> seed{};
   if (!context || EVP_KDF_derive(context.get(), seed.data(), seed.size(), parameters.data()) != 1)
@@ -72,7 +73,8 @@ key_ptr derive_ca_key(std::string_view secret) {
 
 } // namespace
 
-result<pem_files> derive_from_secret(std::string_view file_content, const identity& owner) {
+result<pem_files> derive_pem_files_from_secret(std::string_view file_content,
+                                               const identity& owner) {
   const error_queue_guard queue;
   const auto secrets = split_secrets(file_content);
   if (!secrets)
@@ -83,13 +85,13 @@ result<pem_files> derive_from_secret(std::string_view file_content, const identi
     if (!key)
       return make_error(errc::tls_unusable,
                         "The key derivation failed: " + last_openssl_error() + '.');
-    const auto authority = make_permanent_ca(*key);
+    const auto authority = make_non_expiring_ca(*key);
     if (!authority)
       return authority.error();
     files.ca += authority->certificate;
     if (!files.certificate.empty())
       continue;
-    auto leaf = issue_permanent(*authority, owner);
+    auto leaf = issue_non_expiring_certificate(*authority, owner);
     if (!leaf)
       return leaf.error();
     files.certificate = std::move(leaf->certificate);

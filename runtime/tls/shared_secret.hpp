@@ -13,6 +13,7 @@ namespace quorate::tls {
 /// first. A second line is trusted too, which allows rotation.
 ///
 /// Errors: `tls_unusable`. The message never contains the secret.
-result<pem_files> derive_from_secret(std::string_view file_content, const identity& owner);
+result<pem_files> derive_pem_files_from_secret(std::string_view file_content,
+                                               const identity& owner);
 
 } // namespace quorate::tls

@@ -13,8 +13,8 @@ namespace quorate::tls {
 namespace {
 
 /// Rejects the peer's identity with a bad_certificate alert.
-int refuse(X509_STORE_CTX* chain, peer_check& found, std::string message) {
-  found.refusal = std::move(message);
+int reject_peer(X509_STORE_CTX* chain, peer_check& verification, std::string message) {
+  verification.refusal = std::move(message);
   X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REJECTED);
   return 0;
 }
@@ -27,15 +27,15 @@ std::string validity_period_error(X509_STORE_CTX* chain) {
   if (certificate == nullptr
       || (code != X509_V_ERR_CERT_HAS_EXPIRED && code != X509_V_ERR_CERT_NOT_YET_VALID))
     return {};
-  const auto facts = parse_certificate(*certificate);
-  if (!facts)
+  const auto info = parse_certificate(*certificate);
+  if (!info)
     return {};
   const auto subject = X509_STORE_CTX_get_error_depth(chain) == 0
                          ? std::string{"it"}
-                         : "the CA " + facts->subject + " in its chain";
+                         : "the CA " + info->subject + " in its chain";
   return code == X509_V_ERR_CERT_HAS_EXPIRED
-           ? subject + " expired at " + format_utc(facts->not_after_s)
-           : subject + " isn't valid before " + format_utc(facts->not_before_s)
+           ? subject + " expired at " + format_utc(info->not_after_s)
+           : subject + " isn't valid before " + format_utc(info->not_before_s)
                + ": compare the clocks";
 }
 
@@ -45,9 +45,9 @@ std::string rejection_reason(X509_STORE_CTX* chain) {
 }
 
 /// Verifies the local certificate for one purpose: client or server.
-result<std::int64_t> verify_as(int purpose, X509_STORE* authorities, X509* certificate,
-                               STACK_OF(X509) * intermediates, std::int64_t now_s) {
-  const chain_check_ptr check{X509_STORE_CTX_new()};
+result<std::int64_t> verify_for_purpose(int purpose, X509_STORE* authorities, X509* certificate,
+                                        STACK_OF(X509) * intermediates, std::int64_t now_s) {
+  const x509_store_ctx_ptr check{X509_STORE_CTX_new()};
   if (!check || X509_STORE_CTX_init(check.get(), authorities, certificate, intermediates) != 1
       || X509_STORE_CTX_set_purpose(check.get(), purpose) != 1)
     return make_error(errc::tls_unusable,
@@ -95,7 +95,7 @@ peer_check& peer_check_of(X509_STORE_CTX* chain) {
   return *static_cast<peer_check*>(SSL_get_app_data(ssl));
 }
 
-bool lacks_shared_secret(X509_STORE_CTX* chain) {
+bool peer_uses_unknown_secret(X509_STORE_CTX* chain) {
   std::array<char, 64> issuer{};
   X509_NAME_oneline(X509_get_issuer_name(X509_STORE_CTX_get0_cert(chain)), issuer.data(),
                     static_cast<int>(issuer.size()));
@@ -103,13 +103,13 @@ bool lacks_shared_secret(X509_STORE_CTX* chain) {
          && std::string_view{issuer.data()}.rfind("/O=shared-secret/", 0) == 0;
 }
 
-bool verify_chain(X509_STORE_CTX* chain, peer_check& found) {
+bool verify_chain(X509_STORE_CTX* chain, peer_check& verification) {
   if (X509_verify_cert(chain) != 1) {
     if (X509_STORE_CTX_get_error(chain) == X509_V_OK)
       X509_STORE_CTX_set_error(chain, X509_V_ERR_UNSPECIFIED);
-    found.refusal = "The peer's certificate is rejected: " + rejection_reason(chain) + '.';
-    if (lacks_shared_secret(chain))
-      found.refusal += " The peer uses a shared secret that this process doesn't have.";
+    verification.refusal = "The peer's certificate is rejected: " + rejection_reason(chain) + '.';
+    if (peer_uses_unknown_secret(chain))
+      verification.refusal += " The peer uses a shared secret that this process doesn't have.";
     // certificate_expired also covers "not yet valid" (RFC 8446, section 6.2), but OpenSSL would
     // send bad_certificate.
     if (X509_STORE_CTX_get_error(chain) == X509_V_ERR_CERT_NOT_YET_VALID)
@@ -122,41 +122,45 @@ bool verify_chain(X509_STORE_CTX* chain, peer_check& found) {
 } // namespace
 
 int verify_external_client(X509_STORE_CTX* chain, void*) {
-  auto& found = peer_check_of(chain);
-  if (!verify_chain(chain, found))
+  auto& verification = peer_check_of(chain);
+  if (!verify_chain(chain, verification))
     return 0;
   auto name = common_name_of(X509_STORE_CTX_get0_cert(chain));
   if (name.size() > limits::name_bytes_max)
-    return refuse(chain, found, "The peer's common name is longer than 255 bytes.");
-  found.peer = identity{{}, wire::peer_role::client, std::move(name)};
+    return reject_peer(chain, verification, "The peer's common name is longer than 255 bytes.");
+  verification.peer = identity{{}, wire::peer_role::client, std::move(name)};
   return 1;
 }
 
 int verify_peer(X509_STORE_CTX* chain, void* local) {
   const auto& self = *static_cast<const identity*>(local);
-  auto& found = peer_check_of(chain);
-  if (!verify_chain(chain, found))
+  auto& verification = peer_check_of(chain);
+  if (!verify_chain(chain, verification))
     return 0;
-  auto facts = parse_certificate(*X509_STORE_CTX_get0_cert(chain));
-  if (!facts)
-    return refuse(chain, found, "The peer's certificate is rejected: " + facts.error().message);
-  if (!facts->owner)
-    return refuse(chain, found, "The peer presented a CA certificate, which names no owner.");
-  if (facts->owner->cluster_name != self.cluster_name)
-    return refuse(chain, found,
-                  "The peer is " + to_uri(*facts->owner) + "; this process belongs to the cluster "
-                    + percent_encoded(self.cluster_name) + '.');
-  found.peer = std::move(facts->owner);
+  auto info = parse_certificate(*X509_STORE_CTX_get0_cert(chain));
+  if (!info)
+    return reject_peer(chain, verification,
+                       "The peer's certificate is rejected: " + info.error().message);
+  if (!info->owner)
+    return reject_peer(chain, verification,
+                       "The peer presented a CA certificate, which names no owner.");
+  if (info->owner->cluster_name != self.cluster_name)
+    return reject_peer(chain, verification,
+                       "The peer is " + to_uri(*info->owner)
+                         + "; this process belongs to the cluster "
+                         + percent_encoded(self.cluster_name) + '.');
+  verification.peer = std::move(info->owner);
   return 1;
 }
 
-result<std::int64_t> verify_local(X509_STORE* authorities, X509* certificate,
-                                  STACK_OF(X509) * intermediates, std::int64_t now_s) {
-  auto as_client = verify_as(X509_PURPOSE_SSL_CLIENT, authorities, certificate, intermediates,
-                             now_s);
+result<std::int64_t> verify_local_certificate(X509_STORE* authorities, X509* certificate,
+                                              STACK_OF(X509) * intermediates, std::int64_t now_s) {
+  auto as_client = verify_for_purpose(X509_PURPOSE_SSL_CLIENT, authorities, certificate,
+                                      intermediates, now_s);
   if (!as_client)
     return as_client;
-  return verify_as(X509_PURPOSE_SSL_SERVER, authorities, certificate, intermediates, now_s);
+  return verify_for_purpose(X509_PURPOSE_SSL_SERVER, authorities, certificate, intermediates,
+                            now_s);
 }
 
 } // namespace quorate::tls

@@ -27,7 +27,7 @@ int verify_external_client(X509_STORE_CTX* chain, void*);
 
 /// Verifies the local certificate for both client and server use at `now_s`. Returns the earliest
 /// expiry time in its chain. Errors: `tls_unusable`.
-result<std::int64_t> verify_local(X509_STORE* authorities, X509* certificate,
-                                  STACK_OF(X509) * intermediates, std::int64_t now_s);
+result<std::int64_t> verify_local_certificate(X509_STORE* authorities, X509* certificate,
+                                              STACK_OF(X509) * intermediates, std::int64_t now_s);
 
 } // namespace quorate::tls

@@ -29,11 +29,11 @@ X509& naming(std::string_view names) {
   static const auto good = tls::read_certificates(tls::files_of(tls::node("n")).certificate);
   auto& out = *good->front();
   X509_EXTENSION_free(X509_delete_ext(&out, X509_get_ext_by_NID(&out, NID_subject_alt_name, -1)));
-  const std::unique_ptr<ASN1_OCTET_STRING, tls::freed_by<ASN1_OCTET_STRING_free>> value{
+  const std::unique_ptr<ASN1_OCTET_STRING, tls::openssl_deleter<ASN1_OCTET_STRING_free>> value{
     ASN1_OCTET_STRING_new()};
   ASN1_OCTET_STRING_set(value.get(), reinterpret_cast<const unsigned char*>(names.data()),
                         static_cast<int>(names.size()));
-  const std::unique_ptr<X509_EXTENSION, tls::freed_by<X509_EXTENSION_free>> extension{
+  const std::unique_ptr<X509_EXTENSION, tls::openssl_deleter<X509_EXTENSION_free>> extension{
     X509_EXTENSION_create_by_NID(nullptr, NID_subject_alt_name, 0, value.get())};
   QUORATE_CHECK(X509_add_ext(&out, extension.get(), -1) == 1);
   return out;

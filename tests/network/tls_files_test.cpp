@@ -28,7 +28,7 @@ TEST(tls_files, are_read_again_when_they_are_renewed) {
   files.make(certificate_role::node, "n1", 60);
   EXPECT_EQ((*subject)->current(), first) << "not each time";
   (*subject)->look_again_now();
-  EXPECT_GT((*subject)->current()->expires_s(), first->expires_s());
+  EXPECT_GT((*subject)->current()->expires_at_s(), first->expires_at_s());
   EXPECT_EQ((*subject)->failure().code, errc::none);
 }
 

@@ -217,7 +217,7 @@ TEST(certificates, are_made_for_names_that_can_be_had_only) {
   ASSERT_TRUE(made) << to_string(made.error());
   const auto own = credentials::make({by->certificate, made->certificate, made->key}, now_s());
   ASSERT_TRUE(own) << to_string(own.error());
-  EXPECT_EQ((*own)->self(), who);
+  EXPECT_EQ((*own)->local_identity(), who);
 }
 
 } // namespace

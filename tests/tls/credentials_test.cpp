@@ -41,8 +41,9 @@ TEST(credentials, say_who_they_are_and_when_they_expire) {
   const auto now = now_s();
   const auto made = credentials::make(files_of(node("a"), 30), now);
   ASSERT_TRUE(made) << to_string(made.error());
-  EXPECT_EQ((*made)->self(), node("a"));
-  EXPECT_NEAR(static_cast<double>((*made)->expires_s()), static_cast<double>(now + 30 * day_s), 5);
+  EXPECT_EQ((*made)->local_identity(), node("a"));
+  EXPECT_NEAR(static_cast<double>((*made)->expires_at_s()), static_cast<double>(now + 30 * day_s),
+              5);
 }
 
 TEST(credentials, need_three_files_that_can_be_read) {
@@ -210,9 +211,9 @@ TEST(credentials, expire_with_the_first_that_they_rest_on) {
   const auto root = further_authority("root");
   const auto made = issue(root.certificate, root.key, node("a"), now_s(), 365);
   EXPECT_LE(
-    (*credentials::make({root.certificate, made->certificate, made->key}, now_s()))->expires_s(),
+    (*credentials::make({root.certificate, made->certificate, made->key}, now_s()))->expires_at_s(),
     now_s() + 29 * day_s);
-  EXPECT_LE((*credentials::make(x, now_s()))->expires_s(), now_s() + 10 * day_s);
+  EXPECT_LE((*credentials::make(x, now_s()))->expires_at_s(), now_s() + 10 * day_s);
 }
 
 TEST(credentials, need_a_key_that_is_strong_enough) {

@@ -24,7 +24,7 @@ void add_extension(X509* to, X509* issuer, int what, const std::string& words) {
     return;
   X509V3_CTX about{};
   X509V3_set_ctx(&about, issuer, to, nullptr, nullptr, 0);
-  const std::unique_ptr<X509_EXTENSION, freed_by<X509_EXTENSION_free>> made{
+  const std::unique_ptr<X509_EXTENSION, openssl_deleter<X509_EXTENSION_free>> made{
     X509V3_EXT_conf_nid(nullptr, &about, what, words.c_str())};
   ASSERT_TRUE(made) << words;
   ASSERT_EQ(X509_add_ext(to, made.get(), -1), 1);

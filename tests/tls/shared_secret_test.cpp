@@ -16,7 +16,7 @@ const std::string old_secret(32, 'a');
 const std::string new_secret(64, 'b');
 
 std::shared_ptr<const credentials> from_secret(const std::string& content, const identity& owner) {
-  return *credentials::make(*derive_from_secret(content, owner), now_s());
+  return *credentials::make(*derive_pem_files_from_secret(content, owner), now_s());
 }
 
 bool secrets_connect(const std::string& dialer_file, const std::string& acceptor_file) {
@@ -55,7 +55,7 @@ TEST(shared_secret, is_refused_if_short_binary_or_commented) {
   for (const auto& content :
        {std::string{}, old_secret.substr(1), old_secret + '\0', '#' + old_secret,
         old_secret + " comment", old_secret + '\n' + new_secret + '\n' + old_secret}) {
-    const auto files = derive_from_secret(content, node("a"));
+    const auto files = derive_pem_files_from_secret(content, node("a"));
     ASSERT_FALSE(files) << content;
     EXPECT_EQ(files.error().message.find("aaaa"), std::string::npos);
   }
@@ -63,7 +63,8 @@ TEST(shared_secret, is_refused_if_short_binary_or_commented) {
 
 // The expected key is from the commands 'openssl kdf' and 'openssl pkey'.
 TEST(shared_secret, derives_the_same_ca_in_every_release) {
-  const auto authorities = read_certificates(derive_from_secret(old_secret, node("a"))->ca);
+  const auto authorities = read_certificates(
+    derive_pem_files_from_secret(old_secret, node("a"))->ca);
   ASSERT_TRUE(authorities);
   std::array<unsigned char, 32> key{};
   auto size = key.size();
