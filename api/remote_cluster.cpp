@@ -100,7 +100,8 @@ public:
                                              connect_timeout);
     if (direct || direct.error().code != errc::unreachable)
       return direct;
-    const wire::forward_request forwarded{address, wire::enclose(ops::status_request{})};
+    const wire::forward_request forwarded{address,
+                                          wire::encode_for_forwarding(ops::status_request{})};
     auto failure = direct.error();
     for (const auto& forwarder : options_.addresses) {
       const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(

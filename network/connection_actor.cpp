@@ -70,13 +70,13 @@ void connection_actor::take_socket(int socket, bool connecting) {
 void connection_actor::start_handshake(bool dialed) {
   wire::link_options options;
   options.dialed = dialed;
-  options.self = network_->self->get();
-  options.handshake_ms = network_->handshake_ms;
+  options.own_hello = network_->self->get();
+  options.handshake_timeout_ms = network_->handshake_ms;
   options.heartbeat_ms = network_->heartbeat_ms;
   options.timeout_ms = network_->timeout_ms;
   if (network_->tls != nullptr)
     options.credentials = network_->tls->current();
-  options.admit = [this](const wire::hello& peer_hello) { return admit(peer_hello); };
+  options.admit_peer = [this](const wire::hello& peer_hello) { return admit(peer_hello); };
   link_.emplace(std::move(options), now_ms());
   was_open_ = false;
   flush_now();
@@ -132,7 +132,7 @@ void connection_actor::handle_close() {
     drop();
     return on_closed(wire::close_cause::connection_lost, reason);
   }
-  if (!link_ || link_->phase() != wire::link_phase::ended)
+  if (!link_ || link_->phase() != wire::link_phase::closed)
     return;
   if (link_->cause_of_close() == wire::close_cause::closed_locally && socket_ != nullptr) {
     if (linger_until_ms_ == actors::never)
@@ -165,21 +165,21 @@ void connection_actor::connected() {
 }
 
 void connection_actor::received(std::string_view bytes) {
-  if (!link_ || link_->phase() == wire::link_phase::ended)
+  if (!link_ || link_->phase() == wire::link_phase::closed)
     return;
-  link_->received(bytes, now_ms());
+  link_->on_bytes_received(bytes, now_ms());
   handle_messages();
 }
 
 void connection_actor::handle_messages() {
-  if (!was_open_ && link_->was_open()) {
+  if (!was_open_ && link_->handshake_completed()) {
     was_open_ = true;
     on_open();
   }
   for (auto& message : link_->take_messages())
     on_message(message);
   on_batch_end();
-  if (link_->phase() == wire::link_phase::ended)
+  if (link_->phase() == wire::link_phase::closed)
     flush_soon();
   else
     flush_now();
@@ -189,7 +189,7 @@ void connection_actor::written(std::size_t bytes) {
   if (!link_)
     return;
   const bool was_full = !has_send_capacity();
-  link_->written(bytes);
+  link_->on_bytes_written(bytes);
   if (unread_bytes() <= unread_bytes_max / 2)
     socket_->resume();
   if (was_full && has_send_capacity())
@@ -198,7 +198,7 @@ void connection_actor::written(std::size_t bytes) {
 
 void connection_actor::lost(int error_number) {
   if (link_)
-    link_->lost();
+    link_->on_connection_lost();
   else
     failure_ = make_error(errc::unreachable, platform::message_of(error_number) + '.');
   socket_ = nullptr; // It closes itself.

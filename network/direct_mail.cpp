@@ -39,7 +39,7 @@ public:
     if (received == 0 || (received < 0 && !platform::is_temporary(errno)))
       return false;
     if (received > 0)
-      link_.received({buffer.data(), static_cast<std::size_t>(received)}, 0);
+      link_.on_bytes_received({buffer.data(), static_cast<std::size_t>(received)}, 0);
     if (link_.phase() == wire::link_phase::open) {
       static_cast<void>(link_.send(message_)); // An older build doesn't get the message.
       link_.close({});
@@ -65,7 +65,7 @@ std::list<direct_delivery> start_deliveries(const network_settings& network,
                                             const std::vector<node_mail>& messages) {
   wire::link_options options;
   options.dialed = true;
-  options.self = network.self->get();
+  options.own_hello = network.self->get();
   if (network.tls != nullptr)
     options.credentials = network.tls->current();
   std::list<direct_delivery> out;

@@ -240,7 +240,7 @@ void inbound_connection_actor::pass_to_node(node_mail& message) {
 bool inbound_connection_actor::may_use_store(std::optional<wire::call_id> id) {
   if (uses_store_)
     return true;
-  auto refusal = limits_->quota.admit_to_store(wire::connection_id{this->id()});
+  auto refusal = limits_->quota.admit_as_store_client(wire::connection_id{this->id()});
   uses_store_ = refusal.code == errc::none;
   if (uses_store_)
     return true;
@@ -254,7 +254,7 @@ bool inbound_connection_actor::may_use_store(std::optional<wire::call_id> id) {
 void inbound_connection_actor::pass_to_node(kv::watch_calls& batch) {
   if (!may_use_store({}))
     return;
-  forward_watches(forwarded_watches_.take_forwarded(batch));
+  forward_watches(forwarded_watches_.extract_forwarded_requests(batch));
   if (!batch.requests.empty())
     send(node_, actors::watch_requests{local_address_, std::move(batch)});
 }
@@ -281,10 +281,10 @@ bool inbound_connection_actor::reserve_request_slot(wire::call_id id) {
 
 void inbound_connection_actor::on_batch_end() {
   if (!std::exchange(handshake_started_, true))
-    limits_->handshakes.handshake_started(wire::connection_id{id()});
-  if (link()->phase() == wire::link_phase::ended)
-    limits_->handshakes.refused(wire::connection_id{id()}, now_ms());
-  if (const auto now = link()->unauthorised(); now > unauthorised_)
+    limits_->handshakes.mark_handshake_started(wire::connection_id{id()});
+  if (link()->phase() == wire::link_phase::closed)
+    limits_->handshakes.mark_refused(wire::connection_id{id()}, now_ms());
+  if (const auto now = link()->unauthorised_frame_count(); now > unauthorised_)
     network_->refused->add(errc::not_authorised, now - std::exchange(unauthorised_, now));
   if (requests_.all.empty())
     return;

@@ -18,7 +18,7 @@ struct inbound_limits {
   explicit inbound_limits(std::size_t connections_max)
     : slots(port_use::cluster),
       sizes(wire::connection_limits_for(connections_max, slots.own())),
-      handshakes(sizes.handshakes),
+      handshakes(sizes.handshake_slots),
       quota(sizes, [this](std::size_t count) {
         if (!slots.take_shared(count + handshakes_shared))
           return false;
@@ -34,7 +34,7 @@ struct inbound_limits {
   /// quickly.
   void update_handshakes_max() {
     const auto shared_of = [this](std::size_t all) {
-      return all - std::min(all, sizes.handshakes);
+      return all - std::min(all, sizes.handshake_slots);
     };
     const auto next = handshakes.size() + 1;
     const bool can_grow = next <= limits::handshake_slots

@@ -92,7 +92,7 @@ actors::watch_replies make_watch_refusals(std::string from, const kv::watch_call
 
 void outbound_connection_actor::handle(actors::watch_requests& x) {
   for (auto& calls : wire::split_into_frames(std::move(x.calls))) {
-    wire::gather_principals(calls);
+    wire::collect_watch_principals(calls);
     if (!is_open() && dial_and_can_queue())
       waiting_.emplace_back(waiting_watches{current_sender(), std::move(calls)});
     else

@@ -35,7 +35,7 @@ wire::hello make_hello(tls::identity self) {
   out.cluster_name = std::move(self.cluster_name);
   out.role = self.role;
   out.name = std::move(self.name);
-  out.limits = wire::local_limits(out.role);
+  out.limits = wire::local_link_limits(out.role);
   return out;
 }
 

@@ -19,25 +19,25 @@ public:
   port_id open(port_use use) {
     const std::lock_guard guard{mutex_};
     refresh();
-    return budget_.open(use);
+    return budget_.add_port(use);
   }
   void close(port_id port) {
     const std::lock_guard guard{mutex_};
-    budget_.close(port);
+    budget_.remove_port(port);
   }
   std::size_t reserved_slots(port_id port) {
     const std::lock_guard guard{mutex_};
-    return budget_.reserved(port);
+    return budget_.reserved_slots_of(port);
   }
   bool take_shared(port_id port, std::size_t count) {
     const std::lock_guard guard{mutex_};
-    return budget_.take_shared(port, count);
+    return budget_.try_set_shared_slots(port, count);
   }
   surplus_connections surplus(port_id port) {
     const std::lock_guard guard{mutex_};
     if (clock::now() - last_refresh_ >= refresh_interval)
       refresh();
-    return budget_.surplus(port);
+    return budget_.connections_to_close(port);
   }
 
 private:
@@ -50,8 +50,8 @@ private:
     last_refresh_ = clock::now();
     const auto limit = api::files_max();
     const auto open = api::open_files(limit);
-    const auto otherwise = open - std::min(open, budget_.taken());
-    budget_.resize(wire::files_for_connections(limit, otherwise));
+    const auto otherwise = open - std::min(open, budget_.shared_slots_in_use());
+    budget_.resize(wire::inbound_descriptor_budget(limit, otherwise));
   }
 
   std::mutex mutex_;

@@ -273,8 +273,8 @@ private:
     const auto now = now_ms();
     wire::link_options options;
     options.dialed = true;
-    options.self = options_.self->get();
-    options.handshake_ms = options_.handshake_ms;
+    options.own_hello = options_.self->get();
+    options.handshake_timeout_ms = options_.handshake_ms;
     options.heartbeat_ms = options_.heartbeat_ms;
     options.timeout_ms = options_.timeout_ms;
     if (options_.tls != nullptr)

@@ -83,7 +83,7 @@ void call_socket::start(callbacks owner, std::uint64_t now_ms) {
   now_ms_ = last_used_ms_ = peer_alive_ms_ = now_ms;
   {
     const std::lock_guard guard{mutex_};
-    was_open_ = link_.was_open();
+    was_open_ = link_.handshake_completed();
   }
   flush();
   wait_to_read();
@@ -223,7 +223,7 @@ bool call_socket::write_front(std::unique_lock<std::mutex>& lock) {
   if (sent >= 0) {
     written_ += static_cast<std::size_t>(sent);
     wrote_while_paused_ = wrote_while_paused_ || !is_reading_;
-    link_.written(static_cast<std::size_t>(sent));
+    link_.on_bytes_written(static_cast<std::size_t>(sent));
     return true;
   }
   send_buffer_full_ = problem == EAGAIN || problem == EWOULDBLOCK;
@@ -260,7 +260,7 @@ void call_socket::read_some() {
     std::vector<wire::message> messages;
     {
       const std::lock_guard guard{mutex_};
-      link_.received({buffer.data(), static_cast<std::size_t>(got)}, link_ms());
+      link_.on_bytes_received({buffer.data(), static_cast<std::size_t>(got)}, link_ms());
       messages = link_.take_messages();
       calls_in_flight_ -= std::min(calls_in_flight_, messages.size());
     }
@@ -275,7 +275,7 @@ void call_socket::read_some() {
   flush();
   if (is_lost) {
     const std::lock_guard guard{mutex_};
-    link_.lost();
+    link_.on_connection_lost();
   }
   finish_if_closed();
   {
@@ -294,7 +294,7 @@ void call_socket::deliver(std::vector<wire::message> messages) {
   if (!was_open_) {
     {
       const std::lock_guard guard{mutex_};
-      was_open_ = link_.was_open();
+      was_open_ = link_.handshake_completed();
     }
     if (was_open_ && owner_.on_open)
       owner_.on_open();
@@ -362,7 +362,7 @@ void call_socket::finish_if_closed() {
   error reason;
   {
     const std::lock_guard guard{mutex_};
-    if (link_.phase() != wire::link_phase::ended)
+    if (link_.phase() != wire::link_phase::closed)
       return;
     reason = link_.close_reason();
   }

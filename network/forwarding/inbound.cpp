@@ -89,7 +89,7 @@ void inbound_connection_actor::forward(wire::call_id id, const std::string& addr
 namespace {
 
 kv::watch_id next_forwarded_watch_id() {
-  static std::atomic<std::uint64_t> last{wire::first_forwarded_watch.value};
+  static std::atomic<std::uint64_t> last{wire::first_forwarded_watch_id.value};
   return kv::watch_id{++last};
 }
 
@@ -99,7 +99,7 @@ void inbound_connection_actor::handle(actors::watch_replies& replies) {
   wire::forwarded_watches::requests_by_address begun;
   for (auto& update : replies.report.updates) {
     if (replies.from != local_address_) {
-      if (!forwarded_watches_.translate(update))
+      if (!forwarded_watches_.translate_to_client_id(update))
         continue;
     } else if (auto* mark = std::get_if<kv::watch_mark>(&update)) {
       forwarded_watches_.exclude_from(*mark);

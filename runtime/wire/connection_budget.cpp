@@ -16,8 +16,8 @@ constexpr std::size_t cluster_port_slots = limits::node_connection_slots
 
 /// A port reserves 1/`divisor` of all slots, but at most `limit`.
 struct slot_reservation {
-  std::size_t limit = 0;
-  std::size_t divisor = 0;
+  std::size_t reserved_slots_max = 0;
+  std::size_t total_slots_divisor = 0;
 };
 
 slot_reservation reservation_for(port_use use) noexcept {
@@ -27,7 +27,7 @@ slot_reservation reservation_for(port_use use) noexcept {
 
 } // namespace
 
-std::size_t files_for_connections(std::size_t limit, std::size_t open_otherwise) noexcept {
+std::size_t inbound_descriptor_budget(std::size_t limit, std::size_t open_otherwise) noexcept {
   const auto kept = std::min(limits::reserved_descriptors, limit / 2);
   // Leave headroom, because other usage is sampled only once a second.
   const auto used = open_otherwise + std::min(limits::reserved_descriptors, limit / 4) / 2;
@@ -39,50 +39,51 @@ std::size_t required_file_limit(std::size_t clients) noexcept {
          + limits::reserved_descriptors;
 }
 
-connection_budget::port_id connection_budget::open(port_use use) {
+connection_budget::port_id connection_budget::add_port(port_use use) {
   const auto wanted = reservation_for(use);
   // Even with many ports, half of all slots stay shared.
-  const auto left = slots_ / 2 - std::min(slots_ / 2, reserved_);
-  port x;
-  x.reserved = std::max<std::size_t>(std::min({wanted.limit, slots_ / wanted.divisor, left}), 1);
-  reserved_ += x.reserved;
+  const auto left = total_slots_ / 2 - std::min(total_slots_ / 2, reserved_slots_);
+  port_slot_usage x;
+  x.reserved_slots = std::max<std::size_t>(
+    std::min({wanted.reserved_slots_max, total_slots_ / wanted.total_slots_divisor, left}), 1);
+  reserved_slots_ += x.reserved_slots;
   ports_.emplace(++last_id_, x);
   return last_id_;
 }
 
-void connection_budget::close(port_id port) {
+void connection_budget::remove_port(port_id port) {
   const auto found = ports_.find(port);
-  reserved_ -= found->second.reserved;
-  taken_ -= found->second.shared;
+  reserved_slots_ -= found->second.reserved_slots;
+  shared_slots_in_use_ -= found->second.shared_slots;
   ports_.erase(found);
 }
 
-std::size_t connection_budget::reserved(port_id port) const {
-  return ports_.at(port).reserved;
+std::size_t connection_budget::reserved_slots_of(port_id port) const {
+  return ports_.at(port).reserved_slots;
 }
 
-bool connection_budget::take_shared(port_id port, std::size_t count) {
+bool connection_budget::try_set_shared_slots(port_id port, std::size_t count) {
   auto& usage = ports_.at(port);
-  const auto taken = taken_ - usage.shared + count;
-  if (count > usage.shared && taken > all_shared())
+  const auto taken = shared_slots_in_use_ - usage.shared_slots + count;
+  if (count > usage.shared_slots && taken > shared_slot_capacity())
     return false;
-  taken_ = taken;
-  usage.shared = count;
+  shared_slots_in_use_ = taken;
+  usage.shared_slots = count;
   return true;
 }
 
-surplus_connections connection_budget::surplus(port_id port) const {
+surplus_connections connection_budget::connections_to_close(port_id port) const {
   // Keep 1/16 of the shared slots free for new connections.
   constexpr std::size_t headroom_divisor = 16;
-  const auto shared = all_shared();
-  const auto of_port = ports_.at(port).shared;
+  const auto shared = shared_slot_capacity();
+  const auto of_port = ports_.at(port).shared_slots;
   surplus_connections out;
-  if (taken_ + shared / headroom_divisor > shared)
-    out.idle = std::min(of_port, taken_ + shared / headroom_divisor - shared);
-  if (taken_ > shared && std::all_of(ports_.begin(), ports_.end(), [&](const auto& x) {
-        return x.second.shared <= of_port;
-      }))
-    out.any = std::min(of_port, taken_ - shared);
+  if (shared_slots_in_use_ + shared / headroom_divisor > shared)
+    out.idle = std::min(of_port, shared_slots_in_use_ + shared / headroom_divisor - shared);
+  if (shared_slots_in_use_ > shared
+      && std::all_of(ports_.begin(), ports_.end(),
+                     [&](const auto& x) { return x.second.shared_slots <= of_port; }))
+    out.any = std::min(of_port, shared_slots_in_use_ - shared);
   return out;
 }
 

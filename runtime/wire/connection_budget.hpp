@@ -14,7 +14,7 @@ namespace quorate::wire {
 /// engine, outbound connections and the application.
 ///
 /// `open_otherwise` is the number of descriptors now open for other purposes.
-std::size_t files_for_connections(std::size_t limit, std::size_t open_otherwise) noexcept;
+std::size_t inbound_descriptor_budget(std::size_t limit, std::size_t open_otherwise) noexcept;
 
 /// Returns the open-file limit needed for `clients` clients on the cluster port, plus all other
 /// uses.
@@ -33,43 +33,43 @@ class connection_budget {
 public:
   using port_id = std::uint64_t;
 
-  explicit connection_budget(std::size_t slots) : slots_(slots) {
+  explicit connection_budget(std::size_t slots) : total_slots_(slots) {
     // nop
   }
 
   /// Sets the total number of slots.
   void resize(std::size_t slots) noexcept {
-    slots_ = slots;
+    total_slots_ = slots;
   }
 
-  port_id open(port_use use);
-  void close(port_id port);
+  port_id add_port(port_use use);
+  void remove_port(port_id port);
 
-  std::size_t reserved(port_id port) const;
+  std::size_t reserved_slots_of(port_id port) const;
   /// See `port_places::take_shared`.
-  bool take_shared(port_id port, std::size_t count);
-  surplus_connections surplus(port_id port) const;
+  bool try_set_shared_slots(port_id port, std::size_t count);
+  surplus_connections connections_to_close(port_id port) const;
 
   /// Returns the number of shared slots in use.
-  std::size_t taken() const noexcept {
-    return taken_;
+  std::size_t shared_slots_in_use() const noexcept {
+    return shared_slots_in_use_;
   }
 
 private:
-  struct port {
-    std::size_t reserved = 0;
-    std::size_t shared = 0;
+  struct port_slot_usage {
+    std::size_t reserved_slots = 0;
+    std::size_t shared_slots = 0;
   };
 
-  std::size_t all_shared() const noexcept {
-    return slots_ - std::min(slots_, reserved_);
+  std::size_t shared_slot_capacity() const noexcept {
+    return total_slots_ - std::min(total_slots_, reserved_slots_);
   }
 
-  std::size_t slots_;
-  std::size_t reserved_ = 0; ///< Reserved slots of all ports.
-  std::size_t taken_ = 0;    ///< Shared slots in use by all ports.
+  std::size_t total_slots_;
+  std::size_t reserved_slots_ = 0;      ///< Reserved slots of all ports.
+  std::size_t shared_slots_in_use_ = 0; ///< Shared slots in use by all ports.
   port_id last_id_ = 0;
-  std::map<port_id, port> ports_;
+  std::map<port_id, port_slot_usage> ports_;
 };
 
 } // namespace quorate::wire

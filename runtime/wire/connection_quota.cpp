@@ -12,86 +12,87 @@ connection_limits connection_limits_for(std::size_t clients, std::size_t reserve
     return std::clamp<std::size_t>(reserved_slots * of_ten / 10, 1, most);
   };
   connection_limits out;
-  out.clients = clients;
-  out.operators = part(1, limits::operator_connection_slots);
-  out.handshakes = part(3, limits::handshake_slots);
-  out.clients_reserved = std::min(clients, part(2, limits::client_connection_slots));
-  const auto others = out.operators + out.handshakes + out.clients_reserved;
-  out.nodes = std::clamp<std::size_t>(reserved_slots - std::min(reserved_slots, others), 1,
-                                      limits::node_connection_slots);
+  out.client_slots = clients;
+  out.operator_slots = part(1, limits::operator_connection_slots);
+  out.handshake_slots = part(3, limits::handshake_slots);
+  out.reserved_client_slots = std::min(clients, part(2, limits::client_connection_slots));
+  const auto others = out.operator_slots + out.handshake_slots + out.reserved_client_slots;
+  out.node_slots = std::clamp<std::size_t>(reserved_slots - std::min(reserved_slots, others), 1,
+                                           limits::node_connection_slots);
   return out;
 }
 
 error connection_quota::admit(connection_id id, peer_role role) {
-  auto into = pool::shared;
+  auto into = pool::clients;
   if (role == peer_role::node && has_free_slot(pool::nodes))
     into = pool::nodes; // Use the nodes' pool first, to leave the client slots free.
-  if (!take_from(into)) {
+  if (!acquire_slot(into)) {
     into = pool::operators;
-    if (role != peer_role::operator_ || !take_from(into))
+    if (role != peer_role::operator_ || !acquire_slot(into))
       return quota_error(role);
   }
-  pools_.emplace(id, into);
+  pool_by_connection_.emplace(id, into);
   return {};
 }
 
-error connection_quota::admit_to_store(connection_id id) {
-  const auto found = pools_.find(id);
-  if (found == pools_.end() || found->second != pool::operators)
+error connection_quota::admit_as_store_client(connection_id id) {
+  const auto found = pool_by_connection_.find(id);
+  if (found == pool_by_connection_.end() || found->second != pool::operators)
     return {};
-  if (!take_from(pool::shared))
+  if (!acquire_slot(pool::clients))
     return quota_error(peer_role::client);
-  return_to(pool::operators);
-  found->second = pool::shared;
+  release_slot(pool::operators);
+  found->second = pool::clients;
   return {};
 }
 
 void connection_quota::release(connection_id id) {
-  const auto found = pools_.find(id);
-  if (found == pools_.end())
+  const auto found = pool_by_connection_.find(id);
+  if (found == pool_by_connection_.end())
     return;
-  return_to(found->second);
-  pools_.erase(found);
+  release_slot(found->second);
+  pool_by_connection_.erase(found);
 }
 
 connection_id connection_quota::newest_client() const noexcept {
-  const auto found = std::find_if(pools_.rbegin(), pools_.rend(),
-                                  [](const auto& x) { return x.second == pool::shared; });
-  return found != pools_.rend() ? found->first : connection_id{};
+  const auto found = std::find_if(pool_by_connection_.rbegin(), pool_by_connection_.rend(),
+                                  [](const auto& x) { return x.second == pool::clients; });
+  return found != pool_by_connection_.rend() ? found->first : connection_id{};
 }
 
 bool connection_quota::has_free_slot(pool target) const noexcept {
   switch (target) {
   case pool::nodes:
-    return nodes_ < sizes_.nodes;
+    return node_slots_used_ < slot_limits_.node_slots;
   case pool::operators:
-    return operators_ < sizes_.operators;
-  case pool::shared:
+    return operator_slots_used_ < slot_limits_.operator_slots;
+  case pool::clients:
     break;
   }
-  return shared_ < sizes_.clients;
+  return client_slots_used_ < slot_limits_.client_slots;
 }
 
-bool connection_quota::take_from(pool target) {
+bool connection_quota::acquire_slot(pool target) {
   if (!has_free_slot(target))
     return false;
-  if (target == pool::shared)
-    return set_clients(shared_ + 1);
-  ++(target == pool::nodes ? nodes_ : operators_);
+  if (target == pool::clients)
+    return try_set_client_count(client_slots_used_ + 1);
+  ++(target == pool::nodes ? node_slots_used_ : operator_slots_used_);
   return true;
 }
 
-void connection_quota::return_to(pool target) {
-  if (target == pool::shared)
-    static_cast<void>(set_clients(shared_ - 1)); // Shrinking always succeeds.
+void connection_quota::release_slot(pool target) {
+  if (target == pool::clients)
+    static_cast<void>(try_set_client_count(client_slots_used_ - 1)); // Shrinking always succeeds.
   else
-    --(target == pool::nodes ? nodes_ : operators_);
+    --(target == pool::nodes ? node_slots_used_ : operator_slots_used_);
 }
 
-bool connection_quota::set_clients(std::size_t count) {
-  if (take_shared_ && !take_shared_(count - std::min(count, sizes_.clients_reserved)))
+bool connection_quota::try_set_client_count(std::size_t count) {
+  if (set_shared_slots_
+      && !set_shared_slots_(count - std::min(count, slot_limits_.reserved_client_slots)))
     return false;
-  shared_ = count;
+  client_slots_used_ = count;
   return true;
 }
 
@@ -99,8 +100,8 @@ error connection_quota::quota_error(peer_role role) const {
   const std::string peers = role == peer_role::node        ? "nodes"
                             : role == peer_role::operator_ ? "operators"
                                                            : "clients";
-  const auto reason = shared_ >= sizes_.clients
-                        ? "all its " + std::to_string(sizes_.clients)
+  const auto reason = client_slots_used_ >= slot_limits_.client_slots
+                        ? "all its " + std::to_string(slot_limits_.client_slots)
                             + " connections for clients are in use (connections_max)."
                         : std::string{
                           "its process has reached the limit of open files (ulimit -n)."};

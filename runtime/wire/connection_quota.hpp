@@ -14,12 +14,12 @@ namespace quorate::wire {
 
 /// The maximum number of inbound connections of each kind.
 struct connection_limits {
-  std::size_t clients = 0;    ///< The `connections_max` option.
-  std::size_t nodes = 0;      ///< Reserved for nodes; further nodes use client slots.
-  std::size_t operators = 0;  ///< Reserved for operators, who may also use client slots.
-  std::size_t handshakes = 0; ///< For peers that haven't identified themselves yet.
+  std::size_t client_slots = 0;    ///< The `connections_max` option.
+  std::size_t node_slots = 0;      ///< Reserved for nodes; further nodes use client slots.
+  std::size_t operator_slots = 0;  ///< Reserved for operators, who may also use client slots.
+  std::size_t handshake_slots = 0; ///< For peers that haven't identified themselves yet.
   /// Clients that fit in the port's reserved slots; further clients need slots shared by all ports.
-  std::size_t clients_reserved = clients;
+  std::size_t reserved_client_slots = client_slots;
 };
 
 /// Divides the port's reserved slots among the kinds of peers. Further clients use shared slots.
@@ -35,23 +35,23 @@ connection_limits connection_limits_for(std::size_t clients, std::size_t reserve
 class connection_quota {
 public:
   /// Sets the port's total number of shared slots to `count`. Returns false if too few are free.
-  using take_shared = std::function<bool(std::size_t count)>;
+  using shared_slots_setter = std::function<bool(std::size_t count)>;
 
-  explicit connection_quota(connection_limits sizes, take_shared take = {})
-    : sizes_(sizes),
-      take_shared_(std::move(take)) {
+  explicit connection_quota(connection_limits sizes, shared_slots_setter take = {})
+    : slot_limits_(sizes),
+      set_shared_slots_(std::move(take)) {
     // nop
   }
 
   /// Assigns a slot to the connection. Errors: `overloaded`.
   error admit(connection_id id, peer_role role);
   /// To be called before the first request to the store. Errors: as `admit`.
-  error admit_to_store(connection_id id);
+  error admit_as_store_client(connection_id id);
   /// The connection has closed. Unknown ids are ignored.
   void release(connection_id id);
 
   std::size_t size() const noexcept {
-    return pools_.size();
+    return pool_by_connection_.size();
   }
 
   /// Returns the most recently connected client, which is closed first when the budget shrinks;
@@ -59,20 +59,20 @@ public:
   connection_id newest_client() const noexcept;
 
 private:
-  enum class pool { shared, nodes, operators };
+  enum class pool { clients, nodes, operators };
 
   bool has_free_slot(pool target) const noexcept;
-  bool take_from(pool target);
-  void return_to(pool target);
-  bool set_clients(std::size_t count);
+  bool acquire_slot(pool target);
+  void release_slot(pool target);
+  bool try_set_client_count(std::size_t count);
   error quota_error(peer_role role) const;
 
-  connection_limits sizes_;
-  take_shared take_shared_;
-  std::map<connection_id, pool> pools_;
-  std::size_t shared_ = 0;
-  std::size_t nodes_ = 0;
-  std::size_t operators_ = 0;
+  connection_limits slot_limits_;
+  shared_slots_setter set_shared_slots_;
+  std::map<connection_id, pool> pool_by_connection_;
+  std::size_t client_slots_used_ = 0;
+  std::size_t node_slots_used_ = 0;
+  std::size_t operator_slots_used_ = 0;
 };
 
 } // namespace quorate::wire

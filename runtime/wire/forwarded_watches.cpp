@@ -7,13 +7,14 @@
 
 namespace quorate::wire {
 
-forwarded_watches::requests_by_address forwarded_watches::take_forwarded(kv::watch_calls& batch) {
+forwarded_watches::requests_by_address forwarded_watches::extract_forwarded_requests(
+  kv::watch_calls& batch) {
   requests_by_address out;
   const auto forward = [&](kv::watch_request& request) {
     return std::visit(
       [&](auto& content) {
-        const auto found = forwarded_.find(content.id);
-        if (found == forwarded_.end())
+        const auto found = remote_watches_.find(content.id);
+        if (found == remote_watches_.end())
           return false;
         const auto remote = found->second;
         if (std::holds_alternative<kv::watch_end>(request))
@@ -25,47 +26,47 @@ forwarded_watches::requests_by_address forwarded_watches::take_forwarded(kv::wat
       request);
   };
   auto& all = batch.requests;
-  if (!forwarded_.empty())
+  if (!remote_watches_.empty())
     all.erase(std::remove_if(all.begin(), all.end(), forward), all.end());
   for (const auto& each : all)
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))
-      pending_[begun->id] = *begun;
+      awaiting_local_reply_[begun->id] = *begun;
     else if (const auto* ended = std::get_if<kv::watch_end>(&each))
-      pending_.erase(ended->id);
+      awaiting_local_reply_.erase(ended->id);
   return out;
 }
 
-std::optional<forwarded_watches::forwarded_start> forwarded_watches::forward_if_refused(
+std::optional<forwarded_watches::forwarded_watch_request> forwarded_watches::forward_if_refused(
   const kv::watch_notification& update, kv::watch_id remote_id) {
   if (const auto* begun = std::get_if<kv::watch_begun>(&update))
-    pending_.erase(begun->id);
+    awaiting_local_reply_.erase(begun->id);
   const auto* ended = std::get_if<kv::watch_ended>(&update);
   if (ended == nullptr)
     return std::nullopt;
-  auto pending = pending_.extract(ended->id);
+  auto pending = awaiting_local_reply_.extract(ended->id);
   if (!pending || ended->reason.code != errc::not_leader || ended->reason.leader_address.empty())
     return std::nullopt;
-  forwarded_[ended->id] = {ended->reason.leader_address, remote_id};
-  client_ids_[remote_id] = ended->id;
-  forwarded_start out{ended->reason.leader_address, std::move(pending.mapped())};
+  remote_watches_[ended->id] = {ended->reason.leader_address, remote_id};
+  client_watch_ids_[remote_id] = ended->id;
+  forwarded_watch_request out{ended->reason.leader_address, std::move(pending.mapped())};
   out.request.id = remote_id;
   return out;
 }
 
 void forwarded_watches::exclude_from(kv::watch_mark& mark) const {
-  for (const auto& entry : forwarded_)
+  for (const auto& entry : remote_watches_)
     mark.lagging.push_back(entry.first);
 }
 
 /// Drops progress marks, which apply to a whole connection and are optional.
-bool forwarded_watches::translate(kv::watch_notification& update) {
+bool forwarded_watches::translate_to_client_id(kv::watch_notification& update) {
   return std::visit(
     [&](auto& content) {
       if constexpr (std::is_same_v<std::decay_t<decltype(content)>, kv::watch_mark>) {
         return false;
       } else {
-        const auto found = client_ids_.find(content.id);
-        if (found == client_ids_.end())
+        const auto found = client_watch_ids_.find(content.id);
+        if (found == client_watch_ids_.end())
           return false;
         content.id = found->second;
         if (std::holds_alternative<kv::watch_ended>(update))
@@ -78,19 +79,19 @@ bool forwarded_watches::translate(kv::watch_notification& update) {
 
 forwarded_watches::requests_by_address forwarded_watches::cancel_all() {
   requests_by_address out;
-  for (const auto& [id, remote] : std::exchange(forwarded_, {}))
+  for (const auto& [id, remote] : std::exchange(remote_watches_, {}))
     out[remote.address].requests.emplace_back(kv::watch_end{remote.remote_id});
-  client_ids_.clear();
-  pending_.clear();
+  client_watch_ids_.clear();
+  awaiting_local_reply_.clear();
   return out;
 }
 
 void forwarded_watches::remove(kv::watch_id id) {
-  const auto found = forwarded_.find(id);
-  if (found == forwarded_.end())
+  const auto found = remote_watches_.find(id);
+  if (found == remote_watches_.end())
     return;
-  client_ids_.erase(found->second.remote_id);
-  forwarded_.erase(found);
+  client_watch_ids_.erase(found->second.remote_id);
+  remote_watches_.erase(found);
 }
 
 } // namespace quorate::wire

@@ -14,10 +14,10 @@
 namespace quorate::wire {
 
 /// Forwarded watches use ids from this value on, which local clients never reach.
-inline constexpr kv::watch_id first_forwarded_watch{std::uint64_t{1} << 63};
+inline constexpr kv::watch_id first_forwarded_watch_id{std::uint64_t{1} << 63};
 
 constexpr bool is_forwarded(kv::watch_id id) noexcept {
-  return id.value >= first_forwarded_watch.value;
+  return id.value >= first_forwarded_watch_id.value;
 }
 
 class forwarded_watches {
@@ -26,17 +26,17 @@ public:
   using requests_by_address = std::map<std::string, kv::watch_calls>;
 
   /// Removes the requests for forwarded watches from `batch`, and returns them with translated ids.
-  requests_by_address take_forwarded(kv::watch_calls& batch);
+  requests_by_address extract_forwarded_requests(kv::watch_calls& batch);
 
-  struct forwarded_start {
+  struct forwarded_watch_request {
     std::string address;
     kv::watch_begin request;
   };
   /// If `update` is the local node's `not_leader` refusal of a new watch, returns the request to
   /// send to the leader. Otherwise the update is for the client. `remote_id` must be unique in this
   /// process.
-  std::optional<forwarded_start> forward_if_refused(const kv::watch_notification& update,
-                                                    kv::watch_id remote_id);
+  std::optional<forwarded_watch_request> forward_if_refused(const kv::watch_notification& update,
+                                                            kv::watch_id remote_id);
 
   /// Excludes the forwarded watches from a progress mark of the local node, which doesn't know
   /// their progress. The client would otherwise resume them after events that it never received.
@@ -44,7 +44,7 @@ public:
 
   /// Rewrites a remote node's update to the client's watch id. Returns false if the update should
   /// be dropped.
-  bool translate(kv::watch_notification& update);
+  bool translate_to_client_id(kv::watch_notification& update);
 
   /// Returns requests that cancel all forwarded watches, for when the client disconnects.
   requests_by_address cancel_all();
@@ -58,9 +58,9 @@ private:
   void remove(kv::watch_id id);
 
   /// Watch requests that await the local node's reply.
-  std::map<kv::watch_id, kv::watch_begin> pending_;
-  std::map<kv::watch_id, remote_watch> forwarded_;  ///< Keyed by the client's watch id.
-  std::map<kv::watch_id, kv::watch_id> client_ids_; ///< Maps remote ids to the client's ids.
+  std::map<kv::watch_id, kv::watch_begin> awaiting_local_reply_;
+  std::map<kv::watch_id, remote_watch> remote_watches_;   ///< Keyed by the client's watch id.
+  std::map<kv::watch_id, kv::watch_id> client_watch_ids_; ///< Maps remote ids to the client's ids.
 };
 
 } // namespace quorate::wire

@@ -19,7 +19,7 @@ error not_authorised_error(peer_role role, const std::string& name, const std::s
                     std::string{tls::to_string(role)} + ' ' + name + " may not " + action);
 }
 
-error check_kind(std::uint8_t number, peer_role role, const std::string& name) {
+error check_forwardable_kind(std::uint8_t number, peer_role role, const std::string& name) {
   const auto request_kind = static_cast<kind>(number);
   if (!is_forwardable(request_kind))
     return make_error(errc::invalid_argument,
@@ -41,7 +41,7 @@ void set_call_id(call<Content>& x, call_id id) {
 
 } // namespace
 
-enclosed_request enclose(const message& request) {
+enclosed_request encode_for_forwarding(const message& request) {
   QUORATE_CHECK(is_forwardable(kind_of(request)), "kind", to_string(kind_of(request)));
   std::string buffer;
   // No limit here: the connection refuses a request that is too long for its frames.
@@ -56,7 +56,7 @@ error check_permission(const forward_request& x, const hello& from) {
   if (x.to.empty() || x.to.size() > limits::name_bytes_max)
     return make_error(errc::invalid_argument,
                       "An address has 1 to " + std::to_string(limits::name_bytes_max) + " bytes.");
-  return check_kind(x.request.kind, from.role, from.name);
+  return check_forwardable_kind(x.request.kind, from.role, from.name);
 }
 
 error check_permission(const message& request, peer_role role, const std::string& name) {
@@ -78,7 +78,7 @@ error check_permission(const message& request, peer_role role, const std::string
 
 result<message> unwrap_request(const call<forwarded_request>& forwarded, bool over_tls) {
   const auto& from = forwarded.content;
-  if (auto refusal = check_kind(from.request.kind, from.role, from.name);
+  if (auto refusal = check_forwardable_kind(from.request.kind, from.role, from.name);
       refusal.code != errc::none)
     return refusal;
   auto out = read(frame{static_cast<kind>(from.request.kind), version_minor, from.request.payload});

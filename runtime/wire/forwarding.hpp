@@ -19,11 +19,11 @@ namespace quorate::wire {
 
 /// Encodes a forwardable request as a frame payload. Includes the late fields, which every build
 /// that accepts forwarded requests can read. O(bytes).
-enclosed_request enclose(const message& request);
+enclosed_request encode_for_forwarding(const message& request);
 
 template <class Content>
-enclosed_request enclose(const Content& content, const principal& caller = {}) {
-  return enclose(message{call<Content>{call_id{}, content, caller}});
+enclosed_request encode_for_forwarding(const Content& content, const principal& caller = {}) {
+  return encode_for_forwarding(message{call<Content>{call_id{}, content, caller}});
 }
 
 /// Checks whether the peer `from` may have this request forwarded. Returns `not_authorised`,

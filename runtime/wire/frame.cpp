@@ -10,19 +10,19 @@ namespace quorate::wire {
 namespace {
 
 // The offsets in a header.
-constexpr std::size_t length_bytes = 4;
-constexpr std::size_t major_at = 4;
-constexpr std::size_t minor_at = 5;
-constexpr std::size_t kind_at = 6;
-constexpr std::size_t flags_at = 7;
+constexpr std::size_t length_field_bytes = 4;
+constexpr std::size_t major_version_offset = 4;
+constexpr std::size_t minor_version_offset = 5;
+constexpr std::size_t kind_offset = 6;
+constexpr std::size_t flags_offset = 7;
 
 /// Payloads up to this size are copied, which is cheaper than giving up the buffer and allocating a
 /// new buffer.
-constexpr std::size_t copied_bytes_max = 4'096;
+constexpr std::size_t copied_payload_bytes_max = 4'096;
 
 static_assert(limits::frame_payload_bytes_max <= UINT32_MAX, "a length has 32 bits");
 
-std::string number(std::uint64_t x) {
+std::string to_decimal(std::uint64_t x) {
   return std::to_string(x);
 }
 
@@ -33,8 +33,8 @@ std::string number(std::uint64_t x) {
 std::string& frame_writer::begin(kind type) {
   QUORATE_CHECK(!frame_start_, "begun_at", *frame_start_);
   frame_start_ = out_->size();
-  out_->append(length_bytes, '\0'); // `finish` fills in the length.
-  const auto minor = info_of(type).since.minor;
+  out_->append(length_field_bytes, '\0'); // `finish` fills in the length.
+  const auto minor = info_of(type).introduced_in.minor;
   for (auto x : {version_major, minor, static_cast<std::uint8_t>(type), std::uint8_t{0}})
     out_->push_back(static_cast<char>(x));
   return *out_;
@@ -46,13 +46,13 @@ result<void> frame_writer::finish() {
   const auto start = *std::exchange(frame_start_, std::nullopt);
   const auto length = out_->size() - start - frame_header_bytes;
   if (length > payload_max_) {
-    const auto type = static_cast<kind>((*out_)[start + kind_at]);
+    const auto type = static_cast<kind>((*out_)[start + kind_offset]);
     out_->resize(start);
     return make_error(errc::invalid_argument, std::string{to_string(type)} + " has "
-                                                + number(length) + " bytes; the peer accepts "
-                                                + number(payload_max_) + " at most.");
+                                                + to_decimal(length) + " bytes; the peer accepts "
+                                                + to_decimal(payload_max_) + " at most.");
   }
-  for (std::size_t i = 0; i < length_bytes; ++i)
+  for (std::size_t i = 0; i < length_field_bytes; ++i)
     (*out_)[start + i] = static_cast<char>(length >> (8 * i));
   return {};
 }
@@ -63,41 +63,41 @@ result<std::optional<frame>> frame_reader::feed(std::string_view& bytes) {
   if (failure_.code != errc::none)
     return failure_;
   for (;;) {
-    if (header_size_ < frame_header_bytes) {
-      const auto taken = std::min(frame_header_bytes - header_size_, bytes.size());
-      std::copy_n(bytes.begin(), taken, header_.begin() + header_size_);
-      header_size_ += taken;
+    if (header_bytes_received_ < frame_header_bytes) {
+      const auto taken = std::min(frame_header_bytes - header_bytes_received_, bytes.size());
+      std::copy_n(bytes.begin(), taken, header_.begin() + header_bytes_received_);
+      header_bytes_received_ += taken;
       bytes.remove_prefix(taken);
-      if (header_size_ < frame_header_bytes)
+      if (header_bytes_received_ < frame_header_bytes)
         return std::optional<frame>{};
       failure_ = start_payload();
       if (failure_.code != errc::none)
         return failure_;
     }
-    const auto taken = std::min(payload_left_, bytes.size());
-    if (!skipping_)
+    const auto taken = std::min(payload_bytes_remaining_, bytes.size());
+    if (!is_skipping_payload_)
       payload_.append(bytes.substr(0, taken));
-    payload_left_ -= taken;
+    payload_bytes_remaining_ -= taken;
     bytes.remove_prefix(taken);
-    if (payload_left_ > 0)
+    if (payload_bytes_remaining_ > 0)
       return std::optional<frame>{};
-    header_size_ = 0;
-    if (!skipping_)
+    header_bytes_received_ = 0;
+    if (!is_skipping_payload_)
       return std::optional{finish_frame()};
-    ++skipped_;
+    ++skipped_frame_count_;
   }
 }
 
 error frame_reader::start_payload() {
   std::uint64_t length = 0;
-  for (std::size_t i = 0; i < length_bytes; ++i)
+  for (std::size_t i = 0; i < length_field_bytes; ++i)
     length |= std::uint64_t{header_[i]} << (8 * i);
   auto refusal = check_header(length);
   if (refusal.code != errc::none)
     return refusal;
-  payload_left_ = length;
-  skipping_ = to_string(static_cast<kind>(header_[kind_at])).empty();
-  if (!skipping_)
+  payload_bytes_remaining_ = length;
+  is_skipping_payload_ = to_string(static_cast<kind>(header_[kind_offset])).empty();
+  if (!is_skipping_payload_)
     payload_.reserve(length);
   return {};
 }
@@ -111,28 +111,30 @@ error frame_reader::check_header(std::uint64_t length) const {
                       "This port speaks HTTP. Use the node's own port (its --listen address), not "
                       "that of --http or --etcd.");
   if (length > payload_max_)
-    return make_error(errc::malformed, "A frame announces " + number(length) + " bytes; "
-                                         + number(payload_max_) + " are allowed.");
-  if (header_[major_at] != version_major)
+    return make_error(errc::malformed, "A frame announces " + to_decimal(length) + " bytes; "
+                                         + to_decimal(payload_max_) + " are allowed.");
+  if (header_[major_version_offset] != version_major)
     return make_error(errc::protocol_unsupported,
-                      "A frame has version " + number(header_[major_at]) + '.'
-                        + number(header_[minor_at]) + " of the wire; this build speaks "
-                        + number(version_major) + '.' + number(version_minor) + '.');
-  if (header_[flags_at] != 0)
-    return make_error(errc::malformed,
-                      "A frame has the flags " + number(header_[flags_at]) + "; none is defined.");
-  const auto type = header_[kind_at];
+                      "A frame has version " + to_decimal(header_[major_version_offset]) + '.'
+                        + to_decimal(header_[minor_version_offset])
+                        + " of the wire; this build speaks " + to_decimal(version_major) + '.'
+                        + to_decimal(version_minor) + '.');
+  if (header_[flags_offset] != 0)
+    return make_error(errc::malformed, "A frame has the flags " + to_decimal(header_[flags_offset])
+                                         + "; none is defined.");
+  const auto type = header_[kind_offset];
   const auto known = !to_string(static_cast<kind>(type)).empty();
-  if (!known && (type == 0 || header_[minor_at] <= version_minor))
-    return make_error(errc::malformed, "A frame of version " + number(header_[major_at]) + '.'
-                                         + number(header_[minor_at]) + " is of kind " + number(type)
-                                         + ", which doesn't exist.");
+  if (!known && (type == 0 || header_[minor_version_offset] <= version_minor))
+    return make_error(errc::malformed,
+                      "A frame of version " + to_decimal(header_[major_version_offset]) + '.'
+                        + to_decimal(header_[minor_version_offset]) + " is of kind "
+                        + to_decimal(type) + ", which doesn't exist.");
   return {};
 }
 
 frame frame_reader::finish_frame() {
-  frame out{static_cast<kind>(header_[kind_at]), header_[minor_at], {}};
-  if (payload_.size() <= copied_bytes_max) {
+  frame out{static_cast<kind>(header_[kind_offset]), header_[minor_version_offset], {}};
+  if (payload_.size() <= copied_payload_bytes_max) {
     out.payload = shared_bytes::copy_of(payload_);
     payload_.clear(); // Reuse the buffer for the next frame.
   } else {

@@ -50,12 +50,12 @@ public:
                         bool late_fields = false)
     : out_(&out),
       payload_max_(payload_max),
-      late_fields_(late_fields) {
+      peer_reads_late_fields_(late_fields) {
     // nop
   }
 
   bool writes_late_fields() const noexcept {
-    return late_fields_;
+    return peer_reads_late_fields_;
   }
 
   /// Starts a frame and returns the buffer. Until `finish`, the caller may only append the payload
@@ -69,7 +69,7 @@ public:
 private:
   std::string* out_;
   std::size_t payload_max_;
-  bool late_fields_;
+  bool peer_reads_late_fields_;
   std::optional<std::size_t> frame_start_; ///< The offset of the unfinished frame.
 };
 
@@ -100,17 +100,17 @@ public:
   result<std::optional<frame>> feed(std::string_view& bytes);
 
   /// Returns how many frames were skipped because their kind is from a newer minor version.
-  std::uint64_t skipped() const noexcept {
-    return skipped_;
+  std::uint64_t skipped_frame_count() const noexcept {
+    return skipped_frame_count_;
   }
 
   /// Returns whether a frame is partially received.
-  bool within_frame() const noexcept {
-    return header_size_ > 0;
+  bool has_partial_frame() const noexcept {
+    return header_bytes_received_ > 0;
   }
 
   /// Returns the capacity of the payload buffer.
-  std::size_t reserved() const noexcept {
+  std::size_t buffer_capacity() const noexcept {
     return payload_.capacity();
   }
 
@@ -122,11 +122,11 @@ private:
 
   std::size_t payload_max_;
   std::array<unsigned char, frame_header_bytes> header_{};
-  std::size_t header_size_ = 0; ///< Header bytes received so far.
+  std::size_t header_bytes_received_ = 0; ///< Header bytes received so far.
   std::string payload_;
-  std::size_t payload_left_ = 0;
-  bool skipping_ = false; ///< The current payload is being discarded.
-  std::uint64_t skipped_ = 0;
+  std::size_t payload_bytes_remaining_ = 0;
+  bool is_skipping_payload_ = false; ///< The current payload is being discarded.
+  std::uint64_t skipped_frame_count_ = 0;
   error failure_;
 };
 

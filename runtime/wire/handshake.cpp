@@ -9,7 +9,7 @@ namespace quorate::wire {
 
 namespace {
 
-std::string range(const node_versions& x) {
+std::string format_protocol_range(const node_versions& x) {
   return std::to_string(x.protocol_min) + " to " + std::to_string(x.protocol_max);
 }
 
@@ -20,7 +20,7 @@ bool is_same_incarnation(const hello& a, const hello& b) {
 
 /// Returns whether one cluster was recovered from the other. Their nodes may connect, so that the
 /// old cluster's nodes learn of the recovery.
-bool is_recovery_pair(const hello& a, const hello& b) {
+bool are_related_by_recovery(const hello& a, const hello& b) {
   return a.role == peer_role::node && b.role == peer_role::node
          && (base::is_recovered_from(a.cluster, b.cluster)
              || base::is_recovered_from(b.cluster, a.cluster));
@@ -28,7 +28,7 @@ bool is_recovery_pair(const hello& a, const hello& b) {
 
 } // namespace
 
-link_limits local_limits(peer_role role) noexcept {
+link_limits local_link_limits(peer_role role) noexcept {
   if (role == peer_role::node)
     return {limits::node_message_payload_bytes_max, limits::node_message_payload_bytes_max};
   return {limits::frame_payload_bytes_max, limits::link_window_bytes};
@@ -42,14 +42,15 @@ error check_peer(const hello& remote, const hello& local, bool they_dialed) {
   if (remote.versions.protocol_max < local.versions.protocol_min
       || local.versions.protocol_max < remote.versions.protocol_min)
     return make_error(errc::protocol_unsupported,
-                      "One side supports protocol versions " + range(local.versions)
-                        + ", the other " + range(remote.versions) + ": upgrade the older side.");
+                      "One side supports protocol versions " + format_protocol_range(local.versions)
+                        + ", the other " + format_protocol_range(remote.versions)
+                        + ": upgrade the older side.");
   if (!remote.cluster_name.empty() && !local.cluster_name.empty()
       && remote.cluster_name != local.cluster_name)
     return make_error(errc::cluster_name_differs, "One side belongs to cluster "
                                                     + local.cluster_name + ", the other to "
                                                     + remote.cluster_name + '.');
-  if (clusters_differ(remote, local) && !is_recovery_pair(remote, local))
+  if (clusters_differ(remote, local) && !are_related_by_recovery(remote, local))
     return base::duplicate_cluster_error(local.cluster_name, local.cluster, remote.cluster);
   if (is_same_incarnation(remote, local))
     return make_error(errc::invalid_argument,

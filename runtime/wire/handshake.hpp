@@ -16,7 +16,7 @@
 namespace quorate::wire {
 
 /// Returns the frame and window limits that this build announces.
-link_limits local_limits(peer_role role = peer_role::client) noexcept;
+link_limits local_link_limits(peer_role role = peer_role::client) noexcept;
 
 /// Returns whether both sides name a cluster, and the clusters differ.
 bool clusters_differ(const hello& a, const hello& b) noexcept;

@@ -6,21 +6,21 @@ namespace quorate::wire {
 
 namespace {
 
-constexpr std::array<kind_info, 256> table_of_kinds() {
-  std::array<kind_info, 256> out{};
-#define QUORATE_ENTRY(number, name, message, purpose, least_role, since)                           \
-  out[number] = {#name, frame_purpose::purpose, peer_role::least_role, since};
+constexpr std::array<frame_kind_info, 256> make_frame_kind_table() {
+  std::array<frame_kind_info, 256> out{};
+#define QUORATE_ENTRY(number, name, message, purpose, min_sender_role, since)                      \
+  out[number] = {#name, frame_purpose::purpose, peer_role::min_sender_role, since};
   QUORATE_WIRE_KINDS(QUORATE_ENTRY)
 #undef QUORATE_ENTRY
   return out;
 }
 
-constexpr auto kinds = table_of_kinds();
+constexpr auto frame_kind_table = make_frame_kind_table();
 
 } // namespace
 
-const kind_info& info_of(kind x) noexcept {
-  return kinds[static_cast<std::uint8_t>(x)];
+const frame_kind_info& info_of(kind x) noexcept {
+  return frame_kind_table[static_cast<std::uint8_t>(x)];
 }
 
 std::string_view to_string(kind x) noexcept {
@@ -42,7 +42,7 @@ bool may_send(peer_role role, kind x) noexcept {
     return true;
   if (info.purpose != frame_purpose::message && !is_request(x))
     return false;
-  switch (info.least_role) {
+  switch (info.min_sender_role) {
   case peer_role::client:
     return true;
   case peer_role::operator_:

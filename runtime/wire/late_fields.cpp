@@ -2,7 +2,7 @@
 
 namespace quorate::wire {
 
-result<late_field_reader> late_field_reader::open(base::decoder& from) {
+result<late_field_reader> late_field_reader::parse(base::decoder& from) {
   late_field_reader out;
   std::uint8_t last = 0;
   while (!from.failed() && from.bytes_left() > 0) {

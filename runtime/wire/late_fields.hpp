@@ -35,7 +35,7 @@ namespace quorate::wire {
 // -- traversal ------------------------------------------------------------------------------------
 
 /// A no-op visitor, used to detect `late_fields` overloads.
-struct ignores_fields {
+struct noop_field_visitor {
   template <class Field>
   void operator()(std::uint8_t, Field&) {
     // nop
@@ -46,17 +46,17 @@ template <class T, class = void>
 inline constexpr bool has_late_fields = false;
 
 template <class T>
-inline constexpr bool has_late_fields<
-  T,
-  std::void_t<decltype(late_fields(std::declval<ignores_fields&>(), std::declval<T&>()))>> = true;
+inline constexpr bool
+  has_late_fields<T, std::void_t<decltype(late_fields(std::declval<noop_field_visitor&>(),
+                                                      std::declval<T&>()))>> = true;
 
 /// Calls `visit` for each part of a message that has late fields, innermost first, descending into
 /// calls, envelopes and the active alternative of variants. All parts share one tail, so wrappers
 /// use higher numbers (200 and up) than their contents.
 template <class Visit>
-class late_parts {
+class late_field_traverser {
 public:
-  explicit late_parts(Visit& visit) : visit_(&visit) {
+  explicit late_field_traverser(Visit& visit) : visit_(&visit) {
     // nop
   }
 
@@ -142,7 +142,8 @@ void write_late_fields(std::string& to, const T& x) {
       f.value(fields[i].bytes);
     }
   };
-  late_parts{write_part}.traverse(const_cast<T&>(x)); // NOLINT: it is only read, as by `inspect`
+  late_field_traverser{write_part}.traverse(const_cast<T&>(x)); // NOLINT: it is only read, as by
+                                                                // `inspect`
 }
 
 // -- reading --------------------------------------------------------------------------------------
@@ -151,7 +152,7 @@ void write_late_fields(std::string& to, const T& x) {
 class late_field_reader {
 public:
   /// Parses untrusted bytes. Errors: `malformed`, with the location in the message.
-  static result<late_field_reader> open(base::decoder& from);
+  static result<late_field_reader> parse(base::decoder& from);
 
   /// Fills the late fields of a message. Errors: `malformed`.
   template <class T>
@@ -163,7 +164,7 @@ public:
           done = read_value(number, bytes, value);
     };
     const auto read_part = [&](auto& part) { late_fields(read_field, part); };
-    late_parts{read_part}.traverse(target);
+    late_field_traverser{read_part}.traverse(target);
     return done;
   }
 

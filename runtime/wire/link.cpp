@@ -19,7 +19,7 @@ namespace {
 constexpr auto never = std::numeric_limits<std::uint64_t>::max();
 
 /// The maximum number of bytes decrypted per step.
-constexpr std::size_t plain_bytes = std::size_t{64} << 10;
+constexpr std::size_t decrypt_chunk_bytes = std::size_t{64} << 10;
 
 /// Detects a TLS peer on a plaintext link. A frame's length can start with the same two bytes as a
 /// TLS handshake record, but the third byte of a hello's length is zero.
@@ -28,14 +28,14 @@ bool starts_tls_handshake(std::string_view bytes) {
 }
 
 template <class T>
-struct id_of {
+struct call_id_extractor {
   static std::optional<call_id> get(const T&) {
     return {};
   }
 };
 
 template <class Content>
-struct id_of<call<Content>> {
+struct call_id_extractor<call<Content>> {
   static std::optional<call_id> get(const call<Content>& x) {
     return x.id;
   }
@@ -43,48 +43,49 @@ struct id_of<call<Content>> {
 
 /// Returns the call id, or `nullopt` if the message isn't a call.
 std::optional<call_id> call_id_of(const message& x) {
-  return std::visit([](const auto& each) { return id_of<std::decay_t<decltype(each)>>::get(each); },
-                    x);
+  return std::visit(
+    [](const auto& each) { return call_id_extractor<std::decay_t<decltype(each)>>::get(each); }, x);
 }
 
 } // namespace
 
 link::link(link_options options, std::uint64_t now_ms)
   : options_(std::move(options)),
-    began_ms_(now_ms),
+    handshake_start_ms_(now_ms),
     last_received_ms_(now_ms),
     last_sent_ms_(now_ms),
     now_ms_(now_ms) {
-  QUORATE_CHECK(check(options_.self));
+  QUORATE_CHECK(check(options_.own_hello));
   if (options_.credentials != nullptr) {
     tls_.emplace(options_.credentials, options_.dialed ? tls::side::dialer : tls::side::acceptor);
     tls_->start();
     tls_->take_output(ciphertext_);
   }
   if (options_.dialed)
-    write_frame(options_.self);
+    write_frame(options_.own_hello);
 }
 
 // -- events ---------------------------------------------------------------------------------------
 
-void link::received(std::string_view bytes, std::uint64_t now_ms) {
-  if (phase_ == link_phase::ended || bytes.empty())
+void link::on_bytes_received(std::string_view bytes, std::uint64_t now_ms) {
+  if (phase_ == link_phase::closed || bytes.empty())
     return;
   now_ms_ = last_received_ms_ = now_ms;
   if (tls_)
     return receive_ciphertext(bytes);
-  if (phase_ == link_phase::handshake && !options_.dialed && !reader_.within_frame()
+  if (phase_ == link_phase::handshake && !options_.dialed && !reader_.has_partial_frame()
       && starts_tls_handshake(bytes))
-    return refuse(make_error(errc::malformed, "The peer uses TLS, but this process doesn't."));
+    return close_with_error(
+      make_error(errc::malformed, "The peer uses TLS, but this process doesn't."));
   receive_plaintext(bytes);
 }
 
 void link::receive_ciphertext(std::string_view bytes) {
   auto done = tls_->received(bytes);
   std::string plain;
-  while (phase_ != link_phase::ended) {
+  while (phase_ != link_phase::closed) {
     plain.clear();
-    auto got = tls_->read(plain, plain_bytes);
+    auto got = tls_->read(plain, decrypt_chunk_bytes);
     if (!got) {
       done = got.error();
       break;
@@ -94,27 +95,27 @@ void link::receive_ciphertext(std::string_view bytes) {
     receive_plaintext(plain);
   }
   tls_->take_output(ciphertext_); // Also after an error, to send the alert.
-  if (!done && phase_ != link_phase::ended)
+  if (!done && phase_ != link_phase::closed)
     mark_closed(close_cause::closed_locally, done.error());
 }
 
 void link::receive_plaintext(std::string_view plain) {
-  while (phase_ != link_phase::ended) {
+  while (phase_ != link_phase::closed) {
     auto next = reader_.feed(plain);
     if (!next)
-      return refuse(next.error());
+      return close_with_error(next.error());
     if (!*next)
       return;
     on_frame(**next);
   }
 }
 
-void link::written(std::size_t bytes) noexcept {
-  taken_ -= std::min(bytes, taken_);
+void link::on_bytes_written(std::size_t bytes) noexcept {
+  bytes_being_written_ -= std::min(bytes, bytes_being_written_);
 }
 
-void link::lost() {
-  if (phase_ == link_phase::ended)
+void link::on_connection_lost() {
+  if (phase_ == link_phase::closed)
     return;
   output_.clear();
   encrypted_offset_ = 0;
@@ -130,11 +131,11 @@ void link::lost() {
 }
 
 void link::tick(std::uint64_t now_ms) {
-  if (phase_ == link_phase::ended)
+  if (phase_ == link_phase::closed)
     return;
   now_ms_ = now_ms;
   if (phase_ == link_phase::handshake) {
-    if (now_ms >= began_ms_ + options_.handshake_ms)
+    if (now_ms >= handshake_start_ms_ + options_.handshake_timeout_ms)
       mark_closed(close_cause::timed_out,
                   make_error(errc::unreachable, "The handshake timed out."));
     return;
@@ -156,10 +157,10 @@ void link::tick(std::uint64_t now_ms) {
 std::uint64_t link::next_due_ms() const noexcept {
   switch (phase_) {
   case link_phase::handshake:
-    return began_ms_ + options_.handshake_ms;
+    return handshake_start_ms_ + options_.handshake_timeout_ms;
   case link_phase::open:
     return std::min(last_received_ms_ + options_.timeout_ms, last_sent_ms_ + options_.heartbeat_ms);
-  case link_phase::ended:
+  case link_phase::closed:
     break;
   }
   return never;
@@ -173,12 +174,12 @@ void link::on_frame(const frame& incoming) {
   // The first frame must be a handshake; check this before decoding it.
   const auto is_handshake = incoming.type == (options_.dialed ? kind::hello_ack : kind::hello);
   if (phase_ == link_phase::handshake && !is_handshake)
-    return refuse(make_error(errc::malformed, "The first frame is a "
-                                                + std::string{to_string(incoming.type)}
-                                                + ", not a handshake."));
+    return close_with_error(make_error(errc::malformed, "The first frame is a "
+                                                          + std::string{to_string(incoming.type)}
+                                                          + ", not a handshake."));
   auto parsed = read(incoming);
   if (!parsed)
-    return refuse(parsed.error());
+    return close_with_error(parsed.error());
   if (auto* status = std::get_if<call<node_status>>(&*parsed); status && !reads_late_fields(peer_))
     base::read_legacy_counter_rows(status->content);
   if (phase_ == link_phase::handshake)
@@ -186,10 +187,10 @@ void link::on_frame(const frame& incoming) {
   if (auto* last = std::get_if<closing>(&*parsed))
     return mark_closed(close_cause::closed_by_peer, std::move(last->why));
   if (std::holds_alternative<hello>(*parsed) || std::holds_alternative<hello_ack>(*parsed))
-    return refuse(make_error(errc::malformed, "The peer repeated its handshake."));
+    return close_with_error(make_error(errc::malformed, "The peer repeated its handshake."));
   if (auto* from_node = std::get_if<node_mail>(&*parsed)) {
     if (auto refusal = check_peer(*from_node, peer_); refusal.code != errc::none)
-      return refuse(std::move(refusal));
+      return close_with_error(std::move(refusal));
     from_node->speaker = peer_name_;
   }
   if (const auto id = call_id_of(*parsed); id && is_request(incoming.type))
@@ -214,14 +215,15 @@ void link::on_request(call_id id, message& request) {
   }
   if (refusal.code == errc::none)
     return messages_.push_back(std::move(request));
-  unauthorised_ += refusal.code == errc::not_authorised ? 1 : 0;
+  unauthorised_frame_count_ += refusal.code == errc::not_authorised ? 1 : 0;
   write_frame(call_refused{id, std::move(refusal)});
 }
 
 bool link::peer_may_send(kind type) const noexcept {
   if (options_.dialed)
     return acceptor_may_send(type);
-  return may_send(peer_.role, type) && !(is_request(type) && clusters_differ(peer_, options_.self));
+  return may_send(peer_.role, type)
+         && !(is_request(type) && clusters_differ(peer_, options_.own_hello));
 }
 
 /// An unauthorized request gets a refusal. Any other unauthorized frame is a protocol violation,
@@ -231,12 +233,12 @@ void link::on_unauthorised(const frame& incoming) {
                                                          + peer_.name + " may not send a "
                                                          + std::string{to_string(incoming.type)}
                                                          + " here.");
-  ++unauthorised_;
+  ++unauthorised_frame_count_;
   if (options_.dialed || !is_request(incoming.type))
-    return refuse(reason);
+    return close_with_error(reason);
   const auto parsed = read(incoming);
   if (!parsed)
-    return refuse(parsed.error());
+    return close_with_error(parsed.error());
   if (const auto id = call_id_of(*parsed))
     write_frame(call_refused{*id, reason});
 }
@@ -247,38 +249,38 @@ void link::on_handshake(message incoming) {
       return mark_closed(close_cause::refused, std::move(*refused));
     auto& remote = std::get<hello>(ack->answer);
     if (auto refusal = check_handshake(remote); refusal.code != errc::none)
-      return refuse(std::move(refusal));
-    return open_with(std::move(remote));
+      return close_with_error(std::move(refusal));
+    return complete_handshake(std::move(remote));
   }
   auto& remote = std::get<hello>(incoming);
   if (auto refusal = check_handshake(remote); refusal.code != errc::none)
-    return refuse(std::move(refusal));
-  if (options_.admit)
-    if (auto refusal = options_.admit(remote); refusal.code != errc::none)
-      return refuse(std::move(refusal));
-  write_frame(hello_ack{options_.self});
-  open_with(std::move(remote));
+    return close_with_error(std::move(refusal));
+  if (options_.admit_peer)
+    if (auto refusal = options_.admit_peer(remote); refusal.code != errc::none)
+      return close_with_error(std::move(refusal));
+  write_frame(hello_ack{options_.own_hello});
+  complete_handshake(std::move(remote));
 }
 
 error link::check_handshake(const hello& remote) const {
   if (tls_)
     if (auto refusal = check_peer(remote, tls_->peer()); refusal.code != errc::none)
       return refusal;
-  return check_peer(remote, options_.self, !options_.dialed);
+  return check_peer(remote, options_.own_hello, !options_.dialed);
 }
 
-void link::open_with(hello remote) {
+void link::complete_handshake(hello remote) {
   peer_ = std::move(remote);
   peer_name_ = std::make_shared<const std::string>(peer_.name);
   phase_ = link_phase::open;
-  was_open_ = true;
+  handshake_completed_ = true;
   const bool receives_mail = peer_.role == peer_role::node && !options_.dialed;
   reader_.set_payload_max(receives_mail ? limits::node_message_payload_bytes_max
                                         : limits::frame_payload_bytes_max);
 }
 
 /// Closes the link, and sends the reason to the peer for its log.
-void link::refuse(error reason) {
+void link::close_with_error(error reason) {
   if (phase_ == link_phase::handshake) {
     if (!options_.dialed)
       write_frame(hello_ack{reason});
@@ -289,7 +291,7 @@ void link::refuse(error reason) {
 }
 
 void link::mark_closed(close_cause cause, error reason) {
-  phase_ = link_phase::ended;
+  phase_ = link_phase::closed;
   close_cause_ = cause;
   close_reason_ = std::move(reason);
 }
@@ -308,7 +310,7 @@ template <class T>
 result<void> link::send(const T& outgoing) {
   if (phase_ != link_phase::open)
     return make_error(errc::unreachable);
-  if (auto refusal = check_peer_level(outgoing, peer_); refusal.code != errc::none)
+  if (auto refusal = check_peer_feature_level(outgoing, peer_); refusal.code != errc::none)
     return refusal;
   const auto window = std::min<std::uint64_t>(peer_.limits.window_bytes, limits::link_window_bytes);
   const auto before = output_.size();
@@ -340,7 +342,7 @@ QUORATE_WIRE_KINDS(QUORATE_SEND)
 #undef QUORATE_SEND
 
 void link::close(error reason) {
-  if (phase_ == link_phase::ended)
+  if (phase_ == link_phase::closed)
     return;
   if (phase_ == link_phase::open)
     write_frame(closing{reason});
@@ -368,7 +370,7 @@ void link::encrypt_output(std::size_t bytes_max) {
 
 std::string link::take_output(std::size_t encrypt_max) {
   if (tls_) {
-    const bool has_ended = phase_ == link_phase::ended;
+    const bool has_ended = phase_ == link_phase::closed;
     if (tls_->established() && !output_.empty())
       encrypt_output(has_ended ? output_.size() : encrypt_max);
     if (has_ended && tls_->established())
@@ -376,7 +378,7 @@ std::string link::take_output(std::size_t encrypt_max) {
     tls_->take_output(ciphertext_);
   }
   auto& from = tls_ ? ciphertext_ : output_;
-  taken_ += from.size();
+  bytes_being_written_ += from.size();
   return std::exchange(from, {});
 }
 

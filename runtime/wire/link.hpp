@@ -34,21 +34,21 @@ namespace quorate::wire {
 
 struct link_options {
   bool dialed = false; ///< The local side opened the connection, so it starts the handshake.
-  hello self;
-  std::uint64_t handshake_ms = 5'000; ///< Timeout for the whole handshake.
-  std::uint64_t heartbeat_ms = 500;   ///< A heartbeat is sent after this long without output.
-  std::uint64_t timeout_ms = 3'000;   ///< The link closes after this long without input.
+  hello own_hello;
+  std::uint64_t handshake_timeout_ms = 5'000; ///< Timeout for the whole handshake.
+  std::uint64_t heartbeat_ms = 500; ///< A heartbeat is sent after this long without output.
+  std::uint64_t timeout_ms = 3'000; ///< The link closes after this long without input.
   /// The TLS credentials, whose identity `self` must match. Null: no TLS.
   std::shared_ptr<const tls::credentials> credentials;
   /// Called with the peer's `hello`. Returns `errc::none` to admit the peer, or the reason for
   /// refusing it. Null admits every peer.
-  std::function<error(const hello& remote)> admit;
+  std::function<error(const hello& remote)> admit_peer;
 };
 
 enum class link_phase {
   handshake, ///< The peer hasn't identified itself yet.
   open,
-  ended, ///< The owner may write the remaining output, and must then close the socket.
+  closed, ///< The owner may write the remaining output, and must then close the socket.
 };
 
 /// How a connection was closed.
@@ -67,11 +67,11 @@ public:
 
   // -- events -------------------------------------------------------------------------------------
 
-  void received(std::string_view bytes, std::uint64_t now_ms);
+  void on_bytes_received(std::string_view bytes, std::uint64_t now_ms);
   /// Reports that `bytes` bytes from `take_output` have been written to the socket.
-  void written(std::size_t bytes) noexcept;
+  void on_bytes_written(std::size_t bytes) noexcept;
   /// Reports that the socket has closed.
-  void lost();
+  void on_connection_lost();
   void tick(std::uint64_t now_ms);
   /// Returns when `tick` is next needed; the maximum value means never.
   std::uint64_t next_due_ms() const noexcept;
@@ -105,8 +105,8 @@ public:
     return phase_;
   }
   /// Returns whether the handshake completed, even if the link has closed since.
-  bool was_open() const noexcept {
-    return was_open_;
+  bool handshake_completed() const noexcept {
+    return handshake_completed_;
   }
   /// Returns whether the local side opened the connection.
   bool dialed() const noexcept {
@@ -125,16 +125,16 @@ public:
   }
   /// Returns the number of queued bytes not yet written to the socket.
   std::size_t unwritten_bytes() const noexcept {
-    return output_.size() - encrypted_offset_ + ciphertext_.size() + taken_;
+    return output_.size() - encrypted_offset_ + ciphertext_.size() + bytes_being_written_;
   }
   /// Returns how many frames were skipped because their kind is from a newer minor version.
-  std::uint64_t skipped() const noexcept {
-    return reader_.skipped();
+  std::uint64_t skipped_frame_count() const noexcept {
+    return reader_.skipped_frame_count();
   }
 
   /// Returns the number of unauthorized frames received.
-  std::uint64_t unauthorised() const noexcept {
-    return unauthorised_;
+  std::uint64_t unauthorised_frame_count() const noexcept {
+    return unauthorised_frame_count_;
   }
 
 private:
@@ -147,15 +147,15 @@ private:
   void on_request(call_id id, message& request);
   void on_unauthorised(const frame& incoming);
   void on_handshake(message incoming);
-  void open_with(hello remote);
-  void refuse(error reason);
+  void complete_handshake(hello remote);
+  void close_with_error(error reason);
   void mark_closed(close_cause cause, error reason);
   template <class T>
   void write_frame(const T& x);
 
   link_options options_;
   link_phase phase_ = link_phase::handshake;
-  bool was_open_ = false;
+  bool handshake_completed_ = false;
   close_cause close_cause_ = close_cause::none;
   error close_reason_;
   hello peer_;
@@ -166,10 +166,10 @@ private:
   std::string output_;              ///< Plaintext output.
   /// The bytes of `output_` before this offset have been passed to TLS.
   std::size_t encrypted_offset_ = 0;
-  std::string ciphertext_; ///< TLS output for the socket.
-  std::size_t taken_ = 0;  ///< Bytes returned by `take_output` and not yet written.
-  std::uint64_t unauthorised_ = 0;
-  std::uint64_t began_ms_;
+  std::string ciphertext_;              ///< TLS output for the socket.
+  std::size_t bytes_being_written_ = 0; ///< Bytes returned by `take_output` and not yet written.
+  std::uint64_t unauthorised_frame_count_ = 0;
+  std::uint64_t handshake_start_ms_;
   std::uint64_t last_received_ms_;
   std::uint64_t last_sent_ms_;
   std::uint64_t now_ms_;

@@ -44,7 +44,7 @@ result<message> decode_payload(const frame& from) {
     auto f = std::is_same_v<T, node_mail> ? base::decoder{from.payload.view()}
                                           : base::decoder{from.payload};
     if (!f.value(content) || f.bytes_left() > 0) {
-      const auto tail = late_field_reader::open(f);
+      const auto tail = late_field_reader::parse(f);
       if (!tail)
         return tail.error();
       if (auto done = tail->read(content); !done)
@@ -56,7 +56,7 @@ result<message> decode_payload(const frame& from) {
 
 using frame_decoder = result<message> (*)(const frame&);
 
-result<message> unknown_kind(const frame& x) {
+result<message> reject_unknown_kind(const frame& x) {
   return make_error(errc::malformed, "A frame is of kind "
                                        + std::to_string(static_cast<unsigned>(x.type))
                                        + ", which doesn't exist.");
@@ -64,7 +64,7 @@ result<message> unknown_kind(const frame& x) {
 
 template <std::size_t... Is>
 frame_decoder decoder_for(kind type, std::index_sequence<Is...>) {
-  frame_decoder out = unknown_kind;
+  frame_decoder out = reject_unknown_kind;
   ((kind_for<std::variant_alternative_t<Is, message>> == type
       ? void(out = decode_payload<std::variant_alternative_t<Is, message>>)
       : void()),
@@ -74,11 +74,11 @@ frame_decoder decoder_for(kind type, std::index_sequence<Is...>) {
 
 // -- handshakes -----------------------------------------------------------------------------------
 
-error malformed_hello(const std::string& what) {
-  return make_error(errc::malformed, "A hello " + what + '.');
+error malformed_hello(const std::string& problem) {
+  return make_error(errc::malformed, "A hello " + problem + '.');
 }
 
-const hello* hello_in(const message& x) noexcept {
+const hello* find_hello(const message& x) noexcept {
   if (const auto* ack = std::get_if<hello_ack>(&x))
     return std::get_if<hello>(&ack->answer);
   return std::get_if<hello>(&x);
@@ -112,7 +112,7 @@ result<void> write(frame_writer& to, const message& x) {
 
 result<message> read(const frame& x) {
   auto found = decoder_for(x.type, std::make_index_sequence<std::variant_size_v<message>>{})(x);
-  if (const auto* greeting = found ? hello_in(*found) : nullptr)
+  if (const auto* greeting = found ? find_hello(*found) : nullptr)
     if (const auto done = check(*greeting); !done)
       found = done.error();
   return found;

@@ -25,13 +25,13 @@
 namespace quorate::wire {
 
 template <class None, class... Ts>
-struct variant_of {
+struct variant_without_first {
   using type = std::variant<Ts...>;
 };
 
 /// Every message that travels between processes, in the order of `QUORATE_WIRE_KINDS`.
 #define QUORATE_ALTERNATIVE(number, name, message, ...) , message
-using message = variant_of<void QUORATE_WIRE_KINDS(QUORATE_ALTERNATIVE)>::type;
+using message = variant_without_first<void QUORATE_WIRE_KINDS(QUORATE_ALTERNATIVE)>::type;
 #undef QUORATE_ALTERNATIVE
 
 /// The kind of a message's type.

@@ -5,7 +5,7 @@
 
 namespace quorate::wire {
 
-std::uint64_t pending_handshakes::accepts_at_ms() const {
+std::uint64_t pending_handshakes::next_accept_time_ms() const {
   if (handshakes_.size() < handshakes_max_ || handshakes_.empty())
     return 0;
   return std::min_element(
@@ -17,34 +17,35 @@ std::uint64_t pending_handshakes::accepts_at_ms() const {
 connection_id pending_handshakes::add(connection_id id, const std::string& host,
                                       std::uint64_t now_ms) {
   const auto dropped = handshakes_.size() < handshakes_max_ ? connection_id{}
-                                                            : next_to_drop(now_ms);
+                                                            : pick_connection_to_evict(now_ms);
   remove(dropped);
   handshakes_.emplace(id, handshake{host, now_ms, now_ms + first_byte_timeout_ms});
-  ++counts_[host];
+  ++handshakes_per_host_[host];
   return dropped;
 }
 
 /// Falls back to the oldest connection if none has timed out, which can't happen if the owner
 /// respects `accepts_at_ms`.
-connection_id pending_handshakes::next_to_drop(std::uint64_t now_ms) const {
+connection_id pending_handshakes::pick_connection_to_evict(std::uint64_t now_ms) const {
   if (handshakes_.empty())
     return {};
   auto out = handshakes_.begin()->first;
   std::size_t most = 0;
   for (const auto& [id, each] : handshakes_)
-    if (const auto of_host = counts_.at(each.host); each.deadline_ms <= now_ms && of_host > most) {
+    if (const auto of_host = handshakes_per_host_.at(each.host);
+        each.deadline_ms <= now_ms && of_host > most) {
       out = id;
       most = of_host;
     }
   return out;
 }
 
-void pending_handshakes::handshake_started(connection_id id) {
+void pending_handshakes::mark_handshake_started(connection_id id) {
   if (const auto found = handshakes_.find(id); found != handshakes_.end())
-    found->second.deadline_ms = found->second.began_ms + handshake_timeout_ms;
+    found->second.deadline_ms = found->second.accepted_at_ms + handshake_timeout_ms;
 }
 
-void pending_handshakes::refused(connection_id id, std::uint64_t now_ms) {
+void pending_handshakes::mark_refused(connection_id id, std::uint64_t now_ms) {
   if (const auto found = handshakes_.find(id); found != handshakes_.end())
     found->second.deadline_ms = now_ms + linger_ms;
 }
@@ -53,9 +54,9 @@ void pending_handshakes::remove(connection_id id) {
   const auto found = handshakes_.find(id);
   if (found == handshakes_.end())
     return;
-  const auto count = counts_.find(found->second.host);
+  const auto count = handshakes_per_host_.find(found->second.host);
   if (--count->second == 0)
-    counts_.erase(count);
+    handshakes_per_host_.erase(count);
   handshakes_.erase(found);
 }
 

@@ -40,15 +40,15 @@ public:
   }
 
   /// When the next connection may be accepted; 0: at any time.
-  std::uint64_t accepts_at_ms() const;
+  std::uint64_t next_accept_time_ms() const;
 
   /// Adds a connection; ids must increase. If the table is full, returns the connection to close:
   /// the oldest timed-out connection of the host with the most. Otherwise returns zero.
   connection_id add(connection_id id, const std::string& host, std::uint64_t now_ms);
   /// The peer has sent something.
-  void handshake_started(connection_id id);
+  void mark_handshake_started(connection_id id);
   /// The peer was sent a refusal.
-  void refused(connection_id id, std::uint64_t now_ms);
+  void mark_refused(connection_id id, std::uint64_t now_ms);
   /// The handshake is complete, or the connection closed. Unknown ids are ignored.
   void remove(connection_id id);
 
@@ -59,15 +59,16 @@ public:
 private:
   struct handshake {
     std::string host;
-    std::uint64_t began_ms = 0;
+    std::uint64_t accepted_at_ms = 0;
     std::uint64_t deadline_ms = 0; ///< After this time, the connection may be evicted.
   };
 
-  connection_id next_to_drop(std::uint64_t now_ms) const;
+  connection_id pick_connection_to_evict(std::uint64_t now_ms) const;
 
   std::size_t handshakes_max_;
   std::map<connection_id, handshake> handshakes_;
-  std::map<std::string, std::size_t> counts_; ///< Handshakes per host; zero counts are erased.
+  std::map<std::string, std::size_t> handshakes_per_host_; ///< Handshakes per host; zero counts are
+                                                           ///< erased.
 };
 
 } // namespace quorate::wire

@@ -6,7 +6,7 @@
 
 namespace quorate::wire {
 
-void gather_principals(kv::watch_calls& batch) {
+void collect_watch_principals(kv::watch_calls& batch) {
   batch.principals.clear();
   for (const auto& each : batch.requests)
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))

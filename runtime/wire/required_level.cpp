@@ -7,7 +7,7 @@ namespace quorate::wire {
 namespace {
 
 /// Infers the peer's release from the feature level in its handshake.
-std::string release_of(const hello& peer) {
+std::string describe_peer_release(const hello& peer) {
   switch (peer.versions.feature_level) {
   case 2:
     return "release 0.1.0";
@@ -20,26 +20,27 @@ std::string release_of(const hello& peer) {
   }
 }
 
-error too_old_because(const hello& peer, const std::string& limitation) {
+error make_old_release_error(const hello& peer, const std::string& limitation) {
   return make_error(errc::feature_level_too_low, "The node " + peer.name + " runs "
-                                                   + release_of(peer) + ", which " + limitation);
+                                                   + describe_peer_release(peer) + ", which "
+                                                   + limitation);
 }
 
 } // namespace
 
-error too_old(const hello& peer, std::uint16_t required) {
-  return too_old_because(peer, "doesn't support this request: it needs feature level "
-                                 + std::to_string(required) + '.');
+error peer_too_old_error(const hello& peer, std::uint16_t required) {
+  return make_old_release_error(peer, "doesn't support this request: it needs feature level "
+                                        + std::to_string(required) + '.');
 }
 
-error too_old_to_forward(const hello& peer) {
-  return too_old_because(
+error peer_cannot_forward_error(const hello& peer) {
+  return make_old_release_error(
     peer, "doesn't forward requests to nodes that are unreachable from here. Upgrade it, or give "
           "an address at which the leader is reachable.");
 }
 
-error too_old_for_forwarded(const hello& peer) {
-  return too_old_because(
+error peer_rejects_forwarded_error(const hello& peer) {
+  return make_old_release_error(
     peer, "doesn't accept forwarded requests. Upgrade it, or connect to it directly, at "
             + peer.address + '.');
 }

@@ -17,63 +17,63 @@ namespace quorate::wire {
 
 /// Builds from this level on read late fields (late_fields.hpp); older builds reject them as
 /// malformed.
-inline constexpr std::uint16_t level_with_late_fields = 4;
+inline constexpr std::uint16_t late_fields_feature_level = 4;
 
 inline bool reads_late_fields(const hello& peer) noexcept {
-  return peer.versions.feature_level >= level_with_late_fields;
+  return peer.versions.feature_level >= late_fields_feature_level;
 }
 
 /// True if messages/ declares `feature_level_of` for the type, because some of its alternatives are
 /// newer than its frame kind.
 template <class T, class = void>
-inline constexpr bool has_levels = false;
+inline constexpr bool has_feature_level_overload = false;
 
 template <class T>
-inline constexpr bool
-  has_levels<T, std::void_t<decltype(feature_level_of(std::declval<const T&>()))>> = true;
+inline constexpr bool has_feature_level_overload<
+  T, std::void_t<decltype(feature_level_of(std::declval<const T&>()))>> = true;
 
 template <class T>
-std::uint16_t level_of_content(const T&) noexcept {
+std::uint16_t content_feature_level(const T&) noexcept {
   return 1;
 }
 
 template <class Content>
-std::uint16_t level_of_content(const call<Content>& x) noexcept {
-  if constexpr (has_levels<Content>)
+std::uint16_t content_feature_level(const call<Content>& x) noexcept {
+  if constexpr (has_feature_level_overload<Content>)
     return feature_level_of(x.content);
   return 1;
 }
 
-inline std::uint16_t level_of_content(const node_mail& x) noexcept {
+inline std::uint16_t content_feature_level(const node_mail& x) noexcept {
   return feature_level_of(x.message);
 }
 
 template <class T>
-std::uint16_t required_level(const T& x) noexcept {
+std::uint16_t required_feature_level(const T& x) noexcept {
   const auto& kind = info_of(kind_for<T>);
   if (kind.purpose == frame_purpose::reply)
     return 1; // A peer that sent a request understands its reply.
-  return std::max(kind.since.feature_level, level_of_content(x));
+  return std::max(kind.introduced_in.feature_level, content_feature_level(x));
 }
 
 /// Returns `feature_level_too_low` with the peer's release and a remedy.
-error too_old(const hello& peer, std::uint16_t required);
-error too_old_to_forward(const hello& peer);
-error too_old_for_forwarded(const hello& peer);
+error peer_too_old_error(const hello& peer, std::uint16_t required);
+error peer_cannot_forward_error(const hello& peer);
+error peer_rejects_forwarded_error(const hello& peer);
 
 /// Returns an error if the peer's feature level is too low for the message, and otherwise
 /// `errc::none`.
 template <class T>
-error check_peer_level(const T& x, const hello& peer) {
-  const auto required = required_level(x);
+error check_peer_feature_level(const T& x, const hello& peer) {
+  const auto required = required_feature_level(x);
   if (required <= peer.versions.feature_level)
     return {};
   if constexpr (std::is_same_v<T, call<forward_request>>)
-    return too_old_to_forward(peer);
+    return peer_cannot_forward_error(peer);
   else if constexpr (std::is_same_v<T, call<forwarded_request>>)
-    return too_old_for_forwarded(peer);
+    return peer_rejects_forwarded_error(peer);
   else
-    return too_old(peer, required);
+    return peer_too_old_error(peer, required);
 }
 
 } // namespace quorate::wire

@@ -32,8 +32,9 @@ heard listen(std::string_view bytes, std::size_t piece_bytes) {
     auto piece = bytes.substr(at, piece_bytes);
     for (;;) {
       auto found = reader.feed(piece);
-      QUORATE_CHECK(reader.reserved() <= 2 * payload_max, "reserved", reader.reserved());
-      out.skipped = reader.skipped();
+      QUORATE_CHECK(reader.buffer_capacity() <= 2 * payload_max, "reserved",
+                    reader.buffer_capacity());
+      out.skipped = reader.skipped_frame_count();
       if (!found) {
         out.end = found.error().code;
         return out;
@@ -67,7 +68,7 @@ void run_frames(std::string_view bytes) {
   wire::frame_writer writer{again};
   auto same_version = whole.skipped == 0;
   for (const auto& x : whole.frames) {
-    same_version = same_version && x.minor == wire::info_of(x.type).since.minor;
+    same_version = same_version && x.minor == wire::info_of(x.type).introduced_in.minor;
     writer.begin(x.type).append(x.payload.view());
     QUORATE_CHECK(writer.finish());
   }
@@ -103,23 +104,23 @@ void run_link(std::string_view bytes) {
   const auto first = static_cast<unsigned char>(bytes.front());
   bytes.remove_prefix(1);
   wire::link_options options;
-  options.self = greeting_of("own");
+  options.own_hello = greeting_of("own");
   options.dialed = (first & 1) != 0;
   const auto piece_bytes = std::size_t{1} << (first >> 1) % 12;
   wire::link one{std::move(options), 0};
   for (std::uint64_t now_ms = 1; !bytes.empty(); ++now_ms) {
     const auto piece = bytes.substr(0, piece_bytes);
     bytes.remove_prefix(piece.size());
-    one.received(piece, now_ms);
+    one.on_bytes_received(piece, now_ms);
     for (const auto& x : one.take_messages()) {
-      QUORATE_CHECK(one.was_open());
+      QUORATE_CHECK(one.handshake_completed());
       const auto kind = wire::kind_of(x);
       QUORATE_CHECK(one.dialed() ? wire::acceptor_may_send(kind)
                                  : wire::may_send(one.peer().role, kind));
     }
-    one.written(one.take_output().size());
+    one.on_bytes_written(one.take_output().size());
   }
-  QUORATE_CHECK(one.phase() != wire::link_phase::ended
+  QUORATE_CHECK(one.phase() != wire::link_phase::closed
                 || one.cause_of_close() != wire::close_cause::none);
 }
 

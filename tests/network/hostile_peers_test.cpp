@@ -252,8 +252,8 @@ private:
     EXPECT_TRUE(own);
     wire::link_options x;
     x.dialed = true;
-    x.self = greeting(wire::peer_role::node, whose.record.name);
-    x.self.address = whose.record.address;
+    x.own_hello = greeting(wire::peer_role::node, whose.record.name);
+    x.own_hello.address = whose.record.address;
     x.credentials = std::move(own).value();
     return x;
   }
@@ -265,7 +265,8 @@ private:
     };
     while (!done() && ms() < milliseconds{5'000}) {
       peer_.say(link_.take_output());
-      link_.received(peer_.hear(milliseconds{20}), static_cast<std::uint64_t>(ms().count()));
+      link_.on_bytes_received(peer_.hear(milliseconds{20}),
+                              static_cast<std::uint64_t>(ms().count()));
     }
   }
 

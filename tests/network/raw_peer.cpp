@@ -93,7 +93,7 @@ wire::hello greeting(wire::peer_role role, const std::string& name) {
   x.cluster_name = "test";
   x.role = role;
   x.name = name;
-  x.limits = wire::local_limits();
+  x.limits = wire::local_link_limits();
   if (role == wire::peer_role::node) {
     x.address = "127.0.0.1:9";
     x.storage = {1, 2};

@@ -48,9 +48,9 @@ TEST_F(a_full_quota, admits_operators_until_they_use_the_store) {
   EXPECT_TRUE(try_admit(peer_role::operator_));
   EXPECT_FALSE(try_admit(peer_role::operator_));
   const connection_id first{last_ - 2};
-  EXPECT_EQ(subject_.admit_to_store(first).code, errc::overloaded);
+  EXPECT_EQ(subject_.admit_as_store_client(first).code, errc::overloaded);
   subject_.release(connection_id{1});
-  EXPECT_EQ(subject_.admit_to_store(first).code, errc::none) << "it is one of sixteen now";
+  EXPECT_EQ(subject_.admit_as_store_client(first).code, errc::none) << "it is one of sixteen now";
   EXPECT_TRUE(try_admit(peer_role::operator_)) << "in its place";
 }
 
@@ -64,14 +64,16 @@ TEST(connection_quota, nodes_use_their_reserved_slots_first) {
 }
 
 TEST(connection_quota, limits_fit_the_reserved_slots_of_the_port) {
-  EXPECT_EQ(connection_limits_for(4'096, 1'408).clients, 4'096u);
+  EXPECT_EQ(connection_limits_for(4'096, 1'408).client_slots, 4'096u);
   for (const std::size_t slots : {16u, 21u, 128u, 1'408u}) {
     const auto sizes = connection_limits_for(4'096, slots);
-    EXPECT_LE(sizes.clients_reserved + sizes.nodes + sizes.operators + sizes.handshakes, slots);
-    EXPECT_GE(sizes.clients_reserved, 3u);
-    EXPECT_GE(sizes.nodes, 4u);
-    EXPECT_GE(sizes.operators, 1u);
-    EXPECT_GE(sizes.handshakes, 4u);
+    EXPECT_LE(sizes.reserved_client_slots + sizes.node_slots + sizes.operator_slots
+                + sizes.handshake_slots,
+              slots);
+    EXPECT_GE(sizes.reserved_client_slots, 3u);
+    EXPECT_GE(sizes.node_slots, 4u);
+    EXPECT_GE(sizes.operator_slots, 1u);
+    EXPECT_GE(sizes.handshake_slots, 4u);
   }
 }
 

@@ -52,7 +52,7 @@ bool fill_late_fields(Filler& f, T& x) {
     any = true;
   };
   const auto fill_part = [&](auto& part) { late_fields(fill_field, part); };
-  late_parts{fill_part}.traverse(x);
+  late_field_traverser{fill_part}.traverse(x);
   return any;
 }
 
@@ -136,7 +136,7 @@ std::string text_of(const message& x) {
   };
   const auto add_part = [&](auto& part) { late_fields(add_field, part); };
   auto copy = x;
-  late_parts{add_part}.traverse(copy);
+  late_field_traverser{add_part}.traverse(copy);
   return out;
 }
 

@@ -13,15 +13,15 @@ namespace quorate::wire {
 namespace {
 
 enclosed_request a_read() {
-  return enclose(kv::request{kv::read_request{"key", kv::consistency::linearizable}});
+  return encode_for_forwarding(kv::request{kv::read_request{"key", kv::consistency::linearizable}});
 }
 
 enclosed_request a_membership_change() {
-  return enclose(membership::reconfigure_request{});
+  return encode_for_forwarding(membership::reconfigure_request{});
 }
 
 enclosed_request a_backup_request() {
-  return enclose(kv::store_request{kv::image_request{kv::image_id{7}, "", 0}});
+  return encode_for_forwarding(kv::store_request{kv::image_request{kv::image_id{7}, "", 0}});
 }
 
 /// Delivers the single sent message, and returns the peer's refusal code, or `errc::none`.

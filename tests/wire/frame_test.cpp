@@ -80,9 +80,9 @@ TEST(frames, arrive_whole_from_any_pieces) {
     for (std::size_t i = 0; i < got.size(); ++i) {
       EXPECT_EQ(got[i].type, sent[i].first);
       EXPECT_EQ(got[i].payload.view(), sent[i].second);
-      EXPECT_EQ(got[i].minor, info_of(sent[i].first).since.minor);
+      EXPECT_EQ(got[i].minor, info_of(sent[i].first).introduced_in.minor);
     }
-    EXPECT_FALSE(reader.within_frame());
+    EXPECT_FALSE(reader.has_partial_frame());
   }
 }
 
@@ -95,7 +95,7 @@ TEST(frames, leave_what_follows_them_for_the_next_call) {
   EXPECT_EQ((*reader.feed(left))->type, kind::closing);
   EXPECT_EQ(left.size(), 1U);
   EXPECT_FALSE(*reader.feed(left));
-  EXPECT_TRUE(reader.within_frame());
+  EXPECT_TRUE(reader.has_partial_frame());
 }
 
 TEST(frames, are_never_whole_before_their_last_byte) {
@@ -107,21 +107,21 @@ TEST(frames, are_never_whole_before_their_last_byte) {
     ASSERT_TRUE(found);
     EXPECT_FALSE(*found) << size;
     EXPECT_TRUE(some.empty());
-    EXPECT_EQ(reader.within_frame(), size > 0);
+    EXPECT_EQ(reader.has_partial_frame(), size > 0);
   }
 }
 
 TEST(frames, that_announce_4_gib_are_refused_before_anything_is_allocated) {
   for (auto length : {101U, 0x7FFFFFFFU, 0xFFFFFFFFU}) {
     frame_reader reader{100};
-    const auto nothing_yet = reader.reserved();
+    const auto nothing_yet = reader.buffer_capacity();
     const auto bytes = header(length, 1, 0, 3);
     std::string_view left{bytes};
     const auto found = reader.feed(left);
     ASSERT_FALSE(found);
     EXPECT_EQ(to_string(found.error()), "malformed: A frame announces " + std::to_string(length)
                                           + " bytes; 100 are allowed.");
-    EXPECT_EQ(reader.reserved(), nothing_yet);
+    EXPECT_EQ(reader.buffer_capacity(), nothing_yet);
   }
 }
 
@@ -132,7 +132,7 @@ TEST(frames, may_be_as_long_as_is_allowed) {
   const auto found = reader.feed(left);
   ASSERT_TRUE(found && *found);
   EXPECT_EQ((*found)->payload.size(), 10'000U);
-  EXPECT_EQ(reader.reserved(), frame_reader{}.reserved()) << "the payload has left";
+  EXPECT_EQ(reader.buffer_capacity(), frame_reader{}.buffer_capacity()) << "the payload has left";
 }
 
 TEST(frames, may_be_longer_once_the_peer_is_known) {
@@ -175,17 +175,17 @@ TEST(frames, of_an_unknown_kind_are_skipped_and_counted_in_a_later_minor_version
     ASSERT_EQ(got.size(), 2U);
     EXPECT_EQ(got[0].type, kind::heartbeat);
     EXPECT_EQ(got[1].payload.view(), "why");
-    EXPECT_EQ(reader.skipped(), 3U);
+    EXPECT_EQ(reader.skipped_frame_count(), 3U);
   }
 }
 
 TEST(frames, of_an_unknown_kind_take_no_memory) {
   frame_reader reader{limits::frame_payload_bytes_max};
-  const auto before = reader.reserved();
+  const auto before = reader.buffer_capacity();
   const auto bytes = header(1'000'000, 1, version_minor + 1, 200) + std::string(500'000, 'x');
   std::string_view left{bytes};
   EXPECT_FALSE(*reader.feed(left));
-  EXPECT_EQ(reader.reserved(), before);
+  EXPECT_EQ(reader.buffer_capacity(), before);
 }
 
 TEST(frames, of_other_protocols_are_refused_at_once) {
@@ -229,7 +229,7 @@ TEST(frames, survive_garbage) {
     std::string_view left{bytes};
     for (;;) {
       const auto found = reader.feed(left);
-      EXPECT_LE(reader.reserved(), 128U);
+      EXPECT_LE(reader.buffer_capacity(), 128U);
       if (!found || !*found)
         break;
     }

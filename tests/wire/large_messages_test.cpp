@@ -16,7 +16,7 @@ TEST(an_oversized_entry, of_an_earlier_release_reaches_a_node_that_announces_roo
   for (const auto role : {peer_role::node, peer_role::client}) {
     auto receiver = node_named("n2");
     // Earlier releases announce the limits that clients announce now.
-    receiver.limits = local_limits(role);
+    receiver.limits = local_link_limits(role);
     connection ends{node_named("n1"), receiver};
     ends.settle();
     raft::entry entry;
@@ -37,7 +37,7 @@ TEST(an_oversized_entry, of_an_earlier_release_reaches_a_node_that_announces_roo
 TEST(an_oversized_request, is_refused_by_the_connection_when_it_is_to_be_forwarded) {
   auto ends = greeted(peer_role::operator_);
   const kv::change_request change{std::string(limits::frame_payload_bytes_max, 'x')};
-  const forward_request request{"n3:7400", enclose(kv::store_request{change})};
+  const forward_request request{"n3:7400", encode_for_forwarding(kv::store_request{change})};
   EXPECT_EQ(ends.dialer.send(call<forward_request>{call_id{1}, request}).error().code,
             errc::invalid_argument);
 }

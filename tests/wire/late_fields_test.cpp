@@ -47,7 +47,7 @@ std::string tail_of(const extended_call& x) {
 std::string read_tail(std::string_view tail) {
   auto decoded = make_extended_call(true, {});
   base::decoder f{tail};
-  const auto fields = late_field_reader::open(f);
+  const auto fields = late_field_reader::parse(f);
   if (!fields)
     return to_string(fields.error());
   if (const auto done = fields->read(decoded); !done)
@@ -156,7 +156,7 @@ TEST(a_status, of_an_older_node_gets_its_late_fields_from_its_counters) {
 }
 
 TEST(a_forwarded_request, may_have_late_fields_that_the_last_node_does_not_know) {
-  auto request = enclose(ops::status_request{});
+  auto request = encode_for_forwarding(ops::status_request{});
   request.payload = shared_bytes{std::string{request.payload.view()} + "\x09\x03new"};
   const auto got = unwrap_request({call_id{5}, {peer_role::client, "web", request}}, true);
   ASSERT_TRUE(got) << to_string(got.error());

@@ -167,7 +167,7 @@ TEST(a_client, may_use_the_store_and_nothing_else) {
   ASSERT_TRUE(x.dialer.send(call<membership::reconfigure_request>{call_id{2}, {}}));
   x.settle();
   EXPECT_TRUE(x.answerer.take_messages().empty());
-  EXPECT_EQ(x.answerer.unauthorised(), 1u);
+  EXPECT_EQ(x.answerer.unauthorised_frame_count(), 1u);
   const auto got = x.dialer.take_messages();
   ASSERT_EQ(got.size(), 1u);
   EXPECT_EQ(std::get<call_refused>(got[0]).id, call_id{2});
@@ -210,15 +210,15 @@ TEST(whoever_was_connected_to, answers_and_asks_nothing) {
 
 TEST(a_link, takes_no_other_frame_before_the_greeting) {
   link x{options_of(node_named("b"), false), 0};
-  x.received(frame_of(message{heartbeat{}}), 0);
-  EXPECT_EQ(x.phase(), link_phase::ended);
+  x.on_bytes_received(frame_of(message{heartbeat{}}), 0);
+  EXPECT_EQ(x.phase(), link_phase::closed);
   EXPECT_EQ(x.close_reason().code, errc::malformed);
 }
 
 TEST(a_link, takes_one_greeting_only) {
   auto x = greeted();
-  x.answerer.received(frame_of(message{node_named("a")}), x.now_ms);
-  EXPECT_EQ(x.answerer.phase(), link_phase::ended);
+  x.answerer.on_bytes_received(frame_of(message{node_named("a")}), x.now_ms);
+  EXPECT_EQ(x.answerer.phase(), link_phase::closed);
 }
 
 TEST(a_link, that_is_not_greeted_in_time_ends) {
@@ -258,7 +258,7 @@ TEST(a_link, tells_a_peer_that_closes_from_one_that_is_cut_off) {
   EXPECT_EQ(x.dialer.cause_of_close(), close_cause::closed_by_peer);
   EXPECT_EQ(x.dialer.close_reason().code, errc::shutting_down);
   auto y = greeted();
-  y.dialer.lost();
+  y.dialer.on_connection_lost();
   EXPECT_EQ(y.dialer.cause_of_close(), close_cause::connection_lost);
 }
 
@@ -274,7 +274,7 @@ TEST(a_link, takes_no_more_than_its_peer_wants_under_way) {
   EXPECT_EQ(sent, 4);
   EXPECT_LE(x.dialer.unwritten_bytes(), limits::frame_payload_bytes_min);
   EXPECT_EQ(x.dialer.send(big).error().code, errc::overloaded);
-  x.dialer.written(x.dialer.take_output().size());
+  x.dialer.on_bytes_written(x.dialer.take_output().size());
   EXPECT_EQ(x.dialer.unwritten_bytes(), 0u);
   EXPECT_TRUE(x.dialer.send(big));
 }
@@ -300,8 +300,8 @@ TEST(a_link, survives_any_bytes) {
     }
     for (int i = 0; i < 3; ++i)
       bytes[draw.below(bytes.size())] = static_cast<char>(draw.next());
-    x.answerer.received(bytes, x.now_ms);
-    x.dialer.received(bytes, x.now_ms);
+    x.answerer.on_bytes_received(bytes, x.now_ms);
+    x.dialer.on_bytes_received(bytes, x.now_ms);
     static_cast<void>(x.answerer.take_messages());
   }
 }

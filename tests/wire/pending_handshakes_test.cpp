@@ -11,7 +11,7 @@ constexpr auto no_connection = connection_id{};
 TEST(pending_handshakes, admits_connections_up_to_the_limit) {
   pending_handshakes x{2};
   EXPECT_EQ(x.add(connection_id{1}, "a", 0), no_connection);
-  EXPECT_EQ(x.accepts_at_ms(), 0u);
+  EXPECT_EQ(x.next_accept_time_ms(), 0u);
   EXPECT_EQ(x.add(connection_id{2}, "b", 0), no_connection);
   EXPECT_EQ(x.size(), 2u);
 }
@@ -20,20 +20,20 @@ TEST(a_full_handshake_table, lets_started_handshakes_finish) {
   pending_handshakes table{3};
   for (std::uint64_t i = 1; i <= 3; ++i) {
     table.add(connection_id{i}, "a", 100 * i);
-    table.handshake_started(connection_id{i});
+    table.mark_handshake_started(connection_id{i});
   }
-  EXPECT_EQ(table.accepts_at_ms(), 100 + pending_handshakes::handshake_timeout_ms);
+  EXPECT_EQ(table.next_accept_time_ms(), 100 + pending_handshakes::handshake_timeout_ms);
   table.remove(connection_id{2});
-  EXPECT_EQ(table.accepts_at_ms(), 0u);
+  EXPECT_EQ(table.next_accept_time_ms(), 0u);
 }
 
 TEST(a_full_handshake_table, soon_evicts_peers_that_send_nothing) {
   pending_handshakes table{3};
   table.add(connection_id{1}, "node", 0);
-  table.handshake_started(connection_id{1});
+  table.mark_handshake_started(connection_id{1});
   table.add(connection_id{2}, "bad", 10);
   table.add(connection_id{3}, "bad", 20);
-  EXPECT_EQ(table.accepts_at_ms(), 10 + pending_handshakes::first_byte_timeout_ms);
+  EXPECT_EQ(table.next_accept_time_ms(), 10 + pending_handshakes::first_byte_timeout_ms);
   EXPECT_EQ(table.add(connection_id{4}, "other", 10 + pending_handshakes::first_byte_timeout_ms),
             connection_id{2});
   EXPECT_EQ(table.size(), 3u);
@@ -43,10 +43,10 @@ TEST(a_full_handshake_table, soon_evicts_refused_peers) {
   pending_handshakes table{2};
   for (std::uint64_t i = 1; i <= 2; ++i) {
     table.add(connection_id{i}, "a", 0);
-    table.handshake_started(connection_id{i});
+    table.mark_handshake_started(connection_id{i});
   }
-  table.refused(connection_id{2}, 50);
-  EXPECT_EQ(table.accepts_at_ms(), 50 + pending_handshakes::linger_ms);
+  table.mark_refused(connection_id{2}, 50);
+  EXPECT_EQ(table.next_accept_time_ms(), 50 + pending_handshakes::linger_ms);
   EXPECT_EQ(table.add(connection_id{3}, "a", 50 + pending_handshakes::linger_ms), connection_id{2});
 }
 

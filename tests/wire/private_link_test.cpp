@@ -77,8 +77,8 @@ TEST(a_private_link, encrypts_no_more_at_once_than_is_asked_for) {
   while (x.answerer.has_output()) {
     const auto piece = x.answerer.take_output(piece_bytes);
     EXPECT_LT(piece.size(), piece_bytes + 100);
-    x.answerer.written(piece.size());
-    x.dialer.received(piece, 0);
+    x.answerer.on_bytes_written(piece.size());
+    x.dialer.on_bytes_received(piece, 0);
     if (to_come-- > 0) {
       ASSERT_TRUE(x.answerer.send(big));
     }
@@ -116,7 +116,7 @@ TEST(a_private_link, refuses_a_role_that_is_not_the_one_in_the_certificate) {
   as_node.settle();
   EXPECT_EQ(as_node.answerer.close_reason().code, errc::untrusted_peer);
   auto options = options_of(somebody(peer_role::operator_), true);
-  options.self.name = "a";
+  options.own_hello.name = "a";
   options.credentials = client;
   connection as_operator{options, private_end("b", false)};
   as_operator.settle();
@@ -125,7 +125,7 @@ TEST(a_private_link, refuses_a_role_that_is_not_the_one_in_the_certificate) {
 
 TEST(a_private_link, takes_a_client_that_names_no_cluster) {
   auto options = options_of(somebody(peer_role::client), true);
-  options.self.name = "a";
+  options.own_hello.name = "a";
   options.credentials = tls::credentials_of({"c", peer_role::client, "a"});
   connection x{options, private_end("b", false)};
   x.settle();
@@ -137,7 +137,7 @@ TEST(a_private_link, refuses_a_certificate_of_another_cluster) {
                private_end("b", false)};
   x.settle();
   EXPECT_EQ(x.dialer.close_reason().code, errc::untrusted_peer);
-  EXPECT_EQ(x.answerer.phase(), link_phase::ended);
+  EXPECT_EQ(x.answerer.phase(), link_phase::closed);
 }
 
 TEST(a_private_link, refuses_one_that_speaks_in_plain) {
@@ -145,7 +145,7 @@ TEST(a_private_link, refuses_one_that_speaks_in_plain) {
   x.settle();
   EXPECT_EQ(x.answerer.close_reason().code, errc::malformed)
     << to_string(x.answerer.close_reason());
-  x.dialer.lost();
+  x.dialer.on_connection_lost();
   EXPECT_NE(x.dialer.close_reason().message.find("TLS"), std::string::npos);
 }
 
@@ -154,7 +154,7 @@ TEST(a_plain_link, says_that_the_other_end_speaks_tls) {
   x.settle();
   EXPECT_EQ(x.answerer.close_reason().code, errc::malformed);
   EXPECT_NE(x.answerer.close_reason().message.find("TLS"), std::string::npos);
-  EXPECT_EQ(x.dialer.phase(), link_phase::ended);
+  EXPECT_EQ(x.dialer.phase(), link_phase::closed);
 }
 
 TEST(a_private_link, tells_why_it_closes) {

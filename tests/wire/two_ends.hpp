@@ -27,13 +27,13 @@ inline hello somebody(peer_role role) {
   x.versions = membership::this_build;
   x.role = role;
   x.name = "somebody";
-  x.limits = local_limits();
+  x.limits = local_link_limits();
   return x;
 }
 
 inline link_options options_of(hello self, bool dialed) {
   link_options x;
-  x.self = std::move(self);
+  x.own_hello = std::move(self);
   x.dialed = dialed;
   return x;
 }
@@ -56,9 +56,9 @@ struct connection {
 
   static bool carry(link& from, link& to, std::uint64_t now_ms, std::size_t piece) {
     const auto bytes = from.take_output();
-    from.written(bytes.size());
+    from.on_bytes_written(bytes.size());
     for (std::size_t at = 0; at < bytes.size(); at += piece)
-      to.received(std::string_view{bytes}.substr(at, piece), now_ms);
+      to.on_bytes_received(std::string_view{bytes}.substr(at, piece), now_ms);
     return !bytes.empty();
   }
 

@@ -87,7 +87,7 @@ TEST(version_1, has_its_late_fields_described) {
       all.emplace(of, std::to_string(number));
     };
     const auto add_part = [&](auto& part) { late_fields(add_field, part); };
-    late_parts{add_part}.traverse(x);
+    late_field_traverser{add_part}.traverse(x);
   }
   EXPECT_EQ(described(R"(\| `([\w.]+)` \| (\d+) \|.*)"), all);
 }
