@@ -29,7 +29,7 @@ node_status node_actor::status() const {
     base::append_counter(out.counters, base::metric::slow_requests_total, slow_.total_count());
   if (setup_.network != nullptr) {
     base::append_counter(out.counters, base::metric::storage_in_memory, setup_.in_memory ? 1U : 0U);
-    for (auto& each : setup_.network->refused->counters())
+    for (auto& each : setup_.network->refusal_counts->counters())
       out.counters.push_back(std::move(each));
     out.serves = setup_.network->protocols->get();
   }
@@ -71,7 +71,7 @@ node_troubles node_actor::troubles() const {
   node_troubles out;
   out.waits_for = waits_for();
   if (setup_.network != nullptr)
-    out.other_cluster = setup_.network->foreign_clusters->newest();
+    out.other_cluster = setup_.network->foreign_clusters->latest_error();
   if (const auto& conflict = driver_->duplicate_cluster_warning(); conflict.code != errc::none)
     out.other_cluster = conflict;
   out.slow_total = slow_.total_count();

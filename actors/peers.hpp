@@ -60,7 +60,7 @@ private:
 /// Counts refused peers by the error code that they got.
 ///
 /// Thread safety: all methods may be called from any thread.
-class refused_peers {
+class refused_peer_counts {
 public:
   void add(errc code, std::uint64_t count = 1) {
     const std::lock_guard guard{mutex_};
@@ -89,77 +89,82 @@ private:
 class link_states {
 public:
   /// Records the result of a connection attempt; `errc::none` means connected.
-  void set(const std::string& address, error status) {
+  void record_result(const std::string& address, error status) {
     const std::lock_guard guard{mutex_};
-    states_[address] = std::move(status);
-    inactive_.erase(std::remove(inactive_.begin(), inactive_.end(), address), inactive_.end());
+    results_by_address_[address] = std::move(status);
+    inactive_addresses_.erase(
+      std::remove(inactive_addresses_.begin(), inactive_addresses_.end(), address),
+      inactive_addresses_.end());
   }
 
   /// Records that the connection actor for `address` has terminated.
   void mark_inactive(const std::string& address) {
     const std::lock_guard guard{mutex_};
-    inactive_.push_back(address);
-    if (inactive_.size() <= inactive_max)
+    inactive_addresses_.push_back(address);
+    if (inactive_addresses_.size() <= inactive_addresses_max)
       return;
-    states_.erase(inactive_.front());
-    inactive_.pop_front();
+    results_by_address_.erase(inactive_addresses_.front());
+    inactive_addresses_.pop_front();
   }
 
   std::map<std::string, error> get() const {
     const std::lock_guard guard{mutex_};
-    return states_;
+    return results_by_address_;
   }
 
 private:
-  static constexpr std::size_t inactive_max = 64;
+  static constexpr std::size_t inactive_addresses_max = 64;
 
   mutable std::mutex mutex_;
-  std::map<std::string, error> states_;
-  std::deque<std::string> inactive_; ///< Addresses without a connection actor, oldest first.
+  std::map<std::string, error> results_by_address_;
+  std::deque<std::string> inactive_addresses_; ///< Addresses without a connection actor, oldest
+                                               ///< first.
 };
 
 /// Records encounters with clusters that have the local cluster's name but a different fingerprint.
 ///
 /// Thread safety: all methods may be called from any thread; set `on_new` before the first call.
-class other_clusters {
+class foreign_cluster_tracker {
 public:
   /// Called once for each distinct address and error message.
-  std::function<void(const error&)> on_new;
+  std::function<void(const error&)> on_new_conflict;
 
   void add(const std::string& address, const error& failure) {
     if (failure.code != errc::foreign_cluster)
       return;
     {
       const std::lock_guard guard{mutex_};
-      newest_ = failure;
-      if (reported_.size() >= reported_max || !reported_.emplace(address, failure.message).second)
+      latest_error_ = failure;
+      if (reported_conflicts_.size() >= reported_conflicts_max
+          || !reported_conflicts_.emplace(address, failure.message).second)
         return;
     }
-    if (on_new)
-      on_new(failure);
+    if (on_new_conflict)
+      on_new_conflict(failure);
   }
 
   /// Returns the latest error, or `errc::none` if no foreign cluster was seen.
-  error newest() const {
+  error latest_error() const {
     const std::lock_guard guard{mutex_};
-    return newest_;
+    return latest_error_;
   }
 
 private:
-  static constexpr std::size_t reported_max = 64;
+  static constexpr std::size_t reported_conflicts_max = 64;
 
   mutable std::mutex mutex_;
-  error newest_;
-  std::set<std::pair<std::string, std::string>> reported_; ///< Pairs of address and error message.
+  error latest_error_;
+  std::set<std::pair<std::string, std::string>> reported_conflicts_; ///< Pairs of address and error
+                                                                     ///< message.
 };
 
 /// The protocols that this process serves in addition to the native protocol.
 ///
 /// Thread safety: all methods may be called from any thread.
-class other_protocols {
+class served_protocol_registry {
 public:
   /// Records where `protocol` is served. An empty `location` removes the protocol.
-  void serve(const std::string& protocol, const std::string& location) {
+  void set_location(const std::string& protocol, const std::string& location) {
     const std::lock_guard guard{mutex_};
     if (location.empty())
       locations_.erase(protocol);
@@ -188,12 +193,14 @@ private:
 };
 
 /// Shared by a process's connections and its node.
-struct peers {
-  std::shared_ptr<local_hello> self;
-  std::shared_ptr<refused_peers> refused = std::make_shared<refused_peers>();
+struct shared_peer_state {
+  std::shared_ptr<local_hello> own_hello;
+  std::shared_ptr<refused_peer_counts> refusal_counts = std::make_shared<refused_peer_counts>();
   std::shared_ptr<link_states> links = std::make_shared<link_states>();
-  std::shared_ptr<other_clusters> foreign_clusters = std::make_shared<other_clusters>();
-  std::shared_ptr<other_protocols> protocols = std::make_shared<other_protocols>();
+  std::shared_ptr<foreign_cluster_tracker>
+    foreign_clusters = std::make_shared<foreign_cluster_tracker>();
+  std::shared_ptr<served_protocol_registry>
+    protocols = std::make_shared<served_protocol_registry>();
   /// The local node's term, for `node::term_source`.
   std::shared_ptr<std::atomic<term>> local_term = std::make_shared<std::atomic<term>>(term{});
 };

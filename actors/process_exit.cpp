@@ -16,7 +16,7 @@
 
 namespace quorate::actors {
 
-struct process_exit::entry {
+struct process_exit::shutdown_hook {
   std::function<void()> shutdown;
   std::mutex mutex; ///< Held while `shutdown` runs.
 };
@@ -24,7 +24,7 @@ struct process_exit::entry {
 namespace {
 
 std::atomic<bool> exiting{false};
-std::atomic<int> registered_count{0};
+std::atomic<int> shutdown_hook_count{0};
 std::atomic<bool> forked_child{false};
 
 /// Never destroyed, because exit handlers use the registry.
@@ -50,37 +50,38 @@ void exit_forked_child(int status, void*) {
 }
 
 void on_fork_in_child() {
-  if (registered_count == 0 || forked_child.exchange(true))
+  if (shutdown_hook_count == 0 || forked_child.exchange(true))
     return;
   static_cast<void>(::on_exit(exit_forked_child, nullptr)); // Fails only when out of memory.
 }
 
 } // namespace
 
-process_exit::process_exit(std::function<void()> shutdown) : entry_(std::make_shared<entry>()) {
+process_exit::process_exit(std::function<void()> shutdown)
+  : hook_(std::make_shared<shutdown_hook>()) {
   static const int atfork_result = ::pthread_atfork(nullptr, nullptr, on_fork_in_child);
   static_cast<void>(atfork_result); // Fails only when out of memory.
-  entry_->shutdown = std::move(shutdown);
-  auto& registry = exit_registry<entry>::get();
+  hook_->shutdown = std::move(shutdown);
+  auto& registry = exit_registry<shutdown_hook>::get();
   const std::lock_guard guard{registry.mutex};
-  registry.entries.push_back(entry_);
-  ++registered_count;
+  registry.entries.push_back(hook_);
+  ++shutdown_hook_count;
 }
 
 process_exit::~process_exit() {
-  auto& registry = exit_registry<entry>::get();
+  auto& registry = exit_registry<shutdown_hook>::get();
   {
     const std::lock_guard guard{registry.mutex};
-    registry.entries.erase(std::remove(registry.entries.begin(), registry.entries.end(), entry_),
+    registry.entries.erase(std::remove(registry.entries.begin(), registry.entries.end(), hook_),
                            registry.entries.end());
-    --registered_count;
+    --shutdown_hook_count;
   }
-  const std::lock_guard guard{entry_->mutex};
-  entry_->shutdown = nullptr;
+  const std::lock_guard guard{hook_->mutex};
+  hook_->shutdown = nullptr;
 }
 
-void process_exit::record_started(const std::type_info& type) {
-  auto& registry = exit_registry<entry>::get();
+void process_exit::register_atexit_for_type(const std::type_info& type) {
+  auto& registry = exit_registry<shutdown_hook>::get();
   {
     const std::lock_guard guard{registry.mutex};
     if (!registry.started_types.emplace(type).second)
@@ -90,8 +91,8 @@ void process_exit::record_started(const std::type_info& type) {
     if (is_forked_child())
       return;
     exiting = true;
-    auto& handlers = exit_registry<entry>::get();
-    std::vector<std::shared_ptr<entry>> pending;
+    auto& handlers = exit_registry<shutdown_hook>::get();
+    std::vector<std::shared_ptr<shutdown_hook>> pending;
     {
       const std::lock_guard guard{handlers.mutex};
       pending = handlers.entries;

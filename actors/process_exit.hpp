@@ -32,7 +32,7 @@ public:
   /// Records that an object of `type` has started and constructed the static objects that it needs.
   /// Static objects are destroyed in reverse order of construction, so all that exist at the first
   /// call outlive the shutdown functions.
-  static void record_started(const std::type_info& type);
+  static void register_atexit_for_type(const std::type_info& type);
 
   /// Returns whether the process is exiting. User callbacks must not run then, because their state
   /// may already be destroyed.
@@ -43,8 +43,8 @@ public:
   static bool is_forked_child() noexcept;
 
 private:
-  struct entry;
-  std::shared_ptr<entry> entry_;
+  struct shutdown_hook;
+  std::shared_ptr<shutdown_hook> hook_;
 };
 
 } // namespace quorate::actors

@@ -36,7 +36,7 @@ public:
   }
 
   template <class Actor>
-  void send_all(Actor& from) {
+  void send_batches(Actor& from) {
     for (auto& each : batches_)
       from.send(caf::actor_cast<caf::actor>(each.receiver), std::move(each.replies));
     batches_.clear();

@@ -24,14 +24,14 @@ error resource_limit_error(std::size_t wanted, const char* resource, const std::
 }
 
 /// Keeps all probe threads alive together, because the real threads will run concurrently.
-result<void> probe_threads(std::size_t count) {
+result<void> check_thread_limit(std::size_t count) {
   std::promise<void> all_started;
   const auto wait = all_started.get_future().share();
   std::vector<std::thread> created;
   created.reserve(count);
   std::string reason;
   try {
-    const platform::signal_blocker held;
+    const platform::signal_blocker blocked_signals;
     while (created.size() < count)
       created.emplace_back([wait] { wait.wait(); });
   } catch (const std::system_error& failure) {
@@ -45,7 +45,7 @@ result<void> probe_threads(std::size_t count) {
                                                "`ulimit -u`, `pids.max`, and memory for stacks");
 }
 
-result<void> probe_files(std::size_t count) {
+result<void> check_open_file_limit(std::size_t count) {
   std::vector<int> created;
   created.reserve(count);
   std::string reason;
@@ -65,8 +65,8 @@ result<void> probe_files(std::size_t count) {
 } // namespace
 
 result<void> check_resources(std::size_t threads, std::size_t files) {
-  auto enough = probe_files(files);
-  return enough ? probe_threads(threads) : enough;
+  auto enough = check_open_file_limit(files);
+  return enough ? check_thread_limit(threads) : enough;
 }
 
 } // namespace quorate::actors

@@ -18,10 +18,10 @@ namespace quorate::actors {
 
 /// Transitions that a node has applied, in order.
 struct transitions_applied {
-  std::vector<transition> applied;
+  std::vector<transition> transitions;
 };
 
-struct subscribe {
+struct subscribe_transitions {
   std::function<void(const transition&)> on_transition;
 };
 
@@ -42,9 +42,9 @@ struct acknowledge_events {
 };
 
 /// Requests the node's applied nodes table. The reply is `table_reply`.
-struct table_request {};
+struct nodes_table_request {};
 
-struct table_reply {
+struct nodes_table_reply {
   nodes_view table;
 };
 
@@ -54,7 +54,7 @@ struct diagnostics_request {};
 // -- between a node and its leader tasks ----------------------------------------------------------
 
 /// Subscribes the sender to `leadership_changed` until it terminates.
-struct attach_task {};
+struct attach_leader_task {};
 
 struct leadership_changed {
   quorate::term leader_term{}; ///< Zero: the node doesn't lead.
@@ -77,15 +77,15 @@ struct subscribe_refusals {
 
 QUORATE_MESSAGES_AFTER(signals, subscription_signals)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::transitions_applied)
-QUORATE_MESSAGE(subscription_signals, quorate::actors::subscribe)
+QUORATE_MESSAGE(subscription_signals, quorate::actors::subscribe_transitions)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::subscribe_events)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::unsubscribe_events)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::membership_events)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::acknowledge_events)
-QUORATE_MESSAGE(subscription_signals, quorate::actors::table_request)
-QUORATE_MESSAGE(subscription_signals, quorate::actors::table_reply)
+QUORATE_MESSAGE(subscription_signals, quorate::actors::nodes_table_request)
+QUORATE_MESSAGE(subscription_signals, quorate::actors::nodes_table_reply)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::diagnostics_request)
-QUORATE_MESSAGE(subscription_signals, quorate::actors::attach_task)
+QUORATE_MESSAGE(subscription_signals, quorate::actors::attach_leader_task)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::leadership_changed)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::callback_returned)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::refusals_reported)

@@ -38,7 +38,7 @@ std::shared_ptr<caf::actor_system> make_actor_system() {
                         std::max(workers_min, std::thread::hardware_concurrency()),
                         disable_wakeup_preemption);
   const platform::signal_blocker held;
-  const actors::logger_scope scope;
+  const actors::logger_reference_guard scope;
   return {made, &made->system.emplace(made->config)};
 }
 

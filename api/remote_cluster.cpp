@@ -54,11 +54,11 @@ api::system_options system_options_of(const remote_options& from,
   api::system_options converted;
   converted.worker_threads = from.worker_threads;
   auto settings = api::make_network_settings(from);
-  settings.self = std::make_shared<actors::local_hello>(
+  settings.own_hello = std::make_shared<actors::local_hello>(
     api::make_hello(identity_of(from, tls.get())));
   settings.tls = std::move(tls);
   settings.addresses = from.addresses;
-  auto caller = settings.self->get();
+  auto caller = settings.own_hello->get();
   if (settings.tls == nullptr) // With TLS, the name comes from the certificate.
     caller.name = from.work_name;
   settings.calls = api::make_call_network(settings,

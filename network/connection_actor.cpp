@@ -70,7 +70,7 @@ void connection_actor::take_socket(int socket, bool connecting) {
 void connection_actor::start_handshake(bool dialed) {
   wire::link_options options;
   options.dialed = dialed;
-  options.own_hello = network_->self->get();
+  options.own_hello = network_->own_hello->get();
   options.handshake_timeout_ms = network_->handshake_ms;
   options.heartbeat_ms = network_->heartbeat_ms;
   options.timeout_ms = network_->timeout_ms;

@@ -65,7 +65,7 @@ std::list<direct_delivery> start_deliveries(const network_settings& network,
                                             const std::vector<node_mail>& messages) {
   wire::link_options options;
   options.dialed = true;
-  options.own_hello = network.self->get();
+  options.own_hello = network.own_hello->get();
   if (network.tls != nullptr)
     options.credentials = network.tls->current();
   std::list<direct_delivery> out;

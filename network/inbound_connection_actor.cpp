@@ -112,7 +112,7 @@ const char* inbound_connection_actor::name() const {
 }
 
 caf::behavior inbound_connection_actor::make_behavior() {
-  local_address_ = network_->self->get().address;
+  local_address_ = network_->own_hello->get().address;
   take_socket(std::exchange(socket_, -1), false);
   start_handshake(false);
   return {
@@ -155,7 +155,7 @@ void inbound_connection_actor::on_open() {
 
 void inbound_connection_actor::on_closed(wire::close_cause end, const error& reason) {
   if (end == wire::close_cause::closed_locally && reason.code != errc::shutting_down)
-    network_->refused->add(reason.code);
+    network_->refusal_counts->add(reason.code);
   network_->foreign_clusters->add({}, reason);
   quit();
 }
@@ -285,7 +285,7 @@ void inbound_connection_actor::on_batch_end() {
   if (link()->phase() == wire::link_phase::closed)
     limits_->handshakes.mark_refused(wire::connection_id{id()}, now_ms());
   if (const auto now = link()->unauthorised_frame_count(); now > unauthorised_)
-    network_->refused->add(errc::not_authorised, now - std::exchange(unauthorised_, now));
+    network_->refusal_counts->add(errc::not_authorised, now - std::exchange(unauthorised_, now));
   if (requests_.all.empty())
     return;
   if (node_)

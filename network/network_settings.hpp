@@ -14,7 +14,7 @@ namespace quorate::network {
 
 class call_network;
 
-struct network_settings : actors::peers {
+struct network_settings : actors::shared_peer_state {
   std::vector<std::string> addresses; ///< Where clients of this process look for the cluster.
   std::uint64_t handshake_ms = 5'000;
   std::uint64_t heartbeat_ms = 500;

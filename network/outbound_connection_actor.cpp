@@ -94,7 +94,7 @@ void outbound_connection_actor::handle(actors::client_requests& requests) {
       send_or_queue(current_sender(), request);
     else
       refuse(current_sender(), request, last_failure_);
-  replies_.send_all(*this);
+  replies_.send_batches(*this);
   flush_soon();
 }
 
@@ -121,7 +121,7 @@ void outbound_connection_actor::on_send_capacity() {
       refuse(unsent.reply_to, unsent.request,
              make_error(errc::overloaded, address_ + ": the send queue is full."));
   }
-  replies_.send_all(*this);
+  replies_.send_batches(*this);
 }
 
 void outbound_connection_actor::send_request(const caf::strong_actor_ptr& reply_to,
@@ -203,7 +203,7 @@ void outbound_connection_actor::refuse_waiting(const error& reason) {
     else if (auto* watches = std::get_if<waiting_watches>(&waiter))
       refuse(watches->reply_to, watches->calls, reason);
   }
-  replies_.send_all(*this);
+  replies_.send_batches(*this);
 }
 
 // -- connection management ------------------------------------------------------------------------
@@ -213,7 +213,7 @@ void outbound_connection_actor::refuse_waiting(const error& reason) {
 void outbound_connection_actor::dial() {
   if (dialing_ || has_socket() || link() != nullptr || now_ms() < next_dial_ms_)
     return;
-  if (!network_->self->has_identity())
+  if (!network_->own_hello->has_identity())
     return; // Callers retry requests that arrive before the node has its identity.
   dialing_ = true;
   connect_until_ms_ = first_connect_deadline_ms_ = actors::never;
@@ -251,7 +251,7 @@ void outbound_connection_actor::on_connected() {
 }
 
 void outbound_connection_actor::on_open() {
-  network_->links->set(address_, {});
+  network_->links->record_result(address_, {});
   dialing_ = false;
   candidates_.clear();
   last_used_ms_ = now_ms();
@@ -297,7 +297,7 @@ void outbound_connection_actor::on_closed(wire::close_cause end, const error& re
   last_failure_ = error_for_callers(reason.code != errc::none ? reason
                                                               : make_error(errc::unreachable));
   if (reason.code != errc::none) // `none` means that the connection was closed as idle.
-    network_->links->set(address_, last_failure_);
+    network_->links->record_result(address_, last_failure_);
   request_stop_if_unused();
 }
 
@@ -317,7 +317,7 @@ void outbound_connection_actor::connect_failed(const error& reason) {
   drop();
   back_off(reason);
   last_failure_ = error_for_callers(reason);
-  network_->links->set(address_, last_failure_);
+  network_->links->record_result(address_, last_failure_);
   network_->foreign_clusters->add(address_, last_failure_);
   refuse_waiting(last_failure_);
   request_stop_if_unused();
@@ -326,7 +326,7 @@ void outbound_connection_actor::connect_failed(const error& reason) {
 /// Sets the earliest time of the next connection attempt, which is made on demand.
 void outbound_connection_actor::back_off(const error& reason) {
   const bool is_overloaded = reason.code == errc::overloaded
-                             && network_->self->get().role != wire::peer_role::node;
+                             && network_->own_hello->get().role != wire::peer_role::node;
   next_dial_ms_ = now_ms() + backoff_ms_ / 2 + rng_.below(backoff_ms_ / 2 + 1);
   backoff_ms_ = base::backoff{0, is_overloaded ? overloaded_backoff_ms_max : backoff_ms_max}
                   .next_delay_ms(backoff_ms_);

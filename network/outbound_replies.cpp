@@ -76,7 +76,7 @@ void outbound_connection_actor::deliver_reply(wire::call_id id, actors::node_cal
 }
 
 void outbound_connection_actor::on_batch_end() {
-  replies_.send_all(*this);
+  replies_.send_batches(*this);
 }
 
 // -- watches --------------------------------------------------------------------------------------

@@ -19,18 +19,18 @@ inline bool has_closed_mailbox(caf::scheduled_actor& actor) {
 /// A thread that spawns an actor keeps a reference to the system's logger, and the destructor of a
 /// CAF 0.17 system waits for all such references. Drops a reference that was taken within its
 /// scope.
-class logger_scope {
+class logger_reference_guard {
 public:
-  logger_scope() = default;
-  logger_scope(const logger_scope&) = delete;
-  logger_scope& operator=(const logger_scope&) = delete;
-  ~logger_scope() {
-    if (caf::logger::current_logger() != before_)
+  logger_reference_guard() = default;
+  logger_reference_guard(const logger_reference_guard&) = delete;
+  logger_reference_guard& operator=(const logger_reference_guard&) = delete;
+  ~logger_reference_guard() {
+    if (caf::logger::current_logger() != previous_logger_)
       CAF_SET_LOGGER_SYS(nullptr);
   }
 
 private:
-  const caf::logger* before_ = caf::logger::current_logger();
+  const caf::logger* previous_logger_ = caf::logger::current_logger();
 };
 
 } // namespace quorate::actors

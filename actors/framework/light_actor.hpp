@@ -72,7 +72,7 @@ caf::actor make_light_actor(caf::actor_system& host, Args&&... args) {
 
 /// Returns whether CAF generated the error because the receiver terminated or dropped the request
 /// without replying.
-inline bool is_missing_reply(const caf::error& x) {
+inline bool is_no_reply_error(const caf::error& x) {
 #if CAF_MAJOR_VERSION < 1
   return x == caf::sec::request_receiver_down && x.context().size() == 0;
 #else

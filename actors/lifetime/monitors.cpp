@@ -13,12 +13,12 @@ monitors::monitors(caf::local_actor& owner) : owner_(owner) {
 }
 
 monitors::~monitors() {
-  for (const auto& [id, x] : monitored_)
+  for (const auto& [id, x] : monitored_actors_)
     stop_listening(x);
 }
 
 void monitors::add(const caf::actor& target, handler on_exit) {
-  auto& entry = monitored_[target.id()];
+  auto& entry = monitored_actors_[target.id()];
   entry.on_exit = std::move(on_exit);
   if (entry.target)
     return;
@@ -30,23 +30,23 @@ void monitors::add(const caf::actor& target, handler on_exit) {
 }
 
 void monitors::remove(caf::actor_id target) {
-  const auto found = monitored_.find(target);
-  if (found == monitored_.end())
+  const auto found = monitored_actors_.find(target);
+  if (found == monitored_actors_.end())
     return;
   stop_listening(found->second);
-  monitored_.erase(found);
+  monitored_actors_.erase(found);
 }
 
-void monitors::tell(const actor_ended& event) {
-  const auto found = monitored_.find(event.id);
-  if (found == monitored_.end())
+void monitors::handle_exit(const actor_ended& event) {
+  const auto found = monitored_actors_.find(event.id);
+  if (found == monitored_actors_.end())
     return; // The monitor was removed in the meantime.
   const auto on_exit = std::move(found->second.on_exit);
-  monitored_.erase(found);
+  monitored_actors_.erase(found);
   on_exit(event.why);
 }
 
-void monitors::stop_listening(const monitored& x) {
+void monitors::stop_listening(const monitored_actor& x) {
   if (const auto target = caf::actor_cast<caf::actor>(x.target))
     exit_listeners_of(target).remove(x.listener);
 }

@@ -33,19 +33,19 @@ public:
   void add(const caf::actor& target, handler on_exit);
   void remove(caf::actor_id target);
 
-  void tell(const actor_ended& event);
+  void handle_exit(const actor_ended& event);
 
 private:
-  struct monitored {
+  struct monitored_actor {
     caf::actor_addr target;
     exit_listeners::listener_id listener = 0;
     handler on_exit;
   };
 
-  static void stop_listening(const monitored& x);
+  static void stop_listening(const monitored_actor& x);
 
   caf::local_actor& owner_;
-  std::unordered_map<caf::actor_id, monitored> monitored_;
+  std::unordered_map<caf::actor_id, monitored_actor> monitored_actors_;
 };
 
 } // namespace quorate::actors

@@ -58,7 +58,7 @@ std::chrono::milliseconds lease::state::left() const {
 
 std::chrono::milliseconds lease::state::remaining_at(std::chrono::milliseconds now) const {
   using namespace std::chrono_literals;
-  return is_invalid_ ? 0ms : std::max(validity_.since + validity_.ttl - now, 0ms);
+  return is_invalid_ ? 0ms : std::max(validity_.renewal_sent_at + validity_.ttl - now, 0ms);
 }
 
 // -- keep-alive results ---------------------------------------------------------------------------

@@ -183,7 +183,7 @@ result<node_status> node::status_of(const std::string& address, std::chrono::mil
 }
 
 void node::serves(const std::string& protocol, const std::string& where) {
-  state_->protocols().serve(protocol, where);
+  state_->protocols().set_location(protocol, where);
 }
 
 result<void> node::wait_until_joined(std::chrono::milliseconds timeout) {
@@ -222,7 +222,7 @@ result<leader_task> node::run_on_leader(leader_callbacks callbacks) {
   auto [task, user] = state_->system().start_task(std::move(callbacks));
   if (!task)
     return api::node_stopped_error();
-  actors::send_as(task, handle, actors::attach_task{});
+  actors::send_as(task, handle, actors::attach_leader_task{});
   return leader_task{std::move(user)};
 }
 

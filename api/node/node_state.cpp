@@ -36,13 +36,13 @@ std::shared_ptr<const network::network_settings> make_node_network(
   std::shared_ptr<actors::local_hello> self, std::shared_ptr<network::tls_files> tls) {
   auto settings = make_network_settings(options);
   settings.tls = std::move(tls);
-  settings.self = std::move(self);
+  settings.own_hello = std::move(self);
   settings.addresses = seeds_of(options);
   if (std::find(settings.addresses.begin(), settings.addresses.end(), address)
       == settings.addresses.end())
     settings.addresses.insert(settings.addresses.begin(), address);
   settings.connections_max = options.connections_max;
-  settings.calls = make_call_network(settings, settings.self);
+  settings.calls = make_call_network(settings, settings.own_hello);
   return std::make_shared<const network::network_settings>(std::move(settings));
 }
 
@@ -109,7 +109,7 @@ void node::state::start(actors::disk storage, int socket) {
                                                           : node_kind::durable;
   setup.slow_request_ms = static_cast<std::uint64_t>(options_.slow_request.count());
   setup.on_notice = report_;
-  network_->foreign_clusters->on_new = [report = report_](const error& reason) {
+  network_->foreign_clusters->on_new_conflict = [report = report_](const error& reason) {
     notice met;
     met.kind = notice_kind::other_cluster;
     met.why = reason;

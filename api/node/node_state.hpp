@@ -97,7 +97,7 @@ public:
   std::shared_ptr<const std::atomic<term>> current_term() const noexcept {
     return network_->local_term;
   }
-  actors::other_protocols& protocols() const noexcept {
+  actors::served_protocol_registry& protocols() const noexcept {
     return *network_->protocols;
   }
 

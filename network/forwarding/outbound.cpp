@@ -57,7 +57,7 @@ void outbound_connection_actor::refuse_overdue() {
     waiting_.push_back(std::move(waiter));
   }
   set_dial_alarm();
-  replies_.send_all(*this);
+  replies_.send_batches(*this);
 }
 
 /// Fails the forwarded requests after the connection has closed. Sent requests may have been
@@ -71,7 +71,7 @@ void outbound_connection_actor::refuse_forwarded() {
   for (const auto& unsent : unsent_requests_)
     if (std::holds_alternative<wire::forwarded_request>(unsent.request.content))
       refuse(unsent.reply_to, unsent.request, make_error(errc::unreachable));
-  replies_.send_all(*this);
+  replies_.send_batches(*this);
 }
 
 } // namespace quorate::network

@@ -54,7 +54,7 @@ protected:
     if (!envelope.mid.is_response() || has_response_.exchange(true))
       return;
     const auto failure = error_in(envelope.content());
-    if (envelope.sender != nullptr || !actors::is_missing_reply(failure)
+    if (envelope.sender != nullptr || !actors::is_no_reply_error(failure)
         || !is_terminating(receiver_))
       context_->common->transport->complete_call(call_, reply_of(envelope.content(), failure));
     else if (is_rejected_by_mailbox != nullptr)
@@ -66,7 +66,7 @@ protected:
 
 private:
   result<std::string> reply_of(const mail_content& content, const caf::error& failure) const {
-    if (failure && actors::is_missing_reply(failure))
+    if (failure && actors::is_no_reply_error(failure))
       return entity_did_not_reply();
     if (wants_reply_) {
       auto bytes = encode_reply(*context_->common->messages, content);

@@ -74,7 +74,7 @@ void entities::state::start_host(spawn_function spawn, const entities_options& o
   };
   const sharding::entity_options lifecycle{options.actors_max, ms(options.quiet_time),
                                            ms(options.drain_timeout), ms(options.shards.patience)};
-  const actors::logger_scope scope;
+  const actors::logger_reference_guard scope;
   host_ = system_.spawn<api::entity_host_actor, caf::hidden>(lifecycle, shared_from_this(),
                                                              std::move(spawn));
   transport()->set_entity_wakeup(
