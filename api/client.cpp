@@ -36,7 +36,7 @@ result<revision> to_revision(client_side::client_reply from) {
     return std::move(*unanswered);
   const auto* written = std::get_if<kv::write_result>(&from);
   if (written == nullptr)
-    return unexpected_reply();
+    return unexpected_reply_error();
   if (written->outcome == errc::none)
     return written->at;
   if (written->outcome != errc::precondition_failed)
@@ -54,7 +54,7 @@ result<std::optional<versioned_value>> to_value(client_side::client_reply from) 
     return std::move(*failed);
   auto* found = std::get_if<kv::read_result>(&from);
   if (found == nullptr)
-    return unexpected_reply();
+    return unexpected_reply_error();
   std::optional<versioned_value> out;
   if (found->value)
     out = versioned_value{std::string{found->value->view()}, found->at};

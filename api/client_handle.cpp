@@ -46,12 +46,12 @@ void report_to_simulation(const client_side::client_request& request,
 } // namespace
 
 client_handle::client_handle(caf::actor clients, actors::client_id id,
-                             std::shared_ptr<user_threads> users,
+                             std::shared_ptr<user_threads> callback_threads,
                              std::shared_ptr<const common_deadline> deadline)
   : connection_(std::make_shared<shared_connection>()) {
-  connection_->clients = std::move(clients);
+  connection_->clients_actor_ref = std::move(clients);
   connection_->id = id;
-  connection_->users = std::move(users);
+  connection_->callback_threads = std::move(callback_threads);
   connection_->deadline = std::move(deadline);
 }
 
@@ -64,7 +64,7 @@ client_handle::client_handle(const client_handle& parent, principal requester, c
 }
 
 /// Returns the timeout for a request that starts now.
-std::uint64_t client_handle::remaining_ms() const {
+std::uint64_t client_handle::request_timeout_ms() const {
   const auto left = std::min(
     {connection_->deadline->remaining(), time_until(limits_.until), limits_.each});
   return static_cast<std::uint64_t>(std::max<std::int64_t>(left.count(), 0));
@@ -72,8 +72,8 @@ std::uint64_t client_handle::remaining_ms() const {
 
 /// Reports `shutting_down` on another thread, so that the callback never runs synchronously.
 template <class Callback>
-void client_handle::refuse(Callback callback) const {
-  connection_->users->run([callback = std::move(callback)] {
+void client_handle::fail_with_shutting_down(Callback callback) const {
+  connection_->callback_threads->run([callback = std::move(callback)] {
     const callback_scope scope{callback_kind::must_not_block};
     callback(make_error(errc::shutting_down));
   });
@@ -86,27 +86,28 @@ void client_handle::submit(client_side::client_request request,
     report_to_simulation(request, done);
   {
     const std::lock_guard guard{connection_->mutex};
-    if (connection_->clients)
-      return actors::anon_send(
-        connection_->clients,
-        actors::client_call{connection_->id, std::move(request), std::move(done),
-                            std::min(remaining_ms(), timeout_ms), identity_, limits_.abandoned});
+    if (connection_->clients_actor_ref)
+      return actors::anon_send(connection_->clients_actor_ref,
+                               actors::client_call{connection_->id, std::move(request),
+                                                   std::move(done),
+                                                   std::min(request_timeout_ms(), timeout_ms),
+                                                   identity_, limits_.abandoned});
   }
-  refuse(std::move(done));
+  fail_with_shutting_down(std::move(done));
 }
 
-void client_handle::call_soon(std::function<void()> call) {
+void client_handle::post_callback(std::function<void()> call) {
   const auto on_reply = [call = std::move(call)](const client_side::client_reply&) {
     const callback_scope scope{callback_kind::must_not_block};
     call();
   };
   {
     const std::lock_guard guard{connection_->mutex};
-    if (connection_->clients) // Client 0 doesn't exist, so the actor replies immediately.
-      return actors::anon_send(connection_->clients,
+    if (connection_->clients_actor_ref) // Client 0 doesn't exist, so the actor replies immediately.
+      return actors::anon_send(connection_->clients_actor_ref,
                                actors::client_call{actors::client_id{}, {}, on_reply});
   }
-  refuse(on_reply);
+  fail_with_shutting_down(on_reply);
 }
 
 kv::watch_id client_handle::next_watch_id() {
@@ -119,67 +120,68 @@ void client_handle::open_watch(kv::watch_begin request, bool progress,
   request.caller = identity_;
   {
     const std::lock_guard guard{connection_->mutex};
-    if (connection_->clients)
-      return actors::anon_send(connection_->clients,
+    if (connection_->clients_actor_ref)
+      return actors::anon_send(connection_->clients_actor_ref,
                                actors::open_watch{connection_->id, std::move(request), progress,
-                                                  std::move(callback), remaining_ms()});
+                                                  std::move(callback), request_timeout_ms()});
   }
-  refuse(std::move(callback));
+  fail_with_shutting_down(std::move(callback));
 }
 
 void client_handle::acknowledge_watch(kv::watch_id id) {
   const std::lock_guard guard{connection_->mutex};
-  if (connection_->clients)
-    actors::anon_send(connection_->clients, actors::acknowledge_watch{id});
+  if (connection_->clients_actor_ref)
+    actors::anon_send(connection_->clients_actor_ref, actors::acknowledge_watch{id});
 }
 
-void client_handle::request_watch_progress(kv::watch_id id, revision reached) {
+void client_handle::request_watch_progress(kv::watch_id id, revision target_revision) {
   const std::lock_guard guard{connection_->mutex};
-  if (connection_->clients)
-    actors::anon_send(connection_->clients, actors::request_watch_progress{id, reached});
+  if (connection_->clients_actor_ref)
+    actors::anon_send(connection_->clients_actor_ref,
+                      actors::request_watch_progress{id, target_revision});
 }
 
 void client_handle::close_watch(kv::watch_id id) {
   const std::lock_guard guard{connection_->mutex};
-  if (connection_->clients)
-    actors::anon_send(connection_->clients, actors::close_watch{id});
+  if (connection_->clients_actor_ref)
+    actors::anon_send(connection_->clients_actor_ref, actors::close_watch{id});
 }
 
 void client_handle::keep_lease_alive(lease_id id, actors::lease_validity validity,
                                      std::function<void(actors::lease_update)> callback) {
   {
     const std::lock_guard guard{connection_->mutex};
-    if (connection_->clients)
+    if (connection_->clients_actor_ref)
       return actors::anon_send(
-        connection_->clients,
+        connection_->clients_actor_ref,
         actors::keep_lease_alive{connection_->id, id, validity, std::move(callback)});
   }
-  refuse(std::move(callback));
+  fail_with_shutting_down(std::move(callback));
 }
 
 void client_handle::stop_keep_alive(lease_id id) {
   const std::lock_guard guard{connection_->mutex};
-  if (connection_->clients)
-    actors::anon_send(connection_->clients, actors::stop_renewing_lease{id});
+  if (connection_->clients_actor_ref)
+    actors::anon_send(connection_->clients_actor_ref, actors::stop_renewing_lease{id});
 }
 
 std::shared_ptr<callback_queue> client_handle::make_callback_queue() const {
-  return std::make_shared<callback_queue>(connection_->users);
+  return std::make_shared<callback_queue>(connection_->callback_threads);
 }
 
 void client_handle::close() {
   if (!owns_connection_ || actors::process_exit::is_forked_child())
     return;
   const std::lock_guard guard{connection_->mutex};
-  if (!connection_->clients)
+  if (!connection_->clients_actor_ref)
     return;
-  actors::anon_send(connection_->clients, actors::close_client{connection_->id});
-  connection_->clients = nullptr;
+  actors::anon_send(connection_->clients_actor_ref, actors::close_client{connection_->id});
+  connection_->clients_actor_ref = nullptr;
 }
 
 bool client_handle::closed() const {
   const std::lock_guard guard{connection_->mutex};
-  return !connection_->clients;
+  return !connection_->clients_actor_ref;
 }
 
 } // namespace quorate::api

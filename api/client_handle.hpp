@@ -28,7 +28,8 @@ namespace quorate::api {
 /// most.
 class client_handle {
 public:
-  client_handle(caf::actor clients, actors::client_id id, std::shared_ptr<user_threads> users,
+  client_handle(caf::actor clients, actors::client_id id,
+                std::shared_ptr<user_threads> callback_threads,
                 std::shared_ptr<const common_deadline> deadline);
   /// Shares the connection of `parent`, with a different principal and limits. Only closing
   /// `parent` closes this handle.
@@ -44,7 +45,7 @@ public:
 
   /// Runs `call` on the thread that delivers replies, or on a callback thread if the handle is
   /// closed.
-  void call_soon(std::function<void()> call);
+  void post_callback(std::function<void()> call);
 
   /// An id for a new watch, unique in this process.
   static kv::watch_id next_watch_id();
@@ -54,7 +55,7 @@ public:
                   std::function<void(client_side::watch_notification)> callback);
   void acknowledge_watch(kv::watch_id id);
   /// Asks for one progress update as soon as all changes up to `reached` were reported.
-  void request_watch_progress(kv::watch_id id, revision reached);
+  void request_watch_progress(kv::watch_id id, revision target_revision);
   void close_watch(kv::watch_id id);
 
   /// Keeps a granted lease alive. `callback` runs on the thread that delivers replies.
@@ -78,14 +79,14 @@ public:
 
 private:
   template <class Callback>
-  void refuse(Callback callback) const;
-  std::uint64_t remaining_ms() const;
+  void fail_with_shutting_down(Callback callback) const;
+  std::uint64_t request_timeout_ms() const;
 
   struct shared_connection {
     std::mutex mutex;
-    caf::actor clients; ///< Null once the handle is closed.
+    caf::actor clients_actor_ref; ///< Null once the handle is closed.
     actors::client_id id;
-    std::shared_ptr<user_threads> users;
+    std::shared_ptr<user_threads> callback_threads;
     std::shared_ptr<const common_deadline> deadline;
   };
 

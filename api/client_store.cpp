@@ -30,7 +30,7 @@ result<kv::change_result> extract_change_result(client_side::client_reply reply)
   return failure;
 }
 
-result<revision> to_revision_after(client_side::client_reply reply) {
+result<revision> extract_store_revision(client_side::client_reply reply) {
   const auto done = extract_change_result(std::move(reply));
   return done ? result<revision>{done->at_revision} : done.error();
 }
@@ -51,10 +51,10 @@ result<Step> to_single_step_result(client_side::client_reply reply) {
   if (!done)
     return done.error();
   auto* step = done->steps.empty() ? nullptr : std::get_if<Step>(&done->steps.front());
-  return step != nullptr ? result<Step>{std::move(*step)} : unexpected_reply();
+  return step != nullptr ? result<Step>{std::move(*step)} : unexpected_reply_error();
 }
 
-result<store_status> to_status(client_side::client_reply reply) {
+result<store_status> to_store_status(client_side::client_reply reply) {
   const auto state = api::extract_reply<kv::store_state>(std::move(reply));
   if (!state)
     return state.error();
@@ -79,26 +79,27 @@ kv::change make_single_step_txn(Step request) {
 // -- paged range reads ----------------------------------------------------------------------------
 
 /// Reads a range in pages. All pages are read at the first page's revision, on any node.
-class paged_range : public std::enable_shared_from_this<paged_range> {
+class paged_range_reader : public std::enable_shared_from_this<paged_range_reader> {
 public:
-  paged_range(std::shared_ptr<api::client_handle> to, const range_request& request,
-              client::callback<range_result> done)
+  paged_range_reader(std::shared_ptr<api::client_handle> to, const range_request& request,
+                     client::callback<range_result> done)
     : handle_(std::move(to)),
       query_(api::to_message(request)),
-      level_(api::to_message(request.how.level)),
-      done_(std::move(done)),
+      consistency_(api::to_message(request.how.level)),
+      on_done_(std::move(done)),
       needs_count_(query_.with_count || query_.count_only) {
     // nop
   }
 
   void request_page() {
-    handle_->submit(
-      kv::store_request{kv::range_request{query_, level_}},
-      [self = shared_from_this()](client_side::client_reply x) { self->handle(std::move(x)); });
+    handle_->submit(kv::store_request{kv::range_request{query_, consistency_}},
+                    [self = shared_from_this()](client_side::client_reply x) {
+                      self->on_page_reply(std::move(x));
+                    });
   }
 
 private:
-  void handle(client_side::client_reply answer) {
+  void on_page_reply(client_side::client_reply answer) {
     auto page = api::extract_reply<kv::range_reply>(std::move(answer));
     if (!page)
       return finish(page.error());
@@ -119,11 +120,11 @@ private:
         result_.count = result_.entries.size();
       return finish(std::move(result_));
     }
-    continue_after(result_.entries.back().key, received);
+    advance_query_past_key(result_.entries.back().key, received);
     request_page();
   }
 
-  void continue_after(const std::string& last, std::size_t received) {
+  void advance_query_past_key(const std::string& last, std::size_t received) {
     if (query_.descending)
       query_.keys.to = last;
     else
@@ -131,22 +132,22 @@ private:
     query_.at_revision = result_.at;
     query_.limit -= query_.limit != 0 ? received : 0;
     query_.with_count = false;
-    level_ = kv::consistency::linearizable; // Another replica may not have applied that revision
-                                            // yet.
+    consistency_ = kv::consistency::linearizable; // Another replica may not have applied that
+                                                  // revision yet.
   }
 
   void finish(result<range_result> x) {
-    if (done_)
-      api::call_user(api::callback_kind::must_not_block, [&] {
-        const auto once = std::exchange(done_, nullptr);
+    if (on_done_)
+      api::invoke_user_callback(api::callback_kind::must_not_block, [&] {
+        const auto once = std::exchange(on_done_, nullptr);
         once(std::move(x));
       });
   }
 
   const std::shared_ptr<api::client_handle> handle_;
   kv::range_query query_;
-  kv::consistency level_;
-  client::callback<range_result> done_;
+  kv::consistency consistency_;
+  client::callback<range_result> on_done_;
   const bool needs_count_;
   range_result result_;
 };
@@ -156,8 +157,8 @@ private:
 // -- range ----------------------------------------------------------------------------------------
 
 void client::range(key_range keys, range_options options, callback<range_result> done) {
-  std::make_shared<paged_range>(state_->shared_handle(), range_request{std::move(keys), options},
-                                std::move(done))
+  std::make_shared<paged_range_reader>(state_->shared_handle(),
+                                       range_request{std::move(keys), options}, std::move(done))
     ->request_page();
 }
 
@@ -229,7 +230,7 @@ result<txn_result> client::run(txn request) {
 
 void client::compact(revision up_to, callback<revision> done) {
   state_->handle().submit(kv::change{kv::compaction{up_to}},
-                          api::make_reply_callback(std::move(done), to_revision_after));
+                          api::make_reply_callback(std::move(done), extract_store_revision));
 }
 
 std::future<result<revision>> client::async_compact(revision up_to) {
@@ -242,7 +243,7 @@ result<revision> client::compact(revision up_to) {
 
 void client::limit_history(std::uint64_t bytes, callback<revision> done) {
   state_->handle().submit(kv::change{kv::history_limit{bytes}},
-                          api::make_reply_callback(std::move(done), to_revision_after));
+                          api::make_reply_callback(std::move(done), extract_store_revision));
 }
 
 std::future<result<revision>> client::async_limit_history(std::uint64_t bytes) {
@@ -255,7 +256,7 @@ result<revision> client::limit_history(std::uint64_t bytes) {
 
 void client::status(read_level level, callback<store_status> done) {
   state_->handle().submit(kv::store_request{kv::store_status_request{api::to_message(level)}},
-                          api::make_reply_callback(std::move(done), to_status));
+                          api::make_reply_callback(std::move(done), to_store_status));
 }
 
 std::future<result<store_status>> client::async_status(read_level level) {

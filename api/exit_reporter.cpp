@@ -12,17 +12,17 @@
 
 namespace quorate::api {
 
-std::function<void(notice)> notice_reporter_for(const node_options& options,
-                                                std::shared_ptr<callback_queue> calls) {
+std::function<void(notice)> make_notice_reporter(const node_options& options,
+                                                 std::shared_ptr<callback_queue> calls) {
   return [name = options.name, user = options.on_notice, calls = std::move(calls)](notice event) {
     if (!user && !is_trouble(event))
       return;
     event.node = name;
-    calls->add([user, pending = std::move(event)] {
+    calls->add_job([user, pending = std::move(event)] {
       if (user)
-        call_user(callback_kind::may_block, [&] { user(pending); });
+        invoke_user_callback(callback_kind::may_block, [&] { user(pending); });
       else if (!actors::process_exit::is_exiting())
-        std::cerr << single_line(to_string(pending)) + '\n';
+        std::cerr << escape_to_single_line(to_string(pending)) + '\n';
     });
   };
 }
@@ -30,43 +30,45 @@ std::function<void(notice)> notice_reporter_for(const node_options& options,
 namespace {
 
 /// If a failing disk delays the exit for longer, callers don't learn the cause.
-constexpr std::chrono::seconds exit_wait_max{5};
+constexpr std::chrono::seconds node_exit_timeout{5};
 
 } // namespace
 
-exit_reporter::exit_reporter(std::function<void(notice)> report) : report_(std::move(report)) {
+exit_reporter::exit_reporter(std::function<void(notice)> report)
+  : report_notice_(std::move(report)) {
   // nop
 }
 
 void exit_reporter::expect_exit() {
   const std::lock_guard guard{mutex_};
-  expected_ = true;
+  is_exit_expected_ = true;
 }
 
-void exit_reporter::exited(const caf::error& reason) {
+void exit_reporter::on_node_exit(const caf::error& reason) {
   notice out;
   {
     const std::lock_guard guard{mutex_};
     exited_ = true;
-    has_exited_.notify_all();
-    if (expected_)
+    exit_condition_.notify_all();
+    if (is_exit_expected_)
       return;
     exit_error_ = make_error(errc::node_halted,
                              "The node stopped unexpectedly: " + caf::to_string(reason)
                                + ". Restart its process.");
     out.why = exit_error_;
   }
-  report_(std::move(out));
+  report_notice_(std::move(out));
 }
 
-error exit_reporter::get() const {
+error exit_reporter::exit_error() const {
   const std::lock_guard guard{mutex_};
   return exit_error_;
 }
 
-error exit_reporter::wait() const {
+error exit_reporter::wait_for_exit_error() const {
   std::unique_lock lock{mutex_};
-  has_exited_.wait_for(lock, exit_wait_max, [this] { return exited_ || expected_; });
+  exit_condition_.wait_for(lock, node_exit_timeout,
+                           [this] { return exited_ || is_exit_expected_; });
   return exit_error_;
 }
 

@@ -16,8 +16,8 @@ namespace quorate::api {
 
 /// Returns a function that passes notices to the service's callback. Without a callback, it prints
 /// problems to standard error. The function is thread-safe and doesn't block.
-std::function<void(notice)> notice_reporter_for(const node_options& options,
-                                                std::shared_ptr<callback_queue> calls);
+std::function<void(notice)> make_notice_reporter(const node_options& options,
+                                                 std::shared_ptr<callback_queue> calls);
 
 /// Reports a node's exit, unless the stop was requested.
 ///
@@ -29,18 +29,18 @@ public:
   /// Records that a stop was requested, so that the exit isn't reported.
   void expect_exit();
   /// Records the node's exit, and reports it if it was unexpected.
-  void exited(const caf::error& reason);
+  void on_node_exit(const caf::error& reason);
   /// Returns the cause of an unexpected exit, or `errc::none` if there was none.
-  error get() const;
+  error exit_error() const;
   /// Like `get`, but first waits for the exit. A failing node refuses pending requests before it
   /// closes its storage and exits, so a caller can see the refusal before the cause is known.
-  error wait() const;
+  error wait_for_exit_error() const;
 
 private:
-  const std::function<void(notice)> report_;
+  const std::function<void(notice)> report_notice_;
   mutable std::mutex mutex_;
-  mutable std::condition_variable has_exited_;
-  bool expected_ = false;
+  mutable std::condition_variable exit_condition_;
+  bool is_exit_expected_ = false;
   bool exited_ = false;
   error exit_error_;
 };

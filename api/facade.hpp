@@ -50,7 +50,7 @@ public:
   /// `host` is the sharding host of the client's process.
   state(std::shared_ptr<api::client_handle> to, std::shared_ptr<api::sharding_host> host)
     : api::client_handle_owner(std::move(to)),
-      sharding_(std::move(host)) {
+      sharding_host_(std::move(host)) {
     // nop
   }
 
@@ -58,13 +58,13 @@ public:
   state(std::shared_ptr<state> parent, principal requester, call_limits limits)
     : api::client_handle_owner(std::make_shared<api::client_handle>(
       parent->handle(), std::move(requester), std::move(limits))),
-      sharding_(parent->sharding_),
+      sharding_host_(parent->sharding_host_),
       parent_(std::move(parent)) {
     // nop
   }
 
   api::sharding_host& sharding() noexcept {
-    return *sharding_;
+    return *sharding_host_;
   }
 
   /// Gives internal code access to a client's handle.
@@ -76,7 +76,7 @@ public:
   }
 
 private:
-  const std::shared_ptr<api::sharding_host> sharding_;
+  const std::shared_ptr<api::sharding_host> sharding_host_;
   const std::shared_ptr<state> parent_;
 };
 
@@ -100,7 +100,7 @@ private:
 };
 
 /// Reads the leader's nodes table, as soon as there is a leader.
-std::future<result<nodes_view>> query_nodes(api::client_handle& to);
+std::future<result<nodes_view>> query_nodes(api::client_handle& handle);
 
 /// Limits a wait to a century: `milliseconds::max()`, added to the present time, would be in the
 /// past.
@@ -109,7 +109,7 @@ inline std::chrono::milliseconds clamp_timeout(std::chrono::milliseconds wait) {
   return std::min<std::chrono::milliseconds>(wait, century);
 }
 
-inline error unexpected_reply() {
+inline error unexpected_reply_error() {
   return make_error(errc::malformed, "the cluster sent an unexpected response.");
 }
 

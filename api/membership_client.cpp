@@ -17,44 +17,46 @@ namespace {
 
 /// Submits one request. The future receives the reply, converted by `convert`.
 template <class T, class Convert>
-std::future<result<T>> call_async(api::client_handle& to, client_side::client_request what,
+std::future<result<T>> call_async(api::client_handle& handle, client_side::client_request request,
                                   Convert convert) {
   api::reply_promise<T> promise;
   auto future = promise.future();
-  if (auto may = api::check_not_in_procedure(); !may) {
-    promise(may.error());
+  if (auto allowed = api::check_not_in_procedure(); !allowed) {
+    promise(allowed.error());
     return future;
   }
-  to.submit(std::move(what), [promise = std::move(promise), convert](client_side::client_reply x) {
-    if (auto* failed = std::get_if<error>(&x))
-      promise(std::move(*failed));
-    else
-      promise(convert(std::move(x)));
-  });
+  handle.submit(std::move(request),
+                [promise = std::move(promise), convert](client_side::client_reply x) {
+                  if (auto* failed = std::get_if<error>(&x))
+                    promise(std::move(*failed));
+                  else
+                    promise(convert(std::move(x)));
+                });
   return future;
 }
 
 /// Submits one request and waits for the converted reply.
 template <class T, class Convert>
-result<T> call_and_wait(api::client_handle& to, client_side::client_request what, Convert convert) {
-  if (auto may = api::check_may_block(); !may)
-    return may.error();
-  return call_async<T>(to, std::move(what), convert).get();
+result<T> call_and_wait(api::client_handle& handle, client_side::client_request request,
+                        Convert convert) {
+  if (auto allowed = api::check_may_block(); !allowed)
+    return allowed.error();
+  return call_async<T>(handle, std::move(request), convert).get();
 }
 
-result<membership_change> to_change(client_side::client_reply from) {
+result<membership_change> to_membership_change(client_side::client_reply from) {
   auto* reply = std::get_if<membership::reconfigure_reply>(&from);
   if (reply == nullptr)
-    return unexpected_reply();
+    return unexpected_reply_error();
   if (reply->refusal.code != errc::none)
     return std::move(reply->refusal);
   return membership_change{reply->changed, reply->version};
 }
 
-result<nodes_view> to_view(client_side::client_reply from) {
+result<nodes_view> to_nodes_view(client_side::client_reply from) {
   auto* boxed = std::get_if<base::boxed<ops::nodes_reply>>(&from);
   if (boxed == nullptr)
-    return unexpected_reply();
+    return unexpected_reply_error();
   auto* reply = &**boxed;
   if (reply->refusal.code != errc::none)
     return std::move(reply->refusal);
@@ -63,80 +65,82 @@ result<nodes_view> to_view(client_side::client_reply from) {
 
 /// Extracts the part of a reply that is returned to the user.
 template <class Reply, class T>
-result<T> to_answer(client_side::client_reply from, T Reply::*part) {
+result<T> extract_reply_field(client_side::client_reply from, T Reply::*field) {
   auto* boxed = std::get_if<base::boxed<ops::question_reply>>(&from);
   auto* reply = boxed != nullptr ? std::get_if<Reply>(&**boxed) : nullptr;
   if (reply == nullptr)
-    return unexpected_reply();
+    return unexpected_reply_error();
   if (reply->refusal.code != errc::none)
     return std::move(reply->refusal);
-  return std::move(reply->*part);
+  return std::move(reply->*field);
 }
 
 template <class Reply, class T>
-std::future<result<T>> query_async(api::client_handle& to, ops::question what, T Reply::*part) {
-  return call_async<T>(to, std::move(what), [part](client_side::client_reply x) {
-    return to_answer(std::move(x), part);
+std::future<result<T>> query_async(api::client_handle& handle, ops::question request,
+                                   T Reply::*field) {
+  return call_async<T>(handle, std::move(request), [field](client_side::client_reply x) {
+    return extract_reply_field(std::move(x), field);
   });
 }
 
 template <class Reply, class T>
-result<T> query(api::client_handle& to, ops::question what, T Reply::*part) {
-  if (auto may = api::check_may_block(); !may)
-    return may.error();
-  return query_async(to, std::move(what), part).get();
+result<T> query_and_wait(api::client_handle& handle, ops::question request, T Reply::*field) {
+  if (auto allowed = api::check_may_block(); !allowed)
+    return allowed.error();
+  return query_async(handle, std::move(request), field).get();
 }
 
-result<nodes_view> nodes_of(api::client_handle& to) {
-  if (auto may = api::check_may_block(); !may)
-    return may.error();
-  return query_nodes(to).get();
+result<nodes_view> query_nodes_and_wait(api::client_handle& handle) {
+  if (auto allowed = api::check_may_block(); !allowed)
+    return allowed.error();
+  return query_nodes(handle).get();
 }
 
 /// Sends a query that needs feature level 3. The contacted node may be older than its leader, so
 /// the leader is first located with a query that every build supports.
 template <class Reply, class T>
-result<T> query_new(api::client_handle& to, const ops::question& what, T Reply::*part) {
-  auto answer = query(to, what, part);
+result<T> query_with_leader_fallback(api::client_handle& handle, const ops::question& request,
+                                     T Reply::*field) {
+  auto answer = query_and_wait(handle, request, field);
   if (answer || answer.error().code != errc::feature_level_too_low)
     return answer;
-  if (auto found = query(to, ops::plan_request{}, &ops::plan_reply::plan); !found)
+  if (auto found = query_and_wait(handle, ops::plan_request{}, &ops::plan_reply::plan); !found)
     return found.error();
-  return query(to, what, part);
+  return query_and_wait(handle, request, field);
 }
 
-result<leadership_change> move_leadership(membership_client::state& from, node_id to,
+result<leadership_change> move_leadership(membership_client::state& from, node_id new_leader,
                                           bool dry_run) {
   // The request names the present leader, so a retry after the change does nothing.
-  const auto before = query(from.handle(), ops::plan_request{}, &ops::plan_reply::plan);
+  const auto before = query_and_wait(from.handle(), ops::plan_request{}, &ops::plan_reply::plan);
   if (!before)
     return before.error();
-  const auto led = before->leader;
+  const auto old_leader = before->leader;
   return call_and_wait<leadership_change>(
-    from.handle(), ops::transfer_request{led, to, dry_run},
-    [led](client_side::client_reply answer) -> result<leadership_change> {
+    from.handle(), ops::transfer_request{old_leader, new_leader, dry_run},
+    [old_leader](client_side::client_reply answer) -> result<leadership_change> {
       auto* reply = std::get_if<ops::transfer_reply>(&answer);
       if (reply == nullptr)
-        return unexpected_reply();
+        return unexpected_reply_error();
       if (reply->refusal.code != errc::none)
         return std::move(reply->refusal);
-      return leadership_change{reply->leader != led, reply->leader};
+      return leadership_change{reply->leader != old_leader, reply->leader};
     });
 }
 
 /// Reads the table in pages of one version, and starts again if it changes meanwhile.
-result<nodes_view> read_page_by_page(api::client_handle& to) {
+result<nodes_view> read_nodes_in_pages(api::client_handle& handle) {
   constexpr int attempts_max = 5;
   for (int i = 0; i < attempts_max; ++i) {
-    ops::page_request asked;
-    asked.filter.parked = asked.filter.waiting = true;
+    ops::page_request request;
+    request.filter.parked = request.filter.waiting = true;
     nodes_view out;
     do {
-      auto page = query_new(to, asked, &ops::page_reply::page);
+      auto page = query_with_leader_fallback(handle, request, &ops::page_reply::page);
       if (!page)
         return page.error();
       auto& part = page->nodes;
-      if (!asked.filter.after) {
+      if (!request.filter.after) {
         out = std::move(part);
       } else if (part.version == out.version) {
         std::move(part.rows.begin(), part.rows.end(), std::back_inserter(out.rows));
@@ -144,11 +148,11 @@ result<nodes_view> read_page_by_page(api::client_handle& to) {
       } else {
         break;
       }
-      asked.filter.after = page->next;
-    } while (asked.filter.after);
-    if (asked.filter.after)
+      request.filter.after = page->next;
+    } while (request.filter.after);
+    if (request.filter.after)
       continue;
-    auto history = query(to, ops::history_request{}, &ops::history_reply::transitions);
+    auto history = query_and_wait(handle, ops::history_request{}, &ops::history_reply::transitions);
     if (!history)
       return history.error();
     for (auto& change : *history)
@@ -160,7 +164,7 @@ result<nodes_view> read_page_by_page(api::client_handle& to) {
                     "the node table changed during every attempt to read it.");
 }
 
-bool all_written(const health_report& x) {
+bool all_voters_wrote_health_entry(const health_report& x) {
   return std::all_of(x.nodes.begin(), x.nodes.end(),
                      [](const member_health& one) { return one.written || !one.voter; });
 }
@@ -177,28 +181,31 @@ membership::replaced_fate to_message(replaced_becomes fate) {
   return membership::replaced_fate::standby;
 }
 
-result<membership_change> submit(membership_client::state& from, membership::intent what,
-                                 op_id op) {
+result<membership_change> submit_membership_intent(membership_client::state& from,
+                                                   membership::intent intent, op_id op) {
   membership::reconfigure_request request;
   request.op = op ? op : from.generate_op_id();
-  request.want = std::move(what);
+  request.want = std::move(intent);
   op = request.op;
-  auto done = call_and_wait<membership_change>(from.handle(), std::move(request), to_change);
+  auto done = call_and_wait<membership_change>(from.handle(), std::move(request),
+                                               to_membership_change);
   if (done)
     done->op = op;
   return done;
 }
 
 /// Negative ones are out of range, too.
-membership::pause_intent pause_for(std::chrono::milliseconds lasts, std::string by) {
-  return {static_cast<std::uint64_t>(std::max<std::int64_t>(lasts.count(), 0)), std::move(by)};
+membership::pause_intent make_pause_intent(std::chrono::milliseconds duration,
+                                           std::string requester) {
+  return {static_cast<std::uint64_t>(std::max<std::int64_t>(duration.count(), 0)),
+          std::move(requester)};
 }
 
-result<intent_preview> preview(membership_client::state& from, membership::intent what) {
+result<intent_preview> preview_intent(membership_client::state& from, membership::intent intent) {
   ops::dry_run_request request;
   request.request.op = from.generate_op_id();
-  request.request.want = std::move(what);
-  return query(from.handle(), std::move(request), &ops::dry_run_reply::preview);
+  request.request.want = std::move(intent);
+  return query_and_wait(from.handle(), std::move(request), &ops::dry_run_reply::preview);
 }
 
 } // namespace
@@ -208,43 +215,46 @@ membership_client::membership_client(std::shared_ptr<state> from) : state_(std::
 }
 
 result<membership_change> membership_client::park(node_id node, bool force, op_id op) {
-  return submit(*state_, membership::park_intent{node, force}, op);
+  return submit_membership_intent(*state_, membership::park_intent{node, force}, op);
 }
 
 result<membership_change> membership_client::activate(node_id node, op_id op) {
-  return submit(*state_, membership::activate_intent{node}, op);
+  return submit_membership_intent(*state_, membership::activate_intent{node}, op);
 }
 
 result<membership_change> membership_client::remove(node_id node, bool force, op_id op) {
-  return submit(*state_, membership::remove_intent{node, force}, op);
+  return submit_membership_intent(*state_, membership::remove_intent{node, force}, op);
 }
 
 result<membership_change> membership_client::replace(node_id old_member, node_id new_member,
                                                      replaced_becomes fate, op_id op) {
-  return submit(*state_, membership::replace_intent{old_member, new_member, to_message(fate)}, op);
+  return submit_membership_intent(
+    *state_, membership::replace_intent{old_member, new_member, to_message(fate)}, op);
 }
 
 result<membership_change> membership_client::reconfigure(std::vector<node_id> members, bool force,
                                                          op_id op) {
-  return submit(*state_, membership::reconfigure_intent{std::move(members), force}, op);
+  return submit_membership_intent(*state_,
+                                  membership::reconfigure_intent{std::move(members), force}, op);
 }
 
 result<membership_change> membership_client::set_target(std::uint32_t target_members,
                                                         bool allow_even, op_id op) {
-  return submit(*state_, membership::set_target_intent{target_members, allow_even}, op);
+  return submit_membership_intent(*state_,
+                                  membership::set_target_intent{target_members, allow_even}, op);
 }
 
 result<membership_change> membership_client::set_policy(const policy_change& change, op_id op) {
-  return submit(*state_, membership::set_policy_intent{change}, op);
+  return submit_membership_intent(*state_, membership::set_policy_intent{change}, op);
 }
 
-result<membership_change> membership_client::pause(std::chrono::milliseconds lasts, std::string by,
-                                                   op_id op) {
-  return submit(*state_, pause_for(lasts, std::move(by)), op);
+result<membership_change> membership_client::pause(std::chrono::milliseconds duration,
+                                                   std::string requester, op_id op) {
+  return submit_membership_intent(*state_, make_pause_intent(duration, std::move(requester)), op);
 }
 
 result<membership_change> membership_client::resume(op_id op) {
-  return submit(*state_, membership::resume_intent{}, op);
+  return submit_membership_intent(*state_, membership::resume_intent{}, op);
 }
 
 result<leadership_change> membership_client::transfer_leadership(node_id to) {
@@ -256,34 +266,38 @@ op_id membership_client::draw_op() {
 }
 
 result<nodes_view> membership_client::nodes() {
-  auto whole = nodes_of(state_->handle());
+  auto whole = query_nodes_and_wait(state_->handle());
   if (whole || whole.error().code != errc::answer_too_long)
     return whole;
-  return read_page_by_page(state_->handle());
+  return read_nodes_in_pages(state_->handle());
 }
 
 result<nodes_page> membership_client::find_nodes(const nodes_filter& wanted) {
-  auto page = query_new(state_->handle(), ops::page_request{wanted}, &ops::page_reply::page);
+  auto page = query_with_leader_fallback(state_->handle(), ops::page_request{wanted},
+                                         &ops::page_reply::page);
   if (page || page.error().code != errc::feature_level_too_low)
     return page;
-  auto whole = nodes_of(state_->handle());
+  auto whole = query_nodes_and_wait(state_->handle());
   if (!whole)
     return whole.error();
   return membership::make_nodes_page(std::move(*whole), wanted);
 }
 
 /// The leader replies immediately, so the client has to wait for the members itself.
-result<health_report> membership_client::check_health(std::chrono::milliseconds at_most) {
+result<health_report> membership_client::check_health(std::chrono::milliseconds timeout) {
   using std::chrono::steady_clock;
-  const auto until = steady_clock::now() + clamp_timeout(at_most);
-  constexpr std::chrono::milliseconds longest_nap{50};
-  std::chrono::milliseconds nap{2};
-  auto newest = query_new(state_->handle(), ops::health_request{}, &ops::health_reply::health);
-  while (newest && !all_written(*newest) && steady_clock::now() + nap < until) {
-    std::this_thread::sleep_for(nap);
-    nap = std::min(2 * nap, longest_nap);
-    auto next = query_new(state_->handle(), ops::health_request{newest->leader_term, newest->entry},
-                          &ops::health_reply::health);
+  const auto until = steady_clock::now() + clamp_timeout(timeout);
+  constexpr std::chrono::milliseconds backoff_max{50};
+  std::chrono::milliseconds backoff{2};
+  auto newest = query_with_leader_fallback(state_->handle(), ops::health_request{},
+                                           &ops::health_reply::health);
+  while (newest && !all_voters_wrote_health_entry(*newest)
+         && steady_clock::now() + backoff < until) {
+    std::this_thread::sleep_for(backoff);
+    backoff = std::min(2 * backoff, backoff_max);
+    auto next = query_with_leader_fallback(state_->handle(),
+                                           ops::health_request{newest->leader_term, newest->entry},
+                                           &ops::health_reply::health);
     if (!next && next.error().code != errc::deadline_exceeded)
       return next;
     if (!next)
@@ -296,7 +310,7 @@ result<health_report> membership_client::check_health(std::chrono::milliseconds 
 // -- questions ------------------------------------------------------------------------------------
 
 result<explanation> membership_client::explain(node_id node) {
-  return query(state_->handle(), ops::explain_request{node}, &ops::explain_reply::details);
+  return query_and_wait(state_->handle(), ops::explain_request{node}, &ops::explain_reply::details);
 }
 
 std::future<result<explanation>> membership_client::async_explain(node_id node) {
@@ -304,23 +318,24 @@ std::future<result<explanation>> membership_client::async_explain(node_id node) 
 }
 
 result<membership_plan> membership_client::plan() {
-  return query(state_->handle(), ops::plan_request{}, &ops::plan_reply::plan);
+  return query_and_wait(state_->handle(), ops::plan_request{}, &ops::plan_reply::plan);
 }
 
 std::future<result<membership_plan>> membership_client::async_plan() {
   return query_async(state_->handle(), ops::plan_request{}, &ops::plan_reply::plan);
 }
 
-result<op_report> membership_client::op(op_id which) {
-  return query(state_->handle(), ops::op_request{which}, &ops::op_reply::report);
+result<op_report> membership_client::op(op_id id) {
+  return query_and_wait(state_->handle(), ops::op_request{id}, &ops::op_reply::report);
 }
 
 result<std::vector<transition>> membership_client::history(const history_filter& wanted) {
-  return query(state_->handle(), ops::history_request{wanted}, &ops::history_reply::transitions);
+  return query_and_wait(state_->handle(), ops::history_request{wanted},
+                        &ops::history_reply::transitions);
 }
 
 result<refusal_log> membership_client::refusals() {
-  return query(state_->handle(), ops::refusals_request{}, &ops::refusals_reply::refusals);
+  return query_and_wait(state_->handle(), ops::refusals_request{}, &ops::refusals_reply::refusals);
 }
 
 membership_dry_run membership_client::dry_run() {
@@ -333,49 +348,51 @@ membership_dry_run::membership_dry_run(std::shared_ptr<membership_client::state>
 }
 
 result<intent_preview> membership_dry_run::park(node_id node, bool force) {
-  return preview(*state_, membership::park_intent{node, force});
+  return preview_intent(*state_, membership::park_intent{node, force});
 }
 
 result<intent_preview> membership_dry_run::activate(node_id node) {
-  return preview(*state_, membership::activate_intent{node});
+  return preview_intent(*state_, membership::activate_intent{node});
 }
 
 result<intent_preview> membership_dry_run::remove(node_id node, bool force) {
-  return preview(*state_, membership::remove_intent{node, force});
+  return preview_intent(*state_, membership::remove_intent{node, force});
 }
 
 result<intent_preview> membership_dry_run::replace(node_id old_member, node_id new_member,
                                                    replaced_becomes fate) {
-  return preview(*state_, membership::replace_intent{old_member, new_member, to_message(fate)});
+  return preview_intent(*state_,
+                        membership::replace_intent{old_member, new_member, to_message(fate)});
 }
 
 result<intent_preview> membership_dry_run::reconfigure(std::vector<node_id> members, bool force) {
-  return preview(*state_, membership::reconfigure_intent{std::move(members), force});
+  return preview_intent(*state_, membership::reconfigure_intent{std::move(members), force});
 }
 
 result<intent_preview> membership_dry_run::set_target(std::uint32_t target_members,
                                                       bool allow_even) {
-  return preview(*state_, membership::set_target_intent{target_members, allow_even});
+  return preview_intent(*state_, membership::set_target_intent{target_members, allow_even});
 }
 
 result<intent_preview> membership_dry_run::set_policy(const policy_change& change) {
-  return preview(*state_, membership::set_policy_intent{change});
+  return preview_intent(*state_, membership::set_policy_intent{change});
 }
 
-result<intent_preview> membership_dry_run::pause(std::chrono::milliseconds lasts, std::string by) {
-  return preview(*state_, pause_for(lasts, std::move(by)));
+result<intent_preview> membership_dry_run::pause(std::chrono::milliseconds duration,
+                                                 std::string requester) {
+  return preview_intent(*state_, make_pause_intent(duration, std::move(requester)));
 }
 
 result<intent_preview> membership_dry_run::resume() {
-  return preview(*state_, membership::resume_intent{});
+  return preview_intent(*state_, membership::resume_intent{});
 }
 
 result<leadership_change> membership_dry_run::transfer_leadership(node_id to) {
   return move_leadership(*state_, to, true);
 }
 
-std::future<result<nodes_view>> query_nodes(api::client_handle& to) {
-  return call_async<nodes_view>(to, ops::nodes_request{}, to_view);
+std::future<result<nodes_view>> query_nodes(api::client_handle& handle) {
+  return call_async<nodes_view>(handle, ops::nodes_request{}, to_nodes_view);
 }
 
 } // namespace quorate

@@ -74,9 +74,9 @@ driver::options driver_options(const Options& from) {
   to.snapshot_log_ratio = from.snapshot_log_ratio;
   to.memory_limit_bytes = from.memory_limit_bytes != 0 ? from.memory_limit_bytes
                                                        : memory_for_data();
-  to.queues.time_zones = api::find_zone;
+  to.queues.time_zones = api::find_time_zone;
   to.procedures = wrap_procedures(from.procedures);
-  to.procedures_without_retry = names_without_retry(from.procedures);
+  to.procedures_without_retry = non_retryable_procedure_names(from.procedures);
   if constexpr (std::is_same_v<Options, node_options>) {
     to.has_plaintext_port = !from.tls.wanted() && from.tls_secret_file.empty();
     to.archive.retention_ms = in_ms(from.history_on_disk);

@@ -36,13 +36,14 @@ public:
         errc::procedure_failed,
         "The procedure used more than 512 KiB of stack. Check it for unbounded recursion."));
     // A second exception, from a destructor during the unwinding, would terminate the process.
-    if (context.failure().code == errc::none || std::uncaught_exceptions() > exceptions_before_)
+    if (context.failure().code == errc::none
+        || std::uncaught_exceptions() > uncaught_exceptions_at_start_)
       return;
     // A procedure that has caught `aborted` may still write from its destructors. Throw again only
     // to break an endless loop.
-    if (has_thrown_ && is_write && ++ignored_writes_ <= limits::procedure_key_accesses_max)
+    if (has_thrown_aborted_ && is_write && ++ignored_writes_ <= limits::procedure_key_accesses_max)
       return;
-    has_thrown_ = true;
+    has_thrown_aborted_ = true;
     throw aborted{};
   }
 
@@ -54,12 +55,12 @@ private:
   }
 
   const std::uintptr_t stack_start_ = stack_position();
-  const int exceptions_before_ = std::uncaught_exceptions();
-  bool has_thrown_ = false;
+  const int uncaught_exceptions_at_start_ = std::uncaught_exceptions();
+  bool has_thrown_aborted_ = false;
   std::size_t ignored_writes_ = 0;
 };
 
-procedure_call::procedure_call(state& of) noexcept : state_(of) {
+procedure_call::procedure_call(state& call_state) noexcept : state_(call_state) {
   // nop
 }
 
@@ -108,7 +109,7 @@ procedures::timed_result run_procedure(const procedure& function,
                                        procedures::execution_context& context) {
   const auto began = std::chrono::steady_clock::now();
   std::optional<result<std::string>> answer;
-  api::call_user(api::callback_kind::procedure, [&] {
+  api::invoke_user_callback(api::callback_kind::procedure, [&] {
     procedure_call::state state{context};
     procedure_call call{state};
     try {
@@ -155,7 +156,7 @@ std::shared_ptr<const procedures::table> api::wrap_procedures(const procedure_ta
   return out;
 }
 
-std::set<std::string> api::names_without_retry(const procedure_table& all) {
+std::set<std::string> api::non_retryable_procedure_names(const procedure_table& all) {
   std::set<std::string> out;
   for (const auto& [name, function] : all)
     if (function.target<without_retry>() != nullptr)

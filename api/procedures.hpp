@@ -14,6 +14,6 @@ namespace quorate::api {
 /// table.
 std::shared_ptr<const procedures::table> wrap_procedures(const procedure_table& all);
 
-std::set<std::string> names_without_retry(const procedure_table& all);
+std::set<std::string> non_retryable_procedure_names(const procedure_table& all);
 
 } // namespace quorate::api

@@ -19,21 +19,21 @@ public:
   state(std::function<void(const refusal_record&, std::uint64_t)> on_refusal,
         std::shared_ptr<api::callback_queue> callbacks)
     : on_refusal_(std::move(on_refusal)),
-      callbacks_(std::move(callbacks)) {
+      callback_queue_(std::move(callbacks)) {
     // nop
   }
 
   void notify(const refusal_record& x, std::uint64_t skipped) {
-    callbacks_->add_callback(
+    callback_queue_->add_callback(
       [self = shared_from_this(), x, skipped] { self->on_refusal_(x, skipped); });
   }
   void cancel() {
-    callbacks_->close();
+    callback_queue_->close();
   }
 
 private:
   const std::function<void(const refusal_record&, std::uint64_t)> on_refusal_;
-  const std::shared_ptr<api::callback_queue> callbacks_;
+  const std::shared_ptr<api::callback_queue> callback_queue_;
 };
 
 } // namespace quorate

@@ -20,7 +20,8 @@ namespace quorate {
 namespace {
 
 /// Explains why the certificate doesn't match the client's options. Returns "" if it matches.
-std::string describe_mismatch(const remote_options& options, const tls::identity& certified) {
+std::string describe_certificate_mismatch(const remote_options& options,
+                                          const tls::identity& certified) {
   if (certified.role == wire::peer_role::node)
     return "; to connect from outside the cluster, use a client or operator certificate";
   if (!options.name.empty() && options.name != certified.name)
@@ -38,10 +39,10 @@ tls::identity identity_of(const remote_options& options, network::tls_files* tls
           options.name.empty() ? "unnamed" : options.name};
 }
 
-result<std::shared_ptr<network::tls_files>> open_client_tls(const remote_options& options) {
+result<std::shared_ptr<network::tls_files>> load_client_tls_files(const remote_options& options) {
   if (options.tls_secret_file.empty())
     return api::open_tls_files(options.tls, [&options](const tls::identity& certified) {
-      return describe_mismatch(options, certified);
+      return describe_certificate_mismatch(options, certified);
     });
   auto self = identity_of(options, nullptr);
   if (self.cluster_name.empty())
@@ -61,8 +62,8 @@ api::system_options system_options_of(const remote_options& from,
   auto caller = settings.own_hello->get();
   if (settings.tls == nullptr) // With TLS, the name comes from the certificate.
     caller.name = from.work_name;
-  settings.calls = api::make_call_network(settings,
-                                          std::make_shared<actors::local_hello>(std::move(caller)));
+  settings.calls = api::make_shard_call_network(
+    settings, std::make_shared<actors::local_hello>(std::move(caller)));
   converted.network = std::make_shared<const network::network_settings>(std::move(settings));
   return converted;
 }
@@ -75,7 +76,7 @@ public:
     : options_(std::move(options)),
       rng_(api::draw_seed()),
       system_(system_options_of(options_, std::move(tls))),
-      sharding_(
+      sharding_host_(
         system_.make_sharding_host({options_.work_name, options_.work_lease, options_.deadline, {}},
                                    api::caller_options(options_), next_seed())) {
     // nop
@@ -136,7 +137,7 @@ public:
     return options_;
   }
   const std::shared_ptr<api::sharding_host>& sharding() const noexcept {
-    return sharding_;
+    return sharding_host_;
   }
 
 private:
@@ -144,18 +145,19 @@ private:
   std::mutex mutex_; ///< Guards `rng_`.
   base::random rng_;
   api::system system_;
-  const std::shared_ptr<api::sharding_host> sharding_;
+  const std::shared_ptr<api::sharding_host> sharding_host_;
 };
 
 result<remote_cluster> remote_cluster::connect(remote_options options) {
   if (auto valid = options.validate(); !valid)
     return valid.error();
-  options.work_name = api::process_name(options.work_name);
+  options.work_name = api::process_name_or_default(options.work_name);
   if (auto resolved = api::make_absolute(options.tls); !resolved)
     return resolved.error();
-  if (auto startable = api::can_start(system_options_of(options, nullptr)); !startable)
+  if (auto startable = api::check_startup_resources(system_options_of(options, nullptr));
+      !startable)
     return startable.error();
-  auto tls = open_client_tls(options);
+  auto tls = load_client_tls_files(options);
   if (!tls)
     return tls.error();
   return remote_cluster{std::make_unique<state>(std::move(options), std::move(*tls))};

@@ -20,7 +20,7 @@ inline result<kv::store_reply> extract_store_reply(client_side::client_reply rep
     return std::move(*failed);
   auto* store = std::get_if<kv::store_reply>(&reply);
   if (store == nullptr)
-    return unexpected_reply();
+    return unexpected_reply_error();
   return std::move(*store);
 }
 
@@ -32,7 +32,7 @@ result<Reply> extract_reply(client_side::client_reply reply) {
     return store.error();
   auto* found = std::get_if<Reply>(&*store);
   if (found == nullptr)
-    return unexpected_reply();
+    return unexpected_reply_error();
   return std::move(*found);
 }
 
@@ -44,7 +44,7 @@ std::function<void(client_side::client_reply)> make_reply_callback(
   if (!done)
     return [](const client_side::client_reply&) {};
   return [done = std::move(done), convert](client_side::client_reply x) mutable {
-    call_user(callback_kind::must_not_block, [&] {
+    invoke_user_callback(callback_kind::must_not_block, [&] {
       const auto once = std::exchange(done, nullptr); // Its captures are destroyed in this scope.
       once(convert(std::move(x)));
     });

@@ -45,7 +45,8 @@ struct system_options {
 
 /// Returns `overloaded` unless the process's limits allow the threads and files that a `system`
 /// with these arguments needs.
-result<void> can_start(const system_options& options, const caf::actor_system* host = nullptr);
+result<void> check_startup_resources(const system_options& options,
+                                     const caf::actor_system* host = nullptr);
 
 /// Owns an actor system, or shares the host application's. Startup order: configuration, actor
 /// system, common actors (storage, hub, ticker, subscription, clients), then nodes and clients on
@@ -77,7 +78,7 @@ public:
 
   /// Kills the node as if its process had crashed. A new node on the same storage waits for the
   /// exit.
-  void kill(const caf::actor& node);
+  void kill_node(const caf::actor& node);
 
   std::shared_ptr<client_handle> open_client(client_side::caller_options options,
                                              std::uint64_t seed);
@@ -92,7 +93,7 @@ public:
   void close_clients();
 
   /// Calls `on_transition` on a thread of the actor system. Not for callbacks of users.
-  void watch(std::function<void(const transition&)> on_transition);
+  void subscribe_on_actor_thread(std::function<void(const transition&)> on_transition);
 
   // These subscriptions run their callbacks in order, on a thread that may block.
   void subscribe(std::function<void(const transition&)> on_transition);
@@ -107,7 +108,8 @@ public:
     std::function<void(const membership_event&)> on_event, subscription_options options);
 
   /// Starts a leader task. Attach it to a node when the node starts, or later with `attach_task`.
-  std::pair<caf::actor, std::shared_ptr<leader_task::state>> start_task(leader_callbacks user);
+  std::pair<caf::actor, std::shared_ptr<leader_task::state>> start_leader_task(
+    leader_callbacks user);
 
   /// Creates the sharding host that the clients of one process share.
   std::shared_ptr<sharding_host> make_sharding_host(const sharding_host::settings& options,
@@ -131,12 +133,12 @@ private:
   void add_refusal_callback(refusal_callback callback);
   void stop_at_process_exit();
   void stop_actors();
-  std::vector<caf::actor> spawn_storages(std::size_t threads);
+  std::vector<caf::actor> spawn_storage_actors(std::size_t threads);
   caf::actor start_participant(const sharding_host::settings& options,
                                client_side::caller_options client, std::uint64_t seed,
                                std::function<void()> on_end);
   template <class Actor, class... Ts>
-  caf::actor spawn_near_network(Ts&&... xs);
+  caf::actor spawn_on_network_thread(Ts&&... xs);
 
   struct owned_actor_system {
     explicit owned_actor_system(const system_options& options);
@@ -148,27 +150,29 @@ private:
   /// Null if the host's actor system is used.
   const std::unique_ptr<owned_actor_system> owned_system_;
   caf::actor_system& system_;
-  const std::shared_ptr<const network::network_settings> network_;
-  const actors::live_actors alive_;  ///< All actors of this system, including their children.
-  const actors::live_actors stores_; ///< The storage actors in `alive_`.
+  const std::shared_ptr<const network::network_settings> network_settings_;
+  const actors::live_actors live_actors_; ///< All actors of this system, including their children.
+  const actors::live_actors live_storage_actors_; ///< The storage actors in `alive_`.
   const std::shared_ptr<user_threads> callback_threads_;
   const std::shared_ptr<common_deadline> deadline_ = std::make_shared<common_deadline>();
-  const std::shared_ptr<in_process_callees> callees_ = std::make_shared<in_process_callees>();
+  const std::shared_ptr<in_process_callee_registry>
+    callee_registry_ = std::make_shared<in_process_callee_registry>();
   const std::shared_ptr<platform::task_thread>
-    call_timer_ = std::make_shared<platform::task_thread>();
+    shard_call_timer_ = std::make_shared<platform::task_thread>();
   actors::process process_;
   caf::actor acceptor_; ///< Null if the process doesn't listen.
   std::mutex mutex_;
   bool stopped_ = false;
   bool clients_closed_ = false;
-  std::vector<caf::actor_addr> nodes_;                  ///< Terminated nodes are pruned lazily.
-  std::vector<caf::actor_addr> tasks_;                  ///< Pruned lazily.
-  std::vector<std::shared_ptr<client_handle>> handles_; ///< Pruned lazily.
-  std::vector<std::weak_ptr<sharding_host>> sharding_hosts_; ///< Pruned lazily.
-  std::vector<caf::actor> clients_;  ///< Assigned to new clients round-robin.
-  std::vector<caf::actor> storages_; ///< Assigned to nodes round-robin. At least one.
-  std::uint64_t clients_opened_ = 0;
-  std::optional<actors::process_exit> at_exit_; ///< Registered until all actors have terminated.
+  std::vector<caf::actor_addr> nodes_;       ///< Terminated nodes are pruned lazily.
+  std::vector<caf::actor_addr> task_actors_; ///< Pruned lazily.
+  std::vector<std::shared_ptr<client_handle>> client_handles_; ///< Pruned lazily.
+  std::vector<std::weak_ptr<sharding_host>> sharding_hosts_;   ///< Pruned lazily.
+  std::vector<caf::actor> clients_actors_; ///< Assigned to new clients round-robin.
+  std::vector<caf::actor> storage_actors_; ///< Assigned to nodes round-robin. At least one.
+  std::uint64_t opened_client_count_ = 0;
+  std::optional<actors::process_exit> exit_handler_; ///< Registered until all actors have
+                                                     ///< terminated.
 };
 
 } // namespace quorate::api

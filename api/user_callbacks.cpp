@@ -19,13 +19,13 @@ namespace quorate::api {
 
 namespace {
 
-thread_local auto current_callback = callback_kind::none;
+thread_local auto current_callback_kind = callback_kind::none;
 thread_local bool is_actor_thread = false;
 
 } // namespace
 
 result<void> check_not_in_procedure() {
-  if (current_callback != callback_kind::procedure)
+  if (current_callback_kind != callback_kind::procedure)
     return {};
   return make_error(
     errc::invalid_argument,
@@ -34,7 +34,7 @@ result<void> check_not_in_procedure() {
 }
 
 result<void> check_may_block() {
-  if (current_callback != callback_kind::must_not_block)
+  if (current_callback_kind != callback_kind::must_not_block)
     return check_not_in_procedure();
   return make_error(
     errc::invalid_argument,
@@ -43,23 +43,24 @@ result<void> check_may_block() {
 }
 
 bool within_callback() noexcept {
-  return current_callback != callback_kind::none || is_actor_thread;
+  return current_callback_kind != callback_kind::none || is_actor_thread;
 }
 
-bool is_shared_thread() noexcept {
-  return current_callback == callback_kind::none
+bool is_nonblocking_thread() noexcept {
+  return current_callback_kind == callback_kind::none
            ? is_actor_thread
-           : current_callback >= callback_kind::must_not_block;
+           : current_callback_kind >= callback_kind::must_not_block;
 }
 
-callback_scope::callback_scope(callback_kind kind) noexcept : previous_kind_(current_callback) {
-  current_callback = current_callback >= callback_kind::must_not_block
-                       ? std::max(current_callback, kind)
-                       : kind;
+callback_scope::callback_scope(callback_kind kind) noexcept
+  : previous_kind_(current_callback_kind) {
+  current_callback_kind = current_callback_kind >= callback_kind::must_not_block
+                            ? std::max(current_callback_kind, kind)
+                            : kind;
 }
 
 callback_scope::~callback_scope() {
-  current_callback = previous_kind_;
+  current_callback_kind = previous_kind_;
 }
 
 void mark_actor_thread() noexcept {
@@ -73,7 +74,7 @@ namespace {
 /// Reports a callback's misbehaviour on standard error.
 void report_callback_failure(const std::string& description) noexcept {
   try {
-    std::cerr << "quorate: a callback has " + single_line(description) + '\n';
+    std::cerr << "quorate: a callback has " + escape_to_single_line(description) + '\n';
   } catch (const std::exception&) {
     return; // The error can't be reported anywhere else.
   }
@@ -81,8 +82,8 @@ void report_callback_failure(const std::string& description) noexcept {
 
 /// Part of the Itanium C++ ABI, by which GCC and Clang handle exceptions.
 struct thread_exception_state {
-  void* caught;
-  unsigned int uncaught;
+  void* caught_exceptions;
+  unsigned int uncaught_count;
 };
 
 } // namespace
@@ -99,7 +100,8 @@ void call_and_catch_all(void (*call)(void*), void* argument) noexcept {
   } catch (const std::exception& x) {
     report_callback_failure("thrown: " + std::string{x.what()});
   } catch (const abi::__forced_unwind&) {
-    reinterpret_cast<thread_exception_state*>(abi::__cxa_get_globals())->caught = nullptr;
+    reinterpret_cast<thread_exception_state*>(abi::__cxa_get_globals())
+      ->caught_exceptions = nullptr;
     std::longjmp(next, 1);
   } catch (...) {
     report_callback_failure("thrown something that isn't a std::exception.");

@@ -18,7 +18,7 @@ result<void> check_may_block();
 bool within_callback() noexcept;
 
 /// Returns whether blocking this thread would stall other work, possibly the awaited work itself.
-bool is_shared_thread() noexcept;
+bool is_nonblocking_thread() noexcept;
 
 /// Returns `invalid_argument` inside a procedure, where waiting for a future would deadlock.
 result<void> check_not_in_procedure();
@@ -50,7 +50,7 @@ void call_and_catch_all(void (*call)(void*), void* argument) noexcept;
 
 /// Calls a user's function, unless the process exits.
 template <class F>
-void call_user(callback_kind kind, F&& f) noexcept {
+void invoke_user_callback(callback_kind kind, F&& f) noexcept {
   if (actors::process_exit::is_exiting())
     return;
   using function = std::remove_reference_t<F>;

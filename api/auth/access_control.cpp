@@ -30,12 +30,12 @@ result<auth::report> extract_auth_report(client_side::client_reply from) {
   return !found && found.error().code == errc::feature_level_too_low ? auth::report{} : found;
 }
 
-result<std::vector<std::string>> names_reported(result<auth::report> found) {
+result<std::vector<std::string>> extract_names(result<auth::report> found) {
   return found ? result<std::vector<std::string>>{std::move(found->names)} : found.error();
 }
 
-auth::change token_change(std::string_view token, const principal& holder,
-                          std::chrono::milliseconds ttl) {
+auth::change make_store_token_change(std::string_view token, const principal& holder,
+                                     std::chrono::milliseconds ttl) {
   return {operation::store_token,
           holder.user,
           {},
@@ -54,32 +54,32 @@ bool is_auth_denial(errc code) {
 
 class access_control::state {
 public:
-  explicit state(client from) : store(std::move(from)) {
+  explicit state(client from) : store_client(std::move(from)) {
     // nop
   }
 
-  void change(auth::change request, callback<void> done) const {
-    client::state::handle_of(store).submit(
-      std::move(request), api::make_reply_callback(std::move(done), to_auth_change_result));
+  void submit_auth_change(auth::change request, callback<void> done) const {
+    client::state::handle_of(store_client)
+      .submit(std::move(request), api::make_reply_callback(std::move(done), to_auth_change_result));
   }
-  result<void> change(auth::change request) const {
+  result<void> submit_auth_change(auth::change request) const {
     return api::call_and_wait<void>(
-      [&](auto done) { change(std::move(request), std::move(done)); });
+      [&](auto done) { submit_auth_change(std::move(request), std::move(done)); });
   }
 
-  result<auth::report> query(topic about, std::string name = {},
-                             read_level level = read_level::linearizable) const {
+  result<auth::report> query_auth_state(topic about, std::string name = {},
+                                        read_level level = read_level::linearizable) const {
     return api::call_and_wait<auth::report>([&](callback<auth::report> done) {
-      client::state::handle_of(store).submit(
-        kv::store_request{auth::question{about, std::move(name), api::to_message(level)}},
-        api::make_reply_callback(std::move(done), extract_auth_report));
+      client::state::handle_of(store_client)
+        .submit(kv::store_request{auth::question{about, std::move(name), api::to_message(level)}},
+                api::make_reply_callback(std::move(done), extract_auth_report));
     });
   }
 
   void report_failed_login(const std::string& user) const {
     constexpr std::size_t name_bytes_max = 255;
     constexpr std::uint64_t timeout_ms = 1'000;
-    api::client_handle handle{client::state::handle_of(store),
+    api::client_handle handle{client::state::handle_of(store_client),
                               {proof::invalid, user.substr(0, name_bytes_max), 0, false},
                               {}};
     handle.submit(
@@ -104,92 +104,94 @@ public:
              : found.error();
   }
 
-  const client store;
+  const client store_client;
 
 private:
   std::atomic<bool> auth_was_enabled_{false};
 };
 
-access_control::access_control(client by) : state_(std::make_shared<state>(std::move(by))) {
+access_control::access_control(client store) : state_(std::make_shared<state>(std::move(store))) {
   // nop
 }
 
 result<access_status> access_control::status(read_level level) const {
-  const auto found = state_->query(topic::any_user, {}, level);
+  const auto found = state_->query_auth_state(topic::any_user, {}, level);
   return found ? result<access_status>{access_status{found->enabled, found->revision}}
                : found.error();
 }
 
 result<void> access_control::enable() const {
-  return state_->change({operation::enable});
+  return state_->submit_auth_change({operation::enable});
 }
 
 result<void> access_control::disable() const {
-  auto done = state_->change({operation::disable});
+  auto done = state_->submit_auth_change({operation::disable});
   return !done && done.error().code == errc::feature_level_too_low ? result<void>{} : done;
 }
 
 // -- users and roles ------------------------------------------------------------------------------
 
 result<void> access_control::add_user(std::string name, const password_hash& password) const {
-  return state_->change({operation::add_user, std::move(name), {}, password.text()});
+  return state_->submit_auth_change({operation::add_user, std::move(name), {}, password.text()});
 }
 
 result<void> access_control::set_password(std::string name, const password_hash& password) const {
-  return state_->change({operation::set_password, std::move(name), {}, password.text()});
+  return state_->submit_auth_change(
+    {operation::set_password, std::move(name), {}, password.text()});
 }
 
 result<void> access_control::remove_user(std::string name) const {
-  return state_->change({operation::remove_user, std::move(name)});
+  return state_->submit_auth_change({operation::remove_user, std::move(name)});
 }
 
 result<void> access_control::grant_role(std::string user, std::string role) const {
-  return state_->change({operation::grant_role, std::move(user), std::move(role)});
+  return state_->submit_auth_change({operation::grant_role, std::move(user), std::move(role)});
 }
 
 result<void> access_control::revoke_role(std::string user, std::string role) const {
-  return state_->change({operation::revoke_role, std::move(user), std::move(role)});
+  return state_->submit_auth_change({operation::revoke_role, std::move(user), std::move(role)});
 }
 
 result<void> access_control::add_role(std::string name) const {
-  return state_->change({operation::add_role, {}, std::move(name)});
+  return state_->submit_auth_change({operation::add_role, {}, std::move(name)});
 }
 
 result<void> access_control::remove_role(std::string name) const {
-  return state_->change({operation::remove_role, {}, std::move(name)});
+  return state_->submit_auth_change({operation::remove_role, {}, std::move(name)});
 }
 
 result<void> access_control::grant(std::string role, permission granted) const {
-  return state_->change({operation::grant_keys,
-                         {},
-                         std::move(role),
-                         {},
-                         {static_cast<auth::mode>(granted.allows),
-                          {std::move(granted.keys.from), std::move(granted.keys.to)}}});
+  return state_->submit_auth_change({operation::grant_keys,
+                                     {},
+                                     std::move(role),
+                                     {},
+                                     {static_cast<auth::mode>(granted.allows),
+                                      {std::move(granted.keys.from), std::move(granted.keys.to)}}});
 }
 
 result<void> access_control::revoke(std::string role, key_range keys) const {
-  return state_->change({operation::revoke_keys,
-                         {},
-                         std::move(role),
-                         {},
-                         {auth::mode::read, {std::move(keys.from), std::move(keys.to)}}});
+  return state_->submit_auth_change(
+    {operation::revoke_keys,
+     {},
+     std::move(role),
+     {},
+     {auth::mode::read, {std::move(keys.from), std::move(keys.to)}}});
 }
 
 result<std::vector<std::string>> access_control::users() const {
-  return names_reported(state_->query(topic::users));
+  return extract_names(state_->query_auth_state(topic::users));
 }
 
 result<std::vector<std::string>> access_control::roles_of(std::string user) const {
-  return names_reported(state_->query(topic::user, std::move(user)));
+  return extract_names(state_->query_auth_state(topic::user, std::move(user)));
 }
 
 result<std::vector<std::string>> access_control::roles() const {
-  return names_reported(state_->query(topic::roles));
+  return extract_names(state_->query_auth_state(topic::roles));
 }
 
 result<std::vector<permission>> access_control::permissions_of(std::string role) const {
-  const auto found = state_->query(topic::role, std::move(role));
+  const auto found = state_->query_auth_state(topic::role, std::move(role));
   if (!found)
     return found.error();
   std::vector<permission> out;
@@ -202,7 +204,7 @@ result<std::vector<permission>> access_control::permissions_of(std::string role)
 
 result<principal> access_control::check_password(std::string user,
                                                  std::string_view password) const {
-  const auto found = state_->query(topic::password, user);
+  const auto found = state_->query_auth_state(topic::password, user);
   if (!found)
     return found.error();
   if (!found->enabled)
@@ -219,13 +221,13 @@ result<std::string> access_control::issue_token(const principal& holder,
   auto token = api::generate_token();
   if (!token)
     return token;
-  const auto kept = state_->change(token_change(*token, holder, ttl));
+  const auto kept = state_->submit_auth_change(make_store_token_change(*token, holder, ttl));
   return kept ? token : kept.error();
 }
 
 void access_control::prolong_token(std::string_view token, const principal& holder,
                                    std::chrono::milliseconds ttl, callback<void> done) const {
-  state_->change(token_change(token, holder, ttl), std::move(done));
+  state_->submit_auth_change(make_store_token_change(token, holder, ttl), std::move(done));
 }
 
 void access_control::find_token(std::string_view token, callback<token_state> done) const {
@@ -235,7 +237,7 @@ void access_control::find_token(std::string_view token, callback<token_state> do
       return found.error();
     return token_state{std::move(found->holder), std::chrono::milliseconds{found->remaining_ms}};
   };
-  client::state::handle_of(state_->store)
+  client::state::handle_of(state_->store_client)
     .submit(kv::store_request{auth::question{topic::token, api::hash_of_token(token),
                                              kv::consistency::linearizable}},
             api::make_reply_callback(std::move(done), to_state));
@@ -246,7 +248,7 @@ void access_control::admit(principal requester, clearance needed, read_level lev
   constexpr std::uint64_t local_ms_max = 1'000;
   const auth::question query{
     needed == clearance::root ? topic::root : topic::any_user, {}, api::to_message(level)};
-  api::client_handle handle{client::state::handle_of(state_->store), requester, {}};
+  api::client_handle handle{client::state::handle_of(state_->store_client), requester, {}};
   const auto to_verdict = [self = state_, identity = std::move(requester),
                            level](client_side::client_reply from) {
     return self->to_access_decision(api::extract_reply<auth::report>(std::move(from)), identity,

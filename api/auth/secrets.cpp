@@ -19,7 +19,7 @@ constexpr std::size_t password_bytes_max = 72; ///< bcrypt ignores further bytes
 constexpr std::size_t bcrypt_hash_bytes = 60;
 constexpr unsigned long bcrypt_cost = 10; ///< The same as etcd's.
 
-bool fits_bcrypt(std::string_view password) {
+bool is_valid_bcrypt_input(std::string_view password) {
   return password.size() <= password_bytes_max && password.find('\0') == std::string_view::npos;
 }
 
@@ -37,7 +37,7 @@ std::string bcrypt(std::string_view password, const char* setting) {
 } // namespace
 
 result<password_hash> password_hash::of(std::string_view password) {
-  if (!fits_bcrypt(password))
+  if (!is_valid_bcrypt_input(password))
     return make_error(errc::invalid_argument,
                       "A password is limited to 72 bytes, and must not contain a zero byte.");
   std::array<char, CRYPT_GENSALT_OUTPUT_SIZE> salt{};
@@ -74,7 +74,8 @@ bool password_matches(std::string_view password, const std::string& hash) {
   password = password.substr(0, password_bytes_max);
   const bool is_known = static_cast<bool>(password_hash::parse(hash));
   const auto found = bcrypt(password, is_known ? hash.c_str() : "$2a$10$......................");
-  return is_known && !password.empty() && fits_bcrypt(password) && found.size() == hash.size()
+  return is_known && !password.empty() && is_valid_bcrypt_input(password)
+         && found.size() == hash.size()
          && CRYPTO_memcmp(found.data(), hash.data(), hash.size()) == 0;
 }
 

@@ -15,7 +15,7 @@ namespace quorate::backup {
 
 namespace {
 
-constexpr std::size_t read_bytes = std::size_t{1} << 20;
+constexpr std::size_t read_buffer_bytes = std::size_t{1} << 20;
 
 std::string errno_message() {
   return std::generic_category().message(errno);
@@ -32,11 +32,11 @@ ssize_t read_some(const platform::descriptor& file, std::string& into) {
 
 } // namespace
 
-error with_file_name(const std::string& file, const error& failure) {
+error prepend_file_name(const std::string& file, const error& failure) {
   return make_error(failure.code, file + ": " + failure.message);
 }
 
-contents contents_of(const file_header& from) {
+contents describe_header(const file_header& from) {
   contents out;
   out.format = from.is_etcd_snapshot ? file_format::etcd : file_format::quorate;
   // etcd keeps the time of an imported snapshot in its later ones, so that time is a lower bound.
@@ -57,7 +57,7 @@ contents contents_of(const file_header& from) {
 // -- reading --------------------------------------------------------------------------------------
 
 result<file_header> read_backup(const std::string& file,
-                                std::function<void(std::string_view)> image, bool head_only) {
+                                std::function<void(std::string_view)> image, bool header_only) {
   const platform::descriptor from{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
   const auto unreadable = [&file] {
     return make_error(errc::storage_unreadable, file + " can't be read: " + errno_message() + '.');
@@ -65,7 +65,7 @@ result<file_header> read_backup(const std::string& file,
   if (!from.is_open())
     return unreadable();
   part_reader reader{std::move(image)};
-  std::string bytes(read_bytes, '\0');
+  std::string bytes(read_buffer_bytes, '\0');
   for (bool is_first = true;;) {
     const auto got = read_some(from, bytes);
     if (got < 0)
@@ -78,13 +78,13 @@ result<file_header> read_backup(const std::string& file,
                                            + " is a snapshot of etcd, which can't be read from a "
                                            + "pipe: write it to a file first.");
     const auto taken = reader.parse_bytes(next);
-    if (head_only && reader.header())
+    if (header_only && reader.header())
       return *reader.header(); // Errors after the header don't matter.
     if (!taken)
-      return with_file_name(file, taken.error());
+      return prepend_file_name(file, taken.error());
   }
   if (auto whole = reader.finish(); !whole)
-    return with_file_name(file, whole.error());
+    return prepend_file_name(file, whole.error());
   return *reader.header();
 }
 

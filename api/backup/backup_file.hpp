@@ -12,14 +12,14 @@
 namespace quorate::backup {
 
 /// Returns the error with the file name prepended to its message.
-error with_file_name(const std::string& file, const error& failure);
+error prepend_file_name(const std::string& file, const error& failure);
 
 /// Converts a backup's header to its public description.
-contents contents_of(const file_header& x);
+contents describe_header(const file_header& x);
 
 /// Reads the whole file, or only its header. `image`, if set, receives the snapshot image in parts.
 /// Errors: `storage_unreadable`, and `part_reader`'s errors with the file name prepended.
 result<file_header> read_backup(const std::string& file,
-                                std::function<void(std::string_view)> image, bool head_only);
+                                std::function<void(std::string_view)> image, bool header_only);
 
 } // namespace quorate::backup

@@ -27,26 +27,27 @@ namespace {
 
 class sha256 {
 public:
-  static constexpr std::size_t bytes = 32;
+  static constexpr std::size_t digest_bytes = 32;
 
-  sha256() : state_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
-    ok_ = state_ != nullptr && EVP_DigestInit_ex(state_.get(), EVP_sha256(), nullptr) == 1;
+  sha256() : digest_context_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
+    ok_ = digest_context_ != nullptr
+          && EVP_DigestInit_ex(digest_context_.get(), EVP_sha256(), nullptr) == 1;
   }
 
   void add(std::string_view x) {
-    ok_ = ok_ && EVP_DigestUpdate(state_.get(), x.data(), x.size()) == 1;
+    ok_ = ok_ && EVP_DigestUpdate(digest_context_.get(), x.data(), x.size()) == 1;
   }
 
   result<std::string> finish() {
-    std::string out(bytes, '\0');
+    std::string out(digest_bytes, '\0');
     auto* const into = reinterpret_cast<unsigned char*>(out.data());
-    if (!ok_ || EVP_DigestFinal_ex(state_.get(), into, nullptr) != 1)
+    if (!ok_ || EVP_DigestFinal_ex(digest_context_.get(), into, nullptr) != 1)
       return make_error(errc::tls_unusable, "OpenSSL has no SHA-256.");
     return out;
   }
 
 private:
-  std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> state_;
+  std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> digest_context_;
   bool ok_ = false;
 };
 
@@ -95,7 +96,7 @@ result<std::string> verify_checksum(const bolt::byte_source& from, std::uint64_t
   auto found = sum.finish();
   if (!found || !has_sum)
     return found;
-  if (auto read = from(database_bytes, sha256::bytes, piece); !read)
+  if (auto read = from(database_bytes, sha256::digest_bytes, piece); !read)
     return read.error();
   if (piece != *found)
     return make_error(errc::malformed,
@@ -103,8 +104,8 @@ result<std::string> verify_checksum(const bolt::byte_source& from, std::uint64_t
   return found;
 }
 
-file_header make_header(const machine::machine& state, std::string_view sum,
-                        std::uint64_t file_bytes) {
+file_header make_backup_header(const machine::machine& state, std::string_view sum,
+                               std::uint64_t file_bytes) {
   const auto part = [sum](std::size_t i) { return *etcd::decode_big_endian(sum.substr(8 * i, 8)); };
   file_header out;
   out.is_etcd_snapshot = true;
@@ -133,11 +134,12 @@ void report_import_warnings(const etcd::import_result& snapshot,
     warn("Auth is enabled, so start the nodes with TLS: see docs/security.md.");
 }
 
-result<etcd_snapshot> read_checked(const snapshot_file& file, std::uint64_t file_bytes,
-                                   const restore_options& options) {
+result<etcd_snapshot> verify_and_import_snapshot(const snapshot_file& file,
+                                                 std::uint64_t file_bytes,
+                                                 const restore_options& options) {
   constexpr std::uint64_t sector_bytes = 512; // Page sizes are multiples of this.
-  const bool has_sum = file_bytes % sector_bytes == sha256::bytes;
-  const auto database_bytes = file_bytes - (has_sum ? sha256::bytes : 0);
+  const bool has_sum = file_bytes % sector_bytes == sha256::digest_bytes;
+  const auto database_bytes = file_bytes - (has_sum ? sha256::digest_bytes : 0);
   std::uint64_t done = 0;
   const bolt::byte_source from = [&](std::uint64_t offset, std::size_t count, std::string& to) {
     done += count;
@@ -167,7 +169,7 @@ result<etcd_snapshot> read_checked(const snapshot_file& file, std::uint64_t file
     options.progress(2 * file_bytes, 2 * file_bytes); // Free pages aren't read again.
   if (options.warning)
     report_import_warnings(*found, options.warning);
-  auto header = make_header(found->state, *sum, file_bytes);
+  auto header = make_backup_header(found->state, *sum, file_bytes);
   header.created_ms = found->saved_at_ms;
   return etcd_snapshot{std::move(header), std::move(found->state)};
 }
@@ -186,9 +188,9 @@ result<etcd_snapshot> read_etcd_snapshot(const std::string& file, const restore_
   std::error_code problem;
   const auto bytes = std::filesystem::file_size(file, problem);
   auto out = problem ? make_error(errc::storage_unreadable, problem.message() + '.')
-                     : read_checked(snapshot_file{file}, bytes, options);
+                     : verify_and_import_snapshot(snapshot_file{file}, bytes, options);
   if (!out)
-    return with_file_name(file, out.error());
+    return prepend_file_name(file, out.error());
   return out;
 }
 
@@ -200,7 +202,7 @@ result<std::uint64_t> write_etcd_snapshot(std::string_view image, const file_hea
   const auto buckets = etcd::buckets_of(*outline, header.source_metadata.applied,
                                         header.created_ms);
   const auto layout = bolt::compute_layout(buckets);
-  const auto total_bytes = layout.file_bytes() + sha256::bytes;
+  const auto total_bytes = layout.file_bytes() + sha256::digest_bytes;
   std::uint64_t done = 0;
   sha256 sum;
   const auto emit = [&](std::string_view bytes) {

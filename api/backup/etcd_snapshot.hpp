@@ -16,7 +16,7 @@ bool is_etcd_snapshot(const std::string& file);
 
 struct etcd_snapshot {
   file_header header; ///< The cluster id and the state hash are derived from the checksum.
-  machine::machine state;
+  machine::machine state_machine;
 };
 
 /// Imports a snapshot, with its history if `nothing_followed` is set. Errors: `storage_unreadable`,

@@ -20,12 +20,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr auto partial_mark = ".partial-";
+constexpr auto partial_file_infix = ".partial-";
 constexpr auto random_suffix_template = "XXXXXX"; // The template that mkostemp() requires.
 /// The file name limit of all common file systems.
-constexpr std::size_t name_bytes_max = 255;
+constexpr std::size_t file_name_bytes_max = 255;
 /// The kernel's limit for following symbolic links.
-constexpr int links_max = 40;
+constexpr int symlink_depth_max = 40;
 /// Retries are needed because another writer may remove a new file as abandoned before it is
 /// locked.
 constexpr int create_attempts_max = 10;
@@ -35,7 +35,7 @@ std::string errno_text() {
 }
 
 /// The result of resolving a path's symbolic links.
-struct destination {
+struct resolved_destination {
   std::string path;
   int descriptor = -1; ///< The open descriptor that a path like `/dev/stdout` names, or -1.
 };
@@ -46,7 +46,7 @@ std::string folder_of(const std::string& path) {
 }
 
 /// Returns the descriptor number if `path` is an entry of `/proc/self/fd`, and -1 otherwise.
-int descriptor_at(const std::string& path) {
+int descriptor_named_by_path(const std::string& path) {
   std::error_code problem;
   const auto folder = fs::canonical(folder_of(path), problem);
   if (problem || folder != fs::canonical("/proc/self/fd", problem) || problem)
@@ -57,13 +57,13 @@ int descriptor_at(const std::string& path) {
   return read.ec == std::errc{} ? out : -1;
 }
 
-destination resolve_links(std::string path) {
-  for (int links = 0; links < links_max; ++links) {
+resolved_destination resolve_links(std::string path) {
+  for (int links = 0; links < symlink_depth_max; ++links) {
     std::error_code problem;
     const auto next = fs::read_symlink(path, problem);
     if (problem)
       break; // Not a link, or missing.
-    if (const auto descriptor = descriptor_at(path); descriptor >= 0)
+    if (const auto descriptor = descriptor_named_by_path(path); descriptor >= 0)
       return {std::move(path), descriptor};
     path = next.is_absolute() ? next.string() : (fs::path{folder_of(path)} / next).string();
   }
@@ -71,16 +71,16 @@ destination resolve_links(std::string path) {
 }
 
 /// Returns the file name prefix, without the directory, of the target's partial files.
-std::string partial_prefix(const std::string& target) {
-  const std::string mark{partial_mark};
+std::string partial_file_prefix(const std::string& target) {
+  const std::string mark{partial_file_infix};
   auto name = fs::path{target}.filename().string();
-  name.resize(std::min(name.size(),
-                       name_bytes_max - mark.size() - std::string{random_suffix_template}.size()));
+  name.resize(std::min(name.size(), file_name_bytes_max - mark.size()
+                                      - std::string{random_suffix_template}.size()));
   return name + mark;
 }
 
 /// Removes unlocked partial files; a live writer always holds the lock. Best effort.
-void remove_abandoned(const std::string& folder, const std::string& prefix) {
+void remove_abandoned_partial_files(const std::string& folder, const std::string& prefix) {
   std::error_code problem;
   fs::directory_iterator entry{folder, problem};
   for (; !problem && entry != fs::directory_iterator{}; entry.increment(problem)) {
@@ -95,7 +95,7 @@ void remove_abandoned(const std::string& folder, const std::string& prefix) {
 
 } // namespace
 
-output_file::output_file(std::string name) : name_(std::move(name)) {
+output_file::output_file(std::string name) : requested_path_(std::move(name)) {
   // nop
 }
 
@@ -106,22 +106,22 @@ output_file::~output_file() {
 
 error output_file::io_error(const std::string& action) const {
   return make_error(errc::storage_unreadable,
-                    name_ + " can't be " + action + ": " + errno_text() + '.');
+                    requested_path_ + " can't be " + action + ": " + errno_text() + '.');
 }
 
 // -- open -----------------------------------------------------------------------------------------
 
 result<void> output_file::open() {
-  auto resolved = resolve_links(name_);
-  target_ = std::move(resolved.path);
+  auto resolved = resolve_links(requested_path_);
+  target_path_ = std::move(resolved.path);
   struct stat found {};
-  const bool is_there = ::stat(target_.c_str(), &found) == 0;
-  if (name_.empty())
+  const bool exists = ::stat(target_path_.c_str(), &found) == 0;
+  if (requested_path_.empty())
     return make_error(errc::storage_unreadable, "The file name is empty.");
-  if (target_.back() == '/' || (is_there && S_ISDIR(found.st_mode)))
+  if (target_path_.back() == '/' || (exists && S_ISDIR(found.st_mode)))
     return make_error(errc::storage_unreadable,
-                      "'" + name_ + "' is a directory: name a file in it.");
-  if (resolved.descriptor >= 0 || (is_there && !S_ISREG(found.st_mode)))
+                      "'" + requested_path_ + "' is a directory: name a file in it.");
+  if (resolved.descriptor >= 0 || (exists && !S_ISREG(found.st_mode)))
     return open_stream(resolved.descriptor);
   return create_partial_file();
 }
@@ -130,7 +130,7 @@ result<void> output_file::open() {
 result<void> output_file::open_stream(int descriptor) {
   file_ = platform::descriptor{descriptor >= 0
                                  ? ::fcntl(descriptor, F_DUPFD_CLOEXEC, 0)
-                                 : ::open(target_.c_str(), O_WRONLY | O_NOCTTY | O_CLOEXEC)};
+                                 : ::open(target_path_.c_str(), O_WRONLY | O_NOCTTY | O_CLOEXEC)};
   if (!file_.is_open())
     return io_error("opened");
   is_stream_ = true;
@@ -138,9 +138,9 @@ result<void> output_file::open_stream(int descriptor) {
 }
 
 result<void> output_file::create_partial_file() {
-  const auto folder = folder_of(target_);
-  const auto prefix = partial_prefix(target_);
-  remove_abandoned(folder, prefix);
+  const auto folder = folder_of(target_path_);
+  const auto prefix = partial_file_prefix(target_path_);
+  remove_abandoned_partial_files(folder, prefix);
   for (int tries = 0; tries < create_attempts_max; ++tries) {
     auto path = (fs::path{folder} / (prefix + random_suffix_template)).string();
     file_ = platform::descriptor{::mkostemp(path.data(), O_CLOEXEC)}; // Mode 0600.
@@ -158,14 +158,14 @@ result<void> output_file::create_partial_file() {
     file_.close();
   }
   return make_error(errc::storage_unreadable,
-                    name_ + " can't be created: another process keeps removing it.");
+                    requested_path_ + " can't be created: another process keeps removing it.");
 }
 
 /// Copies the owner, group and group read permission of the previous backup, unless that backup is
 /// world-accessible.
 void output_file::copy_target_ownership() const {
   struct stat last {};
-  if (::stat(target_.c_str(), &last) != 0 || (last.st_mode & S_IRWXO) != 0)
+  if (::stat(target_path_.c_str(), &last) != 0 || (last.st_mode & S_IRWXO) != 0)
     return;
   if (::fchown(file_.get(), last.st_uid, last.st_gid) == 0)
     static_cast<void>(::fchmod(file_.get(), S_IRUSR | S_IWUSR | (last.st_mode & S_IRGRP)));
@@ -193,7 +193,7 @@ result<void> output_file::finish() {
                                                                            : io_error("synced");
   if (!synced)
     return io_error("synced");
-  if (::rename(partial_path_.c_str(), target_.c_str()) != 0)
+  if (::rename(partial_path_.c_str(), target_path_.c_str()) != 0)
     return io_error("given its name");
   partial_path_.clear();
   sync_directory();
@@ -203,12 +203,12 @@ result<void> output_file::finish() {
 /// Makes the rename durable. If the directory is writable but not readable, syncs the whole file
 /// system instead.
 void output_file::sync_directory() {
-  const auto folder = folder_of(target_);
+  const auto folder = folder_of(target_path_);
   const platform::descriptor names{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   const bool synced = (names.is_open() && ::fsync(names.get()) == 0) || ::syncfs(file_.get()) == 0;
   if (!synced)
-    warning_ = name_ + " is complete, but " + folder + " can't be synced: " + errno_text()
-               + ". If the machine fails now, the file may be lost.";
+    durability_warning_ = requested_path_ + " is complete, but " + folder + " can't be synced: "
+                          + errno_text() + ". If the machine fails now, the file may be lost.";
 }
 
 } // namespace quorate::backup

@@ -31,12 +31,12 @@ public:
   result<void> finish();
 
   /// Returns whether the written data can be discarded for a retry, which streams don't allow.
-  bool can_restart() const noexcept {
+  bool can_discard_output() const noexcept {
     return !is_stream_;
   }
   /// Explains why the rename might not survive a machine crash. Empty if it is durable.
-  const std::string& warning() const noexcept {
-    return warning_;
+  const std::string& durability_warning() const noexcept {
+    return durability_warning_;
   }
 
 private:
@@ -47,10 +47,10 @@ private:
   void sync_directory();
   error io_error(const std::string& action) const;
 
-  const std::string name_;   ///< The path as given, for error messages.
-  std::string target_;       ///< The path with symbolic links resolved.
-  std::string partial_path_; ///< The temporary file's path, if any.
-  std::string warning_;
+  const std::string requested_path_; ///< The path as given, for error messages.
+  std::string target_path_;          ///< The path with symbolic links resolved.
+  std::string partial_path_;         ///< The temporary file's path, if any.
+  std::string durability_warning_;
   bool is_stream_ = false;
   platform::descriptor file_;
 };

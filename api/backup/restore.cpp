@@ -20,20 +20,21 @@ namespace quorate::backup {
 
 namespace {
 
-struct loaded_file {
+struct loaded_backup {
   file_header header;
   std::string image;
-  std::optional<machine::machine> state; ///< Set instead of `image` for an etcd snapshot.
+  std::optional<machine::machine> imported_machine; ///< Set instead of `image` for an etcd
+                                                    ///< snapshot.
 };
 
-result<loaded_file> load(const std::string& file, const restore_options& options) {
+result<loaded_backup> load(const std::string& file, const restore_options& options) {
   if (is_etcd_snapshot(file)) {
     auto found = read_etcd_snapshot(file, options);
     if (!found)
       return found.error();
-    return loaded_file{std::move(found->header), {}, std::move(found->state)};
+    return loaded_backup{std::move(found->header), {}, std::move(found->state_machine)};
   }
-  loaded_file out;
+  loaded_backup out;
   auto about = read_backup(
     file, [&out](std::string_view part) { out.image += part; }, false);
   if (!about)
@@ -44,7 +45,7 @@ result<loaded_file> load(const std::string& file, const restore_options& options
   return out;
 }
 
-error not_empty_error(const std::string& directory, const storage::marker& owner) {
+error directory_not_empty_error(const std::string& directory, const storage::marker& owner) {
   return make_error(errc::storage_not_empty,
                     directory + " contains the data of node " + owner.name
                       + (owner.cluster ? " of cluster " + to_string(owner.cluster) : "")
@@ -53,7 +54,7 @@ error not_empty_error(const std::string& directory, const storage::marker& owner
 
 /// Returns whether the directory is empty, or belongs to a node of the same name that never joined
 /// a cluster. A floor (`lowest`) shows that the node once had a log.
-bool may_be_replaced(const storage::recovered& disk, const std::string& node_name) {
+bool may_overwrite_directory(const storage::recovered& disk, const std::string& node_name) {
   const auto& owner = disk.identity;
   return !owner
          || (owner->name == node_name && !owner->id && !owner->cluster && disk.image == nullptr
@@ -62,12 +63,12 @@ bool may_be_replaced(const storage::recovered& disk, const std::string& node_nam
 
 /// Handles a directory that already has data, without changing it. Succeeds only if it contains
 /// this backup, restored for the same node and cluster.
-result<outcome> check_already_restored(const loaded_file& from, const std::string& directory,
+result<outcome> check_already_restored(const loaded_backup& from, const std::string& directory,
                                        const restore_options& options,
                                        const storage::recovered& disk) {
   const auto earlier = find_earlier_restoration(from.header, disk);
   if (!earlier)
-    return not_empty_error(directory, *disk.identity);
+    return directory_not_empty_error(directory, *disk.identity);
   const auto& owner = disk.identity->name;
   if (owner != options.name
       || (!options.cluster_name.empty() && options.cluster_name != earlier->cluster_name))
@@ -78,15 +79,15 @@ result<outcome> check_already_restored(const loaded_file& from, const std::strin
         + (options.cluster_name.empty() ? "" : " of cluster " + options.cluster_name) + ". Start "
         + owner + " there, or use an empty directory.");
   outcome out;
-  out.what = contents_of(from.header);
+  out.what = describe_header(from.header);
   out.cluster = disk.identity->cluster;
   out.cluster_name = earlier->cluster_name;
   out.has_begun = earlier->has_writes_since_restore;
   return out;
 }
 
-first_node_options first_node_of(const restore_options& options, const file_header& from,
-                                 const storage::recovered& disk) {
+first_node_options make_first_node_options(const restore_options& options, const file_header& from,
+                                           const storage::recovered& disk) {
   const auto random_id = [] { return api::draw_seed() | 1; };
   first_node_options out;
   out.name = options.name;
@@ -105,7 +106,7 @@ first_node_options first_node_of(const restore_options& options, const file_head
 }
 
 /// Writes and syncs the batch, which takes effect only when the final sync completes.
-result<void> write_all(storage::rocksdb_store& store, storage::write_batch batch) {
+result<void> write_sync_and_close(storage::rocksdb_store& store, storage::write_batch batch) {
   if (auto done = store.write(std::move(batch)); !done)
     return done;
   if (auto done = store.sync(); !done)
@@ -129,18 +130,19 @@ result<outcome> restore(const std::string& file, const std::string& directory,
     return disk.error();
   if (disk->damage.code != errc::none)
     return disk->damage;
-  if (!may_be_replaced(*disk, requested.name))
+  if (!may_overwrite_directory(*disk, requested.name))
     return check_already_restored(*from, directory, requested, *disk);
-  const auto first = first_node_of(requested, from->header, *disk);
-  auto batch = from->state ? make_restore_batch(from->header, std::move(*from->state), first)
-                           : make_restore_batch(from->header, std::move(from->image), first);
+  const auto first = make_first_node_options(requested, from->header, *disk);
+  auto batch = from->imported_machine
+                 ? make_restore_batch(from->header, std::move(*from->imported_machine), first)
+                 : make_restore_batch(from->header, std::move(from->image), first);
   if (!batch)
     return batch.error();
-  if (auto done = write_all(store, std::move(*batch)); !done)
+  if (auto done = write_sync_and_close(store, std::move(*batch)); !done)
     return done.error();
   outcome out;
   out.changed = true;
-  out.what = contents_of(from->header);
+  out.what = describe_header(from->header);
   out.cluster = first.cluster;
   out.cluster_name = requested.cluster_name.empty() ? from->header.source_metadata.cluster_name
                                                     : requested.cluster_name;

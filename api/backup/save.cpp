@@ -31,9 +31,9 @@ constexpr std::size_t parts_in_flight_max = 4;
 constexpr std::chrono::milliseconds poll_backoff_min{5};
 constexpr std::chrono::milliseconds poll_backoff_max{250};
 /// A replica may fail during the download, or be busy with another backup.
-constexpr int tries_max = 3;
+constexpr int download_attempts_max = 3;
 /// How long to wait for the replica to acknowledge the release of its snapshot image.
-constexpr std::chrono::seconds release_timeout{1};
+constexpr std::chrono::seconds snapshot_release_timeout{1};
 
 using clock = std::chrono::steady_clock;
 
@@ -49,22 +49,22 @@ error timeout_error(const save_options& options) {
 }
 
 /// Downloads one replica's snapshot image in parts.
-class image_reader {
+class snapshot_downloader {
 public:
-  image_reader(client from, const save_options& options, clock::time_point deadline)
+  snapshot_downloader(client from, const save_options& options, clock::time_point deadline)
     : client_(std::move(from)),
       options_(options),
       deadline_(deadline) {
     next_request_.id = kv::image_id{api::draw_seed() | 1};
     next_request_.node = options.node;
   }
-  image_reader(const image_reader&) = delete;
-  image_reader& operator=(const image_reader&) = delete;
-  ~image_reader() {
+  snapshot_downloader(const snapshot_downloader&) = delete;
+  snapshot_downloader& operator=(const snapshot_downloader&) = delete;
+  ~snapshot_downloader() {
     next_request_.offset = UINT64_MAX; // Tells the replica to release the image.
     const auto answer = request_part();
     if (got_reply_) // Wait, because destroying the client would cancel the request.
-      answer.wait_for(release_timeout);
+      answer.wait_for(snapshot_release_timeout);
   }
 
   /// Waits until the snapshot image is ready, and returns its first part, which has the metadata.
@@ -80,8 +80,8 @@ public:
         continue;
       }
       if (!first->metadata || first->content.empty() || first->content.size() > file_part_bytes_max)
-        return unexpected_reply();
-      bytes_ = first->image_bytes;
+        return unexpected_reply_error();
+      snapshot_bytes_ = first->image_bytes;
       part_bytes_ = first->content.size();
       next_request_.offset = expected_offset_ = part_bytes_;
       return first;
@@ -89,20 +89,21 @@ public:
   }
 
   /// Returns the next part. Empty content marks the end.
-  result<kv::image_part> next() {
-    while (in_flight_.size() < parts_in_flight_max && next_request_.offset < bytes_) {
-      in_flight_.push_back(request_part());
+  result<kv::image_part> next_part() {
+    while (parts_in_flight_.size() < parts_in_flight_max
+           && next_request_.offset < snapshot_bytes_) {
+      parts_in_flight_.push_back(request_part());
       next_request_.offset += part_bytes_;
     }
-    if (in_flight_.empty())
+    if (parts_in_flight_.empty())
       return kv::image_part{};
-    auto out = await_part(std::move(in_flight_.front()));
-    in_flight_.pop_front();
+    auto out = await_part(std::move(parts_in_flight_.front()));
+    parts_in_flight_.pop_front();
     if (!out)
       return out;
-    const auto size = std::min<std::uint64_t>(part_bytes_, bytes_ - expected_offset_);
-    if (out->content.size() != size || out->image_bytes != bytes_)
-      return unexpected_reply();
+    const auto size = std::min<std::uint64_t>(part_bytes_, snapshot_bytes_ - expected_offset_);
+    if (out->content.size() != size || out->image_bytes != snapshot_bytes_)
+      return unexpected_reply_error();
     expected_offset_ += size;
     return out;
   }
@@ -134,8 +135,8 @@ private:
   const clock::time_point deadline_;
   kv::image_request next_request_;
   bool got_reply_ = false;
-  std::deque<std::future<result<kv::image_part>>> in_flight_;
-  std::uint64_t bytes_ = 0;
+  std::deque<std::future<result<kv::image_part>>> parts_in_flight_;
+  std::uint64_t snapshot_bytes_ = 0;
   std::uint64_t part_bytes_ = 0;
   std::uint64_t expected_offset_ = 0; ///< The offset of the part that comes next.
 };
@@ -147,47 +148,52 @@ std::uint64_t now_ms() {
 }
 
 /// Returns whether a retry, possibly at another replica, could succeed.
-bool is_transient(errc why) noexcept {
-  return why == errc::deadline_exceeded || why == errc::unreachable || why == errc::no_leader;
+bool is_transient(errc code) noexcept {
+  return code == errc::deadline_exceeded || code == errc::unreachable || code == errc::no_leader;
 }
 
 /// Concatenates the parts of a snapshot image. Avoids the copy if they are contiguous in memory, as
 /// with a replica in this process.
-class image_assembler {
+class snapshot_assembler {
 public:
   void add(const kv::image_part& next) {
     const auto bytes = next.content.view();
-    if (parts_.empty() || (copy_.empty() && bytes.data() == view_.data() + view_.size())) {
-      view_ = {parts_.empty() ? bytes.data() : view_.data(), view_.size() + bytes.size()};
+    if (parts_.empty()
+        || (concatenated_copy_.empty()
+            && bytes.data() == assembled_view_.data() + assembled_view_.size())) {
+      assembled_view_ = {parts_.empty() ? bytes.data() : assembled_view_.data(),
+                         assembled_view_.size() + bytes.size()};
       parts_.push_back(next.content);
       return;
     }
-    if (copy_.empty()) {
-      copy_.reserve(std::min<std::uint64_t>(next.image_bytes, limits::snapshot_bytes_max));
-      copy_ += view_;
+    if (concatenated_copy_.empty()) {
+      concatenated_copy_.reserve(
+        std::min<std::uint64_t>(next.image_bytes, limits::snapshot_bytes_max));
+      concatenated_copy_ += assembled_view_;
     }
-    view_ = copy_ += bytes;
+    assembled_view_ = concatenated_copy_ += bytes;
   }
 
   std::string_view view() const noexcept {
-    return view_;
+    return assembled_view_;
   }
 
 private:
   std::vector<shared_bytes> parts_; ///< Keeps the contiguous parts alive.
-  std::string copy_;
-  std::string_view view_;
+  std::string concatenated_copy_;
+  std::string_view assembled_view_;
 };
 
 /// Releases the replica before writing the file, so that it can serve the next backup meanwhile.
-result<contents> save_for_etcd(std::optional<image_reader>& from, result<kv::image_part> part,
-                               const sink& output, const save_options& options) {
+result<contents> save_in_etcd_format(std::optional<snapshot_downloader>& from,
+                                     result<kv::image_part> part, const sink& output,
+                                     const save_options& options) {
   file_header header;
   header.is_etcd_snapshot = true;
   header.created_ms = now_ms();
   header.source_metadata = *part->metadata;
-  image_assembler image;
-  for (; part && !part->content.empty(); part = from->next())
+  snapshot_assembler image;
+  for (; part && !part->content.empty(); part = from->next_part())
     image.add(*part);
   from.reset();
   const auto bytes = part ? write_etcd_snapshot(image.view(), header, output, options)
@@ -195,19 +201,19 @@ result<contents> save_for_etcd(std::optional<image_reader>& from, result<kv::ima
   if (!bytes)
     return bytes.error();
   header.image_bytes = *bytes;
-  return contents_of(header);
+  return describe_header(header);
 }
 
 /// Makes one attempt. Sets `got_reply` if a replica replied, in which case a retry may help.
-result<contents> save_once(const client& from, const sink& output, const save_options& options,
-                           clock::time_point deadline, bool& got_reply) {
-  std::optional<image_reader> image{std::in_place, from, options, deadline};
+result<contents> attempt_save(const client& from, const sink& output, const save_options& options,
+                              clock::time_point deadline, bool& got_reply) {
+  std::optional<snapshot_downloader> image{std::in_place, from, options, deadline};
   auto part = image->first_part();
   got_reply = image->got_reply();
   if (!part)
     return part.error();
   if (options.format == file_format::etcd)
-    return save_for_etcd(image, std::move(part), output, options);
+    return save_in_etcd_format(image, std::move(part), output, options);
   file_header header;
   header.created_ms = now_ms();
   header.image_bytes = part->image_bytes;
@@ -219,20 +225,20 @@ result<contents> save_once(const client& from, const sink& output, const save_op
     done += part->content.size();
     if (options.progress)
       options.progress(done, header.image_bytes);
-    part = image->next();
+    part = image->next_part();
     if (!part)
       return part.error();
   }
   if (written)
     written = output(out.encode_end_marker());
-  return written ? result<contents>{contents_of(header)} : written.error();
+  return written ? result<contents>{describe_header(header)} : written.error();
 }
 
 /// Returns the backup already at `file` if it is intact, from the same cluster, and newer. This
 /// happens when a concurrent backup started later but finished first.
-std::optional<contents> find_newer_backup(const std::string& file, const contents& than) {
-  const auto is_newer = [&than](const result<contents>& found) {
-    return found && found->cluster == than.cluster && found->store > than.store;
+std::optional<contents> find_newer_backup(const std::string& file, const contents& current) {
+  const auto is_newer = [&current](const result<contents>& found) {
+    return found && found->cluster == current.cluster && found->store > current.store;
   };
   std::error_code problem; // Probing a pipe would consume its data.
   if (!std::filesystem::is_regular_file(file, problem) || is_etcd_snapshot(file)
@@ -242,16 +248,16 @@ std::optional<contents> find_newer_backup(const std::string& file, const content
   return is_newer(whole) ? std::optional{*whole} : std::nullopt;
 }
 
-result<contents> read_contents(const std::string& file, bool head_only) {
+result<contents> read_backup_summary(const std::string& file, bool head_only) {
   if (!is_etcd_snapshot(file)) {
     const auto found = read_backup(file, {}, head_only);
-    return found ? result<contents>{contents_of(*found)} : found.error();
+    return found ? result<contents>{describe_header(*found)} : found.error();
   }
   restore_options options;
   options.nothing_followed = true; // Also count the history that a restore could import.
   options.without_checksum = head_only;
   const auto found = read_etcd_snapshot(file, options);
-  return found ? result<contents>{contents_of(found->header)} : found.error();
+  return found ? result<contents>{describe_header(found->header)} : found.error();
 }
 
 } // namespace
@@ -260,7 +266,7 @@ result<contents> save(const client& from, const sink& to, const save_options& op
   if (auto may = api::check_may_block(); !may)
     return may.error();
   bool got_reply = false;
-  return save_once(from, to, options, deadline_of(options), got_reply);
+  return attempt_save(from, to, options, deadline_of(options), got_reply);
 }
 
 result<contents> save(const client& from, const std::string& file, const save_options& options) {
@@ -270,33 +276,33 @@ result<contents> save(const client& from, const std::string& file, const save_op
   for (int tries = 1;; ++tries) {
     output_file output{file};
     bool got_reply = false;
-    auto done = save_once(
+    auto done = attempt_save(
       from, [&output](std::string_view bytes) { return output.write(bytes); }, options, deadline,
       got_reply);
     if (!done) {
-      const bool again = tries < tries_max && got_reply && output.can_restart()
+      const bool again = tries < download_attempts_max && got_reply && output.can_discard_output()
                          && is_transient(done.error().code) && clock::now() < deadline;
       if (again)
         continue;
       return done;
     }
-    if (output.can_restart())
+    if (output.can_discard_output())
       if (auto newer = find_newer_backup(file, *done))
         return *newer;
     if (auto kept = output.finish(); !kept)
       return kept.error();
-    if (!output.warning().empty() && options.warning)
-      options.warning(output.warning());
+    if (!output.durability_warning().empty() && options.warning)
+      options.warning(output.durability_warning());
     return done;
   }
 }
 
 result<contents> describe(const std::string& file) {
-  return read_contents(file, true);
+  return read_backup_summary(file, true);
 }
 
 result<contents> verify(const std::string& file) {
-  return read_contents(file, false);
+  return read_backup_summary(file, false);
 }
 
 } // namespace quorate::backup

@@ -27,17 +27,17 @@ struct thread_and_queue {
 /// other's objects. Never destroyed, because static objects have callbacks too.
 struct callback_registry {
   std::mutex mutex; ///< Guards the members below.
-  std::condition_variable returned;
-  std::vector<thread_and_queue> running;
-  std::vector<thread_and_queue> awaited;
+  std::condition_variable callback_returned;
+  std::vector<thread_and_queue> running_callbacks;
+  std::vector<thread_and_queue> close_waiters;
 
-  static callback_registry& get() {
+  static callback_registry& instance() {
     static auto* const one = new callback_registry;
     return *one;
   }
 
   bool has_running_callback(const callback_queue* queue) const {
-    return std::any_of(running.begin(), running.end(),
+    return std::any_of(running_callbacks.begin(), running_callbacks.end(),
                        [queue](const thread_and_queue& x) { return x.queue == queue; });
   }
 
@@ -46,12 +46,12 @@ struct callback_registry {
     const auto self = std::this_thread::get_id();
     std::vector<const callback_queue*> found{queue};
     for (std::size_t i = 0; i < found.size(); ++i)
-      for (const auto& call : running) {
+      for (const auto& call : running_callbacks) {
         if (call.queue != found[i])
           continue;
         if (call.thread == self)
           return true;
-        for (const auto& wait : awaited)
+        for (const auto& wait : close_waiters)
           if (wait.thread == call.thread
               && std::find(found.begin(), found.end(), wait.queue) == found.end())
             found.push_back(wait.queue);
@@ -60,7 +60,7 @@ struct callback_registry {
   }
 };
 
-void remove_one(std::vector<thread_and_queue>& from, const thread_and_queue& x) {
+void remove_first_match(std::vector<thread_and_queue>& from, const thread_and_queue& x) {
   const auto found = std::find(from.begin(), from.end(), x);
   *found = from.back();
   from.pop_back();
@@ -70,19 +70,19 @@ void remove_one(std::vector<thread_and_queue>& from, const thread_and_queue& x) 
 
 // -- ordered execution ----------------------------------------------------------------------------
 
-void callback_queue::add(std::function<void()> job) {
+void callback_queue::add_job(std::function<void()> job) {
   {
     const std::lock_guard guard{mutex_};
-    waiting_.push_back(std::move(job));
-    if (std::exchange(is_running_, true))
+    queued_jobs_.push_back(std::move(job));
+    if (std::exchange(is_running_jobs_, true))
       return;
   }
   threads_->run([self = shared_from_this()] { self->run_queued_jobs(); });
 }
 
 void callback_queue::add_callback(std::function<void()> user) {
-  add([self = shared_from_this(), user = std::move(user)] {
-    self->call(callback_kind::may_block, user);
+  add_job([self = shared_from_this(), user = std::move(user)] {
+    self->invoke_unless_closed(callback_kind::may_block, user);
   });
 }
 
@@ -91,11 +91,11 @@ void callback_queue::run_queued_jobs() {
     std::vector<std::function<void()>> next;
     {
       const std::lock_guard guard{mutex_};
-      if (waiting_.empty()) {
-        is_running_ = false;
+      if (queued_jobs_.empty()) {
+        is_running_jobs_ = false;
         return;
       }
-      next.swap(waiting_);
+      next.swap(queued_jobs_);
     }
     for (auto& each : next)
       std::exchange(each, nullptr)();
@@ -104,31 +104,32 @@ void callback_queue::run_queued_jobs() {
 
 // -- closing --------------------------------------------------------------------------------------
 
-bool callback_queue::enter() {
-  auto& all = callback_registry::get();
+bool callback_queue::try_enter_callback() {
+  auto& all = callback_registry::instance();
   const std::lock_guard guard{all.mutex};
   if (!closed_)
-    all.running.push_back({std::this_thread::get_id(), this});
+    all.running_callbacks.push_back({std::this_thread::get_id(), this});
   return !closed_;
 }
 
-void callback_queue::leave() noexcept {
-  auto& all = callback_registry::get();
+void callback_queue::leave_callback() noexcept {
+  auto& all = callback_registry::instance();
   const std::lock_guard guard{all.mutex};
-  remove_one(all.running, {std::this_thread::get_id(), this});
-  if (!all.awaited.empty())
-    all.returned.notify_all();
+  remove_first_match(all.running_callbacks, {std::this_thread::get_id(), this});
+  if (!all.close_waiters.empty())
+    all.callback_returned.notify_all();
 }
 
 void callback_queue::close(std::function<void()> last) {
   if (actors::process_exit::is_forked_child())
     return;
-  auto& registry = callback_registry::get();
+  auto& registry = callback_registry::instance();
   std::unique_lock lock{registry.mutex};
   if (!std::exchange(closed_, true) && last) {
     final_callback_pending_ = true;
     lock.unlock();
-    add([self = shared_from_this(), last = std::move(last)] { self->run_final_callback(last); });
+    add_job(
+      [self = shared_from_this(), last = std::move(last)] { self->run_final_callback(last); });
     lock.lock();
   }
   const auto is_done = [&] {
@@ -138,26 +139,26 @@ void callback_queue::close(std::function<void()> last) {
   if (actors::process_exit::is_exiting() || is_done())
     return;
   const thread_and_queue wait{std::this_thread::get_id(), this};
-  registry.awaited.push_back(wait);
-  if (is_shared_thread())
-    registry.returned.wait_for(lock, shared_thread_close_timeout, is_done);
+  registry.close_waiters.push_back(wait);
+  if (is_nonblocking_thread())
+    registry.callback_returned.wait_for(lock, shared_thread_close_timeout, is_done);
   else
-    registry.returned.wait(lock, is_done);
-  remove_one(registry.awaited, wait);
+    registry.callback_returned.wait(lock, is_done);
+  remove_first_match(registry.close_waiters, wait);
 }
 
 void callback_queue::run_final_callback(const std::function<void()>& last) {
-  auto& registry = callback_registry::get();
+  auto& registry = callback_registry::instance();
   {
     const std::lock_guard guard{registry.mutex};
-    registry.running.push_back({std::this_thread::get_id(), this});
+    registry.running_callbacks.push_back({std::this_thread::get_id(), this});
   }
-  call_user(callback_kind::may_block, last);
+  invoke_user_callback(callback_kind::may_block, last);
   {
     const std::lock_guard guard{registry.mutex};
     final_callback_pending_ = false;
   }
-  leave();
+  leave_callback();
 }
 
 } // namespace quorate::api

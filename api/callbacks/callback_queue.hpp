@@ -18,25 +18,25 @@ namespace quorate::api {
 /// Thread safety: all methods may be called from any thread.
 class callback_queue : public std::enable_shared_from_this<callback_queue> {
 public:
-  explicit callback_queue(std::shared_ptr<user_threads> on) : threads_(std::move(on)) {
+  explicit callback_queue(std::shared_ptr<user_threads> threads) : threads_(std::move(threads)) {
     // nop
   }
 
   /// Queues a job, which runs in order on a thread that may block, even after `close`.
-  void add(std::function<void()> job);
+  void add_job(std::function<void()> job);
 
   /// Runs a job concurrently with the queue, on a thread that may block.
-  void run(std::function<void()> job) {
+  void run_concurrently(std::function<void()> job) {
     threads_->run(std::move(job));
   }
 
   /// Runs a callback on this thread in a `callback_scope` of `kind`, unless the queue is closed.
   template <class F>
-  void call(callback_kind kind, F&& f) {
-    if (!enter())
+  void invoke_unless_closed(callback_kind kind, F&& f) {
+    if (!try_enter_callback())
       return;
-    call_user(kind, std::forward<F>(f));
-    leave();
+    invoke_user_callback(kind, std::forward<F>(f));
+    leave_callback();
   }
 
   /// Queues a callback, which is skipped if the queue is closed by then.
@@ -48,15 +48,15 @@ public:
   void close(std::function<void()> last = {});
 
 private:
-  bool enter();
-  void leave() noexcept;
+  bool try_enter_callback();
+  void leave_callback() noexcept;
   void run_queued_jobs();
   void run_final_callback(const std::function<void()>& last);
 
   const std::shared_ptr<user_threads> threads_;
   std::mutex mutex_; ///< Guards the members below.
-  std::vector<std::function<void()>> waiting_;
-  bool is_running_ = false;
+  std::vector<std::function<void()>> queued_jobs_;
+  bool is_running_jobs_ = false;
 
   // The next two members are guarded by the process-wide `callback_registry` mutex.
   bool closed_ = false;

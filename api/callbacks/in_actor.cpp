@@ -12,33 +12,34 @@ namespace {
 
 /// Keeps the requester alive until it has its response, or terminates. A terminated requester is
 /// released immediately, because its actor system may be destroyed before the callback runs.
-class open_request {
+class pending_actor_request {
 public:
   /// Called before any other thread knows this object.
-  void set(const caf::mailbox_element& message) {
+  void record_requester(const caf::mailbox_element& message) {
     requester_ = message.sender;
-    id_ = message.mid.response_id();
+    response_id_ = message.mid.response_id();
   }
 
-  void close(bool responds) {
+  void close(bool send_response) {
     const std::lock_guard guard{mutex_}; // A terminating requester waits here for a running
                                          // response.
     const auto requester = std::exchange(requester_, nullptr);
-    if (requester == nullptr || !responds)
+    if (requester == nullptr || !send_response)
       return;
-    actors::deliver(requester, nullptr, id_, caf::make_message(true));
+    actors::deliver(requester, nullptr, response_id_, caf::make_message(true));
     requester->get()->detach(caf::attachable::token{caf::attachable::token::anonymous, this});
   }
 
 private:
   std::mutex mutex_;
   caf::strong_actor_ptr requester_;
-  caf::message_id id_;
+  caf::message_id response_id_;
 };
 
-class close_on_exit final : public caf::attachable {
+class requester_exit_hook final : public caf::attachable {
 public:
-  explicit close_on_exit(std::shared_ptr<open_request> request) : request_(std::move(request)) {
+  explicit requester_exit_hook(std::shared_ptr<pending_actor_request> request)
+    : request_(std::move(request)) {
     // nop
   }
   void actor_exited(const caf::error&, actors::execution_context*) override {
@@ -49,12 +50,12 @@ public:
   }
 
 private:
-  const std::shared_ptr<open_request> request_;
+  const std::shared_ptr<pending_actor_request> request_;
 };
 
 class responder_actor final : public actors::light_actor {
 public:
-  responder_actor(caf::actor_config& config, std::shared_ptr<open_request> request)
+  responder_actor(caf::actor_config& config, std::shared_ptr<pending_actor_request> request)
     : actors::light_actor(config),
       request_(std::move(request)) {
     // nop
@@ -65,20 +66,20 @@ public:
 
 protected:
   void receive(caf::mailbox_element& message) override {
-    request_->set(message);
-    message.sender->get()->attach(caf::attachable_ptr{new close_on_exit{request_}});
+    request_->record_requester(message);
+    message.sender->get()->attach(caf::attachable_ptr{new requester_exit_hook{request_}});
   }
 
 private:
-  const std::shared_ptr<open_request> request_;
+  const std::shared_ptr<pending_actor_request> request_;
 };
 
 } // namespace
 
 deferred_response defer_response(caf::actor_system& host) {
-  const auto request = std::make_shared<open_request>();
-  const std::shared_ptr<open_request> responds_at_last{
-    request.get(), [request](open_request*) { request->close(true); }};
+  const auto request = std::make_shared<pending_actor_request>();
+  const std::shared_ptr<pending_actor_request> responds_at_last{
+    request.get(), [request](pending_actor_request*) { request->close(true); }};
   return {actors::make_light_actor<responder_actor>(host, request),
           [responds_at_last] { responds_at_last->close(true); }};
 }

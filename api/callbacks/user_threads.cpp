@@ -12,7 +12,7 @@ namespace quorate::api {
 namespace {
 
 /// The busy threads count as blocked if no task finishes for this long.
-constexpr std::chrono::milliseconds stuck_after{10};
+constexpr std::chrono::milliseconds stuck_worker_timeout{10};
 /// Transient threads linger, so that a caller that keeps retrying a dead node doesn't start a
 /// thread each time.
 constexpr std::chrono::milliseconds thread_idle_timeout{200};
@@ -30,25 +30,25 @@ bool thread_pool::run(std::function<void()>& call) {
   std::unique_lock lock{mutex_};
   if (is_shutting_down_)
     return false;
-  waiting_.push_back(std::move(call));
-  wake_and_unlock(lock);
+  queued_tasks_.push_back(std::move(call));
+  wake_worker_and_unlock(lock);
   return true;
 }
 
 /// Wakes or starts one thread at a time, which does the same if calls still wait. So a burst of
 /// short calls needs few threads and context switches.
-void thread_pool::wake_and_unlock(std::unique_lock<std::mutex>& lock) {
+void thread_pool::wake_worker_and_unlock(std::unique_lock<std::mutex>& lock) {
   // Start persistent threads immediately, because none may be added once `shut_down` has started.
-  if (!is_shutting_down_ && idle_workers_ < waiting_.size()) {
-    if (worker_count_ >= eager_threads_)
+  if (!is_shutting_down_ && idle_worker_count_ < queued_tasks_.size()) {
+    if (worker_count_ >= eager_threads_max_)
       wake_supervisor();
-    else if (is_persistent_ || idle_workers_ == 0)
+    else if (is_persistent_ || idle_worker_count_ == 0)
       start_worker(lock);
   }
-  const bool wakes = !waiting_.empty() && !std::exchange(is_waking_, true);
+  const bool wakes = !queued_tasks_.empty() && !std::exchange(is_wakeup_pending_, true);
   lock.unlock(); // Otherwise the woken thread would block on the lock.
   if (wakes)
-    call_added_.notify_one();
+    task_added_.notify_one();
 }
 
 std::thread thread_pool::make_thread(void (thread_pool::*body)()) {
@@ -60,7 +60,7 @@ std::thread thread_pool::make_thread(void (thread_pool::*body)()) {
 }
 
 void thread_pool::wake_supervisor() {
-  if (std::exchange(supervisor_waits_, false))
+  if (std::exchange(is_supervisor_waiting_, false))
     backlog_grew_.notify_one();
   if (has_supervisor_)
     return;
@@ -74,8 +74,8 @@ void thread_pool::wake_supervisor() {
 
 /// Waits until `ready` holds. Returns false if the thread should exit.
 template <class Ready>
-bool thread_pool::wait(std::unique_lock<std::mutex>& lock, std::condition_variable& condition,
-                       Ready ready) {
+bool thread_pool::wait_for_work(std::unique_lock<std::mutex>& lock,
+                                std::condition_variable& condition, Ready ready) {
   if (!is_persistent_)
     return condition.wait_for(lock, thread_idle_timeout, ready);
   condition.wait(lock, [&] { return ready() || is_shutting_down_; });
@@ -87,18 +87,19 @@ void thread_pool::grow_pool_when_stuck() {
   std::size_t more = 1;
   std::unique_lock lock{mutex_};
   const auto calls_pile_up = [this] {
-    supervisor_waits_ = idle_workers_ >= waiting_.size(); // Request a wakeup for the next backlog.
-    return !supervisor_waits_;
+    is_supervisor_waiting_ = idle_worker_count_ >= queued_tasks_.size(); // Request a wakeup for the
+                                                                         // next backlog.
+    return !is_supervisor_waiting_;
   };
   for (;;) {
     if (!calls_pile_up())
       more = 1;
-    if (!wait(lock, backlog_grew_, calls_pile_up))
+    if (!wait_for_work(lock, backlog_grew_, calls_pile_up))
       break;
-    const auto before = completed_tasks_;
-    const auto until = std::chrono::steady_clock::now() + stuck_after;
+    const auto before = completed_task_count_;
+    const auto until = std::chrono::steady_clock::now() + stuck_worker_timeout;
     backlog_grew_.wait_until(lock, until, [] { return false; });
-    if (completed_tasks_ != before) {
+    if (completed_task_count_ != before) {
       more = 1;
       continue;
     }
@@ -106,29 +107,29 @@ void thread_pool::grow_pool_when_stuck() {
       start_worker(lock);
     more = std::min(2 * more, worker_count_);
   }
-  has_supervisor_ = supervisor_waits_ = false;
+  has_supervisor_ = is_supervisor_waiting_ = false;
 }
 
 /// Starts a worker. If that fails, leaves the tasks to the existing workers, or runs the newest
 /// task inline if there are none.
 void thread_pool::start_worker(std::unique_lock<std::mutex>& lock) {
   try {
-    if (!is_persistent_ && at_exit_ == nullptr)
-      at_exit_ = std::make_unique<actors::process_exit>([this] {
+    if (!is_persistent_ && exit_handler_ == nullptr)
+      exit_handler_ = std::make_unique<actors::process_exit>([this] {
         if (!within_callback())
           wait_until_idle(actors::process_exit::shutdown_timeout);
       });
     if (auto made = make_thread(&thread_pool::worker_loop); made.joinable())
       threads_.push_back(std::move(made));
     ++worker_count_;
-    ++idle_workers_;
+    ++idle_worker_count_;
   } catch (const std::system_error&) {
     if (worker_count_ != 0)
       return;
     std::unique_ptr<actors::process_exit> unused;
-    unused.swap(at_exit_);
-    const auto call = std::move(waiting_.back());
-    waiting_.pop_back();
+    unused.swap(exit_handler_);
+    const auto call = std::move(queued_tasks_.back());
+    queued_tasks_.pop_back();
     lock.unlock();
     unused = nullptr;
     const callback_scope scope{callback_kind::must_not_block};
@@ -142,40 +143,40 @@ void thread_pool::worker_loop() {
   const callback_scope scope{callback_kind::may_block};
   std::unique_lock lock{mutex_};
   const auto has_call = [this, has_slept = false]() mutable {
-    if (std::exchange(has_slept, true) || waiting_.empty())
-      is_waking_ = false;
-    return !waiting_.empty();
+    if (std::exchange(has_slept, true) || queued_tasks_.empty())
+      is_wakeup_pending_ = false;
+    return !queued_tasks_.empty();
   };
-  while (wait(lock, call_added_, has_call)) { // Each wait has its own copy of `has_slept`.
-    --idle_workers_;
+  while (wait_for_work(lock, task_added_, has_call)) { // Each wait has its own copy of `has_slept`.
+    --idle_worker_count_;
     {
-      const auto call = std::move(waiting_.front());
-      waiting_.pop_front();
-      wake_and_unlock(lock);
+      const auto call = std::move(queued_tasks_.front());
+      queued_tasks_.pop_front();
+      wake_worker_and_unlock(lock);
       call();
     } // Destroys the callback's captures before the lock is taken again.
     lock.lock();
-    ++idle_workers_;
-    ++completed_tasks_;
-    if (idle_workers_ == worker_count_ && waiting_.empty())
-      idle_.notify_all();
+    ++idle_worker_count_;
+    ++completed_task_count_;
+    if (idle_worker_count_ == worker_count_ && queued_tasks_.empty())
+      became_idle_.notify_all();
   }
   exit_worker(lock);
 }
 
 void thread_pool::exit_worker(std::unique_lock<std::mutex>& lock) {
-  --idle_workers_;
+  --idle_worker_count_;
   --worker_count_;
-  std::unique_ptr<actors::process_exit> last;
+  std::unique_ptr<actors::process_exit> handler;
   if (worker_count_ == 0)
-    last.swap(at_exit_);
+    handler.swap(exit_handler_);
   lock.unlock(); // Destroying `last` waits for `exit`, which may wait for this pool.
 }
 
 void thread_pool::wait_until_idle(std::chrono::milliseconds timeout) {
   std::unique_lock lock{mutex_};
-  idle_.wait_for(lock, timeout,
-                 [this] { return idle_workers_ == worker_count_ && waiting_.empty(); });
+  became_idle_.wait_for(
+    lock, timeout, [this] { return idle_worker_count_ == worker_count_ && queued_tasks_.empty(); });
 }
 
 void thread_pool::shut_down() {
@@ -193,7 +194,7 @@ void thread_pool::shut_down() {
     const std::lock_guard guard{mutex_};
     workers.swap(threads_);
   }
-  call_added_.notify_all();
+  task_added_.notify_all();
   for (auto& each : workers)
     each.join();
 }
@@ -202,16 +203,16 @@ void thread_pool::shut_down() {
 
 user_threads::user_threads(bool runs_inline)
   : runs_inline_(runs_inline),
-    threads_(std::make_shared<thread_pool>(thread_pool::thread_lifetime::persistent)),
-    late_threads_(std::make_shared<thread_pool>(thread_pool::thread_lifetime::transient)) {
+    persistent_pool_(std::make_shared<thread_pool>(thread_pool::thread_lifetime::persistent)),
+    post_shutdown_pool_(std::make_shared<thread_pool>(thread_pool::thread_lifetime::transient)) {
   // nop
 }
 
 void user_threads::run(std::function<void()> call) {
   if (runs_inline_ || actors::process_exit::is_exiting())
     call();
-  else if (!threads_->run(call))
-    late_threads_->run(call);
+  else if (!persistent_pool_->run(call))
+    post_shutdown_pool_->run(call);
 }
 
 } // namespace quorate::api

@@ -31,7 +31,7 @@ public:
   /// write may concern thousands of watches, and a thread for each would cost more than the calls.
   explicit thread_pool(thread_lifetime lifetime, std::size_t eager_threads = 4)
     : is_persistent_(lifetime == thread_lifetime::persistent),
-      eager_threads_(eager_threads) {
+      eager_threads_max_(eager_threads) {
     // nop
   }
   thread_pool(const thread_pool&) = delete;
@@ -49,30 +49,32 @@ private:
   std::thread make_thread(void (thread_pool::*body)());
   void start_worker(std::unique_lock<std::mutex>& lock);
   template <class Ready>
-  bool wait(std::unique_lock<std::mutex>& lock, std::condition_variable& condition, Ready ready);
-  void wake_and_unlock(std::unique_lock<std::mutex>& lock);
+  bool wait_for_work(std::unique_lock<std::mutex>& lock, std::condition_variable& condition,
+                     Ready ready);
+  void wake_worker_and_unlock(std::unique_lock<std::mutex>& lock);
   void worker_loop();
   void exit_worker(std::unique_lock<std::mutex>& lock);
   void wake_supervisor();
   void grow_pool_when_stuck();
 
   const bool is_persistent_;
-  const std::size_t eager_threads_;
+  const std::size_t eager_threads_max_;
   std::mutex mutex_; ///< Guards the members below.
-  std::condition_variable call_added_;
-  std::condition_variable idle_;
-  std::deque<std::function<void()>> waiting_;
+  std::condition_variable task_added_;
+  std::condition_variable became_idle_;
+  std::deque<std::function<void()>> queued_tasks_;
   std::vector<std::thread> threads_; ///< Persistent threads only.
   std::size_t worker_count_ = 0;     ///< All threads but the supervisor.
-  std::size_t idle_workers_ = 0;
-  std::uint64_t completed_tasks_ = 0;
+  std::size_t idle_worker_count_ = 0;
+  std::uint64_t completed_task_count_ = 0;
   std::thread supervisor_; ///< Started on demand. Not stored in a transient pool.
   bool has_supervisor_ = false;
-  bool supervisor_waits_ = false;
+  bool is_supervisor_waiting_ = false;
   std::condition_variable backlog_grew_;
-  bool is_waking_ = false; ///< A thread was notified, and hasn't run yet.
+  bool is_wakeup_pending_ = false; ///< A thread was notified, and hasn't run yet.
   bool is_shutting_down_ = false;
-  std::unique_ptr<actors::process_exit> at_exit_; ///< Registered while transient threads exist.
+  std::unique_ptr<actors::process_exit> exit_handler_; ///< Registered while transient threads
+                                                       ///< exist.
 };
 
 /// The callback threads of one actor system. They outlive the actor system, because callbacks can
@@ -94,16 +96,16 @@ public:
   void run(std::function<void()> call);
   /// Waits for all earlier tasks and joins their threads. Idempotent.
   void shut_down() {
-    threads_->shut_down();
+    persistent_pool_->shut_down();
   }
   void wait_until_idle(std::chrono::milliseconds timeout) {
-    threads_->wait_until_idle(timeout);
+    persistent_pool_->wait_until_idle(timeout);
   }
 
 private:
   const bool runs_inline_;
-  const std::shared_ptr<thread_pool> threads_;
-  const std::shared_ptr<thread_pool> late_threads_; ///< For tasks after `shut_down`.
+  const std::shared_ptr<thread_pool> persistent_pool_;
+  const std::shared_ptr<thread_pool> post_shutdown_pool_; ///< For tasks after `shut_down`.
 };
 
 } // namespace quorate::api

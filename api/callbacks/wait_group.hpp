@@ -19,17 +19,17 @@ public:
     if (--count_ > 0)
       return;
     const std::lock_guard guard{mutex_};
-    idle_.notify_all();
+    all_done_.notify_all();
   }
   void wait_for(std::chrono::milliseconds timeout) {
     std::unique_lock lock{mutex_};
-    idle_.wait_for(lock, timeout, [this] { return count_ == 0; });
+    all_done_.wait_for(lock, timeout, [this] { return count_ == 0; });
   }
 
 private:
   std::atomic<std::size_t> count_{0};
   std::mutex mutex_;
-  std::condition_variable idle_;
+  std::condition_variable all_done_;
 };
 
 } // namespace quorate::api

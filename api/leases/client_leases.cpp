@@ -16,7 +16,7 @@ namespace quorate {
 namespace {
 
 /// Clamps the TTL to the range from zero to `lease_ttl_ms_max`.
-std::uint64_t ttl_ms_of(std::chrono::milliseconds ttl) {
+std::uint64_t clamp_ttl_ms(std::chrono::milliseconds ttl) {
   const auto ms = static_cast<std::uint64_t>(std::max<std::int64_t>(ttl.count(), 0));
   return std::min(ms, limits::lease_ttl_ms_max);
 }
@@ -28,7 +28,7 @@ result<kv::change_result> extract_lease_change(client_side::client_reply from) {
   return make_error(done->outcome);
 }
 
-result<lease_state> to_granted(client_side::client_reply from) {
+result<lease_state> to_granted_lease(client_side::client_reply from) {
   const auto done = extract_lease_change(std::move(from));
   if (!done)
     return done.error();
@@ -36,7 +36,7 @@ result<lease_state> to_granted(client_side::client_reply from) {
   return lease_state{done->lease, ttl, ttl, {}};
 }
 
-result<revision> to_revoked(client_side::client_reply from) {
+result<revision> to_revocation_revision(client_side::client_reply from) {
   const auto done = extract_lease_change(std::move(from));
   return done ? result<revision>{done->at_revision} : done.error();
 }
@@ -57,7 +57,8 @@ result<lease_state> to_single_lease(client_side::client_reply from) {
   auto found = to_leases(std::move(from));
   if (!found)
     return found.error();
-  return found->size() == 1 ? result<lease_state>{std::move(found->front())} : unexpected_reply();
+  return found->size() == 1 ? result<lease_state>{std::move(found->front())}
+                            : unexpected_reply_error();
 }
 
 } // namespace
@@ -95,8 +96,8 @@ result<quorate::lease> client::lease(std::chrono::milliseconds ttl, on_lease_los
 void client::grant(std::chrono::milliseconds ttl, lease_id id, callback<lease_state> done) {
   if (!id)
     id = kv::random_lease_id(api::draw_seed());
-  state_->handle().submit(kv::change{kv::lease_grant{id, ttl_ms_of(ttl)}},
-                          api::make_reply_callback(std::move(done), to_granted));
+  state_->handle().submit(kv::change{kv::lease_grant{id, clamp_ttl_ms(ttl)}},
+                          api::make_reply_callback(std::move(done), to_granted_lease));
 }
 
 std::future<result<lease_state>> client::async_grant(std::chrono::milliseconds ttl, lease_id id) {
@@ -107,8 +108,8 @@ result<lease_state> client::grant(std::chrono::milliseconds ttl, lease_id id) {
   return api::call_and_wait<lease_state>([&](auto done) { grant(ttl, id, std::move(done)); });
 }
 
-void client::keep_alive(std::vector<lease_id> which, callback<std::vector<lease_state>> done) {
-  state_->handle().submit(kv::store_request{kv::keep_alive_request{std::move(which)}},
+void client::keep_alive(std::vector<lease_id> ids, callback<std::vector<lease_state>> done) {
+  state_->handle().submit(kv::store_request{kv::keep_alive_request{std::move(ids)}},
                           api::make_reply_callback(std::move(done), to_leases));
 }
 
@@ -122,17 +123,17 @@ result<std::vector<lease_state>> client::keep_alive(std::vector<lease_id> ids) {
     [&](auto done) { keep_alive(std::move(ids), std::move(done)); });
 }
 
-void client::revoke(lease_id which, callback<revision> done) {
-  state_->handle().submit(kv::change{kv::lease_revocation{which}},
-                          api::make_reply_callback(std::move(done), to_revoked));
+void client::revoke(lease_id id, callback<revision> done) {
+  state_->handle().submit(kv::change{kv::lease_revocation{id}},
+                          api::make_reply_callback(std::move(done), to_revocation_revision));
 }
 
-std::future<result<revision>> client::async_revoke(lease_id which) {
-  return api::call_async<revision>([&](auto done) { revoke(which, std::move(done)); });
+std::future<result<revision>> client::async_revoke(lease_id id) {
+  return api::call_async<revision>([&](auto done) { revoke(id, std::move(done)); });
 }
 
-result<revision> client::revoke(lease_id which) {
-  return api::call_and_wait<revision>([&](auto done) { revoke(which, std::move(done)); });
+result<revision> client::revoke(lease_id id) {
+  return api::call_and_wait<revision>([&](auto done) { revoke(id, std::move(done)); });
 }
 
 namespace {
@@ -140,7 +141,7 @@ namespace {
 void query_lease(api::client_handle& handle, kv::lease_request request,
                  client::callback<lease_state> done) {
   if (!request.lease) // The cluster would interpret id 0 as "all leases".
-    return handle.call_soon(
+    return handle.post_callback(
       [callback = api::make_reply_callback(std::move(done), [](const client_side::client_reply&) {
          return result<lease_state>{lease_state{}};
        })]() mutable { callback({}); });
@@ -150,28 +151,28 @@ void query_lease(api::client_handle& handle, kv::lease_request request,
 
 } // namespace
 
-void client::time_left(lease_id which, callback<lease_state> done) {
-  query_lease(state_->handle(), {which, false}, std::move(done));
+void client::time_left(lease_id id, callback<lease_state> done) {
+  query_lease(state_->handle(), {id, false}, std::move(done));
 }
 
-std::future<result<lease_state>> client::async_time_left(lease_id which) {
-  return api::call_async<lease_state>([&](auto done) { time_left(which, std::move(done)); });
+std::future<result<lease_state>> client::async_time_left(lease_id id) {
+  return api::call_async<lease_state>([&](auto done) { time_left(id, std::move(done)); });
 }
 
-result<lease_state> client::time_left(lease_id which) {
-  return api::call_and_wait<lease_state>([&](auto done) { time_left(which, std::move(done)); });
+result<lease_state> client::time_left(lease_id id) {
+  return api::call_and_wait<lease_state>([&](auto done) { time_left(id, std::move(done)); });
 }
 
-void client::time_to_live(lease_id which, callback<lease_state> done) {
-  query_lease(state_->handle(), {which, true}, std::move(done));
+void client::time_to_live(lease_id id, callback<lease_state> done) {
+  query_lease(state_->handle(), {id, true}, std::move(done));
 }
 
-std::future<result<lease_state>> client::async_time_to_live(lease_id which) {
-  return api::call_async<lease_state>([&](auto done) { time_to_live(which, std::move(done)); });
+std::future<result<lease_state>> client::async_time_to_live(lease_id id) {
+  return api::call_async<lease_state>([&](auto done) { time_to_live(id, std::move(done)); });
 }
 
-result<lease_state> client::time_to_live(lease_id which) {
-  return api::call_and_wait<lease_state>([&](auto done) { time_to_live(which, std::move(done)); });
+result<lease_state> client::time_to_live(lease_id id) {
+  return api::call_and_wait<lease_state>([&](auto done) { time_to_live(id, std::move(done)); });
 }
 
 void client::leases(callback<std::vector<lease_state>> done) {

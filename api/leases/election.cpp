@@ -14,7 +14,7 @@ namespace {
 
 /// Returns the oldest entry of the election's queue, or null if it is empty.
 template <class Entries, class Entry>
-const key_value* oldest_of(const Entries& all, const std::string& prefix, Entry entry) {
+const key_value* find_oldest_candidate(const Entries& all, const std::string& prefix, Entry entry) {
   const key_value* out = nullptr;
   for (const auto& each : all) {
     const key_value& x = entry(each);
@@ -25,7 +25,7 @@ const key_value* oldest_of(const Entries& all, const std::string& prefix, Entry 
   return out;
 }
 
-std::optional<elected> as_elected(const key_value* x) {
+std::optional<elected> to_elected_leader(const key_value* x) {
   if (x == nullptr)
     return std::nullopt;
   return elected{x->value, fencing_token{x->created.value}};
@@ -39,27 +39,27 @@ std::optional<elected> as_elected(const key_value* x) {
 class election_watch::state : public std::enable_shared_from_this<election_watch::state> {
 public:
   state(const client& in, std::string prefix, on_leader_change callback)
-    : prefix_(std::move(prefix)),
-      callback_(std::move(callback)),
-      callbacks_(client::state::handle_of(in).make_callback_queue()) {
+    : candidate_key_prefix_(std::move(prefix)),
+      on_leader_change_(std::move(callback)),
+      callback_queue_(client::state::handle_of(in).make_callback_queue()) {
     // nop
   }
 
   result<void> start(client in) {
     auto made = watched_map::start(
-      std::move(in), quorate::prefix(prefix_),
+      std::move(in), quorate::prefix(candidate_key_prefix_),
       [self = weak_from_this()](const watched_map& all, const std::vector<std::string>&) {
         const auto alive = self.lock();
         if (!alive)
           return;
         alive->update_leader(all, false);
-        alive->call_user();
+        alive->notify_leader_change();
       });
     if (!made)
       return made.error();
     update_leader(*made, true);
     candidates_.emplace(std::move(*made));
-    callbacks_->add([self = shared_from_this()] { self->call_user(); });
+    callback_queue_->add_job([self = shared_from_this()] { self->notify_leader_change(); });
     return {};
   }
 
@@ -67,26 +67,26 @@ public:
     if (actors::process_exit::is_forked_child())
       return;
     candidates_.reset();
-    callbacks_->close();
+    callback_queue_->close();
   }
 
 private:
   void update_leader(const watched_map& all, bool is_first) {
     const auto entries = all.all();
-    auto now = as_elected(
-      oldest_of(entries, prefix_, [](const auto& x) -> const key_value& { return x.second; }));
+    auto now = to_elected_leader(find_oldest_candidate(
+      entries, candidate_key_prefix_, [](const auto& x) -> const key_value& { return x.second; }));
     const std::lock_guard guard{mutex_};
     if (is_first && is_leader_known_)
       return; // A watch update has already set the leader.
     const bool same = now ? leader_ && leader_->token == now->token && leader_->value == now->value
                           : !leader_;
-    changed_ |= !std::exchange(is_leader_known_, true) || !same;
+    has_unreported_change_ |= !std::exchange(is_leader_known_, true) || !same;
     leader_ = std::move(now);
   }
 
   /// Runs one callback at a time, so that the last one reports the newest leader. The thread that
   /// is notifying also delivers later changes.
-  void call_user() {
+  void notify_leader_change() {
     {
       const std::lock_guard guard{mutex_};
       if (std::exchange(is_notifying_, true))
@@ -96,24 +96,25 @@ private:
       std::optional<elected> now;
       {
         const std::lock_guard guard{mutex_};
-        is_notifying_ = std::exchange(changed_, false);
+        is_notifying_ = std::exchange(has_unreported_change_, false);
         if (!is_notifying_)
           return;
         now = leader_;
       }
-      if (callback_)
-        callbacks_->call(api::callback_kind::may_block, [&] { callback_(now); });
+      if (on_leader_change_)
+        callback_queue_->invoke_unless_closed(api::callback_kind::may_block,
+                                              [&] { on_leader_change_(now); });
     }
   }
 
-  const std::string prefix_;
-  const on_leader_change callback_;
-  const std::shared_ptr<api::callback_queue> callbacks_;
+  const std::string candidate_key_prefix_;
+  const on_leader_change on_leader_change_;
+  const std::shared_ptr<api::callback_queue> callback_queue_;
   std::optional<watched_map> candidates_;
   std::mutex mutex_; ///< Guards the members below.
   bool is_leader_known_ = false;
   std::optional<elected> leader_;
-  bool changed_ = false; ///< The user doesn't know the newest leader yet.
+  bool has_unreported_change_ = false; ///< The user doesn't know the newest leader yet.
   bool is_notifying_ = false;
 };
 
@@ -164,10 +165,10 @@ result<std::optional<elected>> election::leader() {
     const auto found = client_.range(quorate::prefix(prefix), options);
     if (!found)
       return found.error();
-    const auto* oldest = oldest_of(found->entries, prefix,
-                                   [](const key_value& x) -> const key_value& { return x; });
+    const auto* oldest = find_oldest_candidate(
+      found->entries, prefix, [](const key_value& x) -> const key_value& { return x; });
     if (oldest != nullptr || !found->more)
-      return as_elected(oldest);
+      return to_elected_leader(oldest);
   }
   return std::optional<elected>{};
 }

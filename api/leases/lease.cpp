@@ -20,7 +20,7 @@ constexpr std::chrono::seconds revoke_timeout{1};
 lease::state::state(std::shared_ptr<client::state> owner, on_lease_lost on_lost)
   : client_(std::move(owner)),
     on_lost_(std::move(on_lost)),
-    callbacks_(client_->handle().make_callback_queue()) {
+    callback_queue_(client_->handle().make_callback_queue()) {
   // nop
 }
 
@@ -36,7 +36,7 @@ void lease::state::start_keep_alive(lease_id id, actors::lease_validity since) {
                                                                            // the lease may be
                                                                            // dropped here.
       if (const auto alive = self.lock())
-        alive->handle(update);
+        alive->on_keep_alive_result(update);
     });
 }
 
@@ -51,24 +51,24 @@ std::chrono::milliseconds lease::state::ttl() const {
 }
 
 /// Reads the clock under the lock, so that the lease is never valid again after it was lost.
-std::chrono::milliseconds lease::state::left() const {
+std::chrono::milliseconds lease::state::remaining_ttl() const {
   const std::lock_guard guard{mutex_};
-  return remaining_at(actors::boottime());
+  return remaining_ttl_at(actors::boottime());
 }
 
-std::chrono::milliseconds lease::state::remaining_at(std::chrono::milliseconds now) const {
+std::chrono::milliseconds lease::state::remaining_ttl_at(std::chrono::milliseconds now) const {
   using namespace std::chrono_literals;
-  return is_invalid_ ? 0ms : std::max(validity_.renewal_sent_at + validity_.ttl - now, 0ms);
+  return is_lost_or_revoked_ ? 0ms : std::max(validity_.renewal_sent_at + validity_.ttl - now, 0ms);
 }
 
 // -- keep-alive results ---------------------------------------------------------------------------
 
-void lease::state::handle(const actors::lease_update& update) {
+void lease::state::on_keep_alive_result(const actors::lease_update& update) {
   if (const auto* reason = std::get_if<error>(&update))
     return mark_lost(*reason);
   {
     const std::lock_guard guard{mutex_};
-    if (remaining_at(actors::boottime()).count() > 0) {
+    if (remaining_ttl_at(actors::boottime()).count() > 0) {
       validity_ = std::get<actors::lease_validity>(update);
       return;
     }
@@ -82,12 +82,12 @@ void lease::state::mark_lost(const error& reason) {
     const std::lock_guard guard{mutex_};
     if (reason.code == errc::lease_unknown)
       *is_revoked_ = true;
-    if (std::exchange(is_invalid_, true))
+    if (std::exchange(is_lost_or_revoked_, true))
       return;
     client_->handle().stop_keep_alive(id_);
   }
   if (on_lost_)
-    callbacks_->add_callback([self = shared_from_this(), reason] { self->on_lost_(reason); });
+    callback_queue_->add_callback([self = shared_from_this(), reason] { self->on_lost_(reason); });
 }
 
 // -- revocation -----------------------------------------------------------------------------------
@@ -96,7 +96,7 @@ void lease::state::revoke(client::callback<void> done) {
   lease_id id;
   {
     const std::lock_guard guard{mutex_};
-    is_invalid_ = true;
+    is_lost_or_revoked_ = true;
     if (!is_revoked_->exchange(true))
       id = id_;
   }
@@ -119,8 +119,8 @@ void lease::state::revoke(client::callback<void> done) {
 void lease::state::close() {
   if (actors::process_exit::is_forked_child())
     return;
-  callbacks_->close();
-  if (api::is_shared_thread())
+  callback_queue_->close();
+  if (api::is_nonblocking_thread())
     return revoke({});
   auto ended = api::call_async<void>([this](auto done) { revoke(std::move(done)); });
   static_cast<void>(ended.wait_for(revoke_timeout));
@@ -156,7 +156,7 @@ std::chrono::milliseconds lease::ttl() const {
 }
 
 std::chrono::milliseconds lease::left() const {
-  return state_->left();
+  return state_->remaining_ttl();
 }
 
 result<void> lease::revoke() {

@@ -28,7 +28,7 @@ public:
 
   lease_id id() const;
   std::chrono::milliseconds ttl() const;
-  std::chrono::milliseconds left() const;
+  std::chrono::milliseconds remaining_ttl() const;
 
   /// Revokes the lease without calling `on_lost`. Idempotent; `done` may be empty.
   void revoke(client::callback<void> done);
@@ -37,18 +37,18 @@ public:
   void close();
 
 private:
-  void handle(const actors::lease_update& update);
+  void on_keep_alive_result(const actors::lease_update& update);
   void mark_lost(const error& reason);
-  std::chrono::milliseconds remaining_at(std::chrono::milliseconds now) const;
+  std::chrono::milliseconds remaining_ttl_at(std::chrono::milliseconds now) const;
 
   const std::shared_ptr<client::state> client_;
   const on_lease_lost on_lost_;
-  const std::shared_ptr<api::callback_queue> callbacks_;
+  const std::shared_ptr<api::callback_queue> callback_queue_;
 
   mutable std::mutex mutex_; ///< Guards the members below.
   lease_id id_{};
   actors::lease_validity validity_;
-  bool is_invalid_ = false; ///< The lease was lost, or revoked by its user.
+  bool is_lost_or_revoked_ = false; ///< The lease was lost, or revoked by its user.
   /// The cluster no longer has the lease, or a revocation is in flight. Shared with the
   /// revocation's callback, which may outlive this object.
   const std::shared_ptr<std::atomic<bool>> is_revoked_ = std::make_shared<std::atomic<bool>>(false);

@@ -23,7 +23,7 @@ lock::state::state(std::shared_ptr<client::state> owner, std::string name, lock_
   : client_(std::move(owner)),
     name_(std::move(name)),
     options_(std::move(options)),
-    callbacks_(client_->handle().make_callback_queue()) {
+    callback_queue_(client_->handle().make_callback_queue()) {
   // nop
 }
 
@@ -32,10 +32,10 @@ lock::state::state(std::shared_ptr<client::state> owner, std::string name, lock_
 void lock::state::acquire(on_lock_held held) {
   {
     const std::lock_guard guard{mutex_};
-    resources_.held = std::move(held);
+    resources_.on_held = std::move(held);
   }
   if (options_.lease)
-    return enqueue(options_.lease);
+    return join_lock_queue(options_.lease);
   client{client_}.lease(
     options_.ttl,
     [self = weak_from_this()](const error& reason) {
@@ -48,7 +48,7 @@ void lock::state::acquire(on_lock_held held) {
 }
 
 void lock::state::acquire_with_user_callback(on_lock_held held) {
-  acquire([calls = callbacks_, held = std::move(held)](const result<fencing_token>& x) {
+  acquire([calls = callback_queue_, held = std::move(held)](const result<fencing_token>& x) {
     if (held)
       calls->add_callback([held, x] { held(x); });
   });
@@ -64,72 +64,74 @@ void lock::state::on_lease_granted(result<quorate::lease> granted) {
       return;
     resources_.lease.emplace(std::move(granted).value());
   }
-  enqueue(id);
+  join_lock_queue(id);
 }
 
-void lock::state::enqueue(lease_id lease) {
+void lock::state::join_lock_queue(lease_id lease) {
   {
     const std::lock_guard guard{mutex_};
     if (is_closed_)
       return;
-    entry_.emplace(name_, lease);
+    queue_entry_.emplace(name_, lease);
   }
-  enqueue_or_query();
+  enqueue_or_find_predecessor();
 }
 
-void lock::state::enqueue_or_query() {
+void lock::state::enqueue_or_find_predecessor() {
   client_side::client_request call;
   {
     const std::lock_guard guard{mutex_};
     if (is_closed_)
       return;
-    if (entry_->create_revision())
+    if (queue_entry_->create_revision())
       call = kv::store_request{
-        kv::range_request{entry_->predecessor_query(), kv::consistency::linearizable}};
+        kv::range_request{queue_entry_->predecessor_query(), kv::consistency::linearizable}};
     else
-      call = kv::change{entry_->make_enqueue_txn(shared_bytes{options_.value})};
+      call = kv::change{queue_entry_->make_enqueue_txn(shared_bytes{options_.value})};
   }
-  client_->handle().submit(
-    std::move(call), [self = shared_from_this()](client_side::client_reply x) {
-      api::call_user(api::callback_kind::must_not_block, [&] { self->handle(std::move(x)); });
-    });
+  client_->handle().submit(std::move(call),
+                           [self = shared_from_this()](client_side::client_reply x) {
+                             api::invoke_user_callback(api::callback_kind::must_not_block,
+                                                       [&] { self->on_store_reply(std::move(x)); });
+                           });
 }
 
-void lock::state::handle(client_side::client_reply answer) {
+void lock::state::on_store_reply(client_side::client_reply answer) {
   if (const auto* failure = std::get_if<error>(&answer))
-    return is_retryable(failure->code) && !is_try_lock_ ? enqueue_or_query() : fail(*failure);
+    return is_retryable(failure->code) && !is_try_lock_ ? enqueue_or_find_predecessor()
+                                                        : fail(*failure);
   const auto* store = std::get_if<kv::store_reply>(&answer);
   const auto* entered = store != nullptr ? std::get_if<kv::change_result>(store) : nullptr;
   const auto* found = store != nullptr ? std::get_if<kv::range_reply>(store) : nullptr;
   if (entered != nullptr && entered->outcome != errc::none)
     return fail(make_error(entered->outcome));
   if (entered == nullptr && found == nullptr)
-    return fail(unexpected_reply());
+    return fail(unexpected_reply_error());
   client_side::lock_queue_entry::next_step next;
   bool is_unwanted = false;
   {
     const std::lock_guard guard{mutex_};
     is_unwanted = entered != nullptr && is_closed_;
-    next = entered != nullptr ? entry_->on_reply(entered->results, entered->at_revision)
-                              : entry_->on_reply(found->found, found->store_revision);
+    next = entered != nullptr ? queue_entry_->on_reply(entered->results, entered->at_revision)
+                              : queue_entry_->on_reply(found->found, found->store_revision);
   }
   if (is_unwanted) // The lock was closed while its key was being created.
-    return erase_key({});
-  run_step(next);
+    return erase_lock_key({});
+  run_acquisition_step(next);
 }
 
-void lock::state::run_step(const client_side::lock_queue_entry::next_step& step) {
+void lock::state::run_acquisition_step(const client_side::lock_queue_entry::next_step& step) {
   using entry = client_side::lock_queue_entry;
   if (const auto* grant = std::get_if<entry::lock_grant>(&step))
     return on_acquired(grant->watch_from_revision);
   if (const auto* before = std::get_if<entry::predecessor>(&step)) {
     if (!is_try_lock_)
       return watch_key(before->key, before->watch_from_revision);
-    is_occupied_ = true;
+    was_contended_ = true;
     return fail(make_error(errc::deadline_exceeded, "Another client holds the lock."));
   }
   if (std::holds_alternative<entry::query_again>(step))
-    return enqueue_or_query();
+    return enqueue_or_find_predecessor();
   fail(make_error(errc::key_absent, "The lock's key was deleted, or its lease expired."));
 }
 
@@ -142,9 +144,9 @@ void lock::state::on_acquired(revision from) {
     const std::lock_guard guard{mutex_};
     if (is_closed_)
       return;
-    key = entry_->key();
-    token = token_ = fencing_token{entry_->create_revision().value};
-    held = std::exchange(resources_.held, nullptr);
+    key = queue_entry_->key();
+    token = token_ = fencing_token{queue_entry_->create_revision().value};
+    held = std::exchange(resources_.on_held, nullptr);
   }
   watch_key(key, from);
   if (held)
@@ -168,7 +170,7 @@ void lock::state::watch_key(const std::string& key, revision from) {
   std::optional opened{api::internal_watch{
     client_, only(key), options, [self = weak_from_this(), number](const result<watch_update>& x) {
       if (const auto alive = self.lock())
-        alive->handle(x, number);
+        alive->on_watch_update(x, number);
     }}};
   const std::lock_guard guard{mutex_};
   // The new watch may already have fired and been replaced.
@@ -176,7 +178,7 @@ void lock::state::watch_key(const std::string& key, revision from) {
     std::swap(resources_.watch, opened);
 }
 
-void lock::state::handle(const result<watch_update>& update, std::uint64_t generation) {
+void lock::state::on_watch_update(const result<watch_update>& update, std::uint64_t generation) {
   bool holds = false;
   {
     const std::lock_guard guard{mutex_};
@@ -190,7 +192,7 @@ void lock::state::handle(const result<watch_update>& update, std::uint64_t gener
     return;
   if (update && holds)
     return fail(make_error(errc::key_absent, "The lock's key was deleted."));
-  enqueue_or_query();
+  enqueue_or_find_predecessor();
 }
 
 // -- release --------------------------------------------------------------------------------------
@@ -207,11 +209,11 @@ void lock::state::fail(const error& reason) {
   if (!last)
     return;
   if (reason.code != errc::key_absent)
-    erase_key({});
-  if (last->held)
-    last->held(reason);
+    erase_lock_key({});
+  if (last->on_held)
+    last->on_held(reason);
   else if (options_.on_lost)
-    callbacks_->add_callback(
+    callback_queue_->add_callback(
       [self = shared_from_this(), reason] { self->options_.on_lost(reason); });
 }
 
@@ -221,9 +223,9 @@ void lock::state::close() {
   if (actors::process_exit::is_forked_child())
     return;
   const auto last = take_resources();
-  callbacks_->close();
+  callback_queue_->close();
   if (last)
-    erase_key({});
+    erase_lock_key({});
 }
 
 result<void> lock::state::release() {
@@ -231,10 +233,10 @@ result<void> lock::state::release() {
   if (!last || !options_.lease)
     return last && last->lease ? last->lease->revoke() : result<void>{};
   if (auto may = api::check_may_block(); !may) {
-    erase_key({});
+    erase_lock_key({});
     return may.error();
   }
-  return api::call_async<void>([this](auto done) { erase_key(std::move(done)); }).get();
+  return api::call_async<void>([this](auto done) { erase_lock_key(std::move(done)); }).get();
 }
 
 void lock::state::detach() {
@@ -246,17 +248,17 @@ void lock::state::detach() {
 }
 
 /// If the key is still being created, the handler of that reply deletes it.
-void lock::state::erase_key(client::callback<void> done) {
+void lock::state::erase_lock_key(client::callback<void> done) {
   txn change;
   {
     const std::lock_guard guard{mutex_};
-    if (options_.lease && !is_detached_ && entry_ && entry_->create_revision()) {
-      change.when = {{only(entry_->key()),
+    if (options_.lease && !is_detached_ && queue_entry_ && queue_entry_->create_revision()) {
+      change.when = {{only(queue_entry_->key()),
                       compared_field::created,
                       relation::equal,
-                      entry_->create_revision().value,
+                      queue_entry_->create_revision().value,
                       {}}};
-      change.then = {erase_request{only(entry_->key())}};
+      change.then = {erase_request{only(queue_entry_->key())}};
     }
   }
   if (!change.then.empty())
@@ -271,7 +273,7 @@ void lock::state::erase_key(client::callback<void> done) {
 
 // -- operations on a held lock --------------------------------------------------------------------
 
-bool lock::state::held() const {
+bool lock::state::is_held() const {
   const std::lock_guard guard{mutex_};
   const bool has_time = options_.lease
                         || (resources_.lease && resources_.lease->left().count() > 0);
@@ -284,16 +286,19 @@ fencing_token lock::state::token() const {
 }
 
 /// For a lock that was never held, compares with a revision that no key has.
-comparison lock::state::still_held() const {
+comparison lock::state::still_held_comparison() const {
   const std::lock_guard guard{mutex_};
   const auto number = token_ ? token_.value : std::numeric_limits<std::uint64_t>::max();
-  return {
-    only(entry_ ? entry_->key() : name_), compared_field::created, relation::equal, number, {}};
+  return {only(queue_entry_ ? queue_entry_->key() : name_),
+          compared_field::created,
+          relation::equal,
+          number,
+          {}};
 }
 
-result<revision> lock::state::announce(std::string value) const {
+result<revision> lock::state::publish_value(std::string value) const {
   txn change;
-  change.when = {still_held()};
+  change.when = {still_held_comparison()};
   put_request put;
   put.key = change.when.front().keys.from;
   put.value = std::move(value);
@@ -327,7 +332,7 @@ lock::~lock() {
 }
 
 bool lock::held() const {
-  return state_->held();
+  return state_->is_held();
 }
 
 fencing_token lock::token() const {
@@ -335,11 +340,11 @@ fencing_token lock::token() const {
 }
 
 comparison lock::still_held() const {
-  return state_->still_held();
+  return state_->still_held_comparison();
 }
 
 result<revision> lock::announce(std::string value) {
-  return state_->announce(std::move(value));
+  return state_->publish_value(std::move(value));
 }
 
 result<void> lock::release() {
@@ -370,14 +375,14 @@ result<std::optional<quorate::lock>> client::try_lock(std::string name, lock_opt
     return may.error();
   auto pending = std::make_shared<quorate::lock::state>(state_, std::move(name),
                                                         std::move(options));
-  pending->try_only();
+  pending->set_try_lock_mode();
   quorate::lock out{pending};
   const auto token = api::call_async<fencing_token>([&](auto done) {
                        pending->acquire(std::move(done));
                      }).get();
   if (token)
     return std::optional{std::move(out)};
-  if (pending->is_occupied())
+  if (pending->was_contended())
     return std::optional<quorate::lock>{};
   return token.error();
 }

@@ -28,12 +28,12 @@ public:
   state(std::shared_ptr<client::state> owner, std::string name, lock_options options);
 
   /// Makes `acquire` fail instead of waiting. Must be called first.
-  void try_only() noexcept {
+  void set_try_lock_mode() noexcept {
     is_try_lock_ = true;
   }
   /// Returns whether a try-lock failed because another client holds or awaits the lock.
-  bool is_occupied() const noexcept {
-    return is_occupied_;
+  bool was_contended() const noexcept {
+    return was_contended_;
   }
   /// Starts the acquisition. `held` is called at most once, on any thread, and not after `close`.
   void acquire(on_lock_held held);
@@ -44,47 +44,47 @@ public:
   result<void> release();
   void detach();
 
-  bool held() const;
+  bool is_held() const;
   fencing_token token() const;
-  comparison still_held() const;
-  result<revision> announce(std::string value) const;
+  comparison still_held_comparison() const;
+  result<revision> publish_value(std::string value) const;
 
 private:
   struct resources {
     std::optional<quorate::lease> lease;
     std::optional<api::internal_watch> watch;
-    on_lock_held held;
+    on_lock_held on_held;
   };
 
   void on_lease_granted(result<quorate::lease> granted);
-  void enqueue(lease_id lease);
+  void join_lock_queue(lease_id lease);
   /// Creates the queue entry, or queries its predecessor if the entry exists.
-  void enqueue_or_query();
-  void handle(client_side::client_reply x);
-  void run_step(const client_side::lock_queue_entry::next_step& step);
+  void enqueue_or_find_predecessor();
+  void on_store_reply(client_side::client_reply x);
+  void run_acquisition_step(const client_side::lock_queue_entry::next_step& step);
   void on_acquired(revision from);
   void watch_key(const std::string& key, revision from);
-  void handle(const result<watch_update>& x, std::uint64_t generation);
+  void on_watch_update(const result<watch_update>& x, std::uint64_t generation);
   void fail(const error& reason);
   /// Marks the lock as closed and returns its resources. Returns nullopt if it was closed already.
   std::optional<resources> take_resources();
   /// Deletes the key if the caller supplied the lease. Otherwise revoking the lock's lease deletes
   /// it.
-  void erase_key(client::callback<void> done);
+  void erase_lock_key(client::callback<void> done);
 
   const std::shared_ptr<client::state> client_;
   const std::string name_;
   const lock_options options_;
-  const std::shared_ptr<api::callback_queue> callbacks_;
+  const std::shared_ptr<api::callback_queue> callback_queue_;
   bool is_try_lock_ = false;
-  std::atomic<bool> is_occupied_{false};
+  std::atomic<bool> was_contended_{false};
 
   mutable std::mutex mutex_; ///< Guards the members below.
   bool is_closed_ = false;
   bool is_detached_ = false;
   resources resources_;
-  std::optional<client_side::lock_queue_entry> entry_; ///< Set once the lease is granted.
-  fencing_token token_{};                              ///< Set when the lock is held.
+  std::optional<client_side::lock_queue_entry> queue_entry_; ///< Set once the lease is granted.
+  fencing_token token_{};                                    ///< Set when the lock is held.
   std::uint64_t watch_generation_ = 0; ///< Counts the watches; only the newest one matters.
 };
 

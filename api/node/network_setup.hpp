@@ -41,7 +41,7 @@ network::network_settings make_network_settings(const Options& from) {
 }
 
 /// Creates the dedicated network for calls to shard owners. `self` identifies the caller.
-std::shared_ptr<network::call_network> make_call_network(const network::network_settings& settings,
-                                                         std::shared_ptr<actors::local_hello> self);
+std::shared_ptr<network::call_network> make_shard_call_network(
+  const network::network_settings& settings, std::shared_ptr<actors::local_hello> self);
 
 } // namespace quorate::api

@@ -25,13 +25,13 @@ namespace quorate {
 namespace {
 
 /// Replaces port 0 in `address` with `port`. Leaves other ports unchanged.
-std::string with_port(const std::string& address, std::uint16_t port) {
+std::string replace_zero_port(const std::string& address, std::uint16_t port) {
   const auto colon = address.rfind(':');
   return address.substr(colon) == ":0" ? address.substr(0, colon + 1) + std::to_string(port)
                                        : address;
 }
 
-result<actors::disk> disk_for(const node_options& options) {
+result<actors::disk> make_node_disk(const node_options& options) {
   if (options.storage != nullptr)
     return actors::disk{options.storage};
   if (!options.data_dir.empty() && api::active_simulation != nullptr)
@@ -42,8 +42,8 @@ result<actors::disk> disk_for(const node_options& options) {
 }
 
 /// Loads the node's credentials. Rejects another node's certificate, which all peers would refuse.
-result<std::shared_ptr<network::tls_files>> open_node_tls(const node_options& options,
-                                                          const tls::identity& self) {
+result<std::shared_ptr<network::tls_files>> load_node_tls_files(const node_options& options,
+                                                                const tls::identity& self) {
   if (!options.tls_secret_file.empty())
     return api::open_tls_secret(options.tls_secret_file, self);
   return api::open_tls_files(options.tls, [&self](const tls::identity& certified) {
@@ -70,20 +70,20 @@ result<node> node::start_in(caf::actor_system* host, node_options options) {
     return whole.error();
   if (auto whole = api::make_absolute(options.tls); !whole)
     return whole.error();
-  if (auto can = api::can_start(api::system_options_of(options, nullptr), host); !can)
+  if (auto can = api::check_startup_resources(api::system_options_of(options, nullptr), host); !can)
     return can.error();
   const tls::identity self{options.cluster_name, wire::peer_role::node, options.name};
-  auto tls = open_node_tls(options, self);
+  auto tls = load_node_tls_files(options, self);
   if (!tls)
     return tls.error();
-  auto storage = disk_for(options);
+  auto storage = make_node_disk(options);
   if (!storage)
     return storage.error();
   auto socket = platform::listen_on(options.listen_address());
   if (!socket)
     return socket.error();
-  const auto address = with_port(options.advertised_address(),
-                                 platform::local_endpoint(socket->get()).port);
+  const auto address = replace_zero_port(options.advertised_address(),
+                                         platform::local_endpoint(socket->get()).port);
   if (address.size() > limits::name_bytes_max)
     return make_error(errc::invalid_argument,
                       "advertise: " + address + " is too long; the limit is "
@@ -122,7 +122,7 @@ const std::string& node::address() const noexcept {
 }
 
 const std::string& node::listens_at() const noexcept {
-  return state_->listens_at();
+  return state_->listen_address();
 }
 
 std::optional<std::int64_t> node::certificate_expires_s() const {
@@ -168,10 +168,10 @@ result<node_troubles> node::troubles() {
   if (!out)
     return out;
   out->few_files = api::check_file_limit(state_->options());
-  for (const auto& [shards, counts] : state_->sharding()->counts())
-    for (const auto number : counts.hanging)
+  for (const auto& [shards, counts] : state_->sharding()->shard_counts_by_set())
+    for (const auto number : counts.stuck_shards)
       out->hanging_shards.push_back(shards + '/' + std::to_string(number));
-  out->hanging_calls = state_->sharding()->calls()->stuck_calls();
+  out->hanging_calls = state_->sharding()->shard_call_host()->stuck_calls();
   return out;
 }
 
@@ -216,10 +216,10 @@ refusal_subscription node::watch_refusals(
 }
 
 result<leader_task> node::run_on_leader(leader_callbacks callbacks) {
-  const auto handle = state_->handle();
+  const auto handle = state_->actor_handle();
   if (!handle)
     return api::node_stopped_error();
-  auto [task, user] = state_->system().start_task(std::move(callbacks));
+  auto [task, user] = state_->system().start_leader_task(std::move(callbacks));
   if (!task)
     return api::node_stopped_error();
   actors::send_as(task, handle, actors::attach_leader_task{});

@@ -45,7 +45,7 @@ result<Reply> request_from_node(system& process, const std::string& address, Req
         else if (auto* refused = std::get_if<error>(&reply.answer))
           out = std::move(*refused);
         else
-          out = unexpected_reply();
+          out = unexpected_reply_error();
       },
       [&](const caf::error& failure) {
         if (failure == caf::sec::request_timeout)

@@ -31,7 +31,7 @@ std::vector<std::string> seeds_of(const node_options& options) {
   return out;
 }
 
-std::shared_ptr<const network::network_settings> make_node_network(
+std::shared_ptr<const network::network_settings> make_node_network_settings(
   const node_options& options, const std::string& address,
   std::shared_ptr<actors::local_hello> self, std::shared_ptr<network::tls_files> tls) {
   auto settings = make_network_settings(options);
@@ -42,7 +42,7 @@ std::shared_ptr<const network::network_settings> make_node_network(
       == settings.addresses.end())
     settings.addresses.insert(settings.addresses.begin(), address);
   settings.connections_max = options.connections_max;
-  settings.calls = make_call_network(settings, settings.own_hello);
+  settings.calls = make_shard_call_network(settings, settings.own_hello);
   return std::make_shared<const network::network_settings>(std::move(settings));
 }
 
@@ -65,14 +65,15 @@ node::state::state(node_options options, std::string address,
                    std::shared_ptr<network::tls_files> tls, caf::actor_system* host)
   : options_(std::move(options)),
     address_(std::move(address)),
-    network_(api::make_node_network(options_, address_, std::move(self), std::move(tls))),
+    network_settings_(
+      api::make_node_network_settings(options_, address_, std::move(self), std::move(tls))),
     rng_(api::draw_seed()),
-    system_(api::system_options_of(options_, network_), host),
-    sharding_(
+    system_(api::system_options_of(options_, network_settings_), host),
+    sharding_host_(
       system_.make_sharding_host({options_.name, options_.work_lease, options_.deadline, address_},
                                  client_options(), next_seed())),
-    report_(api::notice_reporter_for(options_, system_.make_callback_queue())),
-    exit_reporter_(std::make_shared<api::exit_reporter>(report_)) {
+    report_notice_(api::make_notice_reporter(options_, system_.make_callback_queue())),
+    exit_reporter_(std::make_shared<api::exit_reporter>(report_notice_)) {
   // nop
 }
 
@@ -81,14 +82,14 @@ node::state::~state() {
 }
 
 void node::state::start(actors::disk storage, int socket) {
-  listens_at_ = to_string(platform::local_endpoint(socket));
+  listen_address_ = to_string(platform::local_endpoint(socket));
   actors::node_setup setup;
   setup.options = api::driver_options(options_);
   setup.options.name = options_.name;
   setup.options.has_exposed_port = setup.options.has_plaintext_port
                                    && !is_loopback(platform::local_endpoint(socket));
-  setup.options.procedures = api::with_watchdog(setup.options.procedures, network_,
-                                                options_.tick * options_.election_ticks);
+  setup.options.procedures = api::wrap_with_watchdog(setup.options.procedures, network_settings_,
+                                                     options_.tick * options_.election_ticks);
   setup.options.address = address_;
   for (const auto& seed : api::seeds_of(options_))
     if (seed != address_) // Skip this node, which queries its seeds before it bootstraps.
@@ -102,24 +103,25 @@ void node::state::start(actors::disk storage, int socket) {
   setup.controller = api::controller_settings(options_);
   setup.storage = std::move(storage);
   setup.seed = next_seed();
-  setup.network = network_;
+  setup.network = network_settings_;
   setup.in_memory = options_.data_dir.empty() && options_.storage == nullptr;
   setup.options.versions.kind = options_.role == "worker" ? node_kind::worker
                                 : setup.in_memory         ? node_kind::in_memory
                                                           : node_kind::durable;
   setup.slow_request_ms = static_cast<std::uint64_t>(options_.slow_request.count());
-  setup.on_notice = report_;
-  network_->foreign_clusters->on_new_conflict = [report = report_](const error& reason) {
-    notice met;
-    met.kind = notice_kind::other_cluster;
-    met.why = reason;
-    report(std::move(met));
-  };
+  setup.on_notice = report_notice_;
+  network_settings_->foreign_clusters->on_new_conflict =
+    [report = report_notice_](const error& reason) {
+      notice met;
+      met.kind = notice_kind::other_cluster;
+      met.why = reason;
+      report(std::move(met));
+    };
   node_ = system_.start_node(std::move(setup));
   actors::exit_listeners_of(node_).add(
-    [end = exit_reporter_](const caf::error& reason) { end->exited(reason); });
+    [end = exit_reporter_](const caf::error& reason) { end->on_node_exit(reason); });
   system_.listen(socket, node_);
-  api::report_low_file_limit(options_, report_);
+  api::report_low_file_limit(options_, report_notice_);
 }
 
 result<node_status> node::state::status() {
@@ -139,31 +141,32 @@ result<node_status> node::state::status() {
 /// Adds the shard, job and call counters, which the node's actor doesn't have.
 void node::state::add_sharding_counters(node_status& report) const {
   using base::metric;
-  for (const auto& [shards, counts] : sharding_->counts()) {
+  for (const auto& [shards, counts] : sharding_host_->shard_counts_by_set()) {
     base::append_counter(report.counters, metric::shards_begun_total, counts.acquired_total,
                          shards);
-    base::append_counter(report.counters, metric::shards_hanging, counts.hanging.size(), shards);
-    base::append_counter(report.counters, metric::shards_held, counts.held, shards);
+    base::append_counter(report.counters, metric::shards_hanging, counts.stuck_shards.size(),
+                         shards);
+    base::append_counter(report.counters, metric::shards_held, counts.owned_count, shards);
   }
-  for (const auto& [queue, counts] : sharding_->counts_of_jobs()) {
+  for (const auto& [queue, counts] : sharding_host_->job_counts_by_queue()) {
     base::append_counter(report.counters, metric::jobs_done_total, counts.done_total, queue);
     base::append_counter(report.counters, metric::jobs_failed_total, counts.failed_total, queue);
     base::append_counter(report.counters, metric::jobs_running, counts.running, queue);
     base::append_counter(report.counters, metric::jobs_worker_errors_total, counts.problems_total,
                          queue);
   }
-  api::add_counters(report.counters, *sharding_->calls());
+  api::add_counters(report.counters, *sharding_host_->shard_call_host());
 }
 
 error node::state::exit_error() const {
-  auto cause = exit_reporter_->wait();
+  auto cause = exit_reporter_->wait_for_exit_error();
   return cause.code != errc::none ? cause : api::node_stopped_error();
 }
 
 result<void> node::state::wait_until_joined(std::chrono::milliseconds timeout) {
   if (auto may = api::check_may_block(); !may)
     return may;
-  auto actor = handle();
+  auto actor = actor_handle();
   if (!actor)
     return api::node_stopped_error();
   api::reply_promise<void> promise;
@@ -177,26 +180,28 @@ result<void> node::state::wait_until_joined(std::chrono::milliseconds timeout) {
   if (out)
     return out;
   const bool has_gone = out.error().code == errc::unknown_node;
-  const auto cause = has_gone ? exit_reporter_->wait() : exit_reporter_->get();
+  const auto cause = has_gone ? exit_reporter_->wait_for_exit_error()
+                              : exit_reporter_->exit_error();
   return cause.code == errc::none ? out : cause;
 }
 
 result<void> node::state::stop() {
   if (auto may = api::check_may_block(); !may)
     return may;
-  const auto actor = handle();
+  const auto actor = actor_handle();
   if (!actor)
     return api::node_stopped_error();
   exit_reporter_->expect_exit();
-  const auto handed_off = sharding_->shut_down(); // First, because this node may be the leader.
-  network_->calls->await_late_calls();
+  const auto handed_off = sharding_host_->shut_down(); // First, because this node may be the
+                                                       // leader.
+  network_settings_->calls->await_late_calls();
   api::reply_promise<void> promise;
   auto future = promise.future();
   // If the node has exited, dropping the message fails the promise.
   actors::anon_send(actor, actors::stop_node{[done = std::exchange(promise, {})] { done({}); }});
   const bool in_time = future.wait_for(options_.deadline) == std::future_status::ready;
   if (!in_time)
-    system_.kill(actor);
+    system_.kill_node(actor);
   system_.close_clients();
   const std::lock_guard guard{mutex_};
   node_ = nullptr;
@@ -223,7 +228,7 @@ std::uint64_t node::state::next_seed() {
   return rng_.next();
 }
 
-caf::actor node::state::handle() {
+caf::actor node::state::actor_handle() {
   const std::lock_guard guard{mutex_};
   return node_;
 }

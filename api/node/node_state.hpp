@@ -54,7 +54,7 @@ public:
   result<Reply> request(Request content) {
     if (auto may = api::check_may_block(); !may)
       return may.error();
-    const auto actor = handle();
+    const auto actor = actor_handle();
     if (!actor)
       return api::node_stopped_error();
     std::optional<result<Reply>> out;
@@ -72,11 +72,11 @@ public:
   result<void> stop();
   std::shared_ptr<api::client_handle> open_client();
   const std::shared_ptr<api::sharding_host>& sharding() const noexcept {
-    return sharding_;
+    return sharding_host_;
   }
   std::uint64_t next_seed();
   /// Null once the node was stopped.
-  caf::actor handle();
+  caf::actor actor_handle();
 
   const node_options& options() const noexcept {
     return options_;
@@ -84,21 +84,21 @@ public:
   const std::string& address() const noexcept {
     return address_;
   }
-  const std::string& listens_at() const noexcept {
-    return listens_at_;
+  const std::string& listen_address() const noexcept {
+    return listen_address_;
   }
   /// Returns null without TLS.
   network::tls_files* tls() const noexcept {
-    return network_->tls.get();
+    return network_settings_->tls.get();
   }
   api::system& system() noexcept {
     return system_;
   }
   std::shared_ptr<const std::atomic<term>> current_term() const noexcept {
-    return network_->local_term;
+    return network_settings_->local_term;
   }
   actors::served_protocol_registry& protocols() const noexcept {
-    return *network_->protocols;
+    return *network_settings_->protocols;
   }
 
 private:
@@ -109,14 +109,14 @@ private:
 
   const node_options options_;
   const std::string address_;
-  std::string listens_at_; ///< Set by `start`.
-  const std::shared_ptr<const network::network_settings> network_;
+  std::string listen_address_; ///< Set by `start`.
+  const std::shared_ptr<const network::network_settings> network_settings_;
   std::mutex mutex_; ///< Guards `rng_` and `node_`.
   base::random rng_;
   caf::actor node_; ///< Null after `stop`.
   api::system system_;
-  const std::shared_ptr<api::sharding_host> sharding_;
-  const std::function<void(notice)> report_;
+  const std::shared_ptr<api::sharding_host> sharding_host_;
+  const std::function<void(notice)> report_notice_;
   const std::shared_ptr<api::exit_reporter> exit_reporter_;
 };
 

@@ -33,12 +33,12 @@ class procedure_watchdog {
 public:
   procedure_watchdog(std::shared_ptr<const network::network_settings> network,
                      std::chrono::milliseconds election_timeout)
-    : network_(std::move(network)),
-      interval_(
+    : network_settings_(std::move(network)),
+      check_interval_(
         std::max(election_timeout / checks_per_election_timeout, std::chrono::milliseconds{1})) {
     sem_init(&wakeup_, 0, 0);
     const platform::signal_blocker held;
-    thread_ = std::thread{[this] { watch(); }};
+    thread_ = std::thread{[this] { watchdog_loop(); }};
   }
   procedure_watchdog(const procedure_watchdog&) = delete;
   procedure_watchdog& operator=(const procedure_watchdog&) = delete;
@@ -51,23 +51,23 @@ public:
 
   procedures::timed_result run(const procedures::function& function,
                                procedures::execution_context& context) {
-    struct registration {
+    struct running_procedure_guard {
       procedure_watchdog& watchdog;
-      ~registration() {
-        watchdog.set_running(nullptr);
+      ~running_procedure_guard() {
+        watchdog.set_running_procedure(nullptr);
       }
     };
-    set_running(&context);
-    const registration until_return{*this};
+    set_running_procedure(&context);
+    const running_procedure_guard until_return{*this};
     const platform::crash_hook hook{report_crash, this};
     return function(context);
   }
 
 private:
-  void set_running(const procedures::execution_context* context) {
+  void set_running_procedure(const procedures::execution_context* context) {
     const std::lock_guard guard{mutex_};
-    running_ = context;
-    checks_ = 0;
+    running_procedure_ = context;
+    checks_during_run_ = 0;
   }
 
   /// Runs in a signal handler. The wait is bounded, because the crashed thread may hold a lock that
@@ -82,18 +82,18 @@ private:
       poll(nullptr, 0, step_ms);
   }
 
-  void watch() {
+  void watchdog_loop() {
     while (!is_stopping_) {
       wait_for_next_check();
       const bool crashed = has_crashed_;
-      network::send_directly(*network_, check(crashed), fault_report_timeout);
+      network::send_directly(*network_settings_, check_for_fault(crashed), fault_report_timeout);
       if (crashed)
         has_crashed_ = false;
     }
   }
 
   void wait_for_next_check() {
-    const auto until = std::chrono::steady_clock::now().time_since_epoch() + interval_;
+    const auto until = std::chrono::steady_clock::now().time_since_epoch() + check_interval_;
     const auto seconds = std::chrono::floor<std::chrono::seconds>(until);
     const timespec deadline{seconds.count(), std::chrono::nanoseconds{until - seconds}.count()};
     sem_clockwait(&wakeup_, CLOCK_MONOTONIC, &deadline);
@@ -101,27 +101,27 @@ private:
 
   /// The lock keeps the node's thread inside the run, where it changes nothing that the report
   /// reads.
-  std::vector<node_mail> check(bool crashed) {
+  std::vector<node_mail> check_for_fault(bool crashed) {
     const std::lock_guard guard{mutex_};
-    if (running_ == nullptr || (!crashed && checks_++ != checks_until_stuck))
+    if (running_procedure_ == nullptr || (!crashed && checks_during_run_++ != checks_until_stuck))
       return {};
-    return running_->make_fault_reports(crashed);
+    return running_procedure_->make_fault_reports(crashed);
   }
 
-  const std::shared_ptr<const network::network_settings> network_;
-  const std::chrono::milliseconds interval_;
+  const std::shared_ptr<const network::network_settings> network_settings_;
+  const std::chrono::milliseconds check_interval_;
   sem_t wakeup_{};                       ///< A signal handler may post a semaphore.
   std::atomic<bool> has_crashed_{false}; ///< Cleared once the report is sent.
   std::atomic<bool> is_stopping_{false};
   std::mutex mutex_; ///< Guards `running_` and `checks_`.
-  const procedures::execution_context* running_ = nullptr;
-  std::int64_t checks_ = 0;
+  const procedures::execution_context* running_procedure_ = nullptr;
+  std::int64_t checks_during_run_ = 0;
   std::thread thread_;
 };
 
 } // namespace
 
-std::shared_ptr<const procedures::table> with_watchdog(
+std::shared_ptr<const procedures::table> wrap_with_watchdog(
   const std::shared_ptr<const procedures::table>& registered,
   std::shared_ptr<const network::network_settings> network,
   std::chrono::milliseconds election_timeout) {

@@ -14,7 +14,7 @@ namespace quorate::api {
 
 /// Wraps the procedures with a watchdog, whose thread lives as long as the result. Returns null for
 /// a null table. Only one procedure may run at a time.
-std::shared_ptr<const procedures::table> with_watchdog(
+std::shared_ptr<const procedures::table> wrap_with_watchdog(
   const std::shared_ptr<const procedures::table>& registered,
   std::shared_ptr<const network::network_settings> network,
   std::chrono::milliseconds election_timeout);

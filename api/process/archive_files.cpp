@@ -20,7 +20,7 @@ namespace quorate::api {
 namespace {
 
 /// Returns the fields that form a chunk's file name, in hexadecimal and separated by `-`.
-std::array<std::uint64_t*, 7> name_fields_of(kv::chunk_name& x) {
+std::array<std::uint64_t*, 7> file_name_fields_of(kv::chunk_name& x) {
   return {&x.cluster.high, &x.cluster.low,          &x.from.at_revision.value,
           &x.from.skip,    &x.to.at_revision.value, &x.to.skip,
           &x.log_time_ms};
@@ -28,7 +28,7 @@ std::array<std::uint64_t*, 7> name_fields_of(kv::chunk_name& x) {
 
 std::string file_name_of(kv::chunk_name name) {
   std::string out;
-  for (const auto* number : name_fields_of(name)) {
+  for (const auto* number : file_name_fields_of(name)) {
     std::array<char, 16> digits{};
     out += out.empty() ? "" : "-";
     out.append(digits.data(), std::to_chars(digits.begin(), digits.end(), *number, 16).ptr);
@@ -41,7 +41,7 @@ std::optional<kv::chunk_name> parse_chunk_name(const std::string& file) {
   kv::chunk_name out;
   const auto* next = file.data();
   const auto* const end = next + file.size();
-  for (auto* number : name_fields_of(out)) {
+  for (auto* number : file_name_fields_of(out)) {
     next = std::from_chars(next, end, *number, 16).ptr;
     next += next != end ? 1 : 0;
   }
@@ -59,23 +59,23 @@ void chown_to_data_owner(const std::string& directory, const std::string& made) 
 } // namespace
 
 archive_files::archive_files(std::string directory)
-  : directory_(std::move(directory)),
-    folder_(directory_ + "/history") {
+  : data_directory_(std::move(directory)),
+    history_directory_(data_directory_ + "/history") {
   // nop
 }
 
 std::string archive_files::path_of(const kv::chunk_name& name) const {
-  return folder_ + '/' + file_name_of(name);
+  return history_directory_ + '/' + file_name_of(name);
 }
 
 kv::archive_contents archive_files::list() {
   namespace fs = std::filesystem;
   kv::archive_contents out;
   std::error_code problem;
-  const auto capacity = fs::space(directory_, problem).capacity;
+  const auto capacity = fs::space(data_directory_, problem).capacity;
   out.bytes_max = problem ? 0 : capacity / limits::archive_disk_divisor;
-  for (fs::directory_iterator at{folder_, problem}; !problem && at != fs::directory_iterator{};
-       at.increment(problem)) {
+  for (fs::directory_iterator at{history_directory_, problem};
+       !problem && at != fs::directory_iterator{}; at.increment(problem)) {
     std::error_code gone;
     const auto name = parse_chunk_name(at->path().filename().string());
     if (const auto bytes = at->file_size(gone); name && !gone)
@@ -85,14 +85,14 @@ kv::archive_contents archive_files::list() {
 }
 
 void archive_files::write(const kv::chunk_name& name, const shared_bytes& content) {
-  if (::mkdir(folder_.c_str(), S_IRWXU) == 0)
-    chown_to_data_owner(directory_, folder_);
+  if (::mkdir(history_directory_.c_str(), S_IRWXU) == 0)
+    chown_to_data_owner(data_directory_, history_directory_);
   const auto path = path_of(name);
   const platform::descriptor file{
     ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR)};
   if (!file.is_open())
     return;
-  chown_to_data_owner(directory_, path);
+  chown_to_data_owner(data_directory_, path);
   if (::write(file.get(), content.view().data(), content.size())
       != static_cast<ssize_t>(content.size()))
     drop(name); // The disk is full.

@@ -21,8 +21,8 @@ public:
 private:
   std::string path_of(const kv::chunk_name& name) const;
 
-  std::string directory_;
-  std::string folder_;
+  std::string data_directory_;
+  std::string history_directory_;
 };
 
 } // namespace quorate::api

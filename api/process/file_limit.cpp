@@ -10,7 +10,7 @@
 namespace quorate::api {
 
 error check_file_limit(const node_options& options) {
-  const auto limit = files_max();
+  const auto limit = open_file_limit();
   const auto wanted = wire::required_file_limit(options.connections_max);
   if (limit >= wanted)
     return {};

@@ -9,14 +9,14 @@
 
 namespace quorate::api {
 
-std::size_t files_max() {
+std::size_t open_file_limit() {
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur == RLIM_INFINITY)
     return std::numeric_limits<std::size_t>::max();
   return static_cast<std::size_t>(files.rlim_cur);
 }
 
-std::size_t open_files(std::size_t limit) {
+std::size_t count_open_files(std::size_t limit) {
   // The kernel allocates the lowest free descriptor, so a low number makes counting unnecessary.
   const auto next = ::eventfd(0, EFD_CLOEXEC);
   if (next < 0)

@@ -8,9 +8,9 @@
 namespace quorate::api {
 
 /// Returns the soft limit on open files, or `SIZE_MAX` if unlimited.
-std::size_t files_max();
+std::size_t open_file_limit();
 
 /// Counts the open files. Returns 0 if a cheap probe suggests fewer than a quarter of `limit`.
-std::size_t open_files(std::size_t limit);
+std::size_t count_open_files(std::size_t limit);
 
 } // namespace quorate::api

@@ -12,16 +12,16 @@ namespace quorate {
 namespace {
 
 /// The connection budget that all ports of the process share.
-class shared_budget {
+class process_connection_budget {
 public:
   using port_id = wire::connection_budget::port_id;
 
-  port_id open(port_use use) {
+  port_id register_port(port_use use) {
     const std::lock_guard guard{mutex_};
-    refresh();
+    recompute_budget();
     return budget_.add_port(use);
   }
-  void close(port_id port) {
+  void unregister_port(port_id port) {
     const std::lock_guard guard{mutex_};
     budget_.remove_port(port);
   }
@@ -29,14 +29,14 @@ public:
     const std::lock_guard guard{mutex_};
     return budget_.reserved_slots_of(port);
   }
-  bool take_shared(port_id port, std::size_t count) {
+  bool take_shared_slots(port_id port, std::size_t count) {
     const std::lock_guard guard{mutex_};
     return budget_.try_set_shared_slots(port, count);
   }
-  surplus_connections surplus(port_id port) {
+  surplus_connections connections_over_budget(port_id port) {
     const std::lock_guard guard{mutex_};
     if (clock::now() - last_refresh_ >= refresh_interval)
-      refresh();
+      recompute_budget();
     return budget_.connections_to_close(port);
   }
 
@@ -46,10 +46,10 @@ private:
   /// Limits how often open files are counted, because every port polls once a second.
   static constexpr std::chrono::milliseconds refresh_interval{900};
 
-  void refresh() {
+  void recompute_budget() {
     last_refresh_ = clock::now();
-    const auto limit = api::files_max();
-    const auto open = api::open_files(limit);
+    const auto limit = api::open_file_limit();
+    const auto open = api::count_open_files(limit);
     const auto otherwise = open - std::min(open, budget_.shared_slots_in_use());
     budget_.resize(wire::inbound_descriptor_budget(limit, otherwise));
   }
@@ -60,21 +60,21 @@ private:
 };
 
 /// Never destroyed, because a server may outlive all static objects.
-shared_budget& budget_of_process() {
-  static auto& out = *new shared_budget;
+process_connection_budget& global_connection_budget() {
+  static auto& out = *new process_connection_budget;
   return out;
 }
 
 } // namespace
 
 port_places::port_places(port_use use)
-  : port_(budget_of_process().open(use)),
-    own_(budget_of_process().reserved_slots(port_)) {
+  : port_(global_connection_budget().register_port(use)),
+    own_(global_connection_budget().reserved_slots(port_)) {
   // nop
 }
 
 port_places::~port_places() {
-  budget_of_process().close(port_);
+  global_connection_budget().unregister_port(port_);
 }
 
 std::size_t port_places::own() const noexcept {
@@ -82,11 +82,11 @@ std::size_t port_places::own() const noexcept {
 }
 
 bool port_places::take_shared(std::size_t count) {
-  return budget_of_process().take_shared(port_, count);
+  return global_connection_budget().take_shared_slots(port_, count);
 }
 
 surplus_connections port_places::surplus() {
-  return budget_of_process().surplus(port_);
+  return global_connection_budget().connections_over_budget(port_);
 }
 
 } // namespace quorate

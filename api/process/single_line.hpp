@@ -8,7 +8,7 @@
 namespace quorate::api {
 
 /// Escapes backslashes and all bytes but printable ASCII, and truncates long text.
-inline std::string single_line(std::string_view text) {
+inline std::string escape_to_single_line(std::string_view text) {
   constexpr std::size_t bytes_max = 2'048;
   constexpr std::string_view digits = "0123456789abcdef";
   std::string line;

@@ -12,9 +12,9 @@ namespace {
 
 constexpr std::size_t jobs_per_page_max = 1'000;
 /// A transaction has at most 128 steps.
-constexpr std::size_t details_per_read = 128;
+constexpr std::size_t job_details_per_txn = 128;
 
-job_info info_of(job_state state, std::string name, const std::string& text) {
+job_info parse_job_info(job_state state, std::string name, const std::string& text) {
   job_info out;
   out.name = std::move(name);
   out.state = state;
@@ -37,10 +37,11 @@ job_info info_of(job_state state, std::string name, const std::string& text) {
 }
 
 /// `created` has the revision that created each job's key.
-result<void> add_details(client& store, const queues::queue_keys& keys,
-                         std::vector<job_info>& listed, const std::vector<revision>& created) {
-  for (std::size_t first = 0; first < listed.size(); first += details_per_read) {
-    const auto count = std::min(details_per_read, listed.size() - first);
+result<void> load_failure_details(client& store, const queues::queue_keys& keys,
+                                  std::vector<job_info>& listed,
+                                  const std::vector<revision>& created) {
+  for (std::size_t first = 0; first < listed.size(); first += job_details_per_txn) {
+    const auto count = std::min(job_details_per_txn, listed.size() - first);
     txn read;
     for (std::size_t i = 0; i < count; ++i)
       read.then.emplace_back(range_request{only(keys.details_key(listed[first + i].name))});
@@ -90,11 +91,11 @@ result<job_page> queue::list(job_state state, const std::string& cursor, std::si
                              : entry.key + '\0';
     if (!key || is_schedule)
       continue;
-    out.jobs.push_back(info_of(state, std::move(key->name), entry.value));
+    out.jobs.push_back(parse_job_info(state, std::move(key->name), entry.value));
     created.push_back(entry.created);
   }
   if (state == job_state::waiting || state == job_state::failed)
-    if (auto added = add_details(client_, keys, out.jobs, created); !added)
+    if (auto added = load_failure_details(client_, keys, out.jobs, created); !added)
       return added.error();
   return out;
 }

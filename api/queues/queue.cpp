@@ -15,10 +15,10 @@ namespace quorate {
 namespace {
 
 /// Jobs that one transaction removes. A transaction has at most 128 steps.
-constexpr std::size_t jobs_per_removal = 100;
+constexpr std::size_t jobs_per_batch = 100;
 
-std::uint64_t due_ms_of(const job_options& options) {
-  const auto delay_ms = api::job_duration_ms(options.delay);
+std::uint64_t job_due_time_ms(const job_options& options) {
+  const auto delay_ms = api::clamp_job_duration_ms(options.delay);
   if (!options.run_at)
     return delay_ms != 0 ? actors::unix_time_ms() + delay_ms : 0;
   const auto at = std::chrono::ceil<std::chrono::milliseconds>(options.run_at->time_since_epoch());
@@ -27,11 +27,11 @@ std::uint64_t due_ms_of(const job_options& options) {
 
 /// Calls `visit` with the names of the jobs in `keys`, a page at a time, and sums up its results.
 template <class Visit>
-result<std::uint64_t> sum_over_pages(const client& store, kv::key_range keys, Visit visit) {
+result<std::uint64_t> sum_over_job_pages(const client& store, kv::key_range keys, Visit visit) {
   std::uint64_t sum = 0;
   kv::range_request page;
   page.query.keys = std::move(keys);
-  page.query.limit = jobs_per_removal;
+  page.query.limit = jobs_per_batch;
   page.query.keys_only = true;
   for (;;) {
     const auto reply = api::request_and_wait<kv::range_reply>(store, kv::store_request{page});
@@ -59,8 +59,8 @@ result<kv::txn_block> api::make_enqueue_block(const std::string& queue, const st
   if (auto valid = check_new_job(queue, name, value); !valid)
     return valid.error();
   return queues::add_job(queues::queue_keys{queue}, name,
-                         {options.priority, 0, due_ms_of(options), value},
-                         job_duration_ms(options.timeout));
+                         {options.priority, 0, job_due_time_ms(options), value},
+                         clamp_job_duration_ms(options.timeout));
 }
 
 queue::queue(client store, std::string name) : client_(std::move(store)), name_(std::move(name)) {
@@ -178,7 +178,7 @@ result<std::uint64_t> queue::clear(job_state state) {
       std::count_if(written->blocks.begin() + 1, written->blocks.end(),
                     [](const auto& block) { return block.succeeded; }));
   };
-  return sum_over_pages(
+  return sum_over_job_pages(
     client_, is_waiting ? keys.jobs_and_schedules_range() : keys.failed_jobs_range(), remove);
 }
 
@@ -225,7 +225,7 @@ result<std::uint64_t> queue::retry_all() {
     }
     return count;
   };
-  return sum_over_pages(client_, queues::queue_keys{name_}.failed_jobs_range(), retry_page);
+  return sum_over_job_pages(client_, queues::queue_keys{name_}.failed_jobs_range(), retry_page);
 }
 
 // -- pausing --------------------------------------------------------------------------------------

@@ -7,26 +7,26 @@
 
 namespace quorate::api {
 
-void queue_host::join(join_queue request) {
+void queue_host::add_worker(join_queue request) {
   const auto queue = request.options.queue;
   if (std::any_of(workers_.begin(), workers_.end(), [&](const auto& entry) {
         return entry.second.queue == queue && !entry.second.is_draining;
       })) {
-    request.user->on_joined(make_error(errc::invalid_argument,
-                                       "This process already works on the queue '" + queue + "'."));
-    return request.user->on_drained();
+    request.listener->on_joined(make_error(
+      errc::invalid_argument, "This process already works on the queue '" + queue + "'."));
+    return request.listener->on_drained();
   }
-  const auto number = ++last_number_;
+  const auto number = ++last_worker_number_;
   constexpr int sequence_bits = 40; // Gives each worker enough sequence numbers for decades.
   request.options.first_poll_sequence = number << sequence_bits;
   workers_[number] = {
-    queue, std::move(request.user),
+    queue, std::move(request.listener),
     std::make_unique<queues::queue_worker>(std::move(request.options), rng_.fork(number))};
 }
 
-void queue_host::drain(const queue_user* user) {
+void queue_host::drain(const queue_worker_listener* user) {
   for (auto& [number, hosted] : workers_)
-    if (user == nullptr || hosted.user.get() == user) {
+    if (user == nullptr || hosted.listener.get() == user) {
       hosted.is_draining = true;
       hosted.worker->drain();
     }
@@ -34,8 +34,8 @@ void queue_host::drain(const queue_user* user) {
 
 void queue_host::on_handlers_returned(const handlers_returned& returned) {
   for (auto& [number, hosted] : workers_)
-    if (hosted.user == returned.user)
-      for (auto& [id, outcome] : returned.take())
+    if (hosted.listener == returned.listener)
+      for (auto& [id, outcome] : returned.take_handler_results())
         hosted.worker->on_handler_returned(id, std::move(outcome));
 }
 
@@ -45,32 +45,33 @@ void queue_host::on_reply(std::uint64_t worker, queues::queue_worker::request_id
     found->second.worker->on_store_reply(id, std::move(answer), actors::boottime_ms());
 }
 
-bool queue_host::has_predecessor(std::uint64_t number, const std::string& queue) const {
+bool queue_host::has_older_worker(std::uint64_t number, const std::string& queue) const {
   return std::any_of(workers_.begin(), workers_.find(number),
                      [&](const auto& entry) { return entry.second.queue == queue; });
 }
 
-void queue_host::run_effects(lease_id lease, const error& lease_refusal, const sender& send) {
+void queue_host::run_effects(lease_id lease, const error& lease_refusal,
+                             const request_sender& send) {
   for (auto next = workers_.begin(); next != workers_.end();) {
     auto& [number, hosted] = *next;
     auto& worker = *hosted.worker;
-    worker.set_lease(worker.has_joined() || !has_predecessor(number, hosted.queue) ? lease
-                                                                                   : lease_id{});
+    worker.set_lease(worker.has_joined() || !has_older_worker(number, hosted.queue) ? lease
+                                                                                    : lease_id{});
     auto effects = worker.take_effects(actors::boottime_ms(), actors::unix_time_ms());
     for (auto& [id, request] : std::exchange(effects.requests, {}))
       send(number, id, std::move(request));
     const auto& refusal = lease ? worker.last_poll_error() : lease_refusal;
     const bool is_refused = refusal.code != errc::none && !sharding::is_transient(refusal.code);
     if ((worker.has_joined() || is_refused) && !std::exchange(hosted.has_reported_join, true))
-      hosted.user->on_joined(worker.has_joined() ? result<void>{} : refusal);
+      hosted.listener->on_joined(worker.has_joined() ? result<void>{} : refusal);
     if (!worker.has_joined()) // `queue::work` returns the error.
       effects.problems.clear();
-    hosted.user->apply(std::move(effects));
+    hosted.listener->apply_effects(std::move(effects));
     if (!worker.is_drained()) {
       ++next;
       continue;
     }
-    const auto user = std::move(hosted.user);
+    const auto user = std::move(hosted.listener);
     next = workers_.erase(next);
     user->on_drained();
   }
@@ -86,8 +87,9 @@ std::uint64_t queue_host::due_ms() const {
 void queue_host::close() {
   for (auto& [number, hosted] : std::exchange(workers_, {})) {
     hosted.worker->set_lease({});
-    hosted.user->apply(hosted.worker->take_effects(actors::boottime_ms(), actors::unix_time_ms()));
-    hosted.user->on_drained();
+    hosted.listener->apply_effects(
+      hosted.worker->take_effects(actors::boottime_ms(), actors::unix_time_ms()));
+    hosted.listener->on_drained();
   }
 }
 

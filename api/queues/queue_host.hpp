@@ -14,14 +14,14 @@
 namespace quorate::api {
 
 /// The user's side of a worker. The actor calls these methods, so they must not block.
-class queue_user {
+class queue_worker_listener {
 public:
-  virtual ~queue_user() = default;
+  virtual ~queue_worker_listener() = default;
 
   /// Called once when the cluster accepts or refuses the worker, unless the worker drains first.
   virtual void on_joined(const result<void>& outcome) = 0;
   /// Starts and stops handlers, and reports problems. `effects.requests` is empty.
-  virtual void apply(queues::queue_worker::effects effects) = 0;
+  virtual void apply_effects(queues::queue_worker::effects effects) = 0;
   /// Called when the worker has drained. No other method is called afterwards.
   virtual void on_drained() = 0;
 };
@@ -30,38 +30,39 @@ public:
 
 struct join_queue {
   queues::worker_options options;
-  std::shared_ptr<queue_user> user;
+  std::shared_ptr<queue_worker_listener> listener;
 };
 
 struct drain_queue {
-  std::shared_ptr<queue_user> user;
+  std::shared_ptr<queue_worker_listener> listener;
 };
 
 /// Tells the actor that job handlers have returned.
 struct handlers_returned {
-  std::shared_ptr<queue_user> user;
+  std::shared_ptr<queue_worker_listener> listener;
   /// Collects the results when the actor gets to this message, so that they form one batch.
-  std::function<std::vector<std::pair<queues::attempt_id, result<std::string>>>()> take;
+  std::function<std::vector<std::pair<queues::attempt_id, result<std::string>>>()>
+    take_handler_results;
 };
 
 class queue_host {
 public:
   /// Sends a request. The actor passes the reply to `on_reply`, with the same worker and request
   /// id.
-  using sender = std::function<void(std::uint64_t worker, queues::queue_worker::request_id,
-                                    sharding::request)>;
+  using request_sender = std::function<void(std::uint64_t worker, queues::queue_worker::request_id,
+                                            sharding::request)>;
 
   explicit queue_host(base::random rng) : rng_(rng) {}
 
-  void join(join_queue request);
+  void add_worker(join_queue request);
   /// Drains the user's worker, or all workers if `user` is null.
-  void drain(const queue_user* user);
+  void drain(const queue_worker_listener* user);
   void on_handlers_returned(const handlers_returned& returned);
   void on_reply(std::uint64_t worker, queues::queue_worker::request_id id,
                 sharding::store_response answer);
 
   /// Executes the workers' effects. `lease_refusal` is the reason if the process has no lease.
-  void run_effects(lease_id lease, const error& lease_refusal, const sender& send);
+  void run_effects(lease_id lease, const error& lease_refusal, const request_sender& send);
   std::uint64_t due_ms() const;
   bool empty() const noexcept {
     return workers_.empty();
@@ -72,7 +73,7 @@ public:
 private:
   struct hosted_worker {
     std::string queue;
-    std::shared_ptr<queue_user> user;
+    std::shared_ptr<queue_worker_listener> listener;
     std::unique_ptr<queues::queue_worker> worker;
     bool is_draining = false;
     bool has_reported_join = false;
@@ -80,11 +81,11 @@ private:
 
   /// A new worker waits until its predecessor on the queue is drained, because the leader knows
   /// one worker per queue and lease.
-  bool has_predecessor(std::uint64_t number, const std::string& queue) const;
+  bool has_older_worker(std::uint64_t number, const std::string& queue) const;
 
   base::random rng_;
   std::map<std::uint64_t, hosted_worker> workers_;
-  std::uint64_t last_number_ = 0;
+  std::uint64_t last_worker_number_ = 0;
 };
 
 } // namespace quorate::api

@@ -27,15 +27,16 @@ result<void> check_new_job(const std::string& queue, const std::string& name,
   return {};
 }
 
-std::uint64_t job_duration_ms(std::chrono::milliseconds duration) {
+std::uint64_t clamp_job_duration_ms(std::chrono::milliseconds duration) {
   return duration.count() <= 0
            ? 0
            : std::min(static_cast<std::uint64_t>(duration.count()), limits::job_duration_ms_max);
 }
 
-kv::retry_policy policy_of(const work_options& options) {
-  return {options.attempts_max, options.crashes_max, job_duration_ms(options.first_pause),
-          job_duration_ms(options.longest_pause), job_duration_ms(options.failed_retention)};
+kv::retry_policy retry_policy_of(const work_options& options) {
+  return {options.attempts_max, options.crashes_max, clamp_job_duration_ms(options.first_pause),
+          clamp_job_duration_ms(options.longest_pause),
+          clamp_job_duration_ms(options.failed_retention)};
 }
 
 job to_public(kv::assigned_job assigned, const queues::queue_keys& keys) {
@@ -50,9 +51,9 @@ job to_public(kv::assigned_job assigned, const queues::queue_keys& keys) {
   return out;
 }
 
-std::uint32_t poll_wait_ms(std::chrono::milliseconds deadline) {
+std::uint32_t long_poll_wait_ms(std::chrono::milliseconds deadline) {
   return static_cast<std::uint32_t>(
-    std::min<std::uint64_t>(limits::poll_wait_ms_max, job_duration_ms(deadline) / 2));
+    std::min<std::uint64_t>(limits::poll_wait_ms_max, clamp_job_duration_ms(deadline) / 2));
 }
 
 result<kv::txn_result> write_and_wait(const client& store, kv::txn transaction) {

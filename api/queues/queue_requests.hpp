@@ -25,12 +25,12 @@ result<kv::txn_block> make_enqueue_block(const std::string& queue, const std::st
                                          const std::string& value, const job_options& options);
 
 /// Negative durations count as zero, and very long durations as a century.
-std::uint64_t job_duration_ms(std::chrono::milliseconds duration);
-kv::retry_policy policy_of(const work_options& options);
+std::uint64_t clamp_job_duration_ms(std::chrono::milliseconds duration);
+kv::retry_policy retry_policy_of(const work_options& options);
 /// Converts an assigned job to the public type. Leaves `is_wanted` unset.
 job to_public(kv::assigned_job assigned, const queues::queue_keys& keys);
 /// How long the leader may hold a poll of a client with that deadline.
-std::uint32_t poll_wait_ms(std::chrono::milliseconds deadline);
+std::uint32_t long_poll_wait_ms(std::chrono::milliseconds deadline);
 
 /// Sends one request and waits for its reply.
 template <class Reply>

@@ -17,7 +17,7 @@
 namespace quorate {
 
 /// Thread safety: all methods may be called from any thread, those of `queue_user` from the actor.
-class queue_workers::state final : public api::queue_user,
+class queue_workers::state final : public api::queue_worker_listener,
                                    public std::enable_shared_from_this<queue_workers::state> {
 public:
   using handler = std::function<result<std::string>(const job&)>;
@@ -25,23 +25,23 @@ public:
   state(std::shared_ptr<client::state> owner, const std::string& queue, std::size_t concurrency,
         handler handle, std::function<void(const error&)> on_problem)
     : client_(std::move(owner)),
-      queue_(queue),
+      queue_name_(queue),
       keys_(queue),
-      handle_(std::move(handle)),
+      job_handler_(std::move(handle)),
       on_problem_(std::move(on_problem)),
-      callbacks_(client_->handle().make_callback_queue()),
-      threads_(std::make_shared<api::thread_pool>(api::thread_pool::thread_lifetime::transient,
-                                                  concurrency)) {}
+      callback_queue_(client_->handle().make_callback_queue()),
+      handler_pool_(std::make_shared<api::thread_pool>(api::thread_pool::thread_lifetime::transient,
+                                                       concurrency)) {}
 
   /// Returns when the cluster has accepted or refused the worker.
   result<void> join(queues::worker_options options) {
     if (!client_->sharding().send(api::join_queue{std::move(options), shared_from_this()}))
       on_drained();
     std::unique_lock lock{mutex_};
-    if (!changed_.wait_for(lock, client_->sharding().options().deadline,
-                           [this] { return joined_ || is_drained_; }))
+    if (!state_changed_.wait_for(lock, client_->sharding().options().request_timeout,
+                                 [this] { return join_result_ || is_drained_; }))
       return make_error(errc::deadline_exceeded);
-    return joined_.value_or(make_error(errc::shutting_down));
+    return join_result_.value_or(make_error(errc::shutting_down));
   }
 
   void request_drain() {
@@ -54,7 +54,7 @@ public:
     if (!api::check_may_block() || api::within_callback())
       return;
     std::unique_lock lock{mutex_};
-    changed_.wait(lock, [this] { return is_drained_; });
+    state_changed_.wait(lock, [this] { return is_drained_; });
   }
 
   /// Drains, and waits for the user's functions.
@@ -62,35 +62,35 @@ public:
     if (actors::process_exit::is_forked_child())
       return;
     drain();
-    callbacks_->close();
+    callback_queue_->close();
   }
 
   /// Stops a worker that never joined. Doesn't wait, because the cluster may be unreachable.
-  void abandon() {
+  void abandon_join() {
     request_drain();
-    callbacks_->close();
+    callback_queue_->close();
   }
 
   void on_joined(const result<void>& outcome) override {
     const std::lock_guard guard{mutex_};
-    joined_ = outcome;
-    changed_.notify_all();
+    join_result_ = outcome;
+    state_changed_.notify_all();
   }
 
-  void apply(queues::queue_worker::effects effects) override {
+  void apply_effects(queues::queue_worker::effects effects) override {
     if (!effects.jobs_to_start.empty())
-      update_counts([&](auto& counts) { counts.running += effects.jobs_to_start.size(); });
+      update_job_counts([&](auto& counts) { counts.running += effects.jobs_to_start.size(); });
     for (auto& started : effects.jobs_to_start)
-      start(std::move(started));
+      start_job(std::move(started));
     for (const auto id : effects.lost_attempts) {
       const std::lock_guard guard{mutex_};
-      if (const auto found = lost_flags_.find(id); found != lost_flags_.end())
+      if (const auto found = claim_lost_flags_.find(id); found != claim_lost_flags_.end())
         *found->second = true;
     }
     for (auto& problem : effects.problems) {
-      update_counts([](auto& counts) { ++counts.problems_total; });
+      update_job_counts([](auto& counts) { ++counts.problems_total; });
       if (on_problem_)
-        callbacks_->add_callback([self = shared_from_this(), problem = std::move(problem)] {
+        callback_queue_->add_callback([self = shared_from_this(), problem = std::move(problem)] {
           self->on_problem_(problem);
         });
     }
@@ -99,40 +99,40 @@ public:
   void on_drained() override {
     const std::lock_guard guard{mutex_};
     is_drained_ = true;
-    changed_.notify_all();
+    state_changed_.notify_all();
   }
 
 private:
   template <class Change>
-  void update_counts(Change change) {
-    client_->sharding().update_job_counts(queue_, change);
+  void update_job_counts(Change change) {
+    client_->sharding().update_job_counts(queue_name_, change);
   }
 
-  void start(queues::queue_worker::started_job started) {
+  void start_job(queues::queue_worker::started_job started) {
     auto is_lost = std::make_shared<std::atomic<bool>>(false);
     {
       const std::lock_guard guard{mutex_};
-      lost_flags_.emplace(started.id, is_lost);
+      claim_lost_flags_.emplace(started.id, is_lost);
     }
     std::function<void()> run = [self = shared_from_this(), started = std::move(started),
                                  is_lost = std::move(is_lost)]() mutable {
       auto content = api::to_public(std::move(started.job), self->keys_);
       content.is_wanted = [is_lost] { return !*is_lost; };
-      self->finish(started.id, self->call_handler(content));
+      self->finish_attempt(started.id, self->call_handler(content));
     };
     if (actors::process_exit::is_exiting())
       run(); // Calls no handler any more, and fails the attempt.
     else
-      threads_->run(run);
+      handler_pool_->run(run);
   }
 
   result<std::string> call_handler(const job& content) {
     result<std::string> out = make_error(errc::shutting_down,
                                          "The worker stopped before the handler returned.");
-    callbacks_->call(api::callback_kind::may_block, [&] {
+    callback_queue_->invoke_unless_closed(api::callback_kind::may_block, [&] {
       out = make_error(errc::outcome_unknown, "The handler threw an exception.");
       try {
-        out = handle_(content);
+        out = job_handler_(content);
       } catch (const std::exception& thrown) {
         out = make_error(errc::outcome_unknown,
                          std::string{"The handler threw an exception: "} + thrown.what());
@@ -141,39 +141,39 @@ private:
     return out;
   }
 
-  void finish(queues::attempt_id id, result<std::string> outcome) {
-    update_counts([&](auto& counts) {
+  void finish_attempt(queues::attempt_id id, result<std::string> outcome) {
+    update_job_counts([&](auto& counts) {
       --counts.running;
       ++(outcome ? counts.done_total : counts.failed_total);
     });
     {
       const std::lock_guard guard{mutex_};
-      lost_flags_.erase(id);
-      returned_.emplace_back(id, std::move(outcome));
-      if (returned_.size() > 1) // The actor already has a message.
+      claim_lost_flags_.erase(id);
+      unreported_results_.emplace_back(id, std::move(outcome));
+      if (unreported_results_.size() > 1) // The actor already has a message.
         return;
     }
     client_->sharding().send_if_started(
       api::handlers_returned{shared_from_this(), [this] {
                                const std::lock_guard guard{mutex_};
-                               return std::exchange(returned_, {});
+                               return std::exchange(unreported_results_, {});
                              }});
   }
 
   const std::shared_ptr<client::state> client_;
-  const std::string queue_;
+  const std::string queue_name_;
   const queues::queue_keys keys_;
-  const handler handle_;
+  const handler job_handler_;
   const std::function<void(const error&)> on_problem_;
-  const std::shared_ptr<api::callback_queue> callbacks_;
-  const std::shared_ptr<api::thread_pool> threads_;
+  const std::shared_ptr<api::callback_queue> callback_queue_;
+  const std::shared_ptr<api::thread_pool> handler_pool_;
 
   std::mutex mutex_; ///< Guards the following members.
-  std::condition_variable changed_;
-  std::optional<result<void>> joined_;
+  std::condition_variable state_changed_;
+  std::optional<result<void>> join_result_;
   bool is_drained_ = false;
-  std::map<queues::attempt_id, std::shared_ptr<std::atomic<bool>>> lost_flags_;
-  std::vector<std::pair<queues::attempt_id, result<std::string>>> returned_;
+  std::map<queues::attempt_id, std::shared_ptr<std::atomic<bool>>> claim_lost_flags_;
+  std::vector<std::pair<queues::attempt_id, result<std::string>>> unreported_results_;
 };
 
 result<queue_workers> queue::work(std::size_t concurrency,
@@ -193,16 +193,16 @@ result<queue_workers> queue::work(std::size_t concurrency,
   worker.queue = name_;
   worker.process = owner->sharding().options().name;
   worker.concurrency = concurrency;
-  worker.policy = api::policy_of(options);
-  worker.default_job_timeout_ms = api::job_duration_ms(options.timeout);
-  worker.long_poll_wait_ms = api::poll_wait_ms(owner->sharding().options().deadline);
-  worker.time_zones = api::find_zone;
+  worker.policy = api::retry_policy_of(options);
+  worker.default_job_timeout_ms = api::clamp_job_duration_ms(options.timeout);
+  worker.long_poll_wait_ms = api::long_poll_wait_ms(owner->sharding().options().request_timeout);
+  worker.time_zones = api::find_time_zone;
   auto started = std::make_shared<queue_workers::state>(owner, name_, concurrency,
                                                         std::move(handler), options.on_problem);
   const auto joined = started->join(std::move(worker));
   if (joined)
     return queue_workers{std::move(started)};
-  started->abandon();
+  started->abandon_join();
   return joined.error();
 }
 

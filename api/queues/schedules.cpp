@@ -16,7 +16,7 @@ result<void> queue::schedule(const std::string& name, const std::string& rule, s
   const auto job_value = std::move(value);
   if (auto valid = api::check_new_job(name_, name, job_value); !valid)
     return valid;
-  const auto parsed = queues::schedule_rule::parse(rule, api::find_zone);
+  const auto parsed = queues::schedule_rule::parse(rule, api::find_time_zone);
   if (!parsed)
     return parsed.error();
   const auto key = queues::queue_keys{name_}.schedule_key(name);

@@ -17,8 +17,8 @@ namespace {
 
 /// Any process may send heartbeats and results, so they use fixed sequence numbers above those of
 /// the polls in `claim`.
-constexpr std::uint64_t heartbeat_sequence = std::numeric_limits<std::uint64_t>::max() - 1;
-constexpr std::uint64_t result_sequence = heartbeat_sequence + 1;
+constexpr std::uint64_t heartbeat_poll_sequence = std::numeric_limits<std::uint64_t>::max() - 1;
+constexpr std::uint64_t result_poll_sequence = heartbeat_poll_sequence + 1;
 
 result<kv::poll_reply> send_poll(const client& store, const kv::poll_request& poll) {
   return api::request_and_wait<kv::poll_reply>(store, kv::store_request{poll});
@@ -31,7 +31,7 @@ kv::poll_request make_claim_poll(const std::string& queue, const claim_handle& c
   out.worker = claim.worker;
   out.lease = claim.lease;
   out.received = revision{claim.token.value};
-  out.policy = api::policy_of(options);
+  out.policy = api::retry_policy_of(options);
   return out;
 }
 
@@ -40,7 +40,7 @@ bool has_timed_out(const claim_handle& claim) {
 }
 
 /// Returns whether the lease still exists.
-result<bool> renew(client& store, lease_id lease) {
+result<bool> renew_lease(client& store, lease_id lease) {
   const auto renewed = store.keep_alive({lease});
   return renewed ? result<bool>{!renewed->empty() && renewed->front().ttl.count() > 0}
                  : renewed.error();
@@ -49,10 +49,10 @@ result<bool> renew(client& store, lease_id lease) {
 /// Polls until a job arrives or the wait is over.
 result<std::optional<kv::assigned_job>> await_job(client& store, kv::poll_request poll,
                                                   const claim_options& options) {
-  const auto until_ms = actors::boottime_ms() + api::job_duration_ms(options.wait);
-  const auto wait_ms_max = api::poll_wait_ms(
+  const auto until_ms = actors::boottime_ms() + api::clamp_job_duration_ms(options.wait);
+  const auto wait_ms_max = api::long_poll_wait_ms(
     std::min(std::max(options.ttl, std::chrono::milliseconds{limits::lease_ttl_ms_min}),
-             client::state::state_of(store)->sharding().options().deadline));
+             client::state::state_of(store)->sharding().options().request_timeout));
   for (;;) {
     ++poll.sequence;
     poll.wait_ms = static_cast<std::uint32_t>(
@@ -64,7 +64,7 @@ result<std::optional<kv::assigned_job>> await_job(client& store, kv::poll_reques
                          || (options.keep_waiting && !options.keep_waiting());
     if (reply->jobs.empty() && is_last)
       return std::optional<kv::assigned_job>{};
-    const auto is_alive = renew(store, poll.lease);
+    const auto is_alive = renew_lease(store, poll.lease);
     if (!is_alive || !*is_alive)
       return is_alive ? make_error(errc::lease_unknown) : is_alive.error();
     if (!reply->jobs.empty())
@@ -94,10 +94,10 @@ result<std::optional<claimed_job>> queue::claim(const claim_options& options) {
   handle.name = content.name;
   handle.token = content.token;
   if (content.timeout.count() != 0)
-    handle.deadline_ms = actors::unix_time_ms() + api::job_duration_ms(content.timeout);
+    handle.deadline_ms = actors::unix_time_ms() + api::clamp_job_duration_ms(content.timeout);
   if (options.keep_waiting && !options.keep_waiting()) { // The caller has cancelled.
     poll = make_claim_poll(name_, handle, policy);
-    poll.sequence = result_sequence;
+    poll.sequence = result_poll_sequence;
     poll.results = {{{handle.name, poll.received}, kv::attempt_outcome::released, {}}};
     static_cast<void>(send_poll(client_, poll)); // After an error, the revocation frees the job.
     client_.revoke(handle.lease, {});
@@ -109,11 +109,11 @@ result<std::optional<claimed_job>> queue::claim(const claim_options& options) {
 result<bool> queue::heartbeat(const claim_handle& claim, const work_options& options) {
   if (has_timed_out(claim))
     return complete(claim, std::string{}, options);
-  auto is_alive = renew(client_, claim.lease);
+  auto is_alive = renew_lease(client_, claim.lease);
   if (!is_alive || !*is_alive)
     return is_alive;
   auto poll = make_claim_poll(name_, claim, options);
-  poll.sequence = heartbeat_sequence;
+  poll.sequence = heartbeat_poll_sequence;
   poll.held = 1;
   const auto reply = send_poll(client_, poll);
   if (!reply)
@@ -127,7 +127,7 @@ result<bool> queue::complete(const claim_handle& claim, result<std::string> outc
   if (is_late)
     outcome = make_error(errc::deadline_exceeded, "The job timed out.");
   auto poll = make_claim_poll(name_, claim, options);
-  poll.sequence = result_sequence;
+  poll.sequence = result_poll_sequence;
   poll.results = {queues::to_attempt_result({claim.name, poll.received}, std::move(outcome))};
   const auto reply = send_poll(client_, poll);
   if (!reply)

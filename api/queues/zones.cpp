@@ -9,7 +9,7 @@ namespace quorate::api {
 
 namespace {
 
-constexpr const char* zone_directory = "/usr/share/zoneinfo/";
+constexpr const char* zoneinfo_directory = "/usr/share/zoneinfo/";
 
 /// Restricts the characters of a zone name, because the name becomes part of a path.
 bool is_valid_zone_name(const std::string& name) {
@@ -22,13 +22,13 @@ bool is_valid_zone_name(const std::string& name) {
 
 } // namespace
 
-std::shared_ptr<const queues::time_zone> find_zone(const std::string& name) {
+std::shared_ptr<const queues::time_zone> find_time_zone(const std::string& name) {
   if (!is_valid_zone_name(name))
     return nullptr;
   // cctz caches every name forever, also after a failure, so it gets only canonical paths that
   // exist.
   std::error_code failure;
-  const auto path = std::filesystem::canonical(zone_directory + name, failure);
+  const auto path = std::filesystem::canonical(zoneinfo_directory + name, failure);
   cctz::time_zone zone;
   if (failure || !cctz::load_time_zone(path.string(), &zone))
     return nullptr;

@@ -8,7 +8,7 @@ namespace quorate {
 
 namespace {
 
-bool has_other_owner(const shard_set& set, const std::string& process) {
+bool has_other_eligible_member(const shard_set& set, const std::string& process) {
   return std::any_of(set.members.begin(), set.members.end(), [&](const shard_member& other) {
     return other.process != process && other.weight > 0
            && std::count(set.evicted.begin(), set.evicted.end(), other.process) == 0;
@@ -28,7 +28,7 @@ result<void> evict_process(client store, const std::string& name, const std::str
   const auto sets = list_shards(store, name);
   if (!sets)
     return sets.error();
-  if (!force && (sets->empty() || !has_other_owner(sets->front(), process)))
+  if (!force && (sets->empty() || !has_other_eligible_member(sets->front(), process)))
     return make_error(errc::precondition_failed, "No other process could take over the shards.");
   if (const auto written = store.put(keys.eviction_key(process), ""); !written)
     return written.error();

@@ -27,9 +27,9 @@ participant_actor::participant_actor(caf::actor_config& config,
                                      std::function<void()> on_end)
   : actors::event_actor(config),
     participant_(std::move(options), base::random{seed}),
-    queues_(base::random{seed}.fork(1)),
+    queue_host_(base::random{seed}.fork(1)),
     client_(std::move(handle)),
-    on_end_(std::move(on_end)) {
+    on_terminated_(std::move(on_end)) {
   // nop
 }
 
@@ -37,100 +37,101 @@ const char* participant_actor::name() const {
   return "participant";
 }
 
-caf::message_handler participant_actor::queue_handlers() {
+caf::message_handler participant_actor::queue_message_handlers() {
   return {
     [this](join_queue& x) {
-      queues_.join(std::move(x));
-      flush_soon();
+      queue_host_.add_worker(std::move(x));
+      schedule_flush();
     },
     [this](const drain_queue& x) {
-      queues_.drain(x.user.get());
-      flush_soon();
+      queue_host_.drain(x.listener.get());
+      schedule_flush();
     },
     [this](const handlers_returned& x) {
-      queues_.on_handlers_returned(x);
-      flush_soon();
+      queue_host_.on_handlers_returned(x);
+      schedule_flush();
     },
     [this](queue_poll_reply& x) {
-      queues_.on_reply(x.worker, x.id, extract_store_reply(std::move(x.reply)));
-      flush_soon();
+      queue_host_.on_reply(x.worker, x.id, extract_store_reply(std::move(x.reply)));
+      schedule_flush();
     },
   };
 }
 
-caf::message_handler participant_actor::user_handlers() {
+caf::message_handler participant_actor::sharding_message_handlers() {
   return {
     [this](join_shards& x) {
-      sets_.emplace(participant_.join(x.options), std::move(x.user));
-      flush_soon();
+      set_listeners_.emplace(participant_.join(x.options), std::move(x.listener));
+      schedule_flush();
     },
     [this](const drain_shards& x) {
-      if (x.closes)
-        participant_.close(set_of(x.user), actors::boottime_ms());
+      if (x.is_closing)
+        participant_.close(set_id_of(x.listener), actors::boottime_ms());
       else
-        participant_.drain(set_of(x.user), actors::boottime_ms());
-      flush_soon();
+        participant_.drain(set_id_of(x.listener), actors::boottime_ms());
+      schedule_flush();
     },
     [this](const subscribe_to_owners& x) {
-      participant_.subscribe_to_owners(set_of(x.user));
-      flush_soon();
+      participant_.subscribe_to_owners(set_id_of(x.listener));
+      schedule_flush();
     },
     [this](const report_reachability& x) {
-      participant_.set_reachable(set_of(x.user), x.owner.process, x.owner.address,
-                                 x.owner.is_reachable);
-      flush_soon();
+      participant_.set_reachable(set_id_of(x.listener), x.owner_reachability.process,
+                                 x.owner_reachability.address, x.owner_reachability.is_reachable);
+      schedule_flush();
     },
     [this](begin_presence& x) {
       participant_.announce(x.id, std::move(x.value));
-      on_present_.push_back(std::move(x.done));
-      flush_soon();
+      presence_waiters_.push_back(std::move(x.done));
+      schedule_flush();
     },
     [this](end_presence x) {
       participant_.withdraw_announcement(x.id);
-      flush_soon();
+      schedule_flush();
     },
     [this](shut_down_participant& x) {
-      on_handed_off_.push_back(std::move(x.handed_off));
-      on_left_.push_back(std::move(x.left));
+      hand_off_waiters_.push_back(std::move(x.on_handed_off));
+      lease_revoked_waiters_.push_back(std::move(x.on_lease_revoked));
       participant_.shut_down(actors::boottime_ms());
-      queues_.drain(nullptr);
-      flush_soon();
+      queue_host_.drain(nullptr);
+      schedule_flush();
     },
     [this](const shard_callback_returned& x) {
-      participant_.on_callback_returned(x.set, x.number, x.failed, actors::boottime_ms());
-      flush_soon();
+      participant_.on_callback_returned(x.set, x.shard_number, x.failed, actors::boottime_ms());
+      schedule_flush();
     },
   };
 }
 
 caf::behavior participant_actor::make_behavior() {
-  return queue_handlers()
-    .or_else(user_handlers())
+  return queue_message_handlers()
+    .or_else(sharding_message_handlers())
     .or_else(caf::message_handler{
       // -- the cluster
       [this](participant_reply& x) {
         participant_.on_reply(x.id, extract_store_reply(std::move(x.reply)), actors::boottime_ms());
-        flush_soon();
+        schedule_flush();
       },
       [this](participant_watch_update& x) {
         const bool is_batch = std::holds_alternative<kv::watch_batch>(x.update);
         participant_.on_watch_event(x.id, std::move(x.update), actors::boottime_ms());
-        if (const auto found = watches_.find(x.id); is_batch && found != watches_.end())
+        if (const auto found = client_watch_ids_.find(x.id);
+            is_batch && found != client_watch_ids_.end())
           client_->acknowledge_watch(found->second);
-        flush_soon();
+        schedule_flush();
       },
       // -- itself
       [this](actors::alarm x) {
-        if (alarm_ms_ == x.at_ms)
-          alarm_ms_ = actors::never;
-        flush_soon();
+        if (alarm_due_ms_ == x.at_ms)
+          alarm_due_ms_ = actors::never;
+        schedule_flush();
       },
       [this](actors::flush) { run_effects(); },
       [this](actors::dismissed) { quit(); },
     });
 }
 
-void participant_actor::flush_soon() {
+void participant_actor::schedule_flush() {
   if (!std::exchange(flush_scheduled_, true))
     actors::event_actor::send(this, actors::flush{});
 }
@@ -138,35 +139,35 @@ void participant_actor::flush_soon() {
 /// Executes the participant's effects, after a batch of messages has been handled.
 void participant_actor::run_effects() {
   flush_scheduled_ = false;
-  const bool had_queue_workers = !queues_.empty();
+  const bool had_queue_workers = !queue_host_.empty();
   participant_.set_has_queue_workers(had_queue_workers);
   auto todo = participant_.take_effects(actors::boottime_ms());
   for (const auto id : todo.watches_to_cancel)
-    if (const auto found = watches_.find(id); found != watches_.end()) {
+    if (const auto found = client_watch_ids_.find(id); found != client_watch_ids_.end()) {
       client_->close_watch(found->second);
-      watches_.erase(found);
+      client_watch_ids_.erase(found);
     }
   for (auto& each : todo.watches_to_open)
-    watch(std::move(each));
-  notify_users(todo);
+    open_watch(std::move(each));
+  notify_listeners(todo);
   // Send only after the users know which shards are released: another process may acquire a shard
   // as soon as its release is committed.
   for (auto& [id, request] : todo.requests)
     send(id, std::move(request));
   run_queue_workers();
-  if (had_queue_workers && queues_.empty())
-    flush_soon(); // The lease may no longer be needed.
-  if (!on_present_.empty())
-    complete(on_present_, participant_.announce_result(actors::boottime_ms()));
-  complete(on_handed_off_, participant_.hand_off_result());
+  if (had_queue_workers && queue_host_.empty())
+    schedule_flush(); // The lease may no longer be needed.
+  if (!presence_waiters_.empty())
+    notify_waiters_if_done(presence_waiters_, participant_.announce_result(actors::boottime_ms()));
+  notify_waiters_if_done(hand_off_waiters_, participant_.hand_off_result());
   if (participant_.own_process_entry().has_left())
-    complete(on_left_, result<void>{});
+    notify_waiters_if_done(lease_revoked_waiters_, result<void>{});
   set_alarm();
 }
 
 void participant_actor::run_queue_workers() {
   const auto& entry = participant_.own_process_entry();
-  queues_.run_effects(
+  queue_host_.run_effects(
     entry.lease(actors::boottime_ms()), entry.last_error(),
     [this](std::uint64_t worker, auto id, sharding::request request) {
       client_->submit(
@@ -177,7 +178,8 @@ void participant_actor::run_queue_workers() {
     });
 }
 
-void participant_actor::complete(waiters& waiting, const std::optional<result<void>>& outcome) {
+void participant_actor::notify_waiters_if_done(completion_callbacks& waiting,
+                                               const std::optional<result<void>>& outcome) {
   if (outcome)
     for (const auto& done : std::exchange(waiting, {}))
       done(*outcome);
@@ -196,9 +198,9 @@ void participant_actor::send(sharding::request_id id, sharding::request request)
     timeout_ms);
 }
 
-void participant_actor::watch(kv::watch_begin request) {
+void participant_actor::open_watch(kv::watch_begin request) {
   const auto local_id = std::exchange(request.id, client_handle::next_watch_id());
-  watches_[local_id] = request.id;
+  client_watch_ids_[local_id] = request.id;
   client_->open_watch(
     std::move(request), false,
     [self = caf::actor_cast<caf::actor>(this), local_id](client_side::watch_notification x) {
@@ -207,46 +209,47 @@ void participant_actor::watch(kv::watch_begin request) {
 }
 
 /// Returns the id of the user's shard set, or 0 if the set no longer exists.
-sharding::shard_set_id participant_actor::set_of(const shard_user* user) const {
-  const auto found = std::find_if(sets_.begin(), sets_.end(),
+sharding::shard_set_id participant_actor::set_id_of(const shard_set_listener* user) const {
+  const auto found = std::find_if(set_listeners_.begin(), set_listeners_.end(),
                                   [user](const auto& x) { return x.second.get() == user; });
-  return found != sets_.end() ? found->first : sharding::shard_set_id{};
+  return found != set_listeners_.end() ? found->first : sharding::shard_set_id{};
 }
 
 /// Lost shards go first: the expiry of a new lease must not apply to them.
-void participant_actor::notify_users(const sharding::participant::effects& effects) {
+void participant_actor::notify_listeners(const sharding::participant::effects& effects) {
   for (const auto& each : effects.callbacks)
     if (each.event.is_lost())
-      call_user(each);
-  for (const auto& [id, user] : sets_)
-    user->set_valid_until(participant_.own_process_entry().lease_valid_until_ms());
+      run_shard_callback(each);
+  for (const auto& [id, user] : set_listeners_)
+    user->set_lease_valid_until(participant_.own_process_entry().lease_valid_until_ms());
   for (const auto& each : effects.callbacks)
     if (!each.event.is_lost())
-      call_user(each);
+      run_shard_callback(each);
   for (const auto& [id, moved] : effects.owner_changes)
-    report_owners(id, moved);
+    report_owner_changes(id, moved);
   for (const auto& [id, address] : effects.departed_addresses)
-    sets_.at(id)->on_departed(address);
+    set_listeners_.at(id)->on_unreachable_process_left(address);
   for (const auto& [id, status] : effects.changed_statuses)
-    sets_.at(id)->set_status(status);
-  for (auto next = sets_.begin(); next != sets_.end();)
-    next = participant_.find_shard_owner(next->first) == nullptr ? sets_.erase(next)
+    set_listeners_.at(id)->set_status(status);
+  for (auto next = set_listeners_.begin(); next != set_listeners_.end();)
+    next = participant_.find_shard_owner(next->first) == nullptr ? set_listeners_.erase(next)
                                                                  : std::next(next);
 }
 
-void participant_actor::call_user(const sharding::participant::user_callback& x) {
-  sets_.at(x.set)->run_callback(x.event, [self = caf::actor_cast<caf::actor_addr>(this),
-                                          set = x.set, number = x.event.shard_number](bool failed) {
-    if (const auto alive = caf::actor_cast<caf::actor>(self))
-      actors::anon_send(alive, shard_callback_returned{set, number, failed});
-  });
+void participant_actor::run_shard_callback(const sharding::participant::user_callback& x) {
+  set_listeners_.at(x.set)->run_shard_event_callback(
+    x.event, [self = caf::actor_cast<caf::actor_addr>(this), set = x.set,
+              number = x.event.shard_number](bool failed) {
+      if (const auto alive = caf::actor_cast<caf::actor>(self))
+        actors::anon_send(alive, shard_callback_returned{set, number, failed});
+    });
 }
 
-void participant_actor::report_owners(sharding::shard_set_id id,
-                                      const std::vector<std::uint32_t>& moved) {
-  const auto found = sets_.find(id);
+void participant_actor::report_owner_changes(sharding::shard_set_id id,
+                                             const std::vector<std::uint32_t>& moved) {
+  const auto found = set_listeners_.find(id);
   const auto* holders = participant_.owners(id);
-  if (found == sets_.end() || holders == nullptr)
+  if (found == set_listeners_.end() || holders == nullptr)
     return;
   std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>> out;
   out.reserve(moved.size());
@@ -256,24 +259,24 @@ void participant_actor::report_owners(sharding::shard_set_id id,
 }
 
 void participant_actor::set_alarm() {
-  const auto due_ms = std::min(participant_.due_ms(), queues_.due_ms());
-  if (due_ms >= alarm_ms_)
+  const auto due_ms = std::min(participant_.due_ms(), queue_host_.due_ms());
+  if (due_ms >= alarm_due_ms_)
     return;
-  alarm_ms_ = due_ms;
+  alarm_due_ms_ = due_ms;
   const auto now = actors::boottime_ms();
   delayed_send(this, std::chrono::milliseconds{due_ms > now ? due_ms - now : 1},
                actors::alarm{due_ms});
 }
 
 void participant_actor::on_exit() {
-  queues_.close();
+  queue_host_.close();
   const auto stopped = make_error(errc::shutting_down);
-  for (const auto& [id, user] : std::exchange(sets_, {}))
+  for (const auto& [id, user] : std::exchange(set_listeners_, {}))
     user->set_status({false, stopped, {}, true});
-  for (auto* waiting : {&on_present_, &on_handed_off_, &on_left_})
-    complete(*waiting, result<void>{stopped});
+  for (auto* waiting : {&presence_waiters_, &hand_off_waiters_, &lease_revoked_waiters_})
+    notify_waiters_if_done(*waiting, result<void>{stopped});
   client_->close();
-  std::exchange(on_end_, nullptr)();
+  std::exchange(on_terminated_, nullptr)();
 }
 
 } // namespace quorate::api

@@ -30,43 +30,43 @@ namespace quorate::api {
 
 /// The actor's interface to a joined shard set. The methods run on an actor thread and must not
 /// block.
-class shard_user {
+class shard_set_listener {
 public:
-  virtual ~shard_user() = default;
+  virtual ~shard_set_listener() = default;
 
   /// Runs the user's callback, then calls `returned` with whether the callback failed.
-  virtual void run_callback(const sharding::shard_event& event,
-                            std::function<void(bool)> returned) = 0;
+  virtual void run_shard_event_callback(const sharding::shard_event& event,
+                                        std::function<void(bool)> returned) = 0;
   /// The earliest expiry of the process's lease, as an `boottime`; zero: there is no lease.
-  virtual void set_valid_until(std::uint64_t ms) = 0;
+  virtual void set_lease_valid_until(std::uint64_t ms) = 0;
   virtual void set_status(const sharding::shard_set_status& status) = 0;
   /// Reports the shards whose owner changed. After the first call, all owners are known.
   virtual void update_owners(
     std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>>) = 0;
   /// The unreachable process at this address has left the set.
-  virtual void on_departed(const std::string& address) = 0;
+  virtual void on_unreachable_process_left(const std::string& address) = 0;
 };
 
 // -- messages -------------------------------------------------------------------------------------
 
 struct join_shards {
   sharding::shard_options options;
-  std::shared_ptr<shard_user> user;
+  std::shared_ptr<shard_set_listener> listener;
 };
 
 struct drain_shards {
-  const shard_user* user = nullptr;
-  bool closes = false; ///< The user's object is destroyed.
+  const shard_set_listener* listener = nullptr;
+  bool is_closing = false; ///< The user's object is destroyed.
 };
 
 /// Subscribes to changes of shard owners, which are reported through `update_owners`.
 struct subscribe_to_owners {
-  const shard_user* user = nullptr;
+  const shard_set_listener* listener = nullptr;
 };
 
 struct report_reachability {
-  const shard_user* user = nullptr;
-  calls::reachability_change owner;
+  const shard_set_listener* listener = nullptr;
+  calls::reachability_change owner_reachability;
 };
 
 /// Lists the process until `end_presence`. `done` is called when other processes can see the value,
@@ -82,8 +82,9 @@ struct end_presence {
 
 /// Starts a graceful shutdown.
 struct shut_down_participant {
-  std::function<void(result<void>)> handed_off; ///< All shard callbacks have returned or timed out.
-  std::function<void(result<void>)> left;       ///< The lease is revoked.
+  std::function<void(result<void>)> on_handed_off; ///< All shard callbacks have returned or timed
+                                                   ///< out.
+  std::function<void(result<void>)> on_lease_revoked; ///< The lease is revoked.
 };
 
 struct participant_reply {
@@ -104,7 +105,7 @@ struct participant_watch_update {
 
 struct shard_callback_returned {
   sharding::shard_set_id set{};
-  std::uint32_t number = 0;
+  std::uint32_t shard_number = 0;
   bool failed = false;
 };
 
@@ -124,33 +125,34 @@ protected:
   void on_exit() override;
 
 private:
-  using waiters = std::vector<std::function<void(result<void>)>>;
+  using completion_callbacks = std::vector<std::function<void(result<void>)>>;
 
-  caf::message_handler user_handlers();
-  caf::message_handler queue_handlers();
-  void flush_soon();
+  caf::message_handler sharding_message_handlers();
+  caf::message_handler queue_message_handlers();
+  void schedule_flush();
   void run_effects();
   void send(sharding::request_id id, sharding::request request);
   void run_queue_workers();
-  void watch(kv::watch_begin request);
-  sharding::shard_set_id set_of(const shard_user* user) const;
-  void notify_users(const sharding::participant::effects& effects);
-  void call_user(const sharding::participant::user_callback& x);
-  void report_owners(sharding::shard_set_id id, const std::vector<std::uint32_t>& moved);
-  static void complete(waiters& waiting, const std::optional<result<void>>& outcome);
+  void open_watch(kv::watch_begin request);
+  sharding::shard_set_id set_id_of(const shard_set_listener* user) const;
+  void notify_listeners(const sharding::participant::effects& effects);
+  void run_shard_callback(const sharding::participant::user_callback& x);
+  void report_owner_changes(sharding::shard_set_id id, const std::vector<std::uint32_t>& moved);
+  static void notify_waiters_if_done(completion_callbacks& waiting,
+                                     const std::optional<result<void>>& outcome);
   void set_alarm();
 
   sharding::participant participant_;
-  queue_host queues_;
+  queue_host queue_host_;
   const std::shared_ptr<client_handle> client_;
-  std::function<void()> on_end_;
-  std::map<sharding::shard_set_id, std::shared_ptr<shard_user>> sets_;
+  std::function<void()> on_terminated_;
+  std::map<sharding::shard_set_id, std::shared_ptr<shard_set_listener>> set_listeners_;
   /// Maps the participant's watch ids to process-wide ids.
-  std::unordered_map<kv::watch_id, kv::watch_id> watches_;
-  waiters on_present_;
-  waiters on_handed_off_;
-  waiters on_left_;
-  std::uint64_t alarm_ms_ = actors::never;
+  std::unordered_map<kv::watch_id, kv::watch_id> client_watch_ids_;
+  completion_callbacks presence_waiters_;
+  completion_callbacks hand_off_waiters_;
+  completion_callbacks lease_revoked_waiters_;
+  std::uint64_t alarm_due_ms_ = actors::never;
   bool flush_scheduled_ = false;
 };
 

@@ -14,7 +14,8 @@ namespace quorate {
 
 namespace {
 
-std::vector<present_process> processes_in(const watched_map& all, const std::string& self) {
+std::vector<present_process> other_announced_processes(const watched_map& all,
+                                                       const std::string& self) {
   std::vector<present_process> out;
   const auto prefix = sharding::processes_prefix();
   const auto entries = all.all();
@@ -44,21 +45,21 @@ public:
   result<void> announce(std::string value) {
     api::reply_promise<void> promise;
     auto seen = promise.future();
-    announced_ = client_->sharding().send(
-      api::begin_presence{id_, std::move(value), std::move(promise)});
-    if (!announced_)
+    is_announced_ = client_->sharding().send(
+      api::begin_presence{announcement_id_, std::move(value), std::move(promise)});
+    if (!is_announced_)
       return make_error(errc::shutting_down);
-    const bool in_time = seen.wait_for(client_->sharding().options().deadline)
+    const bool in_time = seen.wait_for(client_->sharding().options().request_timeout)
                          == std::future_status::ready;
     return in_time ? seen.get() : make_error(errc::deadline_exceeded);
   }
   void withdraw() {
-    if (std::exchange(announced_, false))
-      client_->sharding().send_if_started(api::end_presence{id_});
+    if (std::exchange(is_announced_, false))
+      client_->sharding().send_if_started(api::end_presence{announcement_id_});
   }
 
   std::vector<present_process> other_processes() const {
-    return processes_in(processes_, name());
+    return other_announced_processes(processes_, name());
   }
   const std::string& name() const noexcept {
     return client_->sharding().options().name;
@@ -67,9 +68,9 @@ public:
 private:
   const std::shared_ptr<client::state> client_;
   const watched_map processes_;
-  static inline std::atomic<std::uint64_t> last_id{0};
-  const std::uint64_t id_ = ++last_id;
-  bool announced_ = false;
+  static inline std::atomic<std::uint64_t> last_announcement_id{0};
+  const std::uint64_t announcement_id_ = ++last_announcement_id;
+  bool is_announced_ = false;
 };
 
 result<presence> presence::announce(client store, std::string value, on_change changed) {
@@ -80,7 +81,7 @@ result<presence> presence::announce(client store, std::string value, on_change c
   if (changed)
     callback = [self = owner->sharding().options().name, changed = std::move(changed)](
                  const watched_map& all, const std::vector<std::string>&) {
-      changed(processes_in(all, self));
+      changed(other_announced_processes(all, self));
     };
   auto all = watched_map::start(std::move(store), prefix(sharding::processes_prefix()),
                                 std::move(callback));

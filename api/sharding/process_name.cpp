@@ -9,7 +9,7 @@
 
 namespace quorate::api {
 
-std::string process_name(const std::string& given) {
+std::string process_name_or_default(const std::string& given) {
   if (!given.empty())
     return given;
   utsname host{};

@@ -7,6 +7,6 @@ namespace quorate::api {
 
 /// Returns `given` if set. Otherwise returns the host name with a random suffix, because a host may
 /// run several processes.
-std::string process_name(const std::string& given);
+std::string process_name_or_default(const std::string& given);
 
 } // namespace quorate::api

@@ -20,13 +20,13 @@ public:
     if (key.kind == kind::layout)
       add_layout(entry);
     else if (key.kind == kind::quota)
-      failing_.insert(key.process);
+      failing_processes_.insert(key.process);
     else if (key.kind == kind::unreachable)
-      reporters_[key.process].push_back(key.reporter);
+      unreachability_reporters_[key.process].push_back(key.reporter);
     else if (key.kind == kind::evicted)
-      set_.evicted.push_back(key.process);
+      shard_set_.evicted.push_back(key.process);
     else if (key.kind == kind::death_count && number)
-      deaths_[key.process] = *number;
+      death_counts_by_process_[key.process] = *number;
     else if (key.kind == kind::member)
       add_member(key.process, entry);
     else if (key.kind == kind::ownership)
@@ -36,24 +36,24 @@ public:
   }
 
   shard_set finish(std::string name) {
-    set_.name = std::move(name);
+    shard_set_.name = std::move(name);
     for (auto& [number, placement] : placements_)
-      if (number < set_.shards.size())
-        set_.shards[number] = std::move(placement);
+      if (number < shard_set_.shards.size())
+        shard_set_.shards[number] = std::move(placement);
     for (auto& [since, member] : members_) {
-      member.deaths = deaths_[member.process];
-      member.is_failing = failing_.count(member.process) != 0;
-      member.unreachable_from = reporters_[member.process];
-      set_.members.push_back(std::move(member));
+      member.deaths = death_counts_by_process_[member.process];
+      member.is_failing = failing_processes_.count(member.process) != 0;
+      member.unreachable_from = unreachability_reporters_[member.process];
+      shard_set_.members.push_back(std::move(member));
     }
-    return std::move(set_);
+    return std::move(shard_set_);
   }
 
 private:
   void add_layout(const key_value& entry) {
     if (const auto layout = sharding::parse_layout(entry.value)) {
-      set_.shards.resize(layout->count);
-      set_.hash = layout->hash;
+      shard_set_.shards.resize(layout->count);
+      shard_set_.hash = layout->hash;
     }
   }
 
@@ -68,10 +68,11 @@ private:
                        shard_member{process, std::move(value->user_data), value->weight, 0});
   }
 
-  shard_set set_;
-  std::set<std::string> failing_;
-  std::map<std::string, std::vector<std::string>> reporters_; ///< By unreachable process.
-  std::map<std::string, std::uint64_t> deaths_;
+  shard_set shard_set_;
+  std::set<std::string> failing_processes_;
+  std::map<std::string, std::vector<std::string>> unreachability_reporters_; ///< By unreachable
+                                                                             ///< process.
+  std::map<std::string, std::uint64_t> death_counts_by_process_;
   std::map<revision, shard_member> members_; ///< In the order in which they joined.
   std::map<std::uint32_t, shard_place> placements_;
 };

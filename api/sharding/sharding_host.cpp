@@ -16,7 +16,7 @@ result<void> sharding_host::shut_down() {
   if (!send_if_started(
         shut_down_participant{std::exchange(on_handed_off, {}), std::exchange(on_left, {})}))
     return {};
-  const auto sets = calls_->joined_sets();
+  const auto sets = call_host_->joined_sets();
   result<void> outcome;
   if (!within_callback()) { // The hand-off may be waiting for that very callback.
     std::uint64_t callback_timeout_ms = 0;
@@ -24,13 +24,13 @@ result<void> sharding_host::shut_down() {
       callback_timeout_ms = std::max(callback_timeout_ms, each->options().callback_timeout_ms);
     // A shard may still need its `on_begin` and its `on_end`.
     const auto timeout = clamp_timeout(std::chrono::milliseconds{2 * callback_timeout_ms})
-                         + options_.deadline;
+                         + options_.request_timeout;
     outcome = handed_off.wait_for(timeout) == std::future_status::ready
                 ? handed_off.get()
                 : make_error(errc::deadline_exceeded, "The hand-off of the shards timed out.");
   }
   // A stuck callback keeps the lease, so then only the release of its shard is awaited.
-  left.wait_for(outcome ? options_.deadline : std::chrono::seconds{1});
+  left.wait_for(outcome ? options_.request_timeout : std::chrono::seconds{1});
   for (const auto& each : sets)
     each->await_one_way_messages();
   return outcome;
@@ -39,10 +39,10 @@ result<void> sharding_host::shut_down() {
 void sharding_host::close() {
   {
     const std::lock_guard guard{mutex_};
-    start_ = nullptr;
+    start_actor_ = nullptr;
     actor_ = nullptr;
   }
-  calls_->close();
+  call_host_->close();
 }
 
 } // namespace quorate::api

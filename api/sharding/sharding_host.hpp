@@ -26,17 +26,17 @@ class call_host;
 class sharding_host {
 public:
   struct settings {
-    std::string name;                     ///< The process name.
-    std::chrono::milliseconds lease{};    ///< The TTL of the process's lease.
-    std::chrono::milliseconds deadline{}; ///< The default timeout for users' calls.
+    std::string name;                            ///< The process name.
+    std::chrono::milliseconds lease_ttl{};       ///< The TTL of the process's lease.
+    std::chrono::milliseconds request_timeout{}; ///< The default timeout for users' calls.
     std::string address; ///< The address for incoming shard calls. Empty if none are accepted.
   };
 
   sharding_host(settings config, std::shared_ptr<call_host> calls,
                 std::function<caf::actor()> start)
     : options_(std::move(config)),
-      calls_(std::move(calls)),
-      start_(std::move(start)) {
+      call_host_(std::move(calls)),
+      start_actor_(std::move(start)) {
     // nop
   }
 
@@ -44,16 +44,16 @@ public:
     return options_;
   }
 
-  const std::shared_ptr<call_host>& calls() const noexcept {
-    return calls_;
+  const std::shared_ptr<call_host>& shard_call_host() const noexcept {
+    return call_host_;
   }
 
   /// Sends a message, starting the actor if necessary. Returns false after shutdown.
   template <class Message>
   bool send(Message message) {
     const std::lock_guard guard{mutex_};
-    if (start_)
-      actor_ = std::exchange(start_, nullptr)();
+    if (start_actor_)
+      actor_ = std::exchange(start_actor_, nullptr)();
     if (actor_)
       actors::anon_send(actor_, std::move(message));
     return static_cast<bool>(actor_);
@@ -71,18 +71,18 @@ public:
   /// This process's metrics for one shard set.
   struct shard_counts {
     std::uint64_t acquired_total = 0;
-    std::uint64_t held = 0;
-    std::vector<std::uint32_t> hanging;
+    std::uint64_t owned_count = 0;
+    std::vector<std::uint32_t> stuck_shards;
   };
   /// Applies `change` to the metrics of the set `shards`.
   template <class Change>
   void update_shard_counts(const std::string& shards, Change change) {
     const std::lock_guard guard{counts_mutex_};
-    change(counts_[shards]);
+    change(shard_counts_[shards]);
   }
-  std::map<std::string, shard_counts> counts() const {
+  std::map<std::string, shard_counts> shard_counts_by_set() const {
     const std::lock_guard guard{counts_mutex_};
-    return counts_;
+    return shard_counts_;
   }
 
   /// This process's metrics for one queue.
@@ -97,7 +97,7 @@ public:
     const std::lock_guard guard{counts_mutex_};
     change(job_counts_[queue]);
   }
-  std::map<std::string, job_counts> counts_of_jobs() const {
+  std::map<std::string, job_counts> job_counts_by_queue() const {
     const std::lock_guard guard{counts_mutex_};
     return job_counts_;
   }
@@ -112,12 +112,12 @@ public:
 
 private:
   const settings options_;
-  const std::shared_ptr<call_host> calls_;
+  const std::shared_ptr<call_host> call_host_;
   std::mutex mutex_; ///< Guards the members below.
-  std::function<caf::actor()> start_;
+  std::function<caf::actor()> start_actor_;
   caf::actor actor_;
   mutable std::mutex counts_mutex_; ///< Guards the counts.
-  std::map<std::string, shard_counts> counts_;
+  std::map<std::string, shard_counts> shard_counts_;
   std::map<std::string, job_counts> job_counts_;
 };
 

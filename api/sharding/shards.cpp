@@ -11,8 +11,10 @@ namespace quorate {
 
 namespace {
 
-result<void> check_shards(const std::string& name, const shards_options& options) {
-  const auto refuse = [](const char* what) { return make_error(errc::invalid_argument, what); };
+result<void> check_shard_set_options(const std::string& name, const shards_options& options) {
+  const auto refuse = [](const char* message) {
+    return make_error(errc::invalid_argument, message);
+  };
   if (name.empty() || name.size() > limits::name_bytes_max)
     return refuse("The name of a shard set must have 1 to 255 bytes.");
   if (options.count == 0 || options.count > limits::shards_max)
@@ -46,14 +48,15 @@ bool run_shard_callback(api::callback_queue& queue,
                         const std::function<void(const shard&)>& callback, const shard& owned) {
   bool succeeded = callback == nullptr;
   if (callback)
-    queue.call(api::callback_kind::may_block, [&] {
+    queue.invoke_unless_closed(api::callback_kind::may_block, [&] {
       callback(owned);
       succeeded = true;
     });
   return succeeded;
 }
 
-auto reachability_reporter(std::weak_ptr<client::state> store, const api::shard_user* user) {
+auto make_reachability_reporter(std::weak_ptr<client::state> store,
+                                const api::shard_set_listener* user) {
   return [store = std::move(store), user](calls::reachability_change owner) {
     if (const auto alive = store.lock())
       alive->sharding().send_if_started(api::report_reachability{user, std::move(owner)});
@@ -67,7 +70,7 @@ result<std::shared_ptr<shards::state>> shards::state::make(const client& store,
                                                            shard_callbacks callbacks,
                                                            const shards_options& options,
                                                            bool has_entities) {
-  if (auto valid = check_shards(name, options); !valid)
+  if (auto valid = check_shard_set_options(name, options); !valid)
     return valid.error();
   const auto& process = client::state::state_of(store);
   if ((callbacks.on_call || has_entities) && process->sharding().options().address.empty())
@@ -87,12 +90,12 @@ shards::state::state(std::shared_ptr<client::state> store, const std::string& na
     options_(to_shard_options(
       name, options,
       callbacks_.on_call || has_entities ? client_->sharding().options().address : "")),
-    calls_(client_->sharding().calls()->join(
+    shard_calls_(client_->sharding().shard_call_host()->add_shard_set(
       {{name, options_.layout(), options_.callback_timeout_ms, options.mailbox_max, has_entities},
-       static_cast<std::uint64_t>(client_->sharding().options().lease.count()),
+       static_cast<std::uint64_t>(client_->sharding().options().lease_ttl.count()),
        options.handler_threads_max,
        callbacks_.on_call,
-       reachability_reporter(client_, this)},
+       make_reachability_reporter(client_, this)},
       client_->handle().make_callback_queue())) {
   // nop
 }
@@ -101,8 +104,9 @@ result<void> shards::state::join() {
   if (!client_->sharding().send(api::join_shards{options_, shared_from_this()}))
     set_status({false, make_error(errc::shutting_down), {}, true});
   std::unique_lock lock{mutex_};
-  if (!changed_.wait_for(lock, clamp_timeout(client_->sharding().options().deadline),
-                         [this] { return status_.membership_error.code != errc::unreachable; }))
+  if (!state_changed_.wait_for(
+        lock, clamp_timeout(client_->sharding().options().request_timeout),
+        [this] { return status_.membership_error.code != errc::unreachable; }))
     return make_error(errc::deadline_exceeded);
   return status_.membership_error.code == errc::name_taken ? error{} : status_.membership_error;
 }
@@ -110,79 +114,80 @@ result<void> shards::state::join() {
 // -- events from the participant ------------------------------------------------------------------
 
 /// `mine` lists a shard from before `on_begin` until its hand-off starts.
-void shards::state::run_callback(const sharding::shard_event& event,
-                                 std::function<void(bool)> returned) {
+void shards::state::run_shard_event_callback(const sharding::shard_event& event,
+                                             std::function<void(bool)> returned) {
   auto owned = api::make_shard(options_.name, event.shard_number, event.token);
   std::shared_ptr<api::callback_queue> queue;
   {
     const std::lock_guard guard{mutex_};
-    auto& known = queues_[event.shard_number];
+    auto& known = callback_queues_[event.shard_number];
     if (known == nullptr) {
       known = client_->handle().make_callback_queue();
-      if (are_queues_closed_)
+      if (are_callback_queues_closed_)
         known->close();
     }
     queue = known;
     if (event.is_start)
-      owned_.insert_or_assign(event.shard_number, owned);
+      owned_shards_.insert_or_assign(event.shard_number, owned);
     else
-      owned_.erase(event.shard_number);
+      owned_shards_.erase(event.shard_number);
   }
   client_->sharding().update_shard_counts(
     options_.name, [&](api::sharding_host::shard_counts& counts) {
       counts.acquired_total += event.is_start ? 1 : 0;
-      counts.held = event.is_start ? counts.held + 1 : counts.held - 1;
+      counts.owned_count = event.is_start ? counts.owned_count + 1 : counts.owned_count - 1;
     });
   if (!event.is_start)
-    return calls_->drain(event.shard_number, event.reason,
-                         [self = shared_from_this(), queue, owned, returned](bool is_graceful) {
-                           queue->add([=] {
-                             returned(!run_shard_callback(*queue, self->callbacks_.on_end, owned)
-                                      || !is_graceful);
-                           });
-                         });
-  calls_->update([&](auto& all, std::uint64_t) {
+    return shard_calls_->drain_shard(
+      event.shard_number, event.reason,
+      [self = shared_from_this(), queue, owned, returned](bool is_graceful) {
+        queue->add_job([=] {
+          returned(!run_shard_callback(*queue, self->callbacks_.on_end, owned) || !is_graceful);
+        });
+      });
+  shard_calls_->update_state_machine([&](auto& all, std::uint64_t) {
     all.inbound().prepare_shard(event.shard_number, event.token);
   });
-  queue->add(
+  queue->add_job(
     [self = shared_from_this(), queue, owned = std::move(owned), returned = std::move(returned)] {
       const bool has_begun = run_shard_callback(*queue, self->callbacks_.on_begin, owned);
       if (has_begun)
-        self->calls_->activate_shard(owned);
+        self->shard_calls_->activate_shard(owned);
       else // No `on_end` follows.
         self->client_->sharding().update_shard_counts(self->options_.name,
-                                                      [](auto& counts) { --counts.held; });
+                                                      [](auto& counts) { --counts.owned_count; });
       returned(!has_begun);
     });
 }
 
-void shards::state::set_valid_until(std::uint64_t ms) {
-  if (valid_until_ms_.exchange(ms) != ms)
-    calls_->update([ms](auto& all, std::uint64_t) { all.inbound().set_lease_valid_until(ms); });
+void shards::state::set_lease_valid_until(std::uint64_t ms) {
+  if (lease_valid_until_ms_.exchange(ms) != ms)
+    shard_calls_->update_state_machine(
+      [ms](auto& all, std::uint64_t) { all.inbound().set_lease_valid_until(ms); });
 }
 
 void shards::state::set_status(const sharding::shard_set_status& status) {
   auto& process = client_->sharding();
   if (status.is_registered && !status.is_drained)
-    process.calls()->route_to(calls_);
-  calls_->update([&](auto& all, std::uint64_t) {
+    process.shard_call_host()->route_incoming_calls_to(shard_calls_);
+  shard_calls_->update_state_machine([&](auto& all, std::uint64_t) {
     for (const auto number : status.stuck_shards)
       all.inbound().on_shard_lost(number);
   });
   const std::lock_guard guard{mutex_};
   if (status.is_registered && !status_.is_drained)
     process.update_shard_counts(options_.name, [&](auto& counts) {
-      counts.hanging = status.is_drained ? std::vector<std::uint32_t>{} : status.stuck_shards;
+      counts.stuck_shards = status.is_drained ? std::vector<std::uint32_t>{} : status.stuck_shards;
     });
   status_ = status;
   for (const auto number : status.stuck_shards)
-    owned_.erase(number);
-  changed_.notify_all();
+    owned_shards_.erase(number);
+  state_changed_.notify_all();
 }
 
 void shards::state::update_owners(
   std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>> moved) {
-  calls_->update([&](auto& all, std::uint64_t now) {
+  shard_calls_->update_state_machine([&](auto& all, std::uint64_t now) {
     for (const auto& [number, owner] : moved)
       all.set_owner(
         number,
@@ -191,18 +196,19 @@ void shards::state::update_owners(
         now);
   });
   const std::lock_guard guard{mutex_};
-  knows_owners_ = true;
+  are_owners_loaded_ = true;
   for (auto& [number, owner] : moved)
     if (owner)
       owners_[number] = {std::move(owner->process), std::move(owner->user_data),
                          fencing_token{owner->token.value}};
     else
       owners_.erase(number);
-  changed_.notify_all();
+  state_changed_.notify_all();
 }
 
-void shards::state::on_departed(const std::string& address) {
-  calls_->update([&](auto& all, std::uint64_t) { all.outbound().stop_probing(address); });
+void shards::state::on_unreachable_process_left(const std::string& address) {
+  shard_calls_->update_state_machine(
+    [&](auto& all, std::uint64_t) { all.outbound().stop_probing(address); });
 }
 
 // -- requests from the user -----------------------------------------------------------------------
@@ -210,9 +216,9 @@ void shards::state::on_departed(const std::string& address) {
 std::vector<shard> shards::state::owned_shards() const {
   std::vector<shard> out;
   const std::lock_guard guard{mutex_};
-  if (status_.is_drained || actors::boottime_ms() >= valid_until_ms_)
+  if (status_.is_drained || actors::boottime_ms() >= lease_valid_until_ms_)
     return out;
-  for (const auto& [number, each] : owned_)
+  for (const auto& [number, each] : owned_shards_)
     out.push_back(each);
   return out;
 }
@@ -233,19 +239,21 @@ std::optional<shard_holder> shards::state::owner_of(std::uint32_t number) {
   const bool may_wait = static_cast<bool>(api::check_may_block());
   std::unique_lock lock{mutex_};
   if (may_wait)
-    changed_.wait_for(lock, clamp_timeout(client_->sharding().options().deadline),
-                      [this] { return knows_owners_ || status_.is_drained; });
+    state_changed_.wait_for(lock, clamp_timeout(client_->sharding().options().request_timeout),
+                            [this] { return are_owners_loaded_ || status_.is_drained; });
   const auto found = owners_.find(number);
   return found != owners_.end() ? std::optional{found->second} : std::nullopt;
 }
 
-void shards::state::call(std::string key, std::string input,
-                         std::chrono::milliseconds requested_timeout,
-                         client::callback<std::string> done) {
+void shards::state::call_shard_owner(std::string key, std::string input,
+                                     std::chrono::milliseconds requested_timeout,
+                                     client::callback<std::string> done) {
   subscribe_to_owners();
-  const auto timeout = requested_timeout.count() > 0 ? requested_timeout
-                                                     : client_->sharding().options().deadline;
-  calls_->start(std::move(key), std::move(input), clamp_timeout(timeout), std::move(done));
+  const auto timeout = requested_timeout.count() > 0
+                         ? requested_timeout
+                         : client_->sharding().options().request_timeout;
+  shard_calls_->start_call(std::move(key), std::move(input), clamp_timeout(timeout),
+                           std::move(done));
 }
 
 /// The wait is bounded by the callback timeout plus the lease's TTL.
@@ -255,23 +263,23 @@ void shards::state::drain() {
     return;
   std::unique_lock lock{mutex_};
   const auto timeout = std::chrono::milliseconds{options_.callback_timeout_ms}
-                       + client_->sharding().options().lease;
-  changed_.wait_for(lock, timeout, [this] { return status_.is_drained; });
+                       + client_->sharding().options().lease_ttl;
+  state_changed_.wait_for(lock, timeout, [this] { return status_.is_drained; });
 }
 
 void shards::state::close() {
   if (actors::process_exit::is_forked_child() || is_closed_.exchange(true))
     return;
   drain();
-  calls_->await_one_way_messages();
+  shard_calls_->await_one_way_messages();
   client_->sharding().send_if_started(api::drain_shards{this, true});
   std::unique_lock lock{mutex_};
-  are_queues_closed_ = true;
-  const auto queues = queues_;
+  are_callback_queues_closed_ = true;
+  const auto queues = callback_queues_;
   lock.unlock();
   for (const auto& [number, queue] : queues)
     queue->close();
-  calls_->close();
+  shard_calls_->close();
 }
 
 // -- the public class -----------------------------------------------------------------------------
@@ -337,7 +345,7 @@ std::future<result<std::string>> shards::async_call(std::string key, std::string
 
 void shards::call(std::string key, std::string input, std::chrono::milliseconds timeout,
                   client::callback<std::string> done) const {
-  state_->call(std::move(key), std::move(input), timeout, std::move(done));
+  state_->call_shard_owner(std::move(key), std::move(input), timeout, std::move(done));
 }
 
 void shards::drain() {

@@ -25,7 +25,7 @@
 namespace quorate {
 
 /// Thread safety: all methods may be called from any thread.
-class shards::state final : public api::shard_user,
+class shards::state final : public api::shard_set_listener,
                             public std::enable_shared_from_this<shards::state> {
 public:
   /// Validates the arguments. `has_entities`: an `entity_host_actor` handles the calls.
@@ -42,22 +42,23 @@ public:
   void close();
 
   const std::shared_ptr<api::shard_set_calls>& calls() const noexcept {
-    return calls_;
+    return shard_calls_;
   }
   std::optional<shard_holder> owner_of(std::uint32_t number);
-  void call(std::string key, std::string input, std::chrono::milliseconds requested_timeout,
-            client::callback<std::string> done);
+  void call_shard_owner(std::string key, std::string input,
+                        std::chrono::milliseconds requested_timeout,
+                        client::callback<std::string> done);
   std::vector<shard> owned_shards() const;
   result<void> check_participating() const;
 
   // -- events from the actor ----------------------------------------------------------------------
-  void run_callback(const sharding::shard_event& event,
-                    std::function<void(bool)> returned) override;
-  void set_valid_until(std::uint64_t ms) override;
+  void run_shard_event_callback(const sharding::shard_event& event,
+                                std::function<void(bool)> returned) override;
+  void set_lease_valid_until(std::uint64_t ms) override;
   void set_status(const sharding::shard_set_status& status) override;
   void update_owners(
     std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>> moved) override;
-  void on_departed(const std::string& address) override;
+  void on_unreachable_process_left(const std::string& address) override;
 
 private:
   void subscribe_to_owners();
@@ -65,19 +66,20 @@ private:
   const std::shared_ptr<client::state> client_;
   const shard_callbacks callbacks_;
   const sharding::shard_options options_;
-  const std::shared_ptr<api::shard_set_calls> calls_;
+  const std::shared_ptr<api::shard_set_calls> shard_calls_;
   std::atomic<bool> is_subscribed_to_owners_{false};
   std::atomic<bool> is_closed_{false};
-  std::atomic<std::uint64_t> valid_until_ms_{0};
+  std::atomic<std::uint64_t> lease_valid_until_ms_{0};
 
   mutable std::mutex mutex_; ///< Guards what follows: the actor's state, copied for other threads.
-  std::condition_variable changed_;
+  std::condition_variable state_changed_;
   sharding::shard_set_status status_{false, make_error(errc::unreachable), {}, false};
-  std::map<std::uint32_t, shard> owned_;
-  std::map<std::uint32_t, std::shared_ptr<api::callback_queue>> queues_; ///< For each shard's
-                                                                         ///< callbacks.
-  bool are_queues_closed_ = false;
-  bool knows_owners_ = false;
+  std::map<std::uint32_t, shard> owned_shards_;
+  std::map<std::uint32_t, std::shared_ptr<api::callback_queue>> callback_queues_; ///< For each
+                                                                                  ///< shard's
+                                                                                  ///< callbacks.
+  bool are_callback_queues_closed_ = false;
+  bool are_owners_loaded_ = false;
   std::map<std::uint32_t, shard_holder> owners_;
 };
 

@@ -17,14 +17,14 @@ watch::state::state(std::shared_ptr<client::state> owner, on_watch_update on_upd
   : client_(std::move(owner)),
     id_(api::client_handle::next_watch_id()),
     on_update_(std::move(on_update)),
-    callbacks_(client_->handle().make_callback_queue()) {
+    callback_queue_(client_->handle().make_callback_queue()) {
   // nop
 }
 
 void watch::state::start(key_range keys, const watch_options& options,
                          std::function<void(result<revision>)> on_started) {
   on_started_ = std::move(on_started);
-  wants_interruptions_ = options.interruptions;
+  reports_interruptions_ = options.interruptions;
   kv::watch_begin request;
   request.id = id_;
   request.keys = {std::move(keys.from), std::move(keys.to)};
@@ -40,7 +40,7 @@ void watch::state::start(key_range keys, const watch_options& options,
                                                                         // the watch may be
                                                                         // dropped here.
                                  if (const auto alive = self.lock())
-                                   alive->handle(std::move(event));
+                                   alive->on_notification(std::move(event));
                                });
 }
 
@@ -65,12 +65,12 @@ void watch::state::cancel() {
     return;
   dropped = std::exchange(on_next_, nullptr);
   client_->handle().close_watch(id_);
-  changed_.notify_all();
+  state_changed_.notify_all();
 }
 
 void watch::state::close() {
   cancel();
-  callbacks_->close();
+  callback_queue_->close();
 }
 
 revision watch::state::start_revision() const {
@@ -80,27 +80,27 @@ revision watch::state::start_revision() const {
 
 // -- incoming events ------------------------------------------------------------------------------
 
-void watch::state::handle(client_side::watch_notification event) {
+void watch::state::on_notification(client_side::watch_notification event) {
   if (const auto* started = std::get_if<client_side::watch_started>(&event)) {
     report_started(started->start_revision);
   } else if (auto* batch = std::get_if<kv::watch_batch>(&event)) {
-    handle(std::move(*batch));
+    on_batch(std::move(*batch));
   } else if (const auto* progress = std::get_if<client_side::watch_progress>(&event)) {
-    add({{revision{progress->next_revision.value - 1}, {}, true}}, false);
+    enqueue_updates({{revision{progress->next_revision.value - 1}, {}, true}}, false);
   } else if (const auto* service = std::get_if<client_side::watch_availability>(&event)) {
-    if (wants_interruptions_)
-      add({{revision{std::max<std::uint64_t>(service->next_revision.value, 1) - 1},
-            {},
-            true,
-            !service->is_available}},
-          false);
+    if (reports_interruptions_)
+      enqueue_updates({{revision{std::max<std::uint64_t>(service->next_revision.value, 1) - 1},
+                        {},
+                        true,
+                        !service->is_available}},
+                      false);
   } else {
-    handle(std::get<error>(event));
+    on_error(std::get<error>(event));
   }
 }
 
 /// Groups the batch's events into one update per revision.
-void watch::state::handle(kv::watch_batch batch) {
+void watch::state::on_batch(kv::watch_batch batch) {
   std::vector<watch_update> updates;
   for (auto& each : batch.events) {
     if (updates.empty() || each.current.modified != updates.back().at)
@@ -108,44 +108,46 @@ void watch::state::handle(kv::watch_batch batch) {
     updates.back().events.push_back(api::to_public(std::move(each)));
   }
   updates.back().complete = batch.is_complete;
-  add(std::move(updates), true);
+  enqueue_updates(std::move(updates), true);
 }
 
-void watch::state::handle(const error& reason) {
+void watch::state::on_error(const error& reason) {
   {
     const std::lock_guard guard{mutex_};
     failure_ = reason;
-    changed_.notify_all();
+    state_changed_.notify_all();
   }
   report_started(reason);
   if (on_update_)
-    call_user(reason);
+    enqueue_user_callback(reason);
   deliver_updates();
 }
 
-void watch::state::add(std::vector<watch_update> updates, bool is_last) {
+void watch::state::enqueue_updates(std::vector<watch_update> updates, bool needs_ack) {
   if (on_update_) {
     for (auto& each : updates)
-      call_user(std::move(each));
-    if (is_last)
-      callbacks_->add(
+      enqueue_user_callback(std::move(each));
+    if (needs_ack)
+      callback_queue_->add_job(
         [self = shared_from_this()] { self->client_->handle().acknowledge_watch(self->id_); });
     return;
   }
   {
     const std::lock_guard guard{mutex_};
     // A newer progress update replaces an older one.
-    if (updates.front().events.empty() && !waiting_.empty() && waiting_.back().events.empty())
-      waiting_.pop_back();
-    std::move(updates.begin(), updates.end(), std::back_inserter(waiting_));
-    ack_pending_ |= is_last;
-    changed_.notify_all();
+    if (updates.front().events.empty() && !buffered_updates_.empty()
+        && buffered_updates_.back().events.empty())
+      buffered_updates_.pop_back();
+    std::move(updates.begin(), updates.end(), std::back_inserter(buffered_updates_));
+    ack_pending_ |= needs_ack;
+    state_changed_.notify_all();
   }
   deliver_updates();
 }
 
-void watch::state::call_user(result<watch_update> x) {
-  callbacks_->add_callback([self = shared_from_this(), x = std::move(x)] { self->on_update_(x); });
+void watch::state::enqueue_user_callback(result<watch_update> x) {
+  callback_queue_->add_callback(
+    [self = shared_from_this(), x = std::move(x)] { self->on_update_(x); });
 }
 
 // -- consuming updates ----------------------------------------------------------------------------
@@ -157,26 +159,27 @@ result<std::optional<watch_update>> watch::state::next(
   if (auto may = api::check_may_block(); !may)
     return may.error();
   std::unique_lock lock{mutex_};
-  const auto ready = [this] { return is_ready(); };
+  const auto ready = [this] { return has_update_or_ended(); };
   if (!wait)
-    changed_.wait(lock, ready);
-  else if (!changed_.wait_for(lock, clamp_timeout(*wait), ready))
+    state_changed_.wait(lock, ready);
+  else if (!state_changed_.wait_for(lock, clamp_timeout(*wait), ready))
     return std::optional<watch_update>{};
-  if (waiting_.empty())
+  if (buffered_updates_.empty())
     return failure_.code != errc::none ? failure_ : make_error(errc::shutting_down);
-  std::optional out{std::move(waiting_.front())};
-  waiting_.pop_front();
-  if (waiting_.empty() && std::exchange(ack_pending_, false))
+  std::optional out{std::move(buffered_updates_.front())};
+  buffered_updates_.pop_front();
+  if (buffered_updates_.empty() && std::exchange(ack_pending_, false))
     client_->handle().acknowledge_watch(id_);
   return out;
 }
 
 void watch::state::next(on_watch_updates on_update) {
   const auto refuse = [&](const char* text) {
-    client_->handle().call_soon([calls = callbacks_, on_update = std::move(on_update), text] {
-      calls->call(api::callback_kind::must_not_block,
-                  [&] { on_update(make_error(errc::invalid_argument, text)); });
-    });
+    client_->handle().post_callback(
+      [calls = callback_queue_, on_update = std::move(on_update), text] {
+        calls->invoke_unless_closed(api::callback_kind::must_not_block,
+                                    [&] { on_update(make_error(errc::invalid_argument, text)); });
+      });
   };
   if (on_update_)
     return refuse("This watch delivers its updates to its callback.");
@@ -190,14 +193,14 @@ void watch::state::next(on_watch_updates on_update) {
   bool ready = false;
   {
     const std::lock_guard guard{mutex_};
-    ready = is_ready();
+    ready = has_update_or_ended();
   }
   if (ready)
-    client_->handle().call_soon([self = shared_from_this()] { self->deliver_updates(); });
+    client_->handle().post_callback([self = shared_from_this()] { self->deliver_updates(); });
 }
 
-bool watch::state::is_ready() const {
-  return !waiting_.empty() || failure_.code != errc::none || is_cancelled_;
+bool watch::state::has_update_or_ended() const {
+  return !buffered_updates_.empty() || failure_.code != errc::none || is_cancelled_;
 }
 
 void watch::state::deliver_updates() {
@@ -206,16 +209,17 @@ void watch::state::deliver_updates() {
   error failure;
   {
     const std::lock_guard guard{mutex_};
-    if (!on_next_ || !is_ready())
+    if (!on_next_ || !has_update_or_ended())
       return;
     on_update = std::exchange(on_next_, nullptr);
     failure = failure_;
-    updates.assign(std::move_iterator{waiting_.begin()}, std::move_iterator{waiting_.end()});
-    waiting_.clear();
+    updates.assign(std::move_iterator{buffered_updates_.begin()},
+                   std::move_iterator{buffered_updates_.end()});
+    buffered_updates_.clear();
     if (std::exchange(ack_pending_, false))
       client_->handle().acknowledge_watch(id_);
   }
-  callbacks_->call(api::callback_kind::must_not_block, [&] {
+  callback_queue_->invoke_unless_closed(api::callback_kind::must_not_block, [&] {
     const auto once = std::exchange(on_update, nullptr);
     if (updates.empty())
       once(std::move(failure));
@@ -308,7 +312,7 @@ void client::watch(key_range keys, watch_options options, callback<quorate::watc
                 [done = std::move(on_started), opened](const result<revision>& from) {
                   quorate::watch made{opened};
                   if (done)
-                    api::call_user(api::callback_kind::must_not_block, [&] {
+                    api::invoke_user_callback(api::callback_kind::must_not_block, [&] {
                       if (from)
                         done(std::move(made));
                       else

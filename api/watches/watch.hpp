@@ -40,13 +40,13 @@ public:
   void request_progress(revision reached);
 
 private:
-  void handle(client_side::watch_notification event);
-  void handle(kv::watch_batch batch);
-  void handle(const error& reason);
-  void add(std::vector<watch_update> updates, bool is_last);
-  void call_user(result<watch_update> x);
+  void on_notification(client_side::watch_notification event);
+  void on_batch(kv::watch_batch batch);
+  void on_error(const error& reason);
+  void enqueue_updates(std::vector<watch_update> updates, bool needs_ack);
+  void enqueue_user_callback(result<watch_update> x);
 
-  bool is_ready() const; ///< Requires `mutex_`.
+  bool has_update_or_ended() const; ///< Requires `mutex_`.
   void deliver_updates();
 
   void report_started(const result<revision>& outcome);
@@ -54,16 +54,16 @@ private:
   const std::shared_ptr<client::state> client_;
   const kv::watch_id id_;
   const on_watch_update on_update_;
-  const std::shared_ptr<api::callback_queue> callbacks_;
-  bool wants_interruptions_ = false; ///< Set before the first event.
+  const std::shared_ptr<api::callback_queue> callback_queue_;
+  bool reports_interruptions_ = false; ///< Set before the first event.
 
   mutable std::mutex mutex_; ///< Guards the members below.
-  std::condition_variable changed_;
+  std::condition_variable state_changed_;
   std::function<void(result<revision>)> on_started_; ///< Reset after the call.
   revision start_revision_{};
   bool is_cancelled_ = false;
   error failure_;
-  std::deque<watch_update> waiting_;
+  std::deque<watch_update> buffered_updates_;
   on_watch_updates on_next_; ///< The callback of `next`, if one waits.
   bool ack_pending_ = false; ///< A batch must be acknowledged once `waiting_` is empty.
 };

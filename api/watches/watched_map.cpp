@@ -19,14 +19,14 @@ class watched_map::state : public std::enable_shared_from_this<watched_map::stat
 public:
   state(client store, key_range keys, on_change callback)
     : client_(std::move(store)),
-      callback_(std::move(callback)),
+      on_change_(std::move(callback)),
       callbacks_(handle().make_callback_queue()),
       cache_({std::move(keys.from), std::move(keys.to)}) {
     // nop
   }
 
   result<void> start() {
-    read();
+    read_all_pages();
     if (cache_.needs_read())
       return cache_.failure();
     open_watch();
@@ -37,8 +37,8 @@ public:
     if (actors::process_exit::is_forked_child())
       return;
     with_lock([this] { is_stopped_ = true; });
-    changed_.notify_all();
-    handle().close_watch(watch_);
+    cache_changed_.notify_all();
+    handle().close_watch(watch_id_);
     callbacks_->close();
   }
 
@@ -62,7 +62,7 @@ public:
   revision current_revision() const {
     return with_lock([this] { return cache_.current_revision(); });
   }
-  result<void> is_current() const {
+  result<void> check_up_to_date() const {
     return with_lock(
       [this] { return is_stopped_ ? make_error(errc::shutting_down) : cache_.failure(); });
   }
@@ -72,7 +72,8 @@ public:
   }
   result<revision> wait_for_change(revision after, std::chrono::milliseconds timeout) const {
     revision seen{};
-    const auto changed = wait_until([&] { return (seen = last_change_) > after; }, timeout);
+    const auto changed = wait_until([&] { return (seen = last_change_revision_) > after; },
+                                    timeout);
     return changed ? result<revision>{seen} : changed.error();
   }
 
@@ -93,7 +94,7 @@ private:
     if (auto may = api::check_may_block(); !may)
       return may;
     std::unique_lock lock{mutex_};
-    const bool in_time = changed_.wait_for(lock, clamp_timeout(timeout), [&] {
+    const bool in_time = cache_changed_.wait_for(lock, clamp_timeout(timeout), [&] {
       return condition() || cache_.has_failed_permanently() || is_stopped_;
     });
     if (condition())
@@ -108,24 +109,24 @@ private:
 
   /// Applies an event to the cache, and notifies the user unless this is the initial read.
   template <class Event>
-  void update(Event event) {
+  void update_cache(Event event) {
     std::vector<std::string> keys;
     const bool was_loaded = static_cast<bool>(cache_.current_revision());
     with_lock([&] {
       for (auto& each : event())
         keys.push_back(std::move(each.key));
       if (!keys.empty())
-        last_change_ = cache_.current_revision();
+        last_change_revision_ = cache_.current_revision();
     });
-    changed_.notify_all();
-    if (callback_ && was_loaded && !keys.empty())
-      callbacks_->call(api::callback_kind::may_block, [&] {
-        callback_(watched_map{shared_from_this(), false}, keys);
+    cache_changed_.notify_all();
+    if (on_change_ && was_loaded && !keys.empty())
+      callbacks_->invoke_unless_closed(api::callback_kind::may_block, [&] {
+        on_change_(watched_map{shared_from_this(), false}, keys);
       });
   }
 
   /// Reads all pages, or until a request fails.
-  void read() {
+  void read_all_pages() {
     for (bool succeeded = true; succeeded && cache_.needs_read();) {
       auto page = api::call_and_wait<kv::range_reply>(
         [this](client::callback<kv::range_reply> done) {
@@ -134,7 +135,7 @@ private:
             api::make_reply_callback(std::move(done), api::extract_reply<kv::range_reply>));
         });
       succeeded = static_cast<bool>(page);
-      update([&] {
+      update_cache([&] {
         return cache_.on_read_reply(
           page ? result<kv::store_reply>{kv::store_reply{std::move(*page)}} : page.error());
       });
@@ -143,11 +144,11 @@ private:
 
   void open_watch() {
     auto request = cache_.watch_request();
-    const auto id = watch_ = request.id = api::client_handle::next_watch_id();
+    const auto id = watch_id_ = request.id = api::client_handle::next_watch_id();
     handle().open_watch(
       std::move(request), true,
       [weak = weak_from_this(), calls = callbacks_](client_side::watch_notification event) {
-        calls->add([weak, pending = std::move(event)]() mutable {
+        calls->add_job([weak, pending = std::move(event)]() mutable {
           if (const auto self = weak.lock())
             self->on_watch_event(std::move(pending));
         });
@@ -159,9 +160,9 @@ private:
   void on_watch_event(client_side::watch_notification event) {
     const bool is_batch = std::holds_alternative<kv::watch_batch>(event);
     for (auto& part : client_side::split_by_revision(std::move(event)))
-      update([&] { return cache_.on_watch_event(std::move(part)); });
+      update_cache([&] { return cache_.on_watch_event(std::move(part)); });
     if (is_batch)
-      handle().acknowledge_watch(watch_);
+      handle().acknowledge_watch(watch_id_);
     if (cache_.needs_read())
       reload();
   }
@@ -174,20 +175,20 @@ private:
       const auto slept = wait_until([] { return false; }, std::chrono::milliseconds{delay_ms});
       if (slept.error().code != errc::deadline_exceeded)
         return;
-      read();
+      read_all_pages();
     }
     open_watch();
   }
 
   const client client_;
-  const on_change callback_;
+  const on_change on_change_;
   const std::shared_ptr<api::callback_queue> callbacks_;
-  std::atomic<kv::watch_id> watch_{};
+  std::atomic<kv::watch_id> watch_id_{};
 
   mutable std::mutex mutex_; ///< Guards what follows against readers on other threads.
-  mutable std::condition_variable changed_;
+  mutable std::condition_variable cache_changed_;
   client_side::range_cache cache_;
-  revision last_change_{};
+  revision last_change_revision_{};
   bool is_stopped_ = false;
 };
 
@@ -244,7 +245,7 @@ revision watched_map::at() const {
 }
 
 result<void> watched_map::is_current() const {
-  return state_->is_current();
+  return state_->check_up_to_date();
 }
 
 result<void> watched_map::wait_for(revision at, std::chrono::milliseconds wait) const {

@@ -198,22 +198,22 @@ public:
   /// gone has no time.
   result<std::vector<lease_state>> keep_alive(std::vector<lease_id> ids);
   std::future<result<std::vector<lease_state>>> async_keep_alive(std::vector<lease_id> ids);
-  void keep_alive(std::vector<lease_id> which, callback<std::vector<lease_state>> done);
+  void keep_alive(std::vector<lease_id> ids, callback<std::vector<lease_state>> done);
 
   /// Ends it, and erases the keys that hang on it. Errors: `lease_unknown`.
-  result<revision> revoke(lease_id which);
-  std::future<result<revision>> async_revoke(lease_id which);
-  void revoke(lease_id which, callback<revision> done);
+  result<revision> revoke(lease_id id);
+  std::future<result<revision>> async_revoke(lease_id id);
+  void revoke(lease_id id, callback<revision> done);
 
   /// With its keys. One that is gone has no time.
-  result<lease_state> time_to_live(lease_id which);
-  std::future<result<lease_state>> async_time_to_live(lease_id which);
-  void time_to_live(lease_id which, callback<lease_state> done);
+  result<lease_state> time_to_live(lease_id id);
+  std::future<result<lease_state>> async_time_to_live(lease_id id);
+  void time_to_live(lease_id id, callback<lease_state> done);
 
   /// The same without its keys, and so for any user.
-  result<lease_state> time_left(lease_id which);
-  std::future<result<lease_state>> async_time_left(lease_id which);
-  void time_left(lease_id which, callback<lease_state> done);
+  result<lease_state> time_left(lease_id id);
+  std::future<result<lease_state>> async_time_left(lease_id id);
+  void time_left(lease_id id, callback<lease_state> done);
 
   /// All there are, in the order of their ids, without keys. A leader of 0.2.0 doesn't say what is
   /// left of their time.

@@ -79,8 +79,8 @@ public:
   /// nobody is admitted, promoted, replaced, released or given up. Operators, registrations and the
   /// end of a joint change go on. Replaces a pause that is on. `by` says in own words who asks for
   /// it, in 255 bytes at most; `plan` and `explain` repeat it. Errors: `pause_out_of_range`.
-  result<membership_change> pause(std::chrono::milliseconds lasts = std::chrono::hours{1},
-                                  std::string by = {}, op_id op = {});
+  result<membership_change> pause(std::chrono::milliseconds duration = std::chrono::hours{1},
+                                  std::string requester = {}, op_id op = {});
   /// Ends a pause before its time.
   result<membership_change> resume(op_id op = {});
 
@@ -102,7 +102,7 @@ public:
   /// Has each member write an entry that does nothing, and tells who did: as soon as all members
   /// have, or after `at_most`. Nothing that was seen before the question counts. Errors:
   /// `feature_level_too_low` if the leader is of a build that doesn't know the question.
-  result<health_report> check_health(std::chrono::milliseconds at_most = std::chrono::seconds{2});
+  result<health_report> check_health(std::chrono::milliseconds timeout = std::chrono::seconds{2});
 
   // -- questions ----------------------------------------------------------------------------------
   // Nothing is changed by them. The leader's controller answers at once, by the guards by which it
@@ -123,7 +123,7 @@ public:
   /// done is replicated, as long as no 256 transitions have come since. `unknown` is no proof that
   /// it won't happen: it may be on its way, or the answer that of a leader that was just deposed.
   /// Only a retry with the same op id makes sure. Errors: `invalid_argument` for no op id.
-  result<op_report> op(op_id which);
+  result<op_report> op(op_id id);
   /// Committed transitions, oldest first.
   result<std::vector<transition>> history(const history_filter& wanted = {});
   /// What the present leader has refused, and to whom.
@@ -152,8 +152,8 @@ public:
   result<intent_preview> reconfigure(std::vector<node_id> members, bool force = false);
   result<intent_preview> set_target(std::uint32_t target_members, bool allow_even = false);
   result<intent_preview> set_policy(const policy_change& change);
-  result<intent_preview> pause(std::chrono::milliseconds lasts = std::chrono::hours{1},
-                               std::string by = {});
+  result<intent_preview> pause(std::chrono::milliseconds duration = std::chrono::hours{1},
+                               std::string requester = {});
   result<intent_preview> resume();
   result<leadership_change> transfer_leadership(node_id to = {});
 

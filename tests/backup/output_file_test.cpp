@@ -91,7 +91,7 @@ TEST(an_output_file, writes_to_a_descriptor_at_its_current_offset) {
   {
     output_file to{temp_dir / "stdout"};
     ASSERT_TRUE(to.write("whole"));
-    EXPECT_FALSE(to.can_restart());
+    EXPECT_FALSE(to.can_discard_output());
     EXPECT_TRUE(to.finish());
   }
   ::close(file);

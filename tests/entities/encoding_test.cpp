@@ -84,7 +84,7 @@ TEST(entity_replies, preserve_registered_errors) {
   const auto known = some_messages();
   const auto arrive = [&](const caf::error& x) {
     const auto bytes = api::encode_reply(*known.all(), caf::make_message(x));
-    return bytes ? api::error_in(api::decode_reply(*known.all(), *bytes)) : caf::error{};
+    return bytes ? api::extract_caf_error(api::decode_reply(*known.all(), *bytes)) : caf::error{};
   };
   EXPECT_EQ(arrive(sum_error::too_much), sum_error::too_much);
   EXPECT_EQ(arrive(caf::sec::unexpected_message), caf::sec::unexpected_message);
@@ -97,7 +97,7 @@ TEST(entity_replies, turn_unregistered_errors_into_runtime_error) {
   const auto bytes = api::encode_reply(*entity_messages{}.all(),
                                        caf::make_message(caf::error{sum_error::too_much}));
   ASSERT_TRUE(bytes);
-  const auto got = api::error_in(api::decode_reply(*entity_messages{}.all(), *bytes));
+  const auto got = api::extract_caf_error(api::decode_reply(*entity_messages{}.all(), *bytes));
   EXPECT_EQ(got, caf::sec::runtime_error);
 }
 
@@ -117,7 +117,7 @@ TEST(entity_messages, report_duplicate_or_empty_names) {
   auto copied = some_messages();
   const auto before = copied;
   copied.add<ask_sum>("ask_sum");
-  EXPECT_EQ(before.all()->by_name.count({"ask_sum", 1}), 0U);
+  EXPECT_EQ(before.all()->types_by_name.count({"ask_sum", 1}), 0U);
 }
 
 } // namespace

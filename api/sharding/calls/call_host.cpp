@@ -13,38 +13,39 @@ namespace {
 /// A call's id starts with its set's number. The other bits last for eight years at a million calls
 /// per second.
 constexpr unsigned call_sequence_bits = 48;
-constexpr std::uint64_t set_number_limit = std::uint64_t{1} << (64 - call_sequence_bits);
+constexpr std::uint64_t shard_set_number_limit = std::uint64_t{1} << (64 - call_sequence_bits);
 
 } // namespace
 
 // -- counts ---------------------------------------------------------------------------------------
 
-void call_counts::add(errc outcome, std::chrono::microseconds took) {
+void shard_call_metrics::add(errc outcome, std::chrono::microseconds took) {
   const auto us = static_cast<std::uint64_t>(std::max<std::int64_t>(took.count(), 0));
-  const auto bound = std::lower_bound(bounds_us.begin(), bounds_us.end(), us);
-  ++buckets_[static_cast<std::size_t>(bound - bounds_us.begin())];
-  us_total_ += us;
+  const auto bound = std::lower_bound(bucket_bounds_us.begin(), bucket_bounds_us.end(), us);
+  ++buckets_[static_cast<std::size_t>(bound - bucket_bounds_us.begin())];
+  total_latency_us_ += us;
   if (outcome == errc::none) {
-    ++succeeded_;
+    ++success_count_;
     return;
   }
   const std::lock_guard guard{mutex_};
-  ++failed_[outcome];
+  ++failure_counts_[outcome];
 }
 
-std::map<errc, std::uint64_t> call_counts::outcomes() const {
+std::map<errc, std::uint64_t> shard_call_metrics::counts_by_outcome() const {
   std::map<errc, std::uint64_t> out;
   {
     const std::lock_guard guard{mutex_};
-    out = failed_;
+    out = failure_counts_;
   }
-  if (const std::uint64_t answered = succeeded_; answered > 0)
+  if (const std::uint64_t answered = success_count_; answered > 0)
     out[errc::none] = answered;
   return out;
 }
 
-std::array<std::uint64_t, call_counts::bounds_us.size()> call_counts::latency_buckets() const {
-  std::array<std::uint64_t, bounds_us.size()> out{};
+std::array<std::uint64_t, shard_call_metrics::bucket_bounds_us.size()> shard_call_metrics::
+  latency_buckets() const {
+  std::array<std::uint64_t, bucket_bounds_us.size()> out{};
   std::uint64_t sum = 0;
   for (std::size_t i = 0; i < out.size(); ++i)
     out[i] = sum += buckets_[i];
@@ -53,35 +54,36 @@ std::array<std::uint64_t, call_counts::bounds_us.size()> call_counts::latency_bu
 
 // -- sets -----------------------------------------------------------------------------------------
 
-std::shared_ptr<shard_set_calls> call_host::join(shard_set_calls::settings config,
-                                                 std::shared_ptr<callback_queue> users) {
+std::shared_ptr<shard_set_calls> call_host::add_shard_set(
+  shard_set_calls::settings config, std::shared_ptr<callback_queue> callbacks) {
   const std::lock_guard guard{mutex_};
-  QUORATE_CHECK(sets_.size() < set_number_limit);
+  QUORATE_CHECK(shard_sets_by_number_.size() < shard_set_number_limit);
   do
-    last_set_ = (last_set_ + 1) % set_number_limit;
-  while (sets_.count(last_set_) != 0);
-  const auto number = last_set_;
-  auto out = std::make_shared<shard_set_calls>(
-    std::move(config), shared_from_this(), (number << call_sequence_bits) + 1, std::move(users));
-  sets_.emplace(number, out);
+    last_set_number_ = (last_set_number_ + 1) % shard_set_number_limit;
+  while (shard_sets_by_number_.count(last_set_number_) != 0);
+  const auto number = last_set_number_;
+  auto out = std::make_shared<shard_set_calls>(std::move(config), shared_from_this(),
+                                               (number << call_sequence_bits) + 1,
+                                               std::move(callbacks));
+  shard_sets_by_number_.emplace(number, out);
   return out;
 }
 
-void call_host::route_to(const std::shared_ptr<shard_set_calls>& set) {
+void call_host::route_incoming_calls_to(const std::shared_ptr<shard_set_calls>& set) {
   const std::lock_guard guard{mutex_};
-  by_name_[set->options().shard_set_name] = set;
+  shard_sets_by_name_[set->options().shard_set_name] = set;
 }
 
-void call_host::leave(const shard_set_calls& set) {
+void call_host::remove_shard_set(const shard_set_calls& set) {
   const std::lock_guard guard{mutex_};
   const auto is_gone = [&set](const std::weak_ptr<shard_set_calls>& x) {
     const auto known = x.lock();
     return known == nullptr || known.get() == &set;
   };
-  for (auto next = sets_.begin(); next != sets_.end();)
-    next = is_gone(next->second) ? sets_.erase(next) : std::next(next);
-  for (auto next = by_name_.begin(); next != by_name_.end();)
-    next = is_gone(next->second) ? by_name_.erase(next) : std::next(next);
+  for (auto next = shard_sets_by_number_.begin(); next != shard_sets_by_number_.end();)
+    next = is_gone(next->second) ? shard_sets_by_number_.erase(next) : std::next(next);
+  for (auto next = shard_sets_by_name_.begin(); next != shard_sets_by_name_.end();)
+    next = is_gone(next->second) ? shard_sets_by_name_.erase(next) : std::next(next);
 }
 
 void call_host::close() {
@@ -93,7 +95,7 @@ void call_host::close() {
 std::vector<std::shared_ptr<shard_set_calls>> call_host::joined_sets() const {
   std::vector<std::shared_ptr<shard_set_calls>> out;
   const std::lock_guard guard{mutex_};
-  for (const auto& [number, each] : sets_)
+  for (const auto& [number, each] : shard_sets_by_number_)
     if (auto known = each.lock())
       out.push_back(std::move(known));
   return out;
@@ -102,7 +104,7 @@ std::vector<std::shared_ptr<shard_set_calls>> call_host::joined_sets() const {
 std::vector<std::string> call_host::stuck_calls() const {
   std::vector<std::string> out;
   for (const auto& each : joined_sets())
-    each->update([&](auto& state, std::uint64_t now) {
+    each->update_state_machine([&](auto& state, std::uint64_t now) {
       for (const auto& key : state.inbound().keys_of_stuck_calls(now))
         out.push_back(each->options().shard_set_name + '/' + key);
     });
@@ -112,9 +114,9 @@ std::vector<std::string> call_host::stuck_calls() const {
 void add_counters(std::vector<counter>& counters, const call_host& from) {
   using base::metric;
   for (const auto& each : from.joined_sets())
-    if (each == from.set_of(each->options().shard_set_name))
+    if (each == from.find_shard_set(each->options().shard_set_name))
       each->add_counters(counters);
-  const auto outcomes = from.counts().outcomes();
+  const auto outcomes = from.call_metrics().counts_by_outcome();
   if (const auto hanging = from.stuck_calls().size(); hanging > 0 || !outcomes.empty())
     base::append_counter(counters, metric::calls_hanging, hanging);
   if (outcomes.empty()) // Most processes make no shard calls.
@@ -122,24 +124,24 @@ void add_counters(std::vector<counter>& counters, const call_host& from) {
   for (const auto& [code, count] : outcomes)
     base::append_counter(counters, metric::calls_total, count,
                          code == errc::none ? "ok" : std::string{to_string(code)});
-  const auto times = from.counts().latency_buckets();
+  const auto times = from.call_metrics().latency_buckets();
   for (std::size_t i = 0; i < times.size(); ++i) {
-    const auto bound = call_counts::bounds_us[i];
+    const auto bound = shard_call_metrics::bucket_bounds_us[i];
     base::append_counter(counters, metric::calls_us_bucket, times[i],
                          bound == UINT64_MAX ? "inf" : std::to_string(bound));
   }
-  base::append_counter(counters, metric::calls_us_total, from.counts().us_total());
+  base::append_counter(counters, metric::calls_us_total, from.call_metrics().total_latency_us());
 }
 
-std::shared_ptr<shard_set_calls> call_host::set_of(wire::call_id id) const {
+std::shared_ptr<shard_set_calls> call_host::find_shard_set(wire::call_id id) const {
   const std::lock_guard guard{mutex_};
-  const auto found = sets_.find(id.value >> call_sequence_bits);
-  return found != sets_.end() ? found->second.lock() : nullptr;
+  const auto found = shard_sets_by_number_.find(id.value >> call_sequence_bits);
+  return found != shard_sets_by_number_.end() ? found->second.lock() : nullptr;
 }
 
-call_host::caller call_host::find(calls::caller_id id) const {
+call_host::caller call_host::find_caller(calls::caller_id id) const {
   if (!id)
-    return {process(), nullptr, false};
+    return {process_name(), nullptr, false};
   const std::lock_guard guard{mutex_};
   const auto found = callers_.find(id);
   return found != callers_.end() ? found->second : caller{};
@@ -148,12 +150,12 @@ call_host::caller call_host::find(calls::caller_id id) const {
 // -- connection events ----------------------------------------------------------------------------
 
 void call_host::on_open(const std::string& address) {
-  update_all(
+  update_all_sets(
     [&](auto& state, std::uint64_t now) { state.outbound().on_connection_opened(address, now); });
 }
 
 void call_host::on_closed(const std::string& address, const error& reason) {
-  update_all([&](auto& state, std::uint64_t now) {
+  update_all_sets([&](auto& state, std::uint64_t now) {
     state.outbound().on_connection_closed(address, reason, now);
   });
 }
@@ -168,8 +170,8 @@ void call_host::on_replies(std::vector<reply_or_refusal> batch) {
     const auto run_end = std::find_if(from, batch.end(), [&](const reply_or_refusal& x) {
       return id_of(x).value >> call_sequence_bits != set;
     });
-    if (const auto known = set_of(id_of(*from)))
-      known->update([&](auto& state, std::uint64_t now) {
+    if (const auto known = find_shard_set(id_of(*from)))
+      known->update_state_machine([&](auto& state, std::uint64_t now) {
         for (auto each = from; each != run_end; ++each)
           if (auto* reply = std::get_if<wire::call<calls::reply>>(&*each))
             state.outbound().on_reply(reply->id, std::move(reply->content), now);
@@ -187,45 +189,45 @@ void call_host::on_caller_connected(calls::caller_id sender, const std::string& 
   callers_[sender] = {name, std::move(connection), is_client};
 }
 
-std::shared_ptr<shard_set_calls> call_host::set_of(const std::string& shards) const {
+std::shared_ptr<shard_set_calls> call_host::find_shard_set(const std::string& shards) const {
   const std::lock_guard guard{mutex_};
-  const auto found = by_name_.find(shards);
-  return found != by_name_.end() ? found->second.lock() : nullptr;
+  const auto found = shard_sets_by_name_.find(shards);
+  return found != shard_sets_by_name_.end() ? found->second.lock() : nullptr;
 }
 
 void call_host::on_requests(calls::caller_id sender, std::vector<wire::call<calls::request>> all) {
-  const auto peer = settings_.permits != nullptr ? find(sender) : caller{};
+  const auto peer = settings_.authorizer != nullptr ? find_caller(sender) : caller{};
   for (auto from = all.begin(); from != all.end();) {
     const auto to = std::find_if(
       from, all.end(), [&](const auto& x) { return x.content.shards != from->content.shards; });
-    call_permits::requests for_set{std::make_move_iterator(from), std::make_move_iterator(to)};
+    call_permits::request_batch for_set{std::make_move_iterator(from), std::make_move_iterator(to)};
     from = to;
-    if (!peer.is_client || set_of(for_set.front().content.shards) == nullptr) {
+    if (!peer.is_client || find_shard_set(for_set.front().content.shards) == nullptr) {
       dispatch_requests(sender, std::move(for_set),
                         peer.is_client ? result<void>{make_error(errc::unreachable)}
                                        : result<void>{});
       continue;
     }
-    settings_.permits->check(
+    settings_.authorizer->authorize(
       sender, peer.name, std::move(for_set),
-      [weak = weak_from_this(), sender](auto judged, const result<void>& permitted) {
+      [weak = weak_from_this(), sender](auto checked, const result<void>& permitted) {
         if (const auto self = weak.lock())
-          self->dispatch_requests(sender, std::move(judged), permitted);
+          self->dispatch_requests(sender, std::move(checked), permitted);
       });
   }
 }
 
 /// Delivers requests that all belong to one shard set. If the set isn't joined, refuses them so
 /// that the caller retries at the next owner. Unauthorized requests fail permanently.
-void call_host::dispatch_requests(calls::caller_id sender, call_permits::requests batch,
+void call_host::dispatch_requests(calls::caller_id sender, call_permits::request_batch batch,
                                   const result<void>& permitted) {
-  const auto set = set_of(batch.front().content.shards);
+  const auto set = find_shard_set(batch.front().content.shards);
   if (set != nullptr && permitted)
-    return set->update([&](auto& state, std::uint64_t now) {
+    return set->update_state_machine([&](auto& state, std::uint64_t now) {
       for (auto& each : batch)
         state.inbound().on_request(sender, each.id, std::move(each.content), now);
     });
-  const auto connection = find(sender).connection;
+  const auto connection = find_caller(sender).connection;
   if (connection == nullptr)
     return;
   for (const auto& request : batch)
@@ -233,8 +235,9 @@ void call_host::dispatch_requests(calls::caller_id sender, call_permits::request
       connection->send(wire::call<calls::reply>{request.id, {permitted.error()}});
     else
       connection->send(wire::call_refused{
-        request.id, make_error(errc::unreachable, process() + " is not currently a participant of '"
-                                                    + request.content.shards + "'.")});
+        request.id,
+        make_error(errc::unreachable, process_name() + " is not currently a participant of '"
+                                        + request.content.shards + "'.")});
   connection->flush();
 }
 
@@ -243,9 +246,9 @@ void call_host::on_caller_disconnected(calls::caller_id sender) {
     const std::lock_guard guard{mutex_};
     callers_.erase(sender);
   }
-  if (settings_.permits != nullptr)
-    settings_.permits->remove_caller(sender);
-  update_all([sender](auto& state, std::uint64_t) { state.inbound().on_disconnect(sender); });
+  if (settings_.authorizer != nullptr)
+    settings_.authorizer->remove_caller(sender);
+  update_all_sets([sender](auto& state, std::uint64_t) { state.inbound().on_disconnect(sender); });
 }
 
 } // namespace quorate::api

@@ -24,27 +24,27 @@
 namespace quorate::api {
 
 /// Outcome counters and a latency histogram for a process's shard calls.
-class call_counts {
+class shard_call_metrics {
 public:
   /// Upper bounds in microseconds; the last one has no bound.
-  static constexpr std::array<std::uint64_t, 7> bounds_us{100,       1'000,      10'000,    100'000,
-                                                          1'000'000, 10'000'000, UINT64_MAX};
+  static constexpr std::array<std::uint64_t, 7> bucket_bounds_us{
+    100, 1'000, 10'000, 100'000, 1'000'000, 10'000'000, UINT64_MAX};
 
   void add(errc outcome, std::chrono::microseconds took);
 
-  std::map<errc, std::uint64_t> outcomes() const;
+  std::map<errc, std::uint64_t> counts_by_outcome() const;
   /// Returns the cumulative count for each bucket of `bounds_us`.
-  std::array<std::uint64_t, bounds_us.size()> latency_buckets() const;
-  std::uint64_t us_total() const noexcept {
-    return us_total_;
+  std::array<std::uint64_t, bucket_bounds_us.size()> latency_buckets() const;
+  std::uint64_t total_latency_us() const noexcept {
+    return total_latency_us_;
   }
 
 private:
-  std::atomic<std::uint64_t> succeeded_{0};
-  std::array<std::atomic<std::uint64_t>, bounds_us.size()> buckets_{};
-  std::atomic<std::uint64_t> us_total_{0};
+  std::atomic<std::uint64_t> success_count_{0};
+  std::array<std::atomic<std::uint64_t>, bucket_bounds_us.size()> buckets_{};
+  std::atomic<std::uint64_t> total_latency_us_{0};
   mutable std::mutex mutex_; ///< Guards `failed_`.
-  std::map<errc, std::uint64_t> failed_;
+  std::map<errc, std::uint64_t> failure_counts_;
 };
 
 /// Thread safety: all methods may be called from any thread.
@@ -52,19 +52,19 @@ class call_host final : public network::call_events,
                         public std::enable_shared_from_this<call_host> {
 public:
   struct settings {
-    std::string process;
+    std::string process_name;
     std::string address; ///< The address for incoming calls. Empty if none are accepted.
     std::shared_ptr<network::call_transport> transport;
     std::weak_ptr<platform::task_thread> timer; ///< Owned by `api::system`.
-    std::shared_ptr<call_permits> permits;      ///< Null: all callers are in this process.
+    std::shared_ptr<call_permits> authorizer;   ///< Null: all callers are in this process.
   };
 
   explicit call_host(settings config) noexcept : settings_(std::move(config)) {
     // nop
   }
 
-  const std::string& process() const noexcept {
-    return settings_.process;
+  const std::string& process_name() const noexcept {
+    return settings_.process_name;
   }
   const std::string& address() const noexcept {
     return settings_.address;
@@ -76,18 +76,18 @@ public:
     if (const auto timer = settings_.timer.lock())
       timer->run_after(delay, std::move(task));
   }
-  call_counts& counts() noexcept {
-    return counts_;
+  shard_call_metrics& call_metrics() noexcept {
+    return call_metrics_;
   }
-  const call_counts& counts() const noexcept {
-    return counts_;
+  const shard_call_metrics& call_metrics() const noexcept {
+    return call_metrics_;
   }
 
-  std::shared_ptr<shard_set_calls> join(shard_set_calls::settings config,
-                                        std::shared_ptr<callback_queue> users);
+  std::shared_ptr<shard_set_calls> add_shard_set(shard_set_calls::settings config,
+                                                 std::shared_ptr<callback_queue> callbacks);
   /// Routes incoming calls for the set's name to `set`. Called once its join is accepted.
-  void route_to(const std::shared_ptr<shard_set_calls>& set);
-  void leave(const shard_set_calls& set);
+  void route_incoming_calls_to(const std::shared_ptr<shard_set_calls>& set);
+  void remove_shard_set(const shard_set_calls& set);
   /// Fails all outgoing calls and refuses later ones. Called when the process's actors stop.
   void close();
   bool is_closed() const noexcept {
@@ -96,19 +96,19 @@ public:
   std::vector<std::shared_ptr<shard_set_calls>> joined_sets() const;
   /// Calls `shard_set_calls::update` for each set.
   template <class Event>
-  void update_all(const Event& event) const {
+  void update_all_sets(const Event& event) const {
     for (const auto& each : joined_sets())
-      each->update(event);
+      each->update_state_machine(event);
   }
   /// Returns the set to which calls for this name are routed, or null.
-  std::shared_ptr<shard_set_calls> set_of(const std::string& shards) const;
+  std::shared_ptr<shard_set_calls> find_shard_set(const std::string& shards) const;
 
   struct caller {
     std::string name;
     std::shared_ptr<network::call_connection> connection; ///< Null after a disconnect.
     bool is_client = false;                               ///< Its permissions are checked.
   };
-  caller find(calls::caller_id id) const;
+  caller find_caller(calls::caller_id id) const;
 
   void on_open(const std::string& address) override;
   void on_closed(const std::string& address, const error& reason) override;
@@ -122,19 +122,19 @@ public:
   std::vector<std::string> stuck_calls() const;
 
 private:
-  std::shared_ptr<shard_set_calls> set_of(wire::call_id id) const;
-  void dispatch_requests(calls::caller_id sender, call_permits::requests batch,
+  std::shared_ptr<shard_set_calls> find_shard_set(wire::call_id id) const;
+  void dispatch_requests(calls::caller_id sender, call_permits::request_batch batch,
                          const result<void>& permitted);
 
   const settings settings_;
-  call_counts counts_;
+  shard_call_metrics call_metrics_;
   std::atomic<bool> is_closed_{false};
   mutable std::mutex mutex_; ///< Guards what follows.
   /// Keyed by the high bits of the set's call ids.
-  std::map<std::uint64_t, std::weak_ptr<shard_set_calls>> sets_;
-  std::map<std::string, std::weak_ptr<shard_set_calls>> by_name_;
+  std::map<std::uint64_t, std::weak_ptr<shard_set_calls>> shard_sets_by_number_;
+  std::map<std::string, std::weak_ptr<shard_set_calls>> shard_sets_by_name_;
   std::map<calls::caller_id, caller> callers_;
-  std::uint64_t last_set_ = 0;
+  std::uint64_t last_set_number_ = 0;
 };
 
 /// Appends the process's shard call metrics to a node's counters.

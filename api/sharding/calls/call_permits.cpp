@@ -9,24 +9,24 @@ namespace quorate::api {
 namespace {
 
 /// Limits a caller's requests that await authorization, which takes one round trip to the leader.
-constexpr std::size_t pending_bytes_max = std::size_t{64} << 20;
+constexpr std::size_t queued_request_bytes_max = std::size_t{64} << 20;
 
 } // namespace
 
-void call_permits::check(calls::caller_id caller, const std::string& user, requests batch,
-                         const decision_callback& done) {
+void call_permits::authorize(calls::caller_id caller, const std::string& user, request_batch batch,
+                             const decision_callback& done) {
   const permit_key key{caller, batch.front().content.shards};
   std::unique_lock guard{mutex_};
   const auto [entry, is_new] = permits_.try_emplace(key);
   auto& known = entry->second;
   if (const bool is_permitted = known.revocation_watch != nullptr;
-      is_permitted || known.waiting_bytes > pending_bytes_max) {
+      is_permitted || known.queued_bytes > queued_request_bytes_max) {
     guard.unlock();
     return done(std::move(batch), is_permitted ? result<void>{} : make_error(errc::overloaded));
   }
   for (auto& each : batch) {
-    known.waiting_bytes += sizeof each + each.content.key.size() + each.content.input.size();
-    known.waiting.push_back(std::move(each));
+    known.queued_bytes += sizeof each + each.content.key.size() + each.content.input.size();
+    known.queued_requests.push_back(std::move(each));
   }
   guard.unlock();
   if (!is_new)
@@ -51,13 +51,13 @@ void call_permits::on_watch_opened(const permit_key& key, result<watch> begun,
     const auto entry = permits_.find(key);
     if (entry == permits_.end())
       return;
-    if (entry->second.waiting.empty()) {
+    if (entry->second.queued_requests.empty()) {
       if (revocation_watch == nullptr)
         return void(permits_.erase(entry));
       entry->second.revocation_watch = revocation_watch;
       break;
     }
-    auto next = std::exchange(entry->second, {}).waiting;
+    auto next = std::exchange(entry->second, {}).queued_requests;
     guard.unlock();
     done(std::move(next), verdict);
   }

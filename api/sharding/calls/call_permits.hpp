@@ -22,9 +22,9 @@ namespace quorate::api {
 /// for a given caller.
 class call_permits : public std::enable_shared_from_this<call_permits> {
 public:
-  using requests = std::vector<wire::call<calls::request>>;
+  using request_batch = std::vector<wire::call<calls::request>>;
   /// Receives the requests in order, with the authorization result.
-  using decision_callback = std::function<void(requests, const result<void>&)>;
+  using decision_callback = std::function<void(request_batch, const result<void>&)>;
 
   /// Without TLS, a caller's name proves nothing: the caller has no user.
   call_permits(client store, bool has_tls) : store_(std::move(store)), has_tls_(has_tls) {
@@ -32,16 +32,16 @@ public:
   }
 
   /// Authorizes a non-empty batch for one shard set. The requests wait while the store is queried.
-  void check(calls::caller_id caller, const std::string& user, requests batch,
-             const decision_callback& done);
+  void authorize(calls::caller_id caller, const std::string& user, request_batch batch,
+                 const decision_callback& done);
   void remove_caller(calls::caller_id caller);
 
 private:
   using permit_key = std::pair<calls::caller_id, std::string>;
   struct permit {
     std::shared_ptr<watch> revocation_watch; ///< Null while authorization is pending.
-    requests waiting;
-    std::size_t waiting_bytes = 0;
+    request_batch queued_requests;
+    std::size_t queued_bytes = 0;
   };
 
   void on_watch_opened(const permit_key& key, result<watch> begun, const decision_callback& done);

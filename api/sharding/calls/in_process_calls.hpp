@@ -17,26 +17,26 @@ namespace quorate::api {
 /// A registry of call receivers by process name, which also serves as the address.
 ///
 /// Thread safety: all methods may be called from any thread.
-class in_process_callees {
+class in_process_callee_registry {
 public:
   /// Registers a process. `queue` delivers its incoming events in order.
   void add(const std::string& process, std::weak_ptr<network::call_events> events,
            std::shared_ptr<callback_queue> queue);
 
   struct callee {
-    std::weak_ptr<network::call_events> events;
-    std::shared_ptr<callback_queue> queue; ///< Null if the process is unknown.
+    std::weak_ptr<network::call_events> listener;
+    std::shared_ptr<callback_queue> delivery_queue; ///< Null if the process is unknown.
   };
   callee find(const std::string& process) const;
-  calls::caller_id next_caller() {
+  calls::caller_id next_caller_id() {
     const std::lock_guard guard{mutex_};
-    return calls::caller_id{++last_caller_};
+    return calls::caller_id{++last_caller_id_};
   }
 
 private:
   mutable std::mutex mutex_; ///< Guards what follows.
   std::map<std::string, callee> callees_;
-  std::uint64_t last_caller_ = 0;
+  std::uint64_t last_caller_id_ = 0;
 };
 
 /// The connections of one simulated process. They never fail.
@@ -44,7 +44,7 @@ private:
 /// Thread safety: all methods may be called from any thread.
 class in_process_transport final : public network::call_transport {
 public:
-  in_process_transport(std::string process, std::shared_ptr<in_process_callees> callees)
+  in_process_transport(std::string process, std::shared_ptr<in_process_callee_registry> callees)
     : process_(std::move(process)),
       callees_(std::move(callees)) {
     // nop
@@ -55,9 +55,9 @@ public:
 
 private:
   const std::string process_;
-  const std::shared_ptr<in_process_callees> callees_;
+  const std::shared_ptr<in_process_callee_registry> callees_;
   mutable std::mutex mutex_; ///< Guards `open_`.
-  std::map<std::string, std::shared_ptr<network::call_connection>> open_;
+  std::map<std::string, std::shared_ptr<network::call_connection>> open_connections_;
 };
 
 } // namespace quorate::api

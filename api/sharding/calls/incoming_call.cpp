@@ -6,7 +6,7 @@ namespace quorate {
 
 void incoming_call::state::reply(result<std::string> outcome) {
   if (!has_replied_.exchange(true))
-    set_->complete_call(id_, std::move(outcome));
+    shard_set_->complete_call(id_, std::move(outcome));
 }
 
 incoming_call::incoming_call(std::shared_ptr<state> from) : state_(std::move(from)) {
@@ -39,7 +39,7 @@ std::string_view incoming_call::caller() const noexcept {
 }
 
 const shard& incoming_call::held() const noexcept {
-  return state_->held();
+  return state_->owned_shard();
 }
 
 void incoming_call::answer(result<std::string> outcome) {
@@ -47,7 +47,7 @@ void incoming_call::answer(result<std::string> outcome) {
 }
 
 void incoming_call::let_next_begin() {
-  state_->let_next_begin();
+  state_->unblock_key();
 }
 
 } // namespace quorate

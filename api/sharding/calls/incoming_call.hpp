@@ -15,7 +15,7 @@ class incoming_call::state {
 public:
   state(std::shared_ptr<api::shard_set_calls> set, calls::started_call call, std::string caller,
         shard held)
-    : set_(std::move(set)),
+    : shard_set_(std::move(set)),
       id_(call.id),
       deadline_ms_(call.deadline_ms),
       request_(std::move(call.content)),
@@ -34,16 +34,16 @@ public:
   const std::string& caller() const noexcept {
     return caller_;
   }
-  const shard& held() const noexcept {
+  const shard& owned_shard() const noexcept {
     return shard_;
   }
   void reply(result<std::string> outcome);
-  void let_next_begin() {
-    set_->unblock_key(id_);
+  void unblock_key() {
+    shard_set_->unblock_key(id_);
   }
 
 private:
-  const std::shared_ptr<api::shard_set_calls> set_;
+  const std::shared_ptr<api::shard_set_calls> shard_set_;
   const calls::started_call_id id_;
   const std::uint64_t deadline_ms_;
   const calls::request request_;

@@ -14,16 +14,16 @@ namespace quorate::api {
 namespace {
 
 /// With this many calls in flight, flushes are deferred so that messages are sent in batches.
-constexpr std::size_t batching_threshold = 4;
+constexpr std::size_t batching_in_flight_min = 4;
 
 /// The shard whose call this thread is handling, or null.
-thread_local const calls::calling_shard* current_origin = nullptr;
+thread_local const calls::calling_shard* current_call_origin = nullptr;
 
 /// Passes the reply to the caller's callback, which must not block this shared thread.
 void deliver_reply(shard_set_calls::reply_callback& done, result<shared_bytes> answer) {
   if (!done)
     return;
-  call_user(callback_kind::must_not_block, [&] {
+  invoke_user_callback(callback_kind::must_not_block, [&] {
     const auto once = std::exchange(done, nullptr); // Its captures are destroyed in this scope.
     once(answer ? result<std::string>{std::string{answer->view()}} : answer.error());
   });
@@ -31,13 +31,13 @@ void deliver_reply(shard_set_calls::reply_callback& done, result<shared_bytes> a
 
 } // namespace
 
-origin_scope::origin_scope(const calls::calling_shard& now) noexcept
-  : previous_(std::exchange(current_origin, &now)) {
+call_origin_scope::call_origin_scope(const calls::calling_shard& now) noexcept
+  : previous_origin_(std::exchange(current_call_origin, &now)) {
   // nop
 }
 
-origin_scope::~origin_scope() {
-  current_origin = previous_;
+call_origin_scope::~call_origin_scope() {
+  current_call_origin = previous_origin_;
 }
 
 shard make_shard(const std::string& set_name, std::uint32_t number, revision token) {
@@ -51,37 +51,38 @@ shard_set_calls::shard_set_calls(settings options, std::shared_ptr<call_host> ho
                                  std::uint64_t first_id, std::shared_ptr<callback_queue> callbacks)
   : settings_(std::move(options)),
     host_(std::move(host)),
-    callbacks_(std::move(callbacks)),
-    calls_({settings_.inbound.shard_set_name, first_id, settings_.inbound.layout.count,
-            settings_.lease_ms},
-           settings_.inbound, host_->process()) {
+    callback_queue_(std::move(callbacks)),
+    state_machine_({settings_.inbound.shard_set_name, first_id, settings_.inbound.layout.count,
+                    settings_.lease_ttl_ms},
+                   settings_.inbound, host_->process_name()) {
   // nop
 }
 
 // -- effects --------------------------------------------------------------------------------------
 
-void shard_set_calls::perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms) {
+void shard_set_calls::perform_effects_and_unlock(std::unique_lock<std::mutex>& lock,
+                                                 std::uint64_t now_ms) {
   deferred_effects deferred;
-  while (apply_effects(calls_.take_effects(now_ms), deferred, now_ms)) {
+  while (apply_effects_locked(state_machine_.take_effects(now_ms), deferred, now_ms)) {
     // nop
   }
   set_timer(now_ms);
-  const auto& inbound = calls_.inbound();
+  const auto& inbound = state_machine_.inbound();
   const bool needs_handler = options().has_entities
                                ? inbound.has_entity_input(entities_await_replies_)
                                : inbound.has_ready_calls()
-                                   && handler_threads_ < settings_.handler_threads_max;
-  deferred.wakes_handler = needs_handler && !std::exchange(is_handler_waking_, true);
-  deferred.more_follows = std::max(pending_calls_.size(), inbound.in_flight_count())
-                          >= batching_threshold;
+                                   && handler_thread_count_ < settings_.handler_threads_max;
+  deferred.should_wake_handler = needs_handler && !std::exchange(is_wakeup_pending_, true);
+  deferred.should_delay_flush = std::max(pending_calls_.size(), inbound.in_flight_count())
+                                >= batching_in_flight_min;
   lock.unlock();
   run_deferred(std::move(deferred));
 }
 
 /// Sends messages under the lock, to preserve their order. Returns whether sending may have
 /// produced more effects.
-bool shard_set_calls::apply_effects(calls::shard_calls::effects todo, deferred_effects& deferred,
-                                    std::uint64_t now_ms) {
+bool shard_set_calls::apply_effects_locked(calls::shard_calls::effects todo,
+                                           deferred_effects& deferred, std::uint64_t now_ms) {
   for (const auto& each : todo.connections_to_open)
     host_->transport().connect(each.address, each.process);
   for (auto& each : todo.calls_to_send)
@@ -92,67 +93,68 @@ bool shard_set_calls::apply_effects(calls::shard_calls::effects todo, deferred_e
     send_reply(each.caller, each.message, deferred);
   for (auto& each : todo.completed_calls)
     if (const auto found = pending_calls_.find(each.id.value); found != pending_calls_.end()) {
-      deferred.completed.emplace_back(std::move(found->second), std::move(each.outcome));
+      deferred.completed_calls.emplace_back(std::move(found->second), std::move(each.outcome));
       pending_calls_.erase(found);
     }
   for (const auto& each : todo.drained_shards)
     deferred.notifications.emplace_back(
-      [then = std::move(on_drained_.extract(each.number).mapped()), each] {
+      [then = std::move(drain_callbacks_.extract(each.number).mapped()), each] {
         then(each.is_graceful);
       });
   for (const auto& each : todo.reachability_changes)
-    deferred.notifications.emplace_back([this, each] { settings_.on_reachability(each); });
+    deferred.notifications.emplace_back([this, each] { settings_.on_reachability_change(each); });
   return !todo.calls_to_send.empty();
 }
 
-void shard_set_calls::send(calls::outbound_calls::outgoing_call& x, deferred_effects& deferred,
-                           std::uint64_t now_ms) {
-  auto to = host_->transport().find(x.address);
-  if (to == nullptr || !to->send(x.message))
-    return calls_.outbound().on_refused(
-      x.message.id, make_error(errc::unreachable, "The connection was closed."), now_ms);
-  deferred.to_flush.push_back(std::move(to));
+void shard_set_calls::send(calls::outbound_calls::outgoing_call& request,
+                           deferred_effects& deferred, std::uint64_t now_ms) {
+  auto to = host_->transport().find(request.address);
+  if (to == nullptr || !to->send(request.message))
+    return state_machine_.outbound().on_refused(
+      request.message.id, make_error(errc::unreachable, "The connection was closed."), now_ms);
+  deferred.connections_to_flush.push_back(std::move(to));
 }
 
 template <class Answer>
 void shard_set_calls::send_reply(calls::caller_id to, const Answer& x, deferred_effects& deferred) {
-  auto back = host_->find(to).connection;
+  auto back = host_->find_caller(to).connection;
   if (back != nullptr && back->send(x))
-    deferred.to_flush.push_back(std::move(back));
+    deferred.connections_to_flush.push_back(std::move(back));
 }
 
 void shard_set_calls::run_deferred(deferred_effects deferred) {
-  std::sort(deferred.to_flush.begin(), deferred.to_flush.end());
-  deferred.to_flush.erase(std::unique(deferred.to_flush.begin(), deferred.to_flush.end()),
-                          deferred.to_flush.end());
-  for (const auto& each : deferred.to_flush)
-    if (deferred.more_follows)
+  std::sort(deferred.connections_to_flush.begin(), deferred.connections_to_flush.end());
+  deferred.connections_to_flush.erase(
+    std::unique(deferred.connections_to_flush.begin(), deferred.connections_to_flush.end()),
+    deferred.connections_to_flush.end());
+  for (const auto& each : deferred.connections_to_flush)
+    if (deferred.should_delay_flush)
       each->flush_soon();
     else
       each->flush();
-  for (auto& [call, answer] : deferred.completed) {
+  for (auto& [call, answer] : deferred.completed_calls) {
     const auto took = std::chrono::steady_clock::now() - call.started_at;
-    host_->counts().add(answer ? errc::none : answer.error().code,
-                        std::chrono::duration_cast<std::chrono::microseconds>(took));
+    host_->call_metrics().add(answer ? errc::none : answer.error().code,
+                              std::chrono::duration_cast<std::chrono::microseconds>(took));
     deliver_reply(call.done, std::move(answer));
   }
-  if (deferred.wakes_handler && options().has_entities)
-    callbacks_->call(callback_kind::must_not_block, wake_entities_);
-  else if (deferred.wakes_handler)
-    callbacks_->run([self = shared_from_this()] { self->run_handlers(); });
+  if (deferred.should_wake_handler && options().has_entities)
+    callback_queue_->invoke_unless_closed(callback_kind::must_not_block, wake_entities_);
+  else if (deferred.should_wake_handler)
+    callback_queue_->run_concurrently([self = shared_from_this()] { self->run_handlers(); });
   for (const auto& each : deferred.notifications)
     each();
 }
 
 void shard_set_calls::set_timer(std::uint64_t now_ms) {
-  const auto due_ms = calls_.due_ms();
+  const auto due_ms = state_machine_.due_ms();
   if (due_ms >= timer_due_ms_)
     return;
   timer_due_ms_ = due_ms;
   host_->run_after(std::chrono::milliseconds{due_ms - std::min(due_ms, now_ms)},
                    [weak = weak_from_this(), due_ms] {
                      if (const auto self = weak.lock())
-                       self->update([&](auto& state, std::uint64_t now) {
+                       self->update_state_machine([&](auto& state, std::uint64_t now) {
                          if (self->timer_due_ms_ == due_ms)
                            self->timer_due_ms_ = calls::never;
                          state.tick(now);
@@ -162,8 +164,8 @@ void shard_set_calls::set_timer(std::uint64_t now_ms) {
 
 // -- outbound calls -------------------------------------------------------------------------------
 
-void shard_set_calls::start(std::string key, std::string input, std::chrono::milliseconds timeout,
-                            reply_callback done) {
+void shard_set_calls::start_call(std::string key, std::string input,
+                                 std::chrono::milliseconds timeout, reply_callback done) {
   const auto since = std::chrono::steady_clock::now();
   const bool is_too_long = key.size() > limits::key_bytes_max
                            || input.size() + key.size() > limits::shard_call_bytes_max;
@@ -174,7 +176,7 @@ void shard_set_calls::start(std::string key, std::string input, std::chrono::mil
                          + std::to_string(input.size()) + " bytes; the limit is 4 MiB together."));
   std::optional<error> refused;
   const auto number = options().layout.shard_of(key);
-  update([&](auto& state, std::uint64_t now) {
+  update_state_machine([&](auto& state, std::uint64_t now) {
     if (is_closed_ || host_->is_closed()) {
       refused = make_error(errc::shutting_down);
       return;
@@ -185,8 +187,8 @@ void shard_set_calls::start(std::string key, std::string input, std::chrono::mil
     request.input = std::move(input);
     request.deadline_ms = now
                           + static_cast<std::uint64_t>(std::max<std::int64_t>(timeout.count(), 0));
-    if (current_origin != nullptr)
-      request.origin_shard = *current_origin;
+    if (current_call_origin != nullptr)
+      request.origin_shard = *current_call_origin;
     const auto id = state.outbound().start(std::move(request), now);
     if (id)
       pending_calls_.emplace(id->value, pending_call{std::exchange(done, nullptr), since});
@@ -195,7 +197,7 @@ void shard_set_calls::start(std::string key, std::string input, std::chrono::mil
   });
   if (!refused)
     return;
-  host_->counts().add(refused->code, {});
+  host_->call_metrics().add(refused->code, {});
   deliver_reply(done, *refused);
 }
 
@@ -204,7 +206,7 @@ void shard_set_calls::start(std::string key, std::string input, std::chrono::mil
 void shard_set_calls::activate_shard(shard owned) {
   if (!settings_.on_call && !options().has_entities)
     return;
-  update([&](auto& state, std::uint64_t) {
+  update_state_machine([&](auto& state, std::uint64_t) {
     const auto number = owned.number;
     state.inbound().activate_shard(number, revision{owned.token.value});
     shards_.insert_or_assign(number, std::move(owned));
@@ -212,18 +214,19 @@ void shard_set_calls::activate_shard(shard owned) {
 }
 
 /// The shard's handlers may wait for calls to any set of the process.
-void shard_set_calls::drain(std::uint32_t number, stop_reason reason,
-                            std::function<void(bool)> then) {
+void shard_set_calls::drain_shard(std::uint32_t number, stop_reason reason,
+                                  std::function<void(bool)> then) {
   const calls::calling_shard from{options().shard_set_name, number};
   bool has_handlers = false;
-  update([&](auto& state, std::uint64_t) { has_handlers = state.inbound().prepare_drain(number); });
+  update_state_machine(
+    [&](auto& state, std::uint64_t) { has_handlers = state.inbound().prepare_drain(number); });
   if (has_handlers)
-    host_->update_all([&](auto& state, std::uint64_t now) {
+    host_->update_all_sets([&](auto& state, std::uint64_t now) {
       state.outbound().shorten_deadlines_for_drain(from, now);
     });
-  update([&](auto& state, std::uint64_t now) {
-    on_drained_[number] = [this, from, then = std::move(then)](bool is_graceful) {
-      host_->update_all(
+  update_state_machine([&](auto& state, std::uint64_t now) {
+    drain_callbacks_[number] = [this, from, then = std::move(then)](bool is_graceful) {
+      host_->update_all_sets(
         [&](auto& each, std::uint64_t) { each.outbound().clear_drain_deadline(from); });
       then(is_graceful);
     };
@@ -237,28 +240,28 @@ void shard_set_calls::run_handlers() {
   for (calls::started_call_id previous{};;) {
     std::optional<calls::started_call> next;
     shard owned;
-    update([&](auto& state, std::uint64_t now) {
+    update_state_machine([&](auto& state, std::uint64_t now) {
       if (previous) {
         state.inbound().on_handler_returned(previous);
       } else {
-        is_handler_waking_ = false;
-        ++handler_threads_;
+        is_wakeup_pending_ = false;
+        ++handler_thread_count_;
       }
       next = state.inbound().next_call(now);
       if (next)
         owned = shards_.at(next->content.number);
       else
-        --handler_threads_;
+        --handler_thread_count_;
     });
     if (!next)
       return;
     previous = next->id;
     const calls::calling_shard from{options().shard_set_name, owned.number};
-    auto caller = host_->find(next->caller).name;
+    auto caller = host_->find_caller(next->caller).name;
     incoming_call call{std::make_shared<incoming_call::state>(shared_from_this(), std::move(*next),
                                                               std::move(caller), std::move(owned))};
-    callbacks_->call(callback_kind::may_block, [&] {
-      const origin_scope scope{from};
+    callback_queue_->invoke_unless_closed(callback_kind::may_block, [&] {
+      const call_origin_scope scope{from};
       settings_.on_call(std::move(call));
     });
   }
@@ -271,29 +274,30 @@ void shard_set_calls::complete_call(calls::started_call_id id, result<std::strin
                                                 + " bytes; the limit is 4 MiB.");
   auto content = reply ? calls::reply{shared_bytes{std::move(*reply)}}
                        : calls::reply{reply.error()};
-  update([&](auto& state, std::uint64_t now) {
+  update_state_machine([&](auto& state, std::uint64_t now) {
     state.inbound().complete_call(id, std::move(content), now);
   });
 }
 
 void shard_set_calls::unblock_key(calls::started_call_id id) {
-  update([id](auto& state, std::uint64_t) { state.inbound().unblock_key(id); });
+  update_state_machine([id](auto& state, std::uint64_t) { state.inbound().unblock_key(id); });
 }
 
 // -- entities -------------------------------------------------------------------------------------
 
 calls::entity_input shard_set_calls::take_entity_input() {
   calls::entity_input out;
-  update([&](auto& state, std::uint64_t now) {
-    is_handler_waking_ = true; // Until `apply`.
+  update_state_machine([&](auto& state, std::uint64_t now) {
+    is_wakeup_pending_ = true; // Until `apply`.
     out = state.inbound().take_entity_input(now);
   });
   return out;
 }
 
-void shard_set_calls::apply(calls::entity_output output, const sharding::entity_table& table) {
-  update([&](auto& state, std::uint64_t now) {
-    is_handler_waking_ = false;
+void shard_set_calls::apply_entity_output(calls::entity_output output,
+                                          const sharding::entity_table& table) {
+  update_state_machine([&](auto& state, std::uint64_t now) {
+    is_wakeup_pending_ = false;
     entities_await_replies_ = table.awaits_replies();
     entity_counts_ = table.counts();
     state.inbound().apply_entity_output(std::move(output), now);
@@ -303,8 +307,8 @@ void shard_set_calls::apply(calls::entity_output output, const sharding::entity_
 void shard_set_calls::await_one_way_messages() {
   // A hand-off takes milliseconds. The timeout matters only if no next owner exists.
   constexpr std::chrono::seconds timeout{2};
-  if (!is_shared_thread())
-    one_way_messages_.wait_for(timeout);
+  if (!is_nonblocking_thread())
+    pending_one_way_messages_.wait_for(timeout);
 }
 
 // -- the whole set --------------------------------------------------------------------------------
@@ -316,13 +320,13 @@ void shard_set_calls::add_counters(std::vector<counter>& counters) {
   const auto add = [&](metric name, std::uint64_t value) {
     base::append_counter(counters, name, value, options().shard_set_name);
   };
-  update([&](auto& state, std::uint64_t) {
+  update_state_machine([&](auto& state, std::uint64_t) {
     const auto inbound = state.inbound().counts();
     add(metric::calls_queued, inbound.queued);
     add(metric::calls_expired_total, inbound.expired_total);
     add(metric::calls_rejected_total, inbound.rejected_total);
-    if (options().has_entities || lost_messages_ > 0)
-      add(metric::entity_messages_lost_total, lost_messages_);
+    if (options().has_entities || lost_message_count_ > 0)
+      add(metric::entity_messages_lost_total, lost_message_count_);
     if (!options().has_entities)
       return;
     add(metric::entities_active, entity_counts_.active);
@@ -333,17 +337,17 @@ void shard_set_calls::add_counters(std::vector<counter>& counters) {
 }
 
 void shard_set_calls::close_outbound() {
-  update([this](auto& state, std::uint64_t) {
+  update_state_machine([this](auto& state, std::uint64_t) {
     is_closed_ = true;
     state.outbound().close(make_error(errc::shutting_down));
   });
 }
 
 void shard_set_calls::close() {
-  update([](auto& state, std::uint64_t) { state.inbound().close(); });
+  update_state_machine([](auto& state, std::uint64_t) { state.inbound().close(); });
   close_outbound();
-  host_->leave(*this);
-  callbacks_->close();
+  host_->remove_shard_set(*this);
+  callback_queue_->close();
 }
 
 } // namespace quorate::api

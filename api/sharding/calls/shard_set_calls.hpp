@@ -30,15 +30,15 @@ class call_host;
 
 /// Attributes the calls that this thread starts to the shard whose call it is handling, so that
 /// their deadlines can be shortened when that shard moves.
-class origin_scope {
+class call_origin_scope {
 public:
-  explicit origin_scope(const calls::calling_shard& now) noexcept;
-  origin_scope(const origin_scope&) = delete;
-  origin_scope& operator=(const origin_scope&) = delete;
-  ~origin_scope();
+  explicit call_origin_scope(const calls::calling_shard& now) noexcept;
+  call_origin_scope(const call_origin_scope&) = delete;
+  call_origin_scope& operator=(const call_origin_scope&) = delete;
+  ~call_origin_scope();
 
 private:
-  const calls::calling_shard* const previous_;
+  const calls::calling_shard* const previous_origin_;
 };
 
 /// Returns a shard as the public API shows it.
@@ -51,11 +51,11 @@ public:
 
   struct settings {
     calls::inbound_options inbound;
-    std::uint64_t lease_ms = 0;
+    std::uint64_t lease_ttl_ms = 0;
     std::size_t handler_threads_max = 1;
     std::function<void(incoming_call)> on_call; ///< Null: the set has entities, or handles no
                                                 ///< calls.
-    std::function<void(calls::reachability_change)> on_reachability;
+    std::function<void(calls::reachability_change)> on_reachability_change;
   };
 
   /// Call ids start at `first_id`. `callbacks` provides the threads for `on_call`.
@@ -64,15 +64,15 @@ public:
 
   /// Calls `event(state_machine, now_ms)` under the lock, and performs the effects.
   template <class Event>
-  void update(Event event) {
+  void update_state_machine(Event event) {
     std::unique_lock lock{mutex_};
     const auto now_ms = actors::boottime_ms();
-    event(calls_, now_ms);
-    perform_effects(lock, now_ms);
+    event(state_machine_, now_ms);
+    perform_effects_and_unlock(lock, now_ms);
   }
 
-  void start(std::string key, std::string input, std::chrono::milliseconds timeout,
-             reply_callback done);
+  void start_call(std::string key, std::string input, std::chrono::milliseconds timeout,
+                  reply_callback done);
   void complete_call(calls::started_call_id id, result<std::string> reply);
   void unblock_key(calls::started_call_id id);
 
@@ -80,7 +80,7 @@ public:
   void activate_shard(shard owned);
   /// Calls `then` once the shard has no running calls or entities. Its argument is true if all
   /// stopped gracefully.
-  void drain(std::uint32_t number, stop_reason reason, std::function<void(bool)> then);
+  void drain_shard(std::uint32_t number, stop_reason reason, std::function<void(bool)> then);
 
   // -- entities -------------------------------------------------------------------------------------
 
@@ -90,18 +90,18 @@ public:
     wake_entities_ = std::move(wake);
   }
   calls::entity_input take_entity_input();
-  void apply(calls::entity_output output, const sharding::entity_table& table);
+  void apply_entity_output(calls::entity_output output, const sharding::entity_table& table);
 
   /// One-way messages that are neither handled nor reported yet.
-  wait_group& one_way_messages() noexcept {
-    return one_way_messages_;
+  wait_group& pending_one_way_messages() noexcept {
+    return pending_one_way_messages_;
   }
   /// Gives the last one-way messages, such as those of exit handlers, time to reach the next
   /// owners.
   void await_one_way_messages();
   /// Counts a lost one-way message, and returns the new total.
   std::uint64_t count_lost_message() noexcept {
-    return ++lost_messages_;
+    return ++lost_message_count_;
   }
 
   // -- the whole set --------------------------------------------------------------------------------
@@ -126,17 +126,17 @@ private:
   };
   /// The effects that are performed without the lock.
   struct deferred_effects {
-    std::vector<std::shared_ptr<network::call_connection>> to_flush;
-    std::vector<std::pair<pending_call, result<shared_bytes>>> completed;
+    std::vector<std::shared_ptr<network::call_connection>> connections_to_flush;
+    std::vector<std::pair<pending_call, result<shared_bytes>>> completed_calls;
     std::vector<std::function<void()>> notifications;
-    bool wakes_handler = false;
-    bool more_follows = false; ///< More messages are about to be written.
+    bool should_wake_handler = false;
+    bool should_delay_flush = false; ///< More messages are about to be written.
   };
 
-  void perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms);
-  bool apply_effects(calls::shard_calls::effects todo, deferred_effects& deferred,
-                     std::uint64_t now_ms);
-  void send(calls::outbound_calls::outgoing_call& x, deferred_effects& deferred,
+  void perform_effects_and_unlock(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms);
+  bool apply_effects_locked(calls::shard_calls::effects todo, deferred_effects& deferred,
+                            std::uint64_t now_ms);
+  void send(calls::outbound_calls::outgoing_call& request, deferred_effects& deferred,
             std::uint64_t now_ms);
   template <class Answer>
   void send_reply(calls::caller_id to, const Answer& x, deferred_effects& deferred);
@@ -146,19 +146,19 @@ private:
 
   const settings settings_;
   const std::shared_ptr<call_host> host_;
-  const std::shared_ptr<callback_queue> callbacks_;
+  const std::shared_ptr<callback_queue> callback_queue_;
   std::function<void()> wake_entities_;
   std::function<void(std::vector<counter>&)> counter_source_;
-  wait_group one_way_messages_;
-  std::atomic<std::uint64_t> lost_messages_{0};
+  wait_group pending_one_way_messages_;
+  std::atomic<std::uint64_t> lost_message_count_{0};
 
   std::mutex mutex_; ///< Guards what follows.
-  calls::shard_calls calls_;
+  calls::shard_calls state_machine_;
   std::unordered_map<std::uint64_t, pending_call> pending_calls_; ///< By call id.
   std::map<std::uint32_t, shard> shards_;
-  std::map<std::uint32_t, std::function<void(bool)>> on_drained_;
-  std::size_t handler_threads_ = 0;
-  bool is_handler_waking_ = false; ///< A thread, or the entities' host, is about to take calls.
+  std::map<std::uint32_t, std::function<void(bool)>> drain_callbacks_;
+  std::size_t handler_thread_count_ = 0;
+  bool is_wakeup_pending_ = false; ///< A thread, or the entities' host, is about to take calls.
   bool entities_await_replies_ = false;
   sharding::entity_counts entity_counts_;
   bool is_closed_ = false;

@@ -67,7 +67,7 @@ public:
   idempotent_request(const durable_entities::state& target, std::string key, std::string input,
                      std::uint64_t timeout_ms, client::callback<std::string> done)
     : set_(target.set),
-      timers_(target.process->sharding().calls()),
+      timers_(target.process->sharding().shard_call_host()),
       key_(std::move(key)),
       input_(std::move(input)),
       deadline_ms_(actors::boottime_ms() + timeout_ms),
@@ -85,7 +85,7 @@ public:
   void attempt() {
     const auto left_ms = deadline_ms_ - std::min(actors::boottime_ms(), deadline_ms_ - 1);
     if (const auto set = set_.lock())
-      set->call(
+      set->call_shard_owner(
         key_, input_, std::chrono::milliseconds{left_ms},
         [self = shared_from_this()](const result<std::string>& reply) { self->on_reply(reply); });
   }
@@ -110,8 +110,8 @@ private:
       reason = make_error(errc::outcome_unknown,
                           "An earlier attempt may have taken effect. The last attempt: "
                             + to_string(reason));
-    api::call_user(api::callback_kind::must_not_block,
-                   [&] { std::exchange(done_, nullptr)(std::move(reason)); });
+    api::invoke_user_callback(api::callback_kind::must_not_block,
+                              [&] { std::exchange(done_, nullptr)(std::move(reason)); });
   }
 
   const std::weak_ptr<shards::state> set_;
@@ -184,16 +184,19 @@ void durable_entities::send(std::string key, result<std::string> message,
   if (const auto valid = message ? durable::check_request_keys(key, options.idempotency_key)
                                  : message.error();
       !valid)
-    return api::call_user(api::callback_kind::must_not_block, [&] { done(valid.error()); });
+    return api::invoke_user_callback(api::callback_kind::must_not_block,
+                                     [&] { done(valid.error()); });
   auto input = durable::write_record(
     durable::request_record{options.idempotency_key, std::move(*message)});
   if (options.idempotency_key.empty())
-    return state_->set->call(std::move(key), std::move(input), options.timeout,
-                             [callback = std::move(done)](const result<std::string>& reply) {
-                               callback(handler_reply_in(reply));
-                             });
-  const auto timeout = options.timeout.count() > 0 ? options.timeout
-                                                   : state_->process->sharding().options().deadline;
+    return state_->set->call_shard_owner(
+      std::move(key), std::move(input), options.timeout,
+      [callback = std::move(done)](const result<std::string>& reply) {
+        callback(handler_reply_in(reply));
+      });
+  const auto timeout = options.timeout.count() > 0
+                         ? options.timeout
+                         : state_->process->sharding().options().request_timeout;
   std::make_shared<idempotent_request>(*state_, std::move(key), std::move(input),
                                        static_cast<std::uint64_t>(clamp_timeout(timeout).count()),
                                        std::move(done))

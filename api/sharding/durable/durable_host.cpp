@@ -20,14 +20,14 @@ durable::engine_options engine_options_of(const std::string& set, const durable_
   durable::engine_options out;
   out.set = set;
   out.shard_count = options.shards.count;
-  out.idle_timeout_ms = job_duration_ms(options.idle_timeout);
+  out.idle_timeout_ms = clamp_job_duration_ms(options.idle_timeout);
   out.cache_bytes_max = options.cache_bytes_max;
   out.staged_bytes_max = options.staged_bytes_max;
-  out.reply_retention_ms = job_duration_ms(options.idempotency_retention);
+  out.reply_retention_ms = clamp_job_duration_ms(options.idempotency_retention);
   out.attempts_max = options.attempts_max;
-  out.retry_backoff = {job_duration_ms(options.first_backoff),
-                       job_duration_ms(options.longest_backoff)};
-  out.handler_timeout_ms = job_duration_ms(options.shards.patience);
+  out.retry_backoff = {clamp_job_duration_ms(options.first_backoff),
+                       clamp_job_duration_ms(options.longest_backoff)};
+  out.handler_timeout_ms = clamp_job_duration_ms(options.shards.patience);
   return out;
 }
 
@@ -103,7 +103,7 @@ void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint
         engine_.on_reply(sent, extract_store_reply(std::move(reply)));
       }));
   if (starts_thread)
-    callbacks_->run([self = shared_from_this()] { self->run_handlers(); });
+    callbacks_->run_concurrently([self = shared_from_this()] { self->run_handlers(); });
   for (std::size_t i = 0; i < replied.size(); ++i) {
     const auto& reply = effects.replies[i].second;
     replied[i]->answer(reply ? result<std::string>{std::string{reply->view()}} : reply.error());
@@ -137,11 +137,11 @@ void durable_host::set_timer(std::uint64_t now_ms) {
   if (due_ms >= timer_ms_)
     return;
   timer_ms_ = std::clamp(due_ms, now_ms, now_ms + delay_ms_max);
-  store_->sharding().calls()->run_after(std::chrono::milliseconds{timer_ms_ - now_ms},
-                                        updater([this, fired_ms = timer_ms_] {
-                                          if (timer_ms_ == fired_ms)
-                                            timer_ms_ = durable::never;
-                                        }));
+  store_->sharding().shard_call_host()->run_after(std::chrono::milliseconds{timer_ms_ - now_ms},
+                                                  updater([this, fired_ms = timer_ms_] {
+                                                    if (timer_ms_ == fired_ms)
+                                                      timer_ms_ = durable::never;
+                                                  }));
 }
 
 /// The metric counts the problems that are dropped here.
@@ -157,8 +157,8 @@ void durable_host::report(durable::problem problem, std::uint64_t now_ms) {
     if (self->on_problem_)
       return self->on_problem_(reported.key, reported.reason);
     std::cerr << "quorate: durable entity "
-                   + single_line(self->handlers_.set() + '/' + reported.key) + ": "
-                   + single_line(to_string(reported.reason)) + '\n';
+                   + escape_to_single_line(self->handlers_.set() + '/' + reported.key) + ": "
+                   + escape_to_single_line(to_string(reported.reason)) + '\n';
   });
 }
 
@@ -217,7 +217,7 @@ void durable_host::run_handlers() {
 
 durable::handler_result durable_host::run_handler(const durable::invocation& input) {
   std::optional<durable::handler_result> out;
-  callbacks_->call(callback_kind::may_block, [&] { out = handlers_.run(input); });
+  callbacks_->invoke_unless_closed(callback_kind::may_block, [&] { out = handlers_.run(input); });
   return out ? std::move(*out) : durable::handler_result{make_error(errc::handler_failed)};
 }
 

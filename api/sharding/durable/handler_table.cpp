@@ -43,8 +43,9 @@ std::chrono::system_clock::time_point durable_context::now() const noexcept {
 void durable_context::add_reminder(std::string name, std::chrono::milliseconds delay,
                                    result<std::string> message) {
   if (call_.accept(message) && call_.accept(call_.handlers.check_handles(*message)))
-    call_.output.reminders.push_back(
-      {std::move(name), call_.input.wall_ms + api::job_duration_ms(delay), 0, std::move(*message)});
+    call_.output.reminders.push_back({std::move(name),
+                                      call_.input.wall_ms + api::clamp_job_duration_ms(delay), 0,
+                                      std::move(*message)});
 }
 
 void durable_context::cancel_reminder(std::string name) {

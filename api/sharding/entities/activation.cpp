@@ -14,18 +14,18 @@ namespace quorate::api {
 namespace {
 
 /// Null for a blocking actor or a proxy, whose mailbox can't be observed.
-caf::scheduled_actor* as_scheduled(const caf::strong_actor_ptr& actor) {
+caf::scheduled_actor* as_scheduled_actor(const caf::strong_actor_ptr& actor) {
   return actor != nullptr ? dynamic_cast<caf::scheduled_actor*>(actor->get()) : nullptr;
 }
 
 bool is_terminating(const caf::weak_actor_ptr& actor) {
   const auto alive = actor.lock();
-  auto* scheduled = as_scheduled(alive);
+  auto* scheduled = as_scheduled_actor(alive);
   return scheduled != nullptr && actors::has_closed_mailbox(*scheduled);
 }
 
 /// While this thread enqueues a message: set if the mailbox rejects the message.
-thread_local bool* is_rejected_by_mailbox = nullptr;
+thread_local bool* mailbox_rejected_flag = nullptr;
 
 /// The sender of one message. One-way messages are requests too, so that a failure is reported. The
 /// reply doesn't go through the host, which may have to wait for a worker.
@@ -42,7 +42,7 @@ public:
   }
   ~reply_actor() override {
     if (!has_response_)
-      context_->common->transport->complete_call(call_, entity_did_not_reply());
+      context_->shard_state->transport->complete_call(call_, no_entity_reply_error());
   }
 
   const char* name() const override {
@@ -53,23 +53,24 @@ protected:
   void receive(caf::mailbox_element& envelope) override {
     if (!envelope.mid.is_response() || has_response_.exchange(true))
       return;
-    const auto failure = error_in(envelope.content());
+    const auto failure = extract_caf_error(envelope.content());
     if (envelope.sender != nullptr || !actors::is_no_reply_error(failure)
         || !is_terminating(receiver_))
-      context_->common->transport->complete_call(call_, reply_of(envelope.content(), failure));
-    else if (is_rejected_by_mailbox != nullptr)
-      *is_rejected_by_mailbox = true;
+      context_->shard_state->transport->complete_call(call_,
+                                                      to_call_reply(envelope.content(), failure));
+    else if (mailbox_rejected_flag != nullptr)
+      *mailbox_rejected_flag = true;
     else
-      notify_host(context_->common->host,
+      notify_host(context_->shard_state->host_actor,
                   message_bounced{context_->id, call_, std::this_thread::get_id()});
   }
 
 private:
-  result<std::string> reply_of(const mail_content& content, const caf::error& failure) const {
+  result<std::string> to_call_reply(const mail_content& content, const caf::error& failure) const {
     if (failure && actors::is_no_reply_error(failure))
-      return entity_did_not_reply();
+      return no_entity_reply_error();
     if (wants_reply_) {
-      auto bytes = encode_reply(*context_->common->messages, content);
+      auto bytes = encode_reply(*context_->shard_state->message_types, content);
       if (bytes || bytes.error().code != errc::value_too_large)
         return bytes;
       return make_error(errc::answer_too_long,
@@ -94,17 +95,17 @@ private:
 /// Detects that an entity has consumed its mailbox, by sending a response that matches no request.
 /// CAF discards the response, destroying this sender, once the receiver has taken all earlier
 /// messages and awaits nothing. No handler sees the response.
-class probe_actor final : public actors::light_actor {
+class mailbox_probe_actor final : public actors::light_actor {
 public:
-  probe_actor(caf::actor_config& config, std::shared_ptr<shard_set_calls> transport,
-              const caf::strong_actor_ptr& receiver, calls::started_call_id call)
+  mailbox_probe_actor(caf::actor_config& config, std::shared_ptr<shard_set_calls> transport,
+                      const caf::strong_actor_ptr& receiver, calls::started_call_id call)
     : actors::light_actor(config),
       transport_(std::move(transport)),
       receiver_(receiver.get()),
       call_(call) {
     // nop
   }
-  ~probe_actor() override {
+  ~mailbox_probe_actor() override {
     if (!is_terminating(receiver_))
       transport_->unblock_key(call_);
   }
@@ -125,14 +126,14 @@ private:
 };
 
 /// Uses its destructor, because CAF 1.x calls `actor_exited` before it runs the actor's `on_exit`.
-class termination_notice final : public caf::attachable {
+class termination_notifier final : public caf::attachable {
 public:
-  explicit termination_notice(const entity::context& context)
-    : host_(context.common->host),
+  explicit termination_notifier(const entity::context& context)
+    : host_(context.shard_state->host_actor),
       id_(context.id) {
     // nop
   }
-  ~termination_notice() override {
+  ~termination_notifier() override {
     notify_host(host_, entity_terminated{id_, std::this_thread::get_id()});
   }
 
@@ -143,7 +144,7 @@ private:
 
 } // namespace
 
-error entity_did_not_reply() {
+error no_entity_reply_error() {
   return make_error(errc::outcome_unknown,
                     "The entity stopped, or dropped the message, before it replied.");
 }
@@ -151,9 +152,9 @@ error entity_did_not_reply() {
 activation::activation(const entities::spawn_function& spawn, std::string key,
                        std::shared_ptr<entity::context> context)
   : context_(std::move(context)) {
-  caf::attachable_ptr notice{new termination_notice{*context_}};
+  caf::attachable_ptr notice{new termination_notifier{*context_}};
   std::string cause = " for this key.";
-  call_user(callback_kind::may_block, [&] {
+  invoke_user_callback(callback_kind::may_block, [&] {
     try {
       actor_ = caf::actor_cast<caf::strong_actor_ptr>(spawn(entity{std::move(key), context_}));
     } catch (const std::exception& thrown) {
@@ -165,40 +166,41 @@ activation::activation(const entities::spawn_function& spawn, std::string key,
       make_error(errc::invalid_argument, "No entity was spawned" + cause));
     return;
   }
-  set_entity_of(actor_, context_);
+  set_entity_context(actor_, context_);
   actor_->get()->attach(std::move(notice));
 }
 
 activation::~activation() {
-  set_entity_of(actor_, nullptr);
+  set_entity_context(actor_, nullptr);
 }
 
 void activation::deliver(calls::started_call_id call, std::string_view message,
                          actors::execution_context* worker) {
-  const auto& common = *context_->common;
-  auto decoded = actor_ != nullptr ? decode_message(*common.messages, message) : *spawn_failure_;
+  const auto& common = *context_->shard_state;
+  auto decoded = actor_ != nullptr ? decode_message(*common.message_types, message)
+                                   : *spawn_failure_;
   if (!decoded)
     return common.transport->complete_call(call, decoded.error());
   // Outlives the scope of `is_rejected_by_mailbox`, because its destructor may run callbacks.
   const auto sender = actors::make_light_actor<reply_actor>(*actor_->home_system, context_, actor_,
                                                             call, decoded->wants_reply);
   bool is_rejected = false;
-  is_rejected_by_mailbox = &is_rejected;
+  mailbox_rejected_flag = &is_rejected;
   actors::deliver(actor_, caf::actor_cast<caf::strong_actor_ptr>(sender), caf::make_message_id(1),
                   std::move(decoded->content), worker);
-  is_rejected_by_mailbox = nullptr;
+  mailbox_rejected_flag = nullptr;
   if (is_rejected)
-    bounced_.push_back({context_->id, call, {}});
+    bounced_messages_.push_back({context_->id, call, {}});
 }
 
-void activation::probe(calls::started_call_id call, actors::execution_context* worker) {
-  const auto& transport = context_->common->transport;
-  if (as_scheduled(actor_) == nullptr)
+void activation::probe_mailbox(calls::started_call_id call, actors::execution_context* worker) {
+  const auto& transport = context_->shard_state->transport;
+  if (as_scheduled_actor(actor_) == nullptr)
     return transport->unblock_key(call);
   // An actor counts its requests from one, and never reaches the highest id.
   const auto id = caf::make_message_id(caf::message_id::request_id_mask).response_id();
-  auto sender = actors::make_light_actor<probe_actor>(*actor_->home_system, transport, actor_,
-                                                      call);
+  auto sender = actors::make_light_actor<mailbox_probe_actor>(*actor_->home_system, transport,
+                                                              actor_, call);
   actors::deliver(actor_, caf::actor_cast<caf::strong_actor_ptr>(std::move(sender)), id,
                   caf::make_message(true), worker);
 }
@@ -215,13 +217,13 @@ void activation::kill() {
     caf::anon_send_exit(handle, caf::exit_reason::kill);
 }
 
-std::vector<calls::started_call_id> activation::take_unhandled(std::thread::id thread) {
+std::vector<calls::started_call_id> activation::take_unhandled_calls(std::thread::id thread) {
   std::vector<calls::started_call_id> out;
-  for (const auto& each : std::exchange(bounced_, {}))
+  for (const auto& each : std::exchange(bounced_messages_, {}))
     if (each.thread == thread || each.thread == std::thread::id{})
       out.push_back(each.call);
     else
-      context_->common->transport->complete_call(each.call, entity_did_not_reply());
+      context_->shard_state->transport->complete_call(each.call, no_entity_reply_error());
   return out;
 }
 

@@ -15,7 +15,7 @@
 namespace quorate::api {
 
 /// The error of a call whose actor has terminated, or has dropped the request.
-error entity_did_not_reply();
+error no_entity_reply_error();
 
 /// Thread safety: none; owned by `entity_host_actor`.
 class activation {
@@ -30,22 +30,22 @@ public:
 
   void deliver(calls::started_call_id call, std::string_view message,
                actors::execution_context* worker);
-  void probe(calls::started_call_id call, actors::execution_context* worker);
+  void probe_mailbox(calls::started_call_id call, actors::execution_context* worker);
   void stop(stop_reason reason);
   void kill();
 
   void on_bounced(const message_bounced& bounce) {
-    bounced_.push_back(bounce);
+    bounced_messages_.push_back(bounce);
   }
   /// Returns the calls that no handler saw before the actor terminated on `thread`.
-  std::vector<calls::started_call_id> take_unhandled(std::thread::id thread);
+  std::vector<calls::started_call_id> take_unhandled_calls(std::thread::id thread);
 
 private:
   const std::shared_ptr<entity::context> context_;
   caf::strong_actor_ptr actor_;
   std::unique_ptr<error> spawn_failure_;
   /// An empty thread id means the mailbox was already closed.
-  std::vector<message_bounced> bounced_;
+  std::vector<message_bounced> bounced_messages_;
 };
 
 } // namespace quorate::api

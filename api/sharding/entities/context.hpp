@@ -19,12 +19,12 @@ namespace api {
 
 /// The immutable state that the entities of one shard have in common.
 struct shard_context {
-  shard held;
-  calls::calling_shard origin;
-  std::weak_ptr<entities::state> set;
+  shard owned_shard;
+  calls::calling_shard call_origin;
+  std::weak_ptr<entities::state> entity_set;
   std::shared_ptr<shard_set_calls> transport;
-  std::shared_ptr<const entity_messages::state> messages;
-  caf::actor_addr host;
+  std::shared_ptr<const entity_messages::state> message_types;
+  caf::actor_addr host_actor;
 };
 
 /// Does nothing if the host has terminated.
@@ -40,12 +40,12 @@ void notify_host(const caf::actor_addr& host, Message message) {
 class entity::context {
 public:
   context(std::shared_ptr<const api::shard_context> shared, sharding::activation_id activation)
-    : common(std::move(shared)),
+    : shard_state(std::move(shared)),
       id(activation) {
     // nop
   }
 
-  const std::shared_ptr<const api::shard_context> common;
+  const std::shared_ptr<const api::shard_context> shard_state;
   const sharding::activation_id id;
   std::atomic<quorate::stop_reason> reason{quorate::stop_reason::none};
 };
@@ -53,10 +53,10 @@ public:
 namespace api {
 
 /// Registers `actor` as an entity. A null context unregisters it.
-void set_entity_of(const caf::strong_actor_ptr& actor,
-                   std::shared_ptr<const entity::context> context);
+void set_entity_context(const caf::strong_actor_ptr& actor,
+                        std::shared_ptr<const entity::context> context);
 /// Returns the actor's entity context, or null if the actor isn't an entity.
-std::shared_ptr<const entity::context> entity_of(const caf::strong_actor_ptr& actor);
+std::shared_ptr<const entity::context> entity_context_of(const caf::strong_actor_ptr& actor);
 
 } // namespace api
 } // namespace quorate

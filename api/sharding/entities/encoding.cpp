@@ -31,9 +31,9 @@ entity_messages& entity_messages::add(message entry) {
   const std::pair id{entry.name, entry.version};
   if (entry.name.empty() || entry.name.size() > limits::name_bytes_max)
     state_->registration_error = "A message name must have 1 to 255 bytes.";
-  else if (!state_->names.emplace(entry.type, id).second)
+  else if (!state_->names_by_type.emplace(entry.type, id).second)
     state_->registration_error = "The message type '" + entry.name + "' already has a name.";
-  else if (!state_->by_name.emplace(id, std::move(entry)).second)
+  else if (!state_->types_by_name.emplace(id, std::move(entry)).second)
     state_->registration_error = "Two messages are named '" + id.first + "' in version "
                                  + std::to_string(id.second) + '.';
   return *this;
@@ -70,7 +70,7 @@ caf::error to_caf_error(const error& failure) {
 namespace {
 
 /// Returns the error's text, or nullopt if its context is anything but empty or a single string.
-std::optional<std::string> text_of(const caf::error& x) {
+std::optional<std::string> error_text_of(const caf::error& x) {
   const auto& context = x.context();
   if (context.size() == 0)
     return std::string{};
@@ -84,7 +84,7 @@ std::optional<std::string> text_of(const caf::error& x) {
 errc errc_of(const caf::error& x) {
   if (!x || x.category() != caf::error{caf::sec::runtime_error}.category())
     return errc::none;
-  const auto text = text_of(x).value_or("");
+  const auto text = error_text_of(x).value_or("");
   const auto name = std::string_view{text}.substr(0, text.find(':'));
   const auto& all = all_errcs();
   const auto found = std::find_if(all.begin(), all.end(),
@@ -103,7 +103,7 @@ using fields::writer;
 
 constexpr std::uint64_t format_version = 1;
 /// The most values per message, more than any realistic handler has parameters.
-constexpr std::uint64_t values_max = 32;
+constexpr std::uint64_t values_per_message_max = 32;
 
 enum class reply_kind : std::uint64_t { message = 0, error = 1 };
 
@@ -113,24 +113,24 @@ error too_large_error() {
                                              + " MiB each.");
 }
 
-result<void> write_content(const entity_messages::state& known, const mail_content& content,
-                           std::string& out) {
+result<void> write_message_values(const entity_messages::state& types, const mail_content& content,
+                                  std::string& out) {
   writer f{out, limits::shard_call_bytes_max};
   std::uint64_t count = content.size();
-  if (count > values_max)
+  if (count > values_per_message_max)
     return make_error(errc::invalid_argument, "An entity message is limited to 32 values.");
   f.number(count);
   std::string value;
   for (std::size_t i = 0; i < count; ++i) {
-    const auto id = known.names.find(actors::type_at(content, i));
-    if (id == known.names.end())
+    const auto id = types.names_by_type.find(actors::type_at(content, i));
+    if (id == types.names_by_type.end())
       return make_error(errc::invalid_argument,
                         "The message '" + actors::type_name_at(content, i)
                           + "' isn't registered: add it to entity_messages, with a name.");
     auto [name, version] = id->second;
     value.clear();
     std::uint64_t number = version;
-    if (!known.by_name.at(id->second)
+    if (!types.types_by_name.at(id->second)
            .write(actors::value_at(content, i), value, limits::shard_call_bytes_max)
         || !f.text(name) || !f.number(number) || !f.text(value))
       return too_large_error();
@@ -139,11 +139,11 @@ result<void> write_content(const entity_messages::state& known, const mail_conte
 }
 
 /// Returns an error that lists the versions of the message that this process knows.
-error unknown_message(const entity_messages::state& known, const std::string& name,
-                      std::uint64_t version) {
+error unknown_message_error(const entity_messages::state& types, const std::string& name,
+                            std::uint64_t version) {
   std::string versions;
-  for (auto each = known.by_name.lower_bound({name, 0});
-       each != known.by_name.end() && each->first.first == name; ++each)
+  for (auto each = types.types_by_name.lower_bound({name, 0});
+       each != types.types_by_name.end() && each->first.first == name; ++each)
     versions += (versions.empty() ? "" : ", ") + std::to_string(each->first.second);
   return make_error(
     errc::malformed,
@@ -156,16 +156,16 @@ error unknown_message(const entity_messages::state& known, const std::string& na
           + ". Send that version until all processes are upgraded.");
 }
 
-result<void> read_value(const entity_messages::state& known, reader& f, caf::message& out) {
+result<void> read_value(const entity_messages::state& types, reader& f, caf::message& out) {
   std::string name;
   std::uint64_t version = 0;
   std::string value;
   if (!f.text(name) || !f.number(version) || !f.text(value))
     return make_error(errc::malformed, "An entity message is truncated.");
   const bool may_be_known = version <= std::numeric_limits<std::uint32_t>::max();
-  const auto type = known.by_name.find({name, static_cast<std::uint32_t>(version)});
-  if (!may_be_known || type == known.by_name.end())
-    return unknown_message(known, name, version);
+  const auto type = types.types_by_name.find({name, static_cast<std::uint32_t>(version)});
+  if (!may_be_known || type == types.types_by_name.end())
+    return unknown_message_error(types, name, version);
   if (!type->second.read(value, out))
     return make_error(errc::malformed,
                       "The message '" + name
@@ -174,14 +174,14 @@ result<void> read_value(const entity_messages::state& known, reader& f, caf::mes
   return {};
 }
 
-result<caf::message> read_content(const entity_messages::state& known, reader& f) {
+result<caf::message> read_message_values(const entity_messages::state& types, reader& f) {
   std::uint64_t count = 0;
-  if (!f.number(count) || count > values_max)
+  if (!f.number(count) || count > values_per_message_max)
     return make_error(errc::malformed);
   caf::message out;
   for (std::uint64_t i = 0; i < count; ++i) {
     caf::message next;
-    if (auto done = read_value(known, f, next); !done)
+    if (auto done = read_value(types, f, next); !done)
       return done.error();
     out = i == 0 ? std::move(next) : caf::message::concat(out, next);
   }
@@ -190,10 +190,10 @@ result<caf::message> read_content(const entity_messages::state& known, reader& f
   return out;
 }
 
-void write_error(const entity_messages::state& known, const caf::error& failure, writer& f) {
-  const auto name = known.error_names.find(static_cast<std::uint64_t>(failure.category()));
-  const auto own_text = text_of(failure);
-  const bool has_name = name != known.error_names.end() && own_text;
+void write_error(const entity_messages::state& types, const caf::error& failure, writer& f) {
+  const auto name = types.error_names.find(static_cast<std::uint64_t>(failure.category()));
+  const auto own_text = error_text_of(failure);
+  const bool has_name = name != types.error_names.end() && own_text;
   auto category = has_name ? name->second : std::string{};
   std::uint64_t code = has_name ? failure.code() : 0;
   auto text = (has_name ? *own_text : caf::to_string(failure)).substr(0, limits::option_bytes_max);
@@ -202,14 +202,14 @@ void write_error(const entity_messages::state& known, const caf::error& failure,
   f.text(text);
 }
 
-caf::error read_error(const entity_messages::state& known, reader& f) {
+caf::error read_error(const entity_messages::state& types, reader& f) {
   std::string category;
   std::uint64_t code = 0;
   std::string text;
   if (!f.text(category) || !f.number(code) || !f.text(text) || f.left() != 0)
     return to_caf_error(make_error(errc::malformed));
-  const auto type = known.errors_by_name.find(category);
-  if (type == known.errors_by_name.end() || code == 0
+  const auto type = types.errors_by_name.find(category);
+  if (type == types.errors_by_name.end() || code == 0
       || code > std::numeric_limits<std::uint8_t>::max())
     return caf::make_error(caf::sec::runtime_error, std::move(text));
   return type->second.make(static_cast<std::uint8_t>(code), std::move(text));
@@ -217,25 +217,25 @@ caf::error read_error(const entity_messages::state& known, reader& f) {
 
 } // namespace
 
-caf::error error_in(const mail_content& content) {
+caf::error extract_caf_error(const mail_content& content) {
   if (content.size() != 1 || !content.match_element<caf::error>(0))
     return {};
   return content.get_as<caf::error>(0);
 }
 
-result<std::string> encode_message(const entity_messages::state& known, const mail_content& content,
+result<std::string> encode_message(const entity_messages::state& types, const mail_content& content,
                                    bool wants_reply) {
   std::string out;
   writer f{out, limits::shard_call_bytes_max};
   std::uint64_t head[]{format_version, wants_reply ? 1U : 0U};
   f.number(head[0]);
   f.number(head[1]);
-  if (auto done = write_content(known, content, out); !done)
+  if (auto done = write_message_values(types, content, out); !done)
     return done.error();
   return out;
 }
 
-result<entity_envelope> decode_message(const entity_messages::state& known,
+result<entity_envelope> decode_message(const entity_messages::state& types,
                                        std::string_view bytes) {
   reader f{bytes};
   std::uint64_t format = 0;
@@ -245,31 +245,31 @@ result<entity_envelope> decode_message(const entity_messages::state& known,
       errc::malformed,
       "The call is not an entity message. All processes that join under this name must "
       "use quorate::entities.");
-  auto content = read_content(known, f);
+  auto content = read_message_values(types, f);
   if (!content)
     return content.error();
   return entity_envelope{wants_reply == 1, std::move(*content)};
 }
 
-result<std::string> encode_reply(const entity_messages::state& known, const mail_content& content) {
+result<std::string> encode_reply(const entity_messages::state& types, const mail_content& content) {
   std::string out;
   writer f{out, limits::shard_call_bytes_max};
-  const auto failure = error_in(content);
+  const auto failure = extract_caf_error(content);
   auto kind = static_cast<std::uint64_t>(failure ? reply_kind::error : reply_kind::message);
   f.number(kind);
   if (failure)
-    write_error(known, failure, f);
-  else if (auto done = write_content(known, content, out); !done)
+    write_error(types, failure, f);
+  else if (auto done = write_message_values(types, content, out); !done)
     return done.error();
   return out;
 }
 
-caf::message decode_reply(const entity_messages::state& known, std::string_view bytes) {
+caf::message decode_reply(const entity_messages::state& types, std::string_view bytes) {
   reader f{bytes};
   std::uint64_t kind = 0;
   if (f.number(kind) && kind == static_cast<std::uint64_t>(reply_kind::error))
-    return caf::make_message(read_error(known, f));
-  auto content = kind == 0 ? read_content(known, f) : make_error(errc::malformed);
+    return caf::make_message(read_error(types, f));
+  auto content = kind == 0 ? read_message_values(types, f) : make_error(errc::malformed);
   return content ? std::move(*content) : caf::make_message(to_caf_error(content.error()));
 }
 

@@ -24,12 +24,13 @@ bool is_system_message(const mail_content& x) {
   return x.size() == 1 && (x.match_element<caf::exit_msg>(0) || x.match_element<caf::down_msg>(0));
 }
 
-class entity_actor final : public actors::light_actor {
+class entity_proxy_actor final : public actors::light_actor {
 public:
-  entity_actor(caf::actor_config& config, std::string key, std::shared_ptr<entities::state> all)
+  entity_proxy_actor(caf::actor_config& config, std::string key,
+                     std::shared_ptr<entities::state> all)
     : actors::light_actor(config),
       key_(std::move(key)),
-      set_(std::move(all)) {
+      entity_set_(std::move(all)) {
     // nop
   }
 
@@ -40,12 +41,12 @@ public:
 protected:
   void receive(caf::mailbox_element& envelope) override {
     if (!envelope.mid.is_response() && !is_system_message(envelope.content()))
-      set_->send(key_, envelope);
+      entity_set_->send(key_, envelope);
   }
 
 private:
   const std::string key_;
-  const std::shared_ptr<entities::state> set_;
+  const std::shared_ptr<entities::state> entity_set_;
 };
 
 } // namespace
@@ -59,95 +60,96 @@ entities::state::state(caf::actor_system& system,
                        const entities_options& options, std::shared_ptr<shards::state> set,
                        std::shared_ptr<api::callback_queue> callbacks)
   : system_(system),
-    messages_(std::move(known)),
-    deadline_(options.deadline),
-    on_lost_(options.on_lost),
-    callbacks_(std::move(callbacks)),
-    set_(std::move(set)),
-    processes_(set_) {
+    message_types_(std::move(known)),
+    call_timeout_(options.deadline),
+    on_message_lost_(options.on_lost),
+    callback_queue_(std::move(callbacks)),
+    shard_set_(std::move(set)),
+    public_shards_(shard_set_) {
   // nop
 }
 
-void entities::state::start_host(spawn_function spawn, const entities_options& options) {
+void entities::state::start_host_actor(spawn_function spawn, const entities_options& options) {
   const auto ms = [](std::chrono::milliseconds x) {
     return static_cast<std::uint64_t>(clamp_timeout(x).count());
   };
   const sharding::entity_options lifecycle{options.actors_max, ms(options.quiet_time),
                                            ms(options.drain_timeout), ms(options.shards.patience)};
   const actors::logger_reference_guard scope;
-  host_ = system_.spawn<api::entity_host_actor, caf::hidden>(lifecycle, shared_from_this(),
-                                                             std::move(spawn));
+  host_actor_ = system_.spawn<api::entity_host_actor, caf::hidden>(lifecycle, shared_from_this(),
+                                                                   std::move(spawn));
   transport()->set_entity_wakeup(
-    [host = host_.address()] { api::notify_host(host, api::entity_input_ready{}); });
+    [host = host_actor_.address()] { api::notify_host(host, api::entity_input_ready{}); });
 }
 
 void entities::state::close() {
   if (actors::process_exit::is_forked_child())
     return;
-  set_->close();
+  shard_set_->close();
   // Within a callback, the awaited work may need this thread.
   const bool may_wait = !api::within_callback() && !actors::process_exit::is_exiting();
   const std::chrono::milliseconds timeout{may_wait ? transport()->options().callback_timeout_ms
                                                    : 0};
-  if (const auto host = std::exchange(host_, nullptr)) {
+  if (const auto host = std::exchange(host_actor_, nullptr)) {
     api::reply_promise<void> promise;
     const auto terminated = promise.future();
     actors::exit_listeners_of(host).add([promise](const caf::error&) { promise({}); });
     actors::anon_send(host, actors::dismissed{});
     terminated.wait_for(timeout);
   }
-  transport()->one_way_messages().wait_for(timeout);
-  callbacks_->close();
+  transport()->pending_one_way_messages().wait_for(timeout);
+  callback_queue_->close();
 }
 
-caf::actor entities::state::handle_for(std::string key) {
-  return actors::make_light_actor<api::entity_actor>(system_, std::move(key), shared_from_this());
+caf::actor entities::state::make_entity_handle(std::string key) {
+  return actors::make_light_actor<api::entity_proxy_actor>(system_, std::move(key),
+                                                           shared_from_this());
 }
 
 void entities::state::send(const std::string& key, caf::mailbox_element& envelope) {
   const bool is_request = envelope.mid.is_request();
   client::callback<std::string> done;
   if (is_request)
-    done = [known = messages_,
+    done = [known = message_types_,
             requester = actors::reply_target{envelope}](const result<std::string>& reply) {
       auto content = reply ? api::decode_reply(*known, *reply)
                            : caf::make_message(to_caf_error(reply.error()));
-      const bool is_error = static_cast<bool>(api::error_in(content));
+      const bool is_error = static_cast<bool>(api::extract_caf_error(content));
       requester.reply(std::move(content), is_error);
     };
   else
-    done = track_one_way(key);
-  auto bytes = api::encode_message(*messages_, envelope.content(), is_request);
+    done = track_one_way_message(key);
+  auto bytes = api::encode_message(*message_types_, envelope.content(), is_request);
   if (!bytes)
     return done(bytes.error());
   // A hand-off shortens the timeouts of an entity's requests, except those of its exit handler.
-  const auto sender = is_request ? api::entity_of(envelope.sender) : nullptr;
-  std::optional<api::origin_scope> scope;
+  const auto sender = is_request ? api::entity_context_of(envelope.sender) : nullptr;
+  std::optional<api::call_origin_scope> scope;
   if (sender != nullptr && sender->reason == stop_reason::none)
-    scope.emplace(sender->common->origin);
-  set_->call(key, std::move(*bytes), deadline_, std::move(done));
+    scope.emplace(sender->shard_state->call_origin);
+  shard_set_->call_shard_owner(key, std::move(*bytes), call_timeout_, std::move(done));
 }
 
-client::callback<std::string> entities::state::track_one_way(const std::string& key) {
-  transport()->one_way_messages().add();
+client::callback<std::string> entities::state::track_one_way_message(const std::string& key) {
+  transport()->pending_one_way_messages().add();
   return [self = shared_from_this(), key](const result<std::string>& outcome) {
     if (outcome)
-      return self->transport()->one_way_messages().done();
-    self->callbacks_->add([self, key, reason = outcome.error()] {
-      self->report_lost(key, reason);
-      self->transport()->one_way_messages().done();
+      return self->transport()->pending_one_way_messages().done();
+    self->callback_queue_->add_job([self, key, reason = outcome.error()] {
+      self->report_lost_message(key, reason);
+      self->transport()->pending_one_way_messages().done();
     });
   };
 }
 
 /// Without `on_lost`, writes a line at the 1st, 2nd, 4th, 8th loss and so on.
-void entities::state::report_lost(const std::string& key, const error& reason) {
+void entities::state::report_lost_message(const std::string& key, const error& reason) {
   const auto total = transport()->count_lost_message();
   bool is_reported = false;
-  if (on_lost_)
-    callbacks_->call(api::callback_kind::may_block, [&] {
+  if (on_message_lost_)
+    callback_queue_->invoke_unless_closed(api::callback_kind::may_block, [&] {
       is_reported = true;
-      on_lost_(key, reason);
+      on_message_lost_(key, reason);
     });
   if (!is_reported && (total & (total - 1)) == 0)
     std::cerr << "quorate: one-way messages to entities may be lost: " + std::to_string(total)
@@ -175,7 +177,7 @@ result<entities> entities::join(const client& store, caf::actor_system& host, st
   entities out{std::make_shared<state>(host, known, options, *set,
                                        client::state::handle_of(store).make_callback_queue())};
   if (hosts_entities)
-    out.state_->start_host(std::move(spawn), options);
+    out.state_->start_host_actor(std::move(spawn), options);
   if (const auto joined = (*set)->join(); !joined)
     return joined.error();
   return out;
@@ -200,11 +202,11 @@ entities::~entities() {
 }
 
 caf::actor entities::at(std::string key) const {
-  return state_->handle_for(std::move(key));
+  return state_->make_entity_handle(std::move(key));
 }
 
 const shards& entities::processes() const noexcept {
-  return state_->processes();
+  return state_->public_shards();
 }
 
 } // namespace quorate

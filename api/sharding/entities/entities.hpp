@@ -25,36 +25,36 @@ public:
         const entities_options& options, std::shared_ptr<shards::state> set,
         std::shared_ptr<api::callback_queue> callbacks);
 
-  void start_host(spawn_function spawn, const entities_options& options);
+  void start_host_actor(spawn_function spawn, const entities_options& options);
   /// Stops this process's entities. Later messages from this process fail with `shutting_down`.
   void close();
 
-  caf::actor handle_for(std::string key);
+  caf::actor make_entity_handle(std::string key);
   /// Forwards a message from the handle of `key` to the entity's owner.
   void send(const std::string& key, caf::mailbox_element& envelope);
 
-  const quorate::shards& processes() const noexcept {
-    return processes_;
+  const quorate::shards& public_shards() const noexcept {
+    return public_shards_;
   }
   const std::shared_ptr<api::shard_set_calls>& transport() const noexcept {
-    return set_->calls();
+    return shard_set_->calls();
   }
-  const std::shared_ptr<const entity_messages::state>& messages() const noexcept {
-    return messages_;
+  const std::shared_ptr<const entity_messages::state>& message_types() const noexcept {
+    return message_types_;
   }
 
 private:
-  client::callback<std::string> track_one_way(const std::string& key);
-  void report_lost(const std::string& key, const error& reason);
+  client::callback<std::string> track_one_way_message(const std::string& key);
+  void report_lost_message(const std::string& key, const error& reason);
 
   caf::actor_system& system_;
-  const std::shared_ptr<const entity_messages::state> messages_;
-  const std::chrono::milliseconds deadline_;
-  const std::function<void(const std::string&, const error&)> on_lost_;
-  const std::shared_ptr<api::callback_queue> callbacks_;
-  const std::shared_ptr<shards::state> set_;
-  const quorate::shards processes_;
-  caf::actor host_; ///< Null: the process only sends messages.
+  const std::shared_ptr<const entity_messages::state> message_types_;
+  const std::chrono::milliseconds call_timeout_;
+  const std::function<void(const std::string&, const error&)> on_message_lost_;
+  const std::shared_ptr<api::callback_queue> callback_queue_;
+  const std::shared_ptr<shards::state> shard_set_;
+  const quorate::shards public_shards_;
+  caf::actor host_actor_; ///< Null: the process only sends messages.
 };
 
 } // namespace quorate

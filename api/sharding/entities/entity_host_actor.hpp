@@ -26,19 +26,19 @@ protected:
   void on_exit() override;
 
 private:
-  void step_soon();
-  void step();
-  void perform(sharding::activation_id id, sharding::entity_commands::any_command& command);
+  void schedule_step();
+  void step_entity_table();
+  void perform_command(sharding::activation_id id, sharding::entity_commands::any_command& command);
   std::shared_ptr<const shard_context> context_of(std::uint32_t shard, revision token);
 
   sharding::entity_table table_;
-  std::shared_ptr<entities::state> set_;
-  entities::spawn_function spawn_;
-  std::optional<calls::entity_input> input_; ///< Set while a step is scheduled.
+  std::shared_ptr<entities::state> entity_set_;
+  entities::spawn_function spawn_entity_;
+  std::optional<calls::entity_input> pending_input_; ///< Set while a step is scheduled.
   std::unordered_map<sharding::activation_id, activation> activations_;
-  std::map<std::uint32_t, std::shared_ptr<const shard_context>> shards_;
-  std::uint64_t alarm_ms_ = sharding::never;
-  bool is_dismissed_ = false;
+  std::map<std::uint32_t, std::shared_ptr<const shard_context>> shard_contexts_;
+  std::uint64_t alarm_due_ms_ = sharding::never;
+  bool is_shutting_down_ = false;
 };
 
 } // namespace quorate::api
