@@ -14,13 +14,13 @@ const char* const usage =
   "The options are those of 'quorate serve'; --name defaults to dev, and --etcd to "
   "127.0.0.1:2379.\n\n";
 
-node_options node_presets() {
+node_options default_node_options() {
   node_options out;
   out.name = "dev";
   return out;
 }
 
-process_options process_presets(const node_options& node) {
+process_options default_process_options(const node_options& node) {
   auto out = presets_beside(node);
   out.etcd = "127.0.0.1:2379";
   return out;

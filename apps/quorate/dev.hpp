@@ -11,8 +11,8 @@ namespace quorate::app::dev {
 
 extern const char* const usage;
 
-node_options node_presets();
-process_options process_presets(const node_options& node);
+node_options default_node_options();
+process_options default_process_options(const node_options& node);
 
 /// Bootstraps a single-node cluster unless the node already belongs to a cluster. Prints the node's
 /// addresses once it accepts writes.

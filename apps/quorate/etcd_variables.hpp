@@ -12,7 +12,7 @@ namespace quorate::app {
 
 /// Returns the sorted names of the variables that aren't empty. Omits those that Kubernetes sets
 /// for a service whose name starts with etcd.
-inline std::vector<std::string> etcd_variables() {
+inline std::vector<std::string> etcd_env_variable_names() {
   std::vector<std::string> names;
   for (auto** entry = environ; entry != nullptr && *entry != nullptr; ++entry) {
     const std::string_view text{*entry};

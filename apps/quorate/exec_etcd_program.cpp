@@ -13,8 +13,8 @@ namespace quorate::app {
 namespace {
 
 error missing_program_error(const std::string& reason) {
-  return make_error(errc::invalid_argument,
-                    std::string{"--etcd needs the program "} + etcd_program + ", which " + reason);
+  return make_error(errc::invalid_argument, std::string{"--etcd needs the program "}
+                                              + etcd_program_name + ", which " + reason);
 }
 
 } // namespace
@@ -30,7 +30,7 @@ error exec_etcd_program(int argc, const char* const* argv) {
   args.push_back(nullptr);
   const auto folder = executable.parent_path();
   for (const auto& directory : {folder, folder / QUORATE_PROGRAMS_FROM_BIN}) {
-    ::execv((directory / etcd_program).c_str(), args.data());
+    ::execv((directory / etcd_program_name).c_str(), args.data());
     if (errno != ENOENT && errno != ENOTDIR)
       failure = {errno, std::generic_category()};
   }

@@ -19,7 +19,7 @@ void warn_about_etcd_variables(const std::string& verb) {
   if (verb == "etcd" || verb == "serve" || verb == "dev") // These use the log.
     return;
   std::string names;
-  for (const auto& name : app::etcd_variables())
+  for (const auto& name : app::etcd_env_variable_names())
     names += (names.empty() ? "" : ", ") + name;
   if (!names.empty())
     std::cerr << "quorate: warning: only 'quorate etcd' reads " << names << ".\n";

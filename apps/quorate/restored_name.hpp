@@ -12,23 +12,23 @@
 
 namespace quorate::app {
 
-inline std::string restored_name_path(const std::string& data_dir) {
+inline std::string restored_cluster_name_path(const std::string& data_dir) {
   return data_dir + "/restored_cluster_name";
 }
 
 /// Returns an empty string if the directory records no name, or its record is incomplete.
-inline std::string read_restored_name(const std::string& data_dir) {
+inline std::string read_restored_cluster_name(const std::string& data_dir) {
   std::string name;
-  std::ifstream file{restored_name_path(data_dir)};
+  std::ifstream file{restored_cluster_name_path(data_dir)};
   return !data_dir.empty() && std::getline(file, name) && !file.eof() ? name : std::string{};
 }
 
 /// Records the cluster name, and returns whether that succeeded. The file gets the directory's
 /// owner, like the other restored files.
-inline bool write_restored_name(const std::string& data_dir, const std::string& name) {
-  if (read_restored_name(data_dir) == name)
+inline bool write_restored_cluster_name(const std::string& data_dir, const std::string& name) {
+  if (read_restored_cluster_name(data_dir) == name)
     return true;
-  const auto path = restored_name_path(data_dir);
+  const auto path = restored_cluster_name_path(data_dir);
   ::unlink(path.c_str()); // With O_EXCL, root never writes through a link.
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
   if (file < 0)

@@ -38,7 +38,7 @@ constexpr const char* usage =
   "  quorate serve --name n1 --data-dir /var/lib/n1 --initial-nodes n1=db1:7400,n2=db2:7400\n"
   "  quorate serve --config /etc/quorate/node.conf --name n1\n\n";
 
-po::options_description all_options() {
+po::options_description all_serve_options() {
   auto out = node_options_description();
   out.add(process_options_description());
   out.add_options()("help", "Show this help.");
@@ -70,9 +70,9 @@ result<void> check_etcd_security(const serve_options& options) {
         "--tls-cert and --tls-key, or listen on 127.0.0.1, or add --insecure.");
 }
 
-std::vector<setting_note> setting_warnings(const node_options& node) {
-  std::vector<setting_note> notes;
-  for (auto& variable : etcd_variables())
+std::vector<setting_warning> setting_warnings(const node_options& node) {
+  std::vector<setting_warning> notes;
+  for (auto& variable : etcd_env_variable_names())
     notes.push_back({std::move(variable), "Ignored: only 'quorate etcd' reads etcd's variables."});
   const auto is_this_node = [&node](const std::string& entry) {
     const auto name = entry.substr(0, entry.rfind('='));
@@ -85,8 +85,8 @@ std::vector<setting_note> setting_warnings(const node_options& node) {
 }
 
 /// Tells systemd when the node has joined and knows a leader, unless the process stops first.
-void notify_when_ready(const std::string& socket_name, node& self, service::service_log& log,
-                       service::shutdown_request& shutdown) {
+void notify_systemd_when_ready(const std::string& socket_name, node& self,
+                               service::service_log& log, service::shutdown_request& shutdown) {
   while (!shutdown.wait_for(std::chrono::milliseconds{50})) {
     if (const auto status = self.status(); !status || !status->leader)
       continue;
@@ -96,22 +96,23 @@ void notify_when_ready(const std::string& socket_name, node& self, service::serv
   }
 }
 
-result<serve_options> options_from(const po::variables_map& line, bool is_dev) {
-  auto presets = is_dev ? dev::node_presets() : node_options{};
+result<serve_options> parse_serve_options(const po::variables_map& line, bool is_dev) {
+  auto presets = is_dev ? dev::default_node_options() : node_options{};
   auto node = read_options(line, presets);
-  if (auto restored = node ? read_restored_name(node->data_dir) : ""; !restored.empty()) {
+  if (auto restored = node ? read_restored_cluster_name(node->data_dir) : ""; !restored.empty()) {
     presets.cluster_name = std::move(restored);
     node = read_options(line, presets);
   }
   if (!node)
     return node.error();
-  auto process = read_options(line, is_dev ? dev::process_presets(*node) : presets_beside(*node));
+  auto process = read_options(line,
+                              is_dev ? dev::default_process_options(*node) : presets_beside(*node));
   if (!process)
     return process.error();
   serve_options out{std::move(*node), std::move(*process)};
   if (auto valid = check_etcd_security(out); !valid)
     return valid.error();
-  out.notes = setting_warnings(out.node);
+  out.warnings = setting_warnings(out.node);
   return out;
 }
 
@@ -132,7 +133,7 @@ int report_start_failure(const std::string& subcommand, const error& failure) {
 }
 
 int run_node(const std::string& subcommand, const serve_options& options,
-             const etcd_starter& etcd) {
+             const etcd_server_starter& etcd) {
   // Must be created before other threads, which inherit its signal mask.
   service::shutdown_request shutdown;
   service::node_process process;
@@ -142,11 +143,11 @@ int run_node(const std::string& subcommand, const serve_options& options,
   process.exit_code = exit_code_of;
   if (auto socket_name = process_environment("NOTIFY_SOCKET").value_or(""); !socket_name.empty())
     process.main_function = [socket_name, &shutdown](node& self, service::node_service& services) {
-      notify_when_ready(socket_name, self, services.log(), shutdown);
+      notify_systemd_when_ready(socket_name, self, services.log(), shutdown);
       shutdown.wait();
       return result<void>{};
     };
-  auto notes = options.notes;
+  auto notes = options.warnings;
   process.start_extra_server = [&](node& self, service::node_service& services) {
     for (const auto& note : std::exchange(notes, {})) // This function may be retried.
       services.log().setting(note.name, note.message);
@@ -165,14 +166,14 @@ int run_node(const std::string& subcommand, const serve_options& options,
   return outcome.status == kind::done ? exit_ok : exit_code_of(outcome.failure.code);
 }
 
-int serve(int argc, const char* const* argv, const etcd_starter& etcd) {
+int serve(int argc, const char* const* argv, const etcd_server_starter& etcd) {
   if (std::string_view{argv[0]} == "etcd")
     return report_start_failure("etcd", exec_etcd_program(argc, argv));
   const std::string subcommand = std::string_view{argv[0]} == "dev" ? "dev" : "serve";
   const auto report = [&subcommand](const error& failure) {
     return report_start_failure(subcommand, failure);
   };
-  const auto known = all_options();
+  const auto known = all_serve_options();
   const std::vector<std::string> args(argv + 1, argv + argc);
   const auto line = parse_command_line(args, known);
   if (!line)
@@ -181,7 +182,7 @@ int serve(int argc, const char* const* argv, const etcd_starter& etcd) {
     std::cout << (subcommand == "dev" ? dev::usage : usage) << known;
     return exit_ok;
   }
-  const auto options = options_from(*line, subcommand == "dev");
+  const auto options = parse_serve_options(*line, subcommand == "dev");
   if (!options)
     return report(options.error());
   if (!etcd && options->process.etcd != "off")

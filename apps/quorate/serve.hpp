@@ -18,7 +18,7 @@
 namespace quorate::app {
 
 /// A warning about a setting, which is logged at the start.
-struct setting_note {
+struct setting_warning {
   std::string name;
   std::string message;
 };
@@ -35,7 +35,7 @@ struct serve_options {
   node_options node;
   process_options process;
   etcd_port_options etcd_port{};
-  std::vector<setting_note> notes{};
+  std::vector<setting_warning> warnings{};
 
   /// Returns the TLS files of the etcd port; none if it is plaintext.
   tls_options etcd_tls_files() const;
@@ -43,22 +43,23 @@ struct serve_options {
 
 /// Starts a node's etcd-compatible server. The server stops when the last copy of the returned
 /// pointer is destroyed.
-using etcd_starter = std::function<result<std::shared_ptr<void>>(
+using etcd_server_starter = std::function<result<std::shared_ptr<void>>(
   node& self, const serve_options& options, service::node_service& services)>;
 
 /// Parses the command line, runs a node, and returns the exit code. `argv[0]` is the subcommand. If
 /// `etcd` is empty and the options enable the etcd port, execs `etcd_program` instead.
-int serve(int argc, const char* const* argv, const etcd_starter& etcd);
+int serve(int argc, const char* const* argv, const etcd_server_starter& etcd);
 
 /// Runs a node with validated options. Returns the exit code.
-int run_node(const std::string& subcommand, const serve_options& options, const etcd_starter& etcd);
+int run_node(const std::string& subcommand, const serve_options& options,
+             const etcd_server_starter& etcd);
 
 /// Prints the error, and returns the exit code.
 int report_start_failure(const std::string& subcommand, const error& failure);
 
 /// The executable that includes the etcd server. It is located next to `quorate`, or in the
 /// installation's directory for helper programs.
-inline constexpr const char* etcd_program = "quorate-serve-etcd";
+inline constexpr const char* etcd_program_name = "quorate-serve-etcd";
 
 /// Replaces this process with `etcd_program`. Returns only on failure.
 error exec_etcd_program(int argc, const char* const* argv);

@@ -50,7 +50,7 @@ TEST(run_job_command, reports_a_summary_and_standard_error_on_failure) {
 }
 
 TEST(run_job_command, limits_the_output_to_1_MiB) {
-  EXPECT_EQ(run_shell("head -c 1048576 /dev/zero").value().size(), job_output_max);
+  EXPECT_EQ(run_shell("head -c 1048576 /dev/zero").value().size(), job_output_bytes_max);
   EXPECT_EQ(failure_message_of("head -c 1048577 /dev/zero"), "it printed more than 1 MiB");
   EXPECT_EQ(failure_message_of("yes"), "it printed more than 1 MiB");
 }

@@ -38,8 +38,8 @@ bool is_subcommand_or_group(const verb_table& table, const std::string& path) {
 }
 
 /// Returns the path that `typed` names within `group`, or an empty string.
-std::string path_in_group(const verb_table& table, const std::string& group,
-                          const std::string& typed) {
+std::string resolve_subcommand_in_group(const verb_table& table, const std::string& group,
+                                        const std::string& typed) {
   const auto prefix = group.empty() ? group : group + ' ';
   if (typed.empty() || typed.find(' ') != std::string::npos)
     return {};
@@ -68,7 +68,7 @@ std::size_t count_leading_options(const verb_table& table, const argument_list& 
   return count;
 }
 
-argument_list split_path(const std::string& path) {
+argument_list split_subcommand_path(const std::string& path) {
   argument_list names;
   for (std::size_t from = 0; from < path.size();) {
     const auto end = std::min(path.find(' ', from), path.size());
@@ -116,16 +116,16 @@ canonical_command resolve_aliases(const verb_table& table, argument_list argumen
   std::string path;
   auto rest = first;
   for (; rest != arguments.end(); ++rest) {
-    auto longer = path_in_group(table, path, *rest);
+    auto longer = resolve_subcommand_in_group(table, path, *rest);
     if (longer.empty() && path.empty()) // etcdctl has the data commands at the top level.
-      longer = path_in_group(table, "kv", *rest);
+      longer = resolve_subcommand_in_group(table, "kv", *rest);
     if (longer.empty())
       break;
     path = std::move(longer);
   }
   if (path.empty())
     return {{first, arguments.end()}, {}};
-  auto canonical = split_path(path);
+  auto canonical = split_subcommand_path(path);
   if (verbs_of(table, path).empty()) // After a group, options would be taken for its subcommand.
     canonical.insert(canonical.end(), arguments.begin(), first);
   canonical.insert(canonical.end(), rest, arguments.end());

@@ -12,7 +12,7 @@ namespace quorate::app {
 /// A command line whose subcommand has its standard name and comes first.
 struct canonical_command {
   std::vector<std::string> arguments;
-  std::string path; ///< The subcommand or group that was recognized; empty if none was.
+  std::string subcommand_path; ///< The subcommand or group that was recognized; empty if none was.
 };
 
 /// Resolves aliases of subcommands, turns `help X` into `X --help`, and moves leading connection

@@ -33,14 +33,14 @@ int run_own(const invocation& given, const std::vector<std::string>& words,
 } // namespace
 
 int run_command(const std::vector<std::string>& typed, const surroundings& around) {
-  const auto [words, path] = resolve_aliases(around.table, typed);
+  const auto [words, subcommand_path] = resolve_aliases(around.table, typed);
   if (words.size() == 1 && words[0] == "--version") {
     around.out << "quorate " QUORATE_VERSION "\n";
     return exit_ok;
   }
   const auto given = parse(around.table, words);
   if (!given) {
-    const int code = report_error(around, "", asks_for_json(typed), given.error(), path);
+    const int code = report_error(around, "", asks_for_json(typed), given.error(), subcommand_path);
     if (words.empty())
       around.err << '\n' << help_text(around.table);
     return code;

@@ -30,7 +30,7 @@ Examples:
   quorate etcd --config-file /etc/etcd/etcd.yml --check-config
 )";
 
-bool take_switch(std::vector<std::string>& arguments, const std::string& name) {
+bool remove_flag_if_present(std::vector<std::string>& arguments, const std::string& name) {
   const auto before = arguments.size();
   for (const auto* dashes : {"-", "--"})
     arguments.erase(std::remove(arguments.begin(), arguments.end(), dashes + name),
@@ -43,11 +43,11 @@ result<serve_options> resolve_options(const std::vector<std::string>& arguments)
   const auto given = read_settings(arguments);
   if (!given)
     return given.error();
-  auto options = translate(*given);
+  auto options = translate_settings(*given);
   if (!options)
     return options;
   auto node = read_options({}, options->node);
-  if (auto restored = node ? read_restored_name(node->data_dir) : ""; !restored.empty()) {
+  if (auto restored = node ? read_restored_cluster_name(node->data_dir) : ""; !restored.empty()) {
     options->node.cluster_name = std::move(restored);
     node = read_options({}, options->node);
   }
@@ -64,7 +64,7 @@ result<serve_options> resolve_options(const std::vector<std::string>& arguments)
 }
 
 template <class Options>
-void print_changed(const Options& options) {
+void print_non_default_options(const Options& options) {
   const option_list<Options> defaults;
   const option_list<Options> actual{options};
   for (const auto& option : option_list<Options>::all())
@@ -73,18 +73,18 @@ void print_changed(const Options& options) {
 }
 
 void print_options(const serve_options& options) {
-  print_changed(options.node);
-  print_changed(options.process);
+  print_non_default_options(options.node);
+  print_non_default_options(options.process);
   for (const auto& address : options.etcd_port.extra_urls)
     std::cout << "# clients also at " << address << '\n';
   for (const auto& address : options.etcd_port.metrics_urls)
     std::cout << "# metrics at " << address << '\n';
-  for (const auto& note : options.notes)
+  for (const auto& note : options.warnings)
     std::cerr << note.name << ": " << note.message << '\n';
 }
 
 /// The node creates only the data directory itself, but etcd also creates its parents.
-result<void> create_parents(std::string data_dir) {
+result<void> create_parent_directories(std::string data_dir) {
   data_dir.erase(data_dir.find_last_not_of('/') + 1);
   const auto parent = std::filesystem::path{data_dir}.parent_path();
   std::error_code failure;
@@ -99,16 +99,16 @@ result<void> create_parents(std::string data_dir) {
 } // namespace
 
 int etcd_command(std::vector<std::string> arguments, std::string_view etcd_version,
-                 const etcd_starter& start_etcd) {
-  if (take_switch(arguments, "help") || take_switch(arguments, "h")) {
+                 const etcd_server_starter& start_etcd) {
+  if (remove_flag_if_present(arguments, "help") || remove_flag_if_present(arguments, "h")) {
     std::cout << etcd_usage;
     return exit_ok;
   }
-  if (take_switch(arguments, "version")) {
+  if (remove_flag_if_present(arguments, "version")) {
     std::cout << "etcd Version: " << etcd_version << "\nquorate " QUORATE_VERSION "\n";
     return exit_ok;
   }
-  const bool only_check = take_switch(arguments, "check-config");
+  const bool only_check = remove_flag_if_present(arguments, "check-config");
   const auto options = resolve_options(arguments);
   if (!options)
     return report_start_failure("etcd", options.error());
@@ -116,7 +116,7 @@ int etcd_command(std::vector<std::string> arguments, std::string_view etcd_versi
     print_options(*options);
     return exit_ok;
   }
-  if (auto created = create_parents(options->node.data_dir); !created)
+  if (auto created = create_parent_directories(options->node.data_dir); !created)
     return report_start_failure("etcd", created.error());
   return run_node("etcd", *options, start_etcd);
 }

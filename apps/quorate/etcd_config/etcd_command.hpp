@@ -11,6 +11,6 @@ namespace quorate::app::etcd_config {
 
 /// Runs the subcommand, and returns the exit code. `etcd_version` is reported to clients.
 int etcd_command(std::vector<std::string> arguments, std::string_view etcd_version,
-                 const etcd_starter& start_etcd);
+                 const etcd_server_starter& start_etcd);
 
 } // namespace quorate::app::etcd_config

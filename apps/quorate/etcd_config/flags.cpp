@@ -7,7 +7,7 @@ namespace quorate::app::etcd_config {
 namespace {
 
 struct flag_group {
-  treatment handling;
+  flag_handling handling;
   /// Space-separated flag names. `name?` marks a boolean, and `name=value` a value that is
   /// accepted.
   std::string_view names;
@@ -15,14 +15,14 @@ struct flag_group {
 };
 
 constexpr flag_group flag_groups[] = {
-  {treatment::mapped,
+  {flag_handling::mapped_to_option,
    "name data-dir config-file listen-peer-urls listen-client-urls listen-client-http-urls "
    "listen-metrics-urls initial-advertise-peer-urls advertise-client-urls initial-cluster "
    "initial-cluster-state heartbeat-interval election-timeout snapshot-count cert-file "
    "key-file trusted-ca-file client-cert-auth? auth-token auth-token-ttl log-level log-format "
    "watch-progress-notify-interval warning-unary-request-duration",
    ""},
-  {treatment::ignored,
+  {flag_handling::ignored,
    "initial-election-tick-advance? pre-vote? max-snapshots max-wals memory-mlock? "
    "backend-bbolt-freelist-type backend-batch-interval backend-batch-limit "
    "grpc-keepalive-min-time grpc-keepalive-interval grpc-keepalive-timeout socket-reuse-port? "
@@ -39,42 +39,42 @@ constexpr flag_group flag_groups[] = {
    "discovery-fallback discovery-proxy discovery-srv-name proxy-failure-wait "
    "proxy-refresh-interval proxy-dial-timeout proxy-write-timeout proxy-read-timeout",
    "quorate has no such setting"},
-  {treatment::ignored, "max-txn-ops max-request-bytes max-concurrent-streams",
+  {flag_handling::ignored, "max-txn-ops max-request-bytes max-concurrent-streams",
    "quorate's own limits apply"},
-  {treatment::ignored, "quota-backend-bytes",
+  {flag_handling::ignored, "quota-backend-bytes",
    "the data is limited by memory; see QUORATE_MEMORY_LIMIT"},
-  {treatment::ignored, "auto-compaction-mode auto-compaction-retention",
+  {flag_handling::ignored, "auto-compaction-mode auto-compaction-retention",
    "history is compacted automatically; QUORATE_HISTORY_ON_DISK sets the retention, by default"
    " 15m"},
-  {treatment::ignored, "wal-dir", "the log is stored in the data directory"},
-  {treatment::ignored, "initial-cluster-token", "every cluster gets a random id"},
-  {treatment::ignored, "strict-reconfig-check?", "membership changes are always checked"},
-  {treatment::ignored, "enable-v2? enable-v2v3 v2-deprecation", "only the v3 API is served"},
-  {treatment::ignored, "enable-grpc-gateway?",
+  {flag_handling::ignored, "wal-dir", "the log is stored in the data directory"},
+  {flag_handling::ignored, "initial-cluster-token", "every cluster gets a random id"},
+  {flag_handling::ignored, "strict-reconfig-check?", "membership changes are always checked"},
+  {flag_handling::ignored, "enable-v2? enable-v2v3 v2-deprecation", "only the v3 API is served"},
+  {flag_handling::ignored, "enable-grpc-gateway?",
    "the JSON gateway is always served, with the same TLS and auth as gRPC"},
-  {treatment::ignored, "cors", "no CORS headers are sent"},
-  {treatment::ignored,
+  {flag_handling::ignored, "cors", "no CORS headers are sent"},
+  {flag_handling::ignored,
    "logger log-outputs log-output log-package-levels debug? enable-log-rotation? "
    "log-rotation-config-json",
    "the log goes to standard error, in quorate's format"},
-  {treatment::refused, "root-password root-password-file",
+  {flag_handling::refused, "root-password root-password-file",
    "auth would stay disabled. Remove the setting, then run 'etcdctl user add root' and "
    "'etcdctl auth enable'"},
-  {treatment::refused, "host-whitelist=*",
+  {flag_handling::refused, "host-whitelist=*",
    "the Host header isn't checked; use TLS to protect the port"},
-  {treatment::refused, "bcrypt-cost=10", "passwords are always hashed with cost 10"},
-  {treatment::refused, "force-new-cluster?",
+  {flag_handling::refused, "bcrypt-cost=10", "passwords are always hashed with cost 10"},
+  {flag_handling::refused, "force-new-cluster?",
    "use 'quorate recover' after a permanent loss of quorum"},
-  {treatment::refused, "discovery discovery-srv discovery-token discovery-endpoints",
+  {flag_handling::refused, "discovery discovery-srv discovery-token discovery-endpoints",
    "list the members in --initial-cluster instead"},
-  {treatment::refused, "proxy=off", "quorate has no proxy mode"},
-  {treatment::refused_with_https, "auto-tls?", "give --cert-file and --key-file instead"},
-  {treatment::refused_with_https,
+  {flag_handling::refused, "proxy=off", "quorate has no proxy mode"},
+  {flag_handling::refused_with_https, "auto-tls?", "give --cert-file and --key-file instead"},
+  {flag_handling::refused_with_https,
    "client-crl-file client-cert-allowed-hostname client-cert-allowed-cn",
    "every valid certificate of the trusted CAs is accepted"},
-  {treatment::refused_with_https, "cipher-suites tls-min-version=TLS1.2 tls-max-version=TLS1.3",
+  {flag_handling::refused_with_https, "cipher-suites tls-min-version=TLS1.2 tls-max-version=TLS1.3",
    "an https port always offers TLS 1.3, and TLS 1.2 with ECDHE and AES-GCM or ChaCha20"},
-  {treatment::peer_tls,
+  {flag_handling::refused_without_node_tls,
    "peer-cert-file peer-key-file peer-client-cert-file peer-client-key-file "
    "peer-trusted-ca-file peer-client-cert-auth? peer-auto-tls? peer-crl-file "
    "peer-cert-allowed-cn peer-cert-allowed-hostname",

@@ -9,18 +9,18 @@
 
 namespace quorate::app::etcd_config {
 
-enum class treatment : std::uint8_t {
-  mapped,
+enum class flag_handling : std::uint8_t {
+  mapped_to_option,
   ignored,
   refused,
-  refused_with_https, ///< Ignored without an https client URL, as in etcd.
-  peer_tls,           ///< Refused, unless quorate's own TLS replaces it.
+  refused_with_https,       ///< Ignored without an https client URL, as in etcd.
+  refused_without_node_tls, ///< Refused, unless quorate's own TLS replaces it.
 };
 
 struct flag {
-  treatment handling = treatment::mapped;
+  flag_handling handling = flag_handling::mapped_to_option;
   bool is_boolean = false;
-  std::string_view harmless_value; ///< A value that is ignored instead of refused.
+  std::string_view tolerated_value; ///< A value that is ignored instead of refused.
   std::string_view explanation;
 };
 

@@ -21,13 +21,13 @@ std::string lower_case(std::string text) {
   return text;
 }
 
-result<void> read_variables(settings& target) {
-  for (const auto& variable : etcd_variables()) {
+result<void> read_environment_variables(settings& target) {
+  for (const auto& variable : etcd_env_variable_names()) {
     auto name = lower_case(variable.substr(variable.find('_') + 1));
     std::replace(name.begin(), name.end(), '_', '-');
-    name = known_flag(name);
+    name = canonical_flag_name(name);
     if (name.empty())
-      target.notes.push_back({variable, "Ignored: this variable is unknown."});
+      target.warnings.push_back({variable, "Ignored: this variable is unknown."});
     else if (auto set = target.set(name, {process_environment(variable).value_or(""), variable});
              !set)
       return set;
@@ -35,7 +35,7 @@ result<void> read_variables(settings& target) {
   return {};
 }
 
-error unknown_flag(const std::string& name) {
+error unknown_flag_error(const std::string& name) {
   std::vector<std::string> names;
   for (const auto& entry : all_flags())
     names.push_back(entry.first);
@@ -48,16 +48,16 @@ error unknown_flag(const std::string& name) {
 /// Parses flags in Go's syntax: one or two dashes, and a boolean takes its value only after `=`.
 result<void> read_arguments(const std::vector<std::string>& arguments, settings& target) {
   const auto needs_value = [](const std::string& typed) {
-    const auto name = known_flag(typed);
+    const auto name = canonical_flag_name(typed);
     return !name.empty() && !all_flags().at(name).is_boolean;
   };
   for (const auto& argument : service::split_arguments(arguments, needs_value)) {
     if (argument.name.empty())
       return make_error(errc::invalid_argument,
                         "Unexpected argument '" + argument.text + "'; write --flag=value.");
-    const auto name = known_flag(argument.name);
+    const auto name = canonical_flag_name(argument.name);
     if (name.empty())
-      return unknown_flag(argument.name);
+      return unknown_flag_error(argument.name);
     setting given{argument.value.value_or("true"), "--" + argument.name};
     if (argument.is_value_missing)
       return make_error(errc::invalid_argument, given.origin + " needs a value.");
@@ -80,7 +80,7 @@ result<void> settings::set(const std::string& name, setting given) {
   static const std::set<std::string> false_words{"false", "f", "0", "no", "n", "off"};
   const auto lowered = lower_case(value);
   if (true_words.count(lowered) == 0 && false_words.count(lowered) == 0)
-    return invalid(name, "'" + value + "' is neither true nor false.");
+    return invalid_setting_error(name, "'" + value + "' is neither true nor false.");
   value = true_words.count(lowered) != 0 ? "true" : "false";
   return {};
 }
@@ -90,13 +90,13 @@ std::string settings::get(const std::string& name, const std::string& fallback) 
   return found == values.end() ? fallback : found->second.value;
 }
 
-error settings::invalid(const std::string& name, const std::string& message) const {
+error settings::invalid_setting_error(const std::string& name, const std::string& message) const {
   const auto found = values.find(name);
   return make_error(errc::invalid_argument,
                     (found == values.end() ? "--" + name : found->second.origin) + ": " + message);
 }
 
-std::string known_flag(const std::string& name) {
+std::string canonical_flag_name(const std::string& name) {
   constexpr std::string_view prefix = "experimental-";
   const auto found = all_flags().find(name.substr(name.rfind(prefix, 0) == 0 ? prefix.size() : 0));
   return found == all_flags().end() ? "" : found->first;
@@ -104,7 +104,7 @@ std::string known_flag(const std::string& name) {
 
 result<settings> read_settings(const std::vector<std::string>& arguments) {
   settings direct;
-  if (auto read = read_variables(direct); !read)
+  if (auto read = read_environment_variables(direct); !read)
     return read.error();
   if (auto read = read_arguments(arguments, direct); !read)
     return read.error();
@@ -114,13 +114,13 @@ result<settings> read_settings(const std::vector<std::string>& arguments) {
   auto file = read_yaml_file(path);
   if (!file)
     return file;
-  file->notes.insert(file->notes.end(), direct.notes.begin(), direct.notes.end());
+  file->warnings.insert(file->warnings.end(), direct.warnings.begin(), direct.warnings.end());
   for (const auto& [name, given] : direct.values) {
     // Container images apply the password in addition to the file.
     if (name.rfind("root-password", 0) == 0)
       file->values[name] = given;
     else if (name != "config-file")
-      file->notes.push_back(
+      file->warnings.push_back(
         {given.origin, "Ignored: the configuration file replaces all flags and variables."});
   }
   return file;

@@ -16,17 +16,17 @@ struct setting {
 
 struct settings {
   std::map<std::string, setting> values; ///< Keyed like `all_flags`. No value is empty.
-  std::vector<setting_note> notes;
+  std::vector<setting_warning> warnings;
 
   /// Sets a known flag; an empty value restores its default. Errors: `invalid_argument`.
   result<void> set(const std::string& name, setting given);
   std::string get(const std::string& name, const std::string& fallback = {}) const;
   /// Returns an error that starts with the setting's origin.
-  error invalid(const std::string& name, const std::string& message) const;
+  error invalid_setting_error(const std::string& name, const std::string& message) const;
 };
 
 /// Returns the name in `all_flags`; empty if the flag is unknown.
-std::string known_flag(const std::string& name);
+std::string canonical_flag_name(const std::string& name);
 
 /// Flags override variables. As in etcd, a configuration file replaces both.
 result<settings> read_settings(const std::vector<std::string>& arguments);

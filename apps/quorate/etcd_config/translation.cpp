@@ -13,20 +13,20 @@ namespace quorate::app::etcd_config {
 
 namespace {
 
-result<std::uint64_t> number_of(const settings& given, const std::string& name,
-                                std::uint64_t fallback) {
+result<std::uint64_t> parse_number_setting(const settings& given, const std::string& name,
+                                           std::uint64_t fallback) {
   const auto text = given.get(name, "0");
   std::uint64_t number = 0;
   const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
   if (parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size())
-    return given.invalid(name, "'" + text + "' isn't a whole number.");
+    return given.invalid_setting_error(name, "'" + text + "' isn't a whole number.");
   return number == 0 ? fallback : number;
 }
 
 /// Sets and validates a quorate option, if the etcd setting `name` is given.
 template <class Options>
-result<void> assign(const settings& given, const std::string& name, Options& target,
-                    const std::string& option, const std::string& value) {
+result<void> set_option_if_given(const settings& given, const std::string& name, Options& target,
+                                 const std::string& option, const std::string& value) {
   const auto found = given.values.find(name);
   if (found == given.values.end())
     return {};
@@ -38,27 +38,27 @@ result<void> assign(const settings& given, const std::string& name, Options& tar
 
 /// The YAML file has durations as numbers of nanoseconds. Zero selects the default.
 template <class Options>
-result<void> assign_duration(const settings& given, const std::string& name, Options& target,
-                             const std::string& option) {
+result<void> set_duration_if_given(const settings& given, const std::string& name, Options& target,
+                                   const std::string& option) {
   auto text = given.get(name);
   if (text == "0" || text == "0s")
     return {};
-  if (const auto nanoseconds = number_of(given, name, 0))
+  if (const auto nanoseconds = parse_number_setting(given, name, 0))
     text = std::to_string(*nanoseconds / 1'000'000) + "ms";
-  return assign(given, name, target, option, text);
+  return set_option_if_given(given, name, target, option, text);
 }
 
-result<void> map_timing(const settings& given, serve_options& options) {
+result<void> translate_timing_settings(const settings& given, serve_options& options) {
   auto& node = options.node;
-  const auto heartbeat_ms = number_of(given, "heartbeat-interval", 100);
-  const auto election_ms = number_of(given, "election-timeout", 1'000);
-  const auto entries = number_of(given, "snapshot-count", node.snapshot_entries);
+  const auto heartbeat_ms = parse_number_setting(given, "heartbeat-interval", 100);
+  const auto election_ms = parse_number_setting(given, "election-timeout", 1'000);
+  const auto entries = parse_number_setting(given, "snapshot-count", node.snapshot_entries);
   for (const auto* number : {&heartbeat_ms, &election_ms, &entries})
     if (!*number)
       return number->error();
   if (*election_ms > 50'000 || *election_ms / 5 < *heartbeat_ms)
-    return given.invalid("election-timeout",
-                         "it must be at least 5 heartbeat intervals, and at most 50000 ms.");
+    return given.invalid_setting_error(
+      "election-timeout", "it must be at least 5 heartbeat intervals, and at most 50000 ms.");
   // A tick has at most 1,000 ms, and the election timeout at most 1,000 ticks.
   const auto tick_ms = std::clamp<std::uint64_t>(*heartbeat_ms, (*election_ms + 999) / 1'000,
                                                  1'000);
@@ -67,24 +67,25 @@ result<void> map_timing(const settings& given, serve_options& options) {
   // A closed connection starts an election, so it must not time out earlier.
   node.link_timeout = std::max(node.link_timeout, node.tick * node.election_ticks);
   node.snapshot_entries = *entries;
-  if (auto set = assign_duration(given, "warning-unary-request-duration", node, "slow-request");
+  if (auto set = set_duration_if_given(given, "warning-unary-request-duration", node,
+                                       "slow-request");
       !set)
     return set;
-  return assign_duration(given, "watch-progress-notify-interval", options.process,
-                         "etcd-progress-interval");
+  return set_duration_if_given(given, "watch-progress-notify-interval", options.process,
+                               "etcd-progress-interval");
 }
 
-result<void> map_tokens(const settings& given, serve_options& options) {
-  const auto parts = split_list(given.get("auth-token"));
+result<void> translate_auth_token_settings(const settings& given, serve_options& options) {
+  const auto parts = split_comma_list(given.get("auth-token"));
   if (parts.empty() || parts.front() == "simple") {
-    const auto seconds = number_of(given, "auth-token-ttl", 300);
+    const auto seconds = parse_number_setting(given, "auth-token-ttl", 300);
     if (!seconds)
       return seconds.error();
-    return assign(given, "auth-token-ttl", options.process, "etcd-token-ttl",
-                  std::to_string(*seconds) + 's');
+    return set_option_if_given(given, "auth-token-ttl", options.process, "etcd-token-ttl",
+                               std::to_string(*seconds) + 's');
   }
   if (parts.front() != "jwt")
-    return given.invalid("auth-token", "the token type must be simple or jwt.");
+    return given.invalid_setting_error("auth-token", "the token type must be simple or jwt.");
   static const std::map<std::string, std::string> jwt_options{{"priv-key", "etcd-jwt-key"},
                                                               {"pub-key", "etcd-jwt-public-key"},
                                                               {"sign-method", "etcd-jwt-method"},
@@ -93,54 +94,57 @@ result<void> map_tokens(const settings& given, serve_options& options) {
     const auto sign = part->find('=');
     const auto option = jwt_options.find(part->substr(0, sign));
     if (sign == std::string::npos || option == jwt_options.end())
-      return given.invalid("auth-token", "jwt accepts priv-key=, pub-key=, sign-method= and ttl=.");
-    if (auto set = assign(given, "auth-token", options.process, option->second,
-                          part->substr(sign + 1));
+      return given.invalid_setting_error("auth-token",
+                                         "jwt accepts priv-key=, pub-key=, sign-method= and ttl=.");
+    if (auto set = set_option_if_given(given, "auth-token", options.process, option->second,
+                                       part->substr(sign + 1));
         !set)
       return set;
   }
   if (options.process.etcd_jwt_key.empty() && options.process.etcd_jwt_public_key.empty())
-    return given.invalid("auth-token", "jwt requires priv-key or pub-key.");
+    return given.invalid_setting_error("auth-token", "jwt requires priv-key or pub-key.");
   return {};
 }
 
-result<void> map_logging(const settings& given, serve_options& options) {
+result<void> translate_logging_settings(const settings& given, serve_options& options) {
   static const std::map<std::string, std::string> levels{{"debug", "info"},   {"info", "info"},
                                                          {"warn", "warning"}, {"error", "error"},
                                                          {"panic", "error"},  {"fatal", "error"}};
   const auto level = levels.find(given.get("log-level", "info"));
   if (level == levels.end())
-    return given.invalid("log-level", "it must be debug, info, warn, error, panic or fatal.");
+    return given.invalid_setting_error("log-level",
+                                       "it must be debug, info, warn, error, panic or fatal.");
   options.process.log_level = level->second;
   const auto format = given.get("log-format", "console");
   if (format != "console" && format != "json")
-    return given.invalid("log-format", "it must be json or console.");
+    return given.invalid_setting_error("log-format", "it must be json or console.");
   options.process.log_format = format == "json" ? "json" : "text";
   return {};
 }
 
 /// Reports the ignored and unsupported settings. Messages omit values, which may be passwords.
-result<void> report_unmapped(const settings& given, serve_options& options) {
+result<void> report_unsupported_settings(const settings& given, serve_options& options) {
   const bool https = options.process.etcd_tls != "off";
   for (const auto& [name, entry] : given.values) {
     const auto& known = all_flags().at(name);
-    const bool is_harmless = known.handling != treatment::ignored
-                             && entry.value == known.harmless_value;
-    if (known.handling == treatment::mapped || is_harmless)
+    const bool is_harmless = known.handling != flag_handling::ignored
+                             && entry.value == known.tolerated_value;
+    if (known.handling == flag_handling::mapped_to_option || is_harmless)
       continue;
-    const bool needs_https = known.handling == treatment::refused_with_https;
+    const bool needs_https = known.handling == flag_handling::refused_with_https;
     const std::string explanation{needs_https && !https ? "no client URL uses https"
                                                         : known.explanation};
-    if (known.handling == treatment::refused || (needs_https && https))
-      return given.invalid(name, "this setting isn't supported: " + explanation + '.');
-    options.notes.push_back({entry.origin, "Ignored: " + explanation + '.'});
+    if (known.handling == flag_handling::refused || (needs_https && https))
+      return given.invalid_setting_error(name,
+                                         "this setting isn't supported: " + explanation + '.');
+    options.warnings.push_back({entry.origin, "Ignored: " + explanation + '.'});
   }
   return {};
 }
 
 } // namespace
 
-std::vector<std::string> split_list(const std::string& text) {
+std::vector<std::string> split_comma_list(const std::string& text) {
   constexpr const char* blanks = " \t\r\n";
   std::vector<std::string> elements;
   std::istringstream stream{text};
@@ -152,9 +156,9 @@ std::vector<std::string> split_list(const std::string& text) {
   return elements;
 }
 
-result<serve_options> translate(const settings& given) {
+result<serve_options> translate_settings(const settings& given) {
   serve_options options;
-  options.notes = given.notes;
+  options.warnings = given.warnings;
   options.node.name = given.get("name", "default");
   options.node.data_dir = given.get("data-dir", options.node.name + ".etcd");
   options.node.insecure = true; // An http URL asks for plaintext explicitly.
@@ -162,7 +166,8 @@ result<serve_options> translate(const settings& given) {
   options.process.exit_on_halt = true;
   options.process.metrics_without_auth = true;
   for (const auto step :
-       {map_peer_urls, map_client_urls, map_timing, map_tokens, map_logging, report_unmapped})
+       {translate_peer_urls, translate_client_urls, translate_timing_settings,
+        translate_auth_token_settings, translate_logging_settings, report_unsupported_settings})
     if (auto done = step(given, options); !done)
       return done.error();
   return options;
@@ -175,11 +180,12 @@ result<void> check_peer_tls(const settings& given, const node_options& node) {
     const auto& known = all_flags().at(name);
     const bool has_peer_urls = name == "listen-peer-urls" || name == "initial-advertise-peer-urls"
                                || name == "initial-cluster";
-    if ((known.handling == treatment::peer_tls && entry.value != known.harmless_value)
+    if ((known.handling == flag_handling::refused_without_node_tls
+         && entry.value != known.tolerated_value)
         || (has_peer_urls && entry.value.find("https://") != std::string::npos))
-      return given.invalid(name,
-                           "etcd's peer TLS isn't supported. Give all members the same file "
-                           "from 'openssl rand -hex 32', and set QUORATE_TLS_SECRET to its path.");
+      return given.invalid_setting_error(
+        name, "etcd's peer TLS isn't supported. Give all members the same file "
+              "from 'openssl rand -hex 32', and set QUORATE_TLS_SECRET to its path.");
   }
   return {};
 }

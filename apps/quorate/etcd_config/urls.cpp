@@ -38,10 +38,10 @@ bool is_https(const url& candidate) {
 result<url> parse_url(const settings& given, const std::string& name, const std::string& text) {
   const bool https = text.rfind("https://", 0) == 0;
   if (!https && text.rfind("http://", 0) != 0)
-    return given.invalid(name, "'" + text + "' must start with http:// or https://.");
+    return given.invalid_setting_error(name, "'" + text + "' must start with http:// or https://.");
   auto address = parse_endpoint(without_url_scheme(text));
   if (!address)
-    return given.invalid(name, address.error().message);
+    return given.invalid_setting_error(name, address.error().message);
   return url{https, std::move(*address)};
 }
 
@@ -52,14 +52,14 @@ result<std::vector<url>> parse_urls(const settings& given, const std::string& na
   constexpr std::size_t urls_max = 16;
   const auto list = given.get(name, fallback);
   std::vector<url> urls;
-  for (const auto& text : split_list(list)) {
+  for (const auto& text : split_comma_list(list)) {
     auto parsed = parse_url(given, name, text);
     if (!parsed)
       return parsed.error();
     urls.push_back(std::move(*parsed));
   }
   if (urls.size() > urls_max || (urls.empty() && !list.empty()))
-    return given.invalid(name, "1 to 16 URLs are expected.");
+    return given.invalid_setting_error(name, "1 to 16 URLs are expected.");
   std::stable_partition(urls.begin(), urls.end(),
                         [](const url& each) { return !is_loopback(each.address); });
   return urls;
@@ -72,7 +72,7 @@ result<url> choose_url(const settings& given, const std::string& name, const std
   if (!urls)
     return urls.error();
   if (urls->size() > 1)
-    options.notes.push_back(
+    options.warnings.push_back(
       {given.values.at(name).origin, "Only " + to_string(urls->front().address) + " is used."});
   return urls->front();
 }
@@ -82,10 +82,10 @@ result<url> choose_url(const settings& given, const std::string& name, const std
 result<std::map<std::string, url>> parse_initial_cluster(const settings& given) {
   const std::string name = "initial-cluster";
   std::map<std::string, url> members;
-  for (const auto& entry : split_list(given.get(name))) {
+  for (const auto& entry : split_comma_list(given.get(name))) {
     const auto sign = entry.find('=');
     if (sign == 0 || sign == std::string::npos)
-      return given.invalid(name, "'" + entry + "' must have the form name=URL.");
+      return given.invalid_setting_error(name, "'" + entry + "' must have the form name=URL.");
     const auto peer = parse_url(given, name, entry.substr(sign + 1));
     if (!peer)
       return peer.error();
@@ -94,8 +94,9 @@ result<std::map<std::string, url>> parse_initial_cluster(const settings& given) 
   return members;
 }
 
-result<void> map_members(const settings& given, const std::map<std::string, url>& members,
-                         node_options& node) {
+result<void> translate_initial_cluster(const settings& given,
+                                       const std::map<std::string, url>& members,
+                                       node_options& node) {
   const auto state = given.get("initial-cluster-state", "new");
   if (state == "existing") { // A joining node must never bootstrap a cluster.
     for (const auto& member : members)
@@ -103,10 +104,11 @@ result<void> map_members(const settings& given, const std::map<std::string, url>
     return {};
   }
   if (state != "new")
-    return given.invalid("initial-cluster-state", "'" + state + "' is neither new nor existing.");
+    return given.invalid_setting_error("initial-cluster-state",
+                                       "'" + state + "' is neither new nor existing.");
   if (members.count(node.name) == 0)
-    return given.invalid("initial-cluster",
-                         "it doesn't contain '" + node.name + "', the name of this member.");
+    return given.invalid_setting_error("initial-cluster", "it doesn't contain '" + node.name
+                                                            + "', the name of this member.");
   for (const auto& [name, peer] : members)
     node.initial_nodes.push_back(name + '=' + peer.advertised_address());
   node.initial_policy = {"target_members=" + std::to_string(members.size())};
@@ -115,26 +117,27 @@ result<void> map_members(const settings& given, const std::map<std::string, url>
   return {};
 }
 
-result<void> map_client_tls(const settings& given, bool https, serve_options& options) {
+result<void> translate_client_tls(const settings& given, bool https, serve_options& options) {
   auto& process = options.process;
   if (!https) {
     process.etcd_tls = "off";
     for (const auto* name : {"cert-file", "key-file", "trusted-ca-file", "client-cert-auth"})
       if (given.get(name, "false") != "false")
-        options.notes.push_back(
+        options.warnings.push_back(
           {given.values.at(name).origin, "Ignored, as in etcd: no client URL uses https."});
     return {};
   }
   for (const auto* name : {"cert-file", "key-file"})
     if (given.get(name).empty())
-      return given.invalid(name, "an https client URL requires it; --auto-tls isn't supported.");
+      return given.invalid_setting_error(
+        name, "an https client URL requires it; --auto-tls isn't supported.");
   process.etcd_tls_files = {given.get("trusted-ca-file"), given.get("cert-file"),
                             given.get("key-file")};
   process.etcd_common_name_auth = given.get("client-cert-auth") == "true";
   // etcd requires client certificates whenever it has a CA, even without --client-cert-auth.
   const bool has_ca = !process.etcd_tls_files.ca_file.empty();
   if (process.etcd_common_name_auth && !has_ca)
-    return given.invalid("client-cert-auth", "it requires --trusted-ca-file.");
+    return given.invalid_setting_error("client-cert-auth", "it requires --trusted-ca-file.");
   process.etcd_tls = has_ca ? "mutual" : "server";
   options.etcd_port.anonymous_access = !has_ca;
   return {};
@@ -142,7 +145,7 @@ result<void> map_client_tls(const settings& given, bool https, serve_options& op
 
 } // namespace
 
-result<void> map_peer_urls(const settings& given, serve_options& options) {
+result<void> translate_peer_urls(const settings& given, serve_options& options) {
   auto& node = options.node;
   const auto listen = choose_url(given, "listen-peer-urls", "http://localhost:2380", options);
   if (!listen)
@@ -159,15 +162,15 @@ result<void> map_peer_urls(const settings& given, serve_options& options) {
   node.listen = listen->listen_address();
   node.advertise = advertised->advertised_address();
   if (is_every_address(advertised->address))
-    options.notes.push_back(
+    options.warnings.push_back(
       {"--initial-advertise-peer-urls",
        "No host is given, so members on other machines can't reach this member."});
   if (members->empty())
     members->emplace(node.name, *advertised);
-  return map_members(given, *members, node);
+  return translate_initial_cluster(given, *members, node);
 }
 
-result<void> map_client_urls(const settings& given, serve_options& options) {
+result<void> translate_client_urls(const settings& given, serve_options& options) {
   auto listen = parse_urls(given, "listen-client-urls", "http://localhost:2379");
   auto http = parse_urls(given, "listen-client-http-urls");
   auto metrics = parse_urls(given, "listen-metrics-urls");
@@ -178,7 +181,8 @@ result<void> map_client_urls(const settings& given, serve_options& options) {
   std::stable_partition(listen->begin(), listen->end(), is_https);
   const auto& primary = listen->front();
   if (!primary.https && std::any_of(metrics->begin(), metrics->end(), is_https))
-    return given.invalid("listen-metrics-urls", "https requires an https client URL.");
+    return given.invalid_setting_error("listen-metrics-urls",
+                                       "https requires an https client URL.");
   const auto advertised = choose_url(given, "advertise-client-urls", primary.listen_url(), options);
   if (!advertised)
     return advertised.error();
@@ -189,14 +193,14 @@ result<void> map_client_urls(const settings& given, serve_options& options) {
     if (&listener != &primary)
       options.etcd_port.extra_urls.push_back(listener.listen_url());
     if (!listener.https && !is_loopback(listener.address))
-      options.notes.push_back(
+      options.warnings.push_back(
         {"--listen-client-urls",
          listener.listen_url()
            + " has no TLS: unless auth is enabled, every client has full access."});
   }
   for (const auto& each : *metrics)
     options.etcd_port.metrics_urls.push_back(each.listen_url());
-  return map_client_tls(given, primary.https, options);
+  return translate_client_tls(given, primary.https, options);
 }
 
 } // namespace quorate::app::etcd_config

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t yaml_bytes_max = std::size_t{256} << 10;
 
-error invalid_at(const std::string& location, const std::string& message) {
+error error_at_location(const std::string& location, const std::string& message) {
   return make_error(errc::invalid_argument, location + ": " + message);
 }
 
@@ -25,11 +25,11 @@ result<std::string> read_yaml_text(const std::string& path) {
   std::string text(yaml_bytes_max + 1, '\0');
   file.read(text.data(), static_cast<std::streamsize>(text.size()));
   if (!file.is_open() || file.bad())
-    return invalid_at(path,
-                      "the file can't be read: " + std::generic_category().message(errno) + '.');
+    return error_at_location(
+      path, "the file can't be read: " + std::generic_category().message(errno) + '.');
   text.resize(static_cast<std::size_t>(file.gcount()));
   if (text.size() > yaml_bytes_max)
-    return invalid_at(path, "the file is larger than 256 KiB.");
+    return error_at_location(path, "the file is larger than 256 KiB.");
   // YAML allows a lone CR as a line end, but yaml-cpp doesn't. UTF-16 has a NUL between CR and LF.
   for (std::size_t i = 0; i < text.size(); ++i)
     if (text[i] == '\r' && text[i + 1] != '\n' && text.compare(i + 1, 2, "\0\n", 2) != 0)
@@ -37,13 +37,13 @@ result<std::string> read_yaml_text(const std::string& path) {
   return text;
 }
 
-result<std::string> value_text(const YAML::Node& node, const std::string& origin) {
+result<std::string> yaml_value_to_string(const YAML::Node& node, const std::string& origin) {
   if (node.IsMap())
-    return invalid_at(origin, "a value or a list is expected; check the indentation.");
+    return error_at_location(origin, "a value or a list is expected; check the indentation.");
   auto text = node.IsScalar() ? node.Scalar() : std::string{};
   for (const auto& element : node) {
     if (!element.IsScalar() || text.size() > yaml_bytes_max) // Aliases multiply the size.
-      return invalid_at(origin, "the list must contain plain values, up to 256 KiB in all.");
+      return error_at_location(origin, "the list must contain plain values, up to 256 KiB in all.");
     text += (text.empty() ? "" : ",") + element.Scalar();
   }
   text.erase(text.find_last_not_of('\n') + 1); // A block scalar ends with a line break.
@@ -51,10 +51,10 @@ result<std::string> value_text(const YAML::Node& node, const std::string& origin
 }
 
 /// Returns the flag for a key of `client-transport-security` or `peer-transport-security`.
-std::string security_flag(bool is_peer, const std::string& key) {
+std::string flag_for_security_key(bool is_peer, const std::string& key) {
   if (key.rfind("allowed-", 0) == 0)
-    return known_flag((is_peer ? "peer-cert-" : "client-cert-") + key);
-  return known_flag(is_peer ? "peer-" + key : key);
+    return canonical_flag_name((is_peer ? "peer-cert-" : "client-cert-") + key);
+  return canonical_flag_name(is_peer ? "peer-" + key : key);
 }
 
 /// Adds a hint about tabs and non-breaking spaces, which yaml-cpp's messages don't mention.
@@ -74,9 +74,9 @@ public:
 
   result<settings> read(const YAML::Node& root) {
     if (!root.IsMap() && !root.IsNull())
-      return invalid_at(path_, "the file must contain lines of the form 'key: value'.");
+      return error_at_location(path_, "the file must contain lines of the form 'key: value'.");
     if (root.IsNull())
-      settings_.notes.push_back({path_, "The file has no settings, so the defaults apply."});
+      settings_.warnings.push_back({path_, "The file has no settings, so the defaults apply."});
     for (const auto& entry : root)
       if (auto valid = read_entry(entry.first, entry.second); !valid)
         return valid.error();
@@ -92,29 +92,30 @@ private:
   result<void> read_entry(const YAML::Node& key, const YAML::Node& value) {
     const auto& text = key.Scalar();
     if (text == "client-transport-security" || text == "peer-transport-security")
-      return read_security(key, value);
-    if (const auto name = known_flag(text); !name.empty())
+      return read_security_section(key, value);
+    if (const auto name = canonical_flag_name(text); !name.empty())
       return read_value(name, key, value);
     // An unknown section or a malformed key may be a misspelt security setting, so both are errors.
     if (value.IsMap() && text != "socket-options")
-      return invalid_at(origin_of(key), "this section isn't supported.");
+      return error_at_location(origin_of(key), "this section isn't supported.");
     if (!std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c <= '~'; }))
-      return invalid_at(origin_of(key),
-                        "the key contains a blank or a character that isn't ASCII.");
-    settings_.notes.push_back({origin_of(key), "Ignored: this key is unknown."});
+      return error_at_location(origin_of(key),
+                               "the key contains a blank or a character that isn't ASCII.");
+    settings_.warnings.push_back({origin_of(key), "Ignored: this key is unknown."});
     return {};
   }
 
-  result<void> read_security(const YAML::Node& key, const YAML::Node& section) {
+  result<void> read_security_section(const YAML::Node& key, const YAML::Node& section) {
     if (!section.IsMap() && !section.IsNull())
-      return invalid_at(origin_of(key), "indented lines of the form 'key: value' are expected.");
+      return error_at_location(origin_of(key),
+                               "indented lines of the form 'key: value' are expected.");
     for (const auto& entry : section) {
-      const auto name = security_flag(key.Scalar() == "peer-transport-security",
-                                      entry.first.Scalar());
+      const auto name = flag_for_security_key(key.Scalar() == "peer-transport-security",
+                                              entry.first.Scalar());
       if (name.empty() && entry.second.IsNull())
         continue;
       if (name.empty())
-        return invalid_at(origin_of(entry.first), "this security setting is unknown.");
+        return error_at_location(origin_of(entry.first), "this security setting is unknown.");
       if (auto valid = read_value(name, entry.first, entry.second); !valid)
         return valid;
     }
@@ -122,17 +123,17 @@ private:
   }
 
   result<void> read_value(const std::string& name, const YAML::Node& key, const YAML::Node& value) {
-    auto text = value_text(value, origin_of(key));
+    auto text = yaml_value_to_string(value, origin_of(key));
     if (!text)
       return text.error();
-    if (!seen_.insert(name).second)
-      return invalid_at(origin_of(key), "this key appears twice.");
+    if (!seen_keys_.insert(name).second)
+      return error_at_location(origin_of(key), "this key appears twice.");
     return settings_.set(name, {std::move(*text), origin_of(key)});
   }
 
   const std::string path_;
   settings settings_;
-  std::set<std::string> seen_;
+  std::set<std::string> seen_keys_;
 };
 
 } // namespace
@@ -147,9 +148,10 @@ result<settings> read_yaml_file(const std::string& path) {
       return with_whitespace_hint(parsed.error(), *text);
     return parsed;
   } catch (const YAML::Exception& failure) {
-    return with_whitespace_hint(invalid_at(path + ':' + std::to_string(failure.mark.line + 1),
-                                           "invalid YAML: " + failure.msg + '.'),
-                                *text);
+    return with_whitespace_hint(
+      error_at_location(path + ':' + std::to_string(failure.mark.line + 1),
+                        "invalid YAML: " + failure.msg + '.'),
+      *text);
   }
 }
 

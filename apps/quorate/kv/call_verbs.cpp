@@ -13,7 +13,7 @@ namespace quorate::app {
 
 namespace {
 
-result<std::string> procedure_input(call& context) {
+result<std::string> read_procedure_input(call& context) {
   constexpr std::size_t input_bytes_max = std::size_t{2} << 20; // The limit of `client::call`.
   const auto& operands = context.given().operands;
   if (operands.size() < 2)
@@ -24,7 +24,7 @@ result<std::string> procedure_input(call& context) {
 }
 
 int call_procedure(call& context) {
-  auto input = procedure_input(context);
+  auto input = read_procedure_input(context);
   if (!input)
     return context.fail(input.error());
   auto cluster = context.cluster();
@@ -41,7 +41,7 @@ int call_procedure(call& context) {
 
 } // namespace
 
-void add_call_verb(verb_table& table) {
+void add_call_subcommand(verb_table& table) {
   table.push_back(
     {"kv call",
      "PROCEDURE [INPUT|-]",

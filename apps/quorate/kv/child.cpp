@@ -67,7 +67,7 @@ int exit_code_from_status(int status) {
   return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
-std::vector<std::string> environment_with(
+std::vector<std::string> environment_with_overrides(
   const std::vector<std::pair<std::string, std::string>>& overrides) {
   std::vector<std::string> variables;
   variables.reserve(overrides.size());
@@ -98,7 +98,7 @@ result<int> run_child(const child_command& command) {
     return errno_error("the command's input can't be created", errno);
   pid_t child = 0;
   const int error_number = spawn_child(child, input, {"/bin/sh", "-c", command.script},
-                                       environment_with(command.environment));
+                                       environment_with_overrides(command.environment));
   ::close(input);
   if (error_number != 0)
     return errno_error("the command can't be started", error_number);

@@ -11,7 +11,7 @@
 namespace quorate::app {
 
 /// Returns this process's environment as `NAME=value` strings, with `overrides` applied.
-std::vector<std::string> environment_with(
+std::vector<std::string> environment_with_overrides(
   const std::vector<std::pair<std::string, std::string>>& overrides);
 
 /// Returns a null-terminated array of pointers to the strings, as `exec` expects.

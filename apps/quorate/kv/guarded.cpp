@@ -17,7 +17,7 @@ namespace {
 using clock = std::chrono::steady_clock;
 
 /// How often to check whether the command may continue.
-constexpr std::chrono::milliseconds guard_poll_interval{100};
+constexpr std::chrono::milliseconds supervision_poll_interval{100};
 /// The time between SIGTERM and SIGKILL.
 constexpr std::chrono::seconds kill_grace_period{10};
 
@@ -46,10 +46,11 @@ int exec_child(char* const* args, char* const* environment, const command_stream
 } // namespace
 
 /// The child reports a failed `exec` through a close-on-exec pipe, so end-of-file means success.
-result<pid_t> start_guarded(std::vector<std::string> args,
-                            const std::vector<std::pair<std::string, std::string>>& environment,
-                            const command_streams& streams) {
-  auto variables = environment_with(environment);
+result<pid_t> start_supervised_child(
+  std::vector<std::string> args,
+  const std::vector<std::pair<std::string, std::string>>& environment,
+  const command_streams& streams) {
+  auto variables = environment_with_overrides(environment);
   const auto argv = to_argv(args);
   const auto variable_pointers = to_argv(variables);
   int pipe_fds[2] = {-1, -1};
@@ -79,14 +80,14 @@ result<pid_t> start_guarded(std::vector<std::string> args,
 termination_signals::termination_signals(bool keeps_all_ignored) {
   // While SIGCHLD is ignored, the system discards the exit codes of children.
   static_cast<void>(std::signal(SIGCHLD, SIG_DFL));
-  sigemptyset(&blocked_);
+  sigemptyset(&blocked_signals_);
   for (const auto each : {SIGTERM, SIGINT, SIGHUP, SIGCHLD}) {
     struct sigaction inherited {};
     sigaction(each, nullptr, &inherited);
     if (inherited.sa_handler != SIG_IGN || (each != SIGHUP && !keeps_all_ignored))
-      sigaddset(&blocked_, each);
+      sigaddset(&blocked_signals_, each);
   }
-  pthread_sigmask(SIG_BLOCK, &blocked_, &previous_mask_);
+  pthread_sigmask(SIG_BLOCK, &blocked_signals_, &previous_mask_);
 }
 
 termination_signals::~termination_signals() {
@@ -100,15 +101,16 @@ termination_signals::received_signal termination_signals::wait(
   time.tv_sec = whole.count();
   time.tv_nsec = std::chrono::nanoseconds{timeout - whole}.count();
   siginfo_t from{};
-  const int number = sigtimedwait(&blocked_, &from, &time);
+  const int number = sigtimedwait(&blocked_signals_, &from, &time);
   return number > 0 && number != SIGCHLD ? received_signal{number, from.si_code == SI_KERNEL}
                                          : received_signal{};
 }
 
 // -- the command ----------------------------------------------------------------------------------
 
-result<int> run_guarded(const guarded_command& command, const termination_signals& signals) {
-  const auto child = start_guarded(command.args, command.environment);
+result<int> run_supervised_command(const supervised_command& command,
+                                   const termination_signals& signals) {
+  const auto child = start_supervised_child(command.args, command.environment);
   if (!child)
     return child.error();
   bool sent_sigterm = false;
@@ -126,7 +128,7 @@ result<int> run_guarded(const guarded_command& command, const termination_signal
     } else if (sent_sigterm && clock::now() >= kill_deadline) {
       kill(*child, SIGKILL);
     }
-    if (const auto received = signals.wait(guard_poll_interval);
+    if (const auto received = signals.wait(supervision_poll_interval);
         received.signal != 0 && !received.from_terminal)
       kill(*child, received.signal);
   }

@@ -36,11 +36,11 @@ public:
   received_signal wait(std::chrono::milliseconds timeout) const;
 
 private:
-  sigset_t blocked_{};
+  sigset_t blocked_signals_{};
   sigset_t previous_mask_{};
 };
 
-struct guarded_command {
+struct supervised_command {
   std::vector<std::string> args;
   std::vector<std::pair<std::string, std::string>> environment; ///< Additional variables.
   /// Once this returns false, the command gets SIGTERM, and later SIGKILL.
@@ -58,13 +58,15 @@ struct command_streams {
 
 /// Starts a child process, and returns its pid. The child gets SIGTERM when the calling thread
 /// exits, even if this process is killed. Errors: `invalid_argument`, with `errno` set.
-result<pid_t> start_guarded(std::vector<std::string> args,
-                            const std::vector<std::pair<std::string, std::string>>& environment,
-                            const command_streams& streams = {});
+result<pid_t> start_supervised_child(
+  std::vector<std::string> args,
+  const std::vector<std::pair<std::string, std::string>>& environment,
+  const command_streams& streams = {});
 
 /// Runs the command to completion, and returns its exit code (128 plus the signal number if it was
 /// killed). Forwards termination signals to the command, which also gets SIGTERM if this process
 /// dies. Errors: `invalid_argument` if the command can't be started.
-result<int> run_guarded(const guarded_command& command, const termination_signals& signals);
+result<int> run_supervised_command(const supervised_command& command,
+                                   const termination_signals& signals);
 
 } // namespace quorate::app

@@ -21,13 +21,13 @@ result<std::uint64_t> parse_size_argument(const std::string& typed, const std::s
   return list.values().memory_limit_bytes;
 }
 
-int print_compacted(call& context, bool changed, revision readable) {
+int print_compaction_result(call& context, bool changed, revision readable) {
   return context.answer("cli-kv-compaction", {{"changed", changed}, {"readable", readable.value}},
                         "history before revision " + std::to_string(readable.value)
                           + " is compacted" + (changed ? ".\n" : " already.\n"));
 }
 
-int compact(call& context) {
+int compact_history(call& context) {
   const auto& given = context.given();
   const auto up_to = parse_number(given.operands[0], 1, UINT64_MAX);
   if (!up_to)
@@ -37,9 +37,9 @@ int compact(call& context) {
     return context.fail(cluster.error());
   const auto done = (*cluster)->client().compact(revision{*up_to});
   if (done)
-    return print_compacted(context, true, revision{*up_to});
+    return print_compaction_result(context, true, revision{*up_to});
   if (done.error().code == errc::compacted)
-    return print_compacted(context, false, done.error().at);
+    return print_compaction_result(context, false, done.error().at);
   return context.fail(done.error());
 }
 
@@ -57,7 +57,7 @@ int limit_history(call& context) {
                         "history is now limited to " + std::to_string(*bytes) + " bytes.\n");
 }
 
-int show_store(call& context) {
+int show_store_status(call& context) {
   const auto level = context.given().has("local") ? read_level::local : read_level::linearizable;
   auto cluster = context.cluster();
   if (!cluster)
@@ -89,7 +89,7 @@ int show_store(call& context) {
 
 } // namespace
 
-void add_history_verbs(verb_table& table) {
+void add_history_subcommands(verb_table& table) {
   table.push_back(
     {"kv compact",
      "REVISION",
@@ -100,7 +100,7 @@ void add_history_verbs(verb_table& table) {
      "automatically, down to the limit that 'kv limit-history' sets.",
      {{"kv compact 17", "make 17 the oldest readable revision"}},
      with_connection(),
-     compact});
+     compact_history});
   table.push_back(
     {"kv limit-history",
      "SIZE",
@@ -121,7 +121,7 @@ void add_history_verbs(verb_table& table) {
                    {{"kv status", "as a table"}},
                    with_connection({with_value(
                      "local", "", "read the queried node's local state, which may be stale")}),
-                   show_store});
+                   show_store_status});
 }
 
 } // namespace quorate::app

@@ -20,7 +20,7 @@ constexpr std::array sort_field_names{
   sort_field_name{"created", sort_by::created}, sort_field_name{"modified", sort_by::modified},
   sort_field_name{"value", sort_by::value}};
 
-option flag(std::string name, std::string help) {
+option boolean_option(std::string name, std::string help) {
   return with_value(std::move(name), "", std::move(help));
 }
 
@@ -28,7 +28,7 @@ quorate::error option_error(const std::string& message) {
   return make_error(errc::invalid_argument, message);
 }
 
-result<sort_by> sort_field_from(const invocation& given) {
+result<sort_by> parse_sort_field(const invocation& given) {
   const auto typed = given.value("sort-by").value_or("key");
   for (const auto& each : sort_field_names)
     if (each.name == typed)
@@ -46,35 +46,35 @@ std::vector<option> concat_options(std::vector<option> first, std::vector<option
 
 std::vector<option> key_range_flags() {
   return {
-    flag("prefix", "all keys with the prefix KEY"),
+    boolean_option("prefix", "all keys with the prefix KEY"),
     with_value("to", "END", "the keys from KEY up to, but excluding, END; '' for no upper bound")};
 }
 
-std::vector<option> read_flags() {
+std::vector<option> range_read_flags() {
   return {with_value("rev", "REVISION", "read at this past revision"),
           with_value("limit", "N", "return at most N keys"),
           with_value("sort-by", "WHAT", "key, version, created, modified or value; default key"),
-          flag("descending", "sort in descending order"),
-          flag("count-only", "print only the number of keys"),
-          flag("local", "read the queried node's local state, which may be stale")};
+          boolean_option("descending", "sort in descending order"),
+          boolean_option("count-only", "print only the number of keys"),
+          boolean_option("local", "read the queried node's local state, which may be stale")};
 }
 
-std::vector<option> erase_flags() {
-  return {flag("previous", "print the deleted keys and values"),
-          flag("all", "confirm that an empty KEY should delete all keys")};
+std::vector<option> flags_for_erase() {
+  return {boolean_option("previous", "print the deleted keys and values"),
+          boolean_option("all", "confirm that an empty KEY should delete all keys")};
 }
 
-std::vector<option> put_flags() {
+std::vector<option> flags_for_put() {
   return {with_value("lease", "ID", "attach the key to this lease"),
-          flag("keep-lease", "keep the key's current lease"),
-          flag("previous", "print the previous value")};
+          boolean_option("keep-lease", "keep the key's current lease"),
+          boolean_option("previous", "print the previous value")};
 }
 
-bool selects_range(const invocation& given) {
+bool has_range_option(const invocation& given) {
   return given.has("prefix") || given.has("to");
 }
 
-result<key_range> keys_from(const invocation& given) {
+result<key_range> parse_key_range_args(const invocation& given) {
   const auto key = given.operands.empty() ? std::string{} : given.operands[0];
   const auto end = given.value("to");
   if (end && given.has("prefix"))
@@ -90,7 +90,7 @@ result<key_range> keys_from(const invocation& given) {
   return only(key);
 }
 
-result<std::uint64_t> number_from(const invocation& given, const std::string& name) {
+result<std::uint64_t> parse_number_option(const invocation& given, const std::string& name) {
   const auto typed = given.value(name);
   if (!typed)
     return std::uint64_t{0};
@@ -100,11 +100,11 @@ result<std::uint64_t> number_from(const invocation& given, const std::string& na
   return *number;
 }
 
-result<range_options> range_options_from(const invocation& given) {
+result<range_options> parse_range_options(const invocation& given) {
   range_options options;
-  const auto read_revision = number_from(given, "rev");
-  const auto limit = number_from(given, "limit");
-  const auto order = sort_field_from(given);
+  const auto read_revision = parse_number_option(given, "rev");
+  const auto limit = parse_number_option(given, "limit");
+  const auto order = parse_sort_field(given);
   if (!read_revision)
     return read_revision.error();
   if (!limit)
@@ -121,18 +121,18 @@ result<range_options> range_options_from(const invocation& given) {
   return options;
 }
 
-result<range_request> range_request_from(const invocation& given) {
-  auto keys = keys_from(given);
+result<range_request> parse_range_request(const invocation& given) {
+  auto keys = parse_key_range_args(given);
   if (!keys)
     return keys.error();
-  const auto options = range_options_from(given);
+  const auto options = parse_range_options(given);
   if (!options)
     return options.error();
   return range_request{std::move(*keys), *options};
 }
 
-result<erase_request> erase_request_from(const invocation& given) {
-  auto keys = keys_from(given);
+result<erase_request> parse_erase_request(const invocation& given) {
+  auto keys = parse_key_range_args(given);
   if (!keys)
     return keys.error();
   if (keys->from.empty() && keys->to.empty() && !given.has("all"))
@@ -140,7 +140,7 @@ result<erase_request> erase_request_from(const invocation& given) {
   return erase_request{std::move(*keys), given.has("previous")};
 }
 
-result<put_request> put_request_from(const invocation& given) {
+result<put_request> parse_put_request(const invocation& given) {
   put_request request;
   request.key = given.operands[0];
   request.value = given.operands[1];

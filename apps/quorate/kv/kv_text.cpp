@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view blanks = " \t";
 
-std::string in_double_quotes(std::string_view bytes) {
+std::string quote_and_escape(std::string_view bytes) {
   static constexpr char digits[] = "0123456789abcdef";
   std::string quoted = "\"";
   // Non-ASCII bytes stay unescaped only in valid UTF-8 without 0xC2, the lead byte of C1 controls.
@@ -32,7 +32,7 @@ std::string in_double_quotes(std::string_view bytes) {
 }
 
 /// Returns whether `bytes` is non-empty, printable, and doesn't start with a quote.
-bool is_plain(std::string_view bytes) {
+bool is_printable_unquoted(std::string_view bytes) {
   return !bytes.empty() && bytes.front() != '"' && bytes.front() != '\''
          && printable(bytes) == bytes;
 }
@@ -78,26 +78,28 @@ quorate::error syntax_error(const std::string& message) {
 } // namespace
 
 std::string quote_token(std::string_view bytes) {
-  return is_plain(bytes) && bytes.find(' ') == std::string_view::npos ? std::string{bytes}
-                                                                      : in_double_quotes(bytes);
+  return is_printable_unquoted(bytes) && bytes.find(' ') == std::string_view::npos
+           ? std::string{bytes}
+           : quote_and_escape(bytes);
 }
 
 std::string quote_last_field(std::string_view bytes) {
-  return is_plain(bytes) && bytes.front() != ' ' && bytes.back() != ' ' ? std::string{bytes}
-                                                                        : in_double_quotes(bytes);
+  return is_printable_unquoted(bytes) && bytes.front() != ' ' && bytes.back() != ' '
+           ? std::string{bytes}
+           : quote_and_escape(bytes);
 }
 
-std::string line_of(const key_value& x, bool keys_only) {
+std::string format_key_value_line(const key_value& x, bool keys_only) {
   return keys_only ? quote_last_field(x.key) + '\n'
                    : quote_token(x.key) + ' ' + quote_last_field(x.value) + '\n';
 }
 
-std::string text_of(const range_result& x, const range_options& options) {
+std::string format_range_result(const range_result& x, const range_options& options) {
   if (options.count_only)
     return std::to_string(x.count) + '\n';
   std::string text;
   for (const auto& each : x.entries)
-    text += line_of(each, options.keys_only);
+    text += format_key_value_line(each, options.keys_only);
   return text;
 }
 
@@ -111,7 +113,7 @@ json_object lease_json(lease_id x) {
   return x ? json_object(lease_text(x)) : json_object{};
 }
 
-json_object object_of(const key_value& entry, bool keys_only) {
+json_object to_json_object(const key_value& entry, bool keys_only) {
   json_object out;
   set_bytes_field(out, "key", entry.key);
   if (!keys_only)
@@ -123,10 +125,10 @@ json_object object_of(const key_value& entry, bool keys_only) {
   return out;
 }
 
-json_object object_of(const range_result& range, const range_options& options) {
+json_object to_json_object(const range_result& range, const range_options& options) {
   auto entries = json_object::array();
   for (const auto& each : range.entries)
-    entries.push_back(object_of(each, options.keys_only));
+    entries.push_back(to_json_object(each, options.keys_only));
   // The total count is unknown if the limit truncated the result.
   return {{"revision", range.at.value},
           {"count", range.more && !options.count_only ? json_object{} : json_object(range.count)},
@@ -134,10 +136,10 @@ json_object object_of(const range_result& range, const range_options& options) {
           {"entries", std::move(entries)}};
 }
 
-json_object object_of(const erase_result& x) {
+json_object to_json_object(const erase_result& x) {
   auto previous = json_object::array();
   for (const auto& each : x.previous)
-    previous.push_back(object_of(each));
+    previous.push_back(to_json_object(each));
   return {{"revision", x.at.value}, {"count", x.count}, {"previous", std::move(previous)}};
 }
 

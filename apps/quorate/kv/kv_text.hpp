@@ -19,18 +19,18 @@ std::string quote_token(std::string_view bytes);
 std::string quote_last_field(std::string_view bytes);
 
 /// Returns `KEY VALUE`, or only `KEY`, followed by a newline.
-std::string line_of(const key_value& x, bool keys_only = false);
+std::string format_key_value_line(const key_value& x, bool keys_only = false);
 
 /// Returns one line per key, or only the number of keys.
-std::string text_of(const range_result& x, const range_options& options);
+std::string format_range_result(const range_result& x, const range_options& options);
 
 /// Sets a JSON field and its `_encoding` field. Uses base64 if `bytes` isn't valid UTF-8.
 void set_bytes_field(json_object& into, const std::string& name, std::string_view bytes);
 /// Returns the lease id as JSON, or `null` if there is no lease.
 json_object lease_json(lease_id x);
-json_object object_of(const key_value& entry, bool keys_only = false);
-json_object object_of(const range_result& range, const range_options& options);
-json_object object_of(const erase_result& x);
+json_object to_json_object(const key_value& entry, bool keys_only = false);
+json_object to_json_object(const range_result& range, const range_options& options);
+json_object to_json_object(const erase_result& x);
 
 /// Splits a line into tokens like a shell: blanks separate tokens, and quotes group them. Within
 /// double quotes, `\` starts a JSON escape, or `\xHH` for an arbitrary byte.

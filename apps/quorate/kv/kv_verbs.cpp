@@ -16,7 +16,7 @@ namespace {
 /// The store's limit on a value (see `client`). Reading of longer input stops early.
 constexpr std::size_t value_bytes_max = std::size_t{2} << 20;
 
-result<condition> condition_from(const invocation& given) {
+result<condition> parse_cas_condition(const invocation& given) {
   const auto typed = given.value("cas");
   if (!typed)
     return any;
@@ -45,7 +45,7 @@ int show_value(call& context, const std::string& key, const std::optional<versio
   return context.answer("cli-kv-value", std::move(body), found->value);
 }
 
-int get_one(call& context, const range_request& request) {
+int get_single_key(call& context, const range_request& request) {
   const auto& key = context.given().operands[0];
   auto cluster = context.cluster();
   if (!cluster)
@@ -73,21 +73,21 @@ int show_range(call& context, range_request request) {
   const auto found = (*cluster)->client().range(std::move(request.keys), request.how);
   if (!found)
     return context.fail(found.error());
-  return context.json() ? context.answer("cli-kv-range", object_of(*found, request.how), {})
-                        : context.answer({}, {}, text_of(*found, request.how));
+  return context.json() ? context.answer("cli-kv-range", to_json_object(*found, request.how), {})
+                        : context.answer({}, {}, format_range_result(*found, request.how));
 }
 
-int get(call& context) {
+int run_kv_get(call& context) {
   const auto& given = context.given();
-  const auto request = range_request_from(given);
+  const auto request = parse_range_request(given);
   if (!request)
     return context.fail(request.error());
-  const bool several = selects_range(given) || given.has("keys-only") || given.has("count-only");
-  return several ? show_range(context, *request) : get_one(context, *request);
+  const bool several = has_range_option(given) || given.has("keys-only") || given.has("count-only");
+  return several ? show_range(context, *request) : get_single_key(context, *request);
 }
 
-int ls(call& context) {
-  const auto options = range_options_from(context.given());
+int list_keys(call& context) {
+  const auto options = parse_range_options(context.given());
   if (!options)
     return context.fail(options.error());
   range_request request{prefix(context.given().operands.empty() ? "" : context.given().operands[0]),
@@ -98,15 +98,15 @@ int ls(call& context) {
 
 // -- put ------------------------------------------------------------------------------------------
 
-int print_written(call& context, const put_request& request, revision written_at,
-                  const std::optional<key_value>& previous) {
+int print_put_result(call& context, const put_request& request, revision written_at,
+                     const std::optional<key_value>& previous) {
   json_object body;
   set_bytes_field(body, "key", request.key);
   body["revision"] = written_at.value;
   auto text = "written at revision " + std::to_string(written_at.value) + ".\n";
   if (request.previous) {
-    body["previous"] = previous ? object_of(*previous) : json_object{};
-    text += previous ? "was " + line_of(*previous) : "it had no value.\n";
+    body["previous"] = previous ? to_json_object(*previous) : json_object{};
+    text += previous ? "was " + format_key_value_line(*previous) : "it had no value.\n";
   }
   return context.answer("cli-kv-write", std::move(body), text);
 }
@@ -128,18 +128,18 @@ int put_by_txn(call& context, client store, const put_request& request,
   if (!done)
     return context.fail(done.error(), "kv get", shell_quoted(request.key));
   if (const auto* put = std::get_if<put_result>(&done->steps.at(0)))
-    return print_written(context, request, done->at, put->previous);
+    return print_put_result(context, request, done->at, put->previous);
   auto refused = make_error(errc::precondition_failed);
   if (const auto* found = std::get_if<range_result>(&done->steps.at(0)); !found->entries.empty())
     refused.at = found->entries.front().modified;
   return context.fail(refused);
 }
 
-int put(call& context) {
-  const auto precondition = condition_from(context.given());
+int run_kv_put(call& context) {
+  const auto precondition = parse_cas_condition(context.given());
   if (!precondition)
     return context.fail(precondition.error());
-  auto request = put_request_from(context.given());
+  auto request = parse_put_request(context.given());
   if (!request)
     return context.fail(request.error());
   if (request->value == "-") {
@@ -156,12 +156,12 @@ int put(call& context) {
   const auto written = (*cluster)->client().put(request->key, request->value, *precondition);
   if (!written)
     return context.fail(written.error(), "kv get", shell_quoted(request->key));
-  return print_written(context, *request, *written, std::nullopt);
+  return print_put_result(context, *request, *written, std::nullopt);
 }
 
 // -- erase ----------------------------------------------------------------------------------------
 
-int erase_one(call& context, const condition& precondition) {
+int erase_single_key(call& context, const condition& precondition) {
   const auto& key = context.given().operands[0];
   auto cluster = context.cluster();
   if (!cluster)
@@ -176,16 +176,16 @@ int erase_one(call& context, const condition& precondition) {
                         "it has no value at revision " + std::to_string(erased->value) + ".\n");
 }
 
-int erase(call& context) {
+int run_kv_erase(call& context) {
   const auto& given = context.given();
-  const auto precondition = condition_from(given);
+  const auto precondition = parse_cas_condition(given);
   if (!precondition)
     return context.fail(precondition.error());
-  auto request = erase_request_from(given);
+  auto request = parse_erase_request(given);
   if (!request)
     return context.fail(request.error());
-  if (!selects_range(given) && !request->previous)
-    return erase_one(context, *precondition);
+  if (!has_range_option(given) && !request->previous)
+    return erase_single_key(context, *precondition);
   if (given.has("cas"))
     return context.misuse("--cas applies to one key; use 'quorate kv txn' for several keys.");
   auto cluster = context.cluster();
@@ -197,8 +197,8 @@ int erase(call& context) {
   auto text = std::to_string(done->count) + (done->count == 1 ? " key" : " keys")
               + " erased; revision " + std::to_string(done->at.value) + ".\n";
   for (const auto& each : done->previous)
-    text += "was " + line_of(each);
-  return context.answer("cli-kv-erasure", object_of(*done), text);
+    text += "was " + format_key_value_line(each);
+  return context.answer("cli-kv-erasure", to_json_object(*done), text);
 }
 
 // -- subcommand definitions -----------------------------------------------------------------------
@@ -207,7 +207,7 @@ option cas_option(std::string help) {
   return with_value("cas", "REVISION", std::move(help));
 }
 
-void add_read_verbs(verb_table& table) {
+void add_read_subcommands(verb_table& table) {
   table.push_back(
     {"kv get",
      "KEY",
@@ -224,9 +224,9 @@ void add_read_verbs(verb_table& table) {
       {"kv get job/ --prefix", "all keys with the prefix job/"},
       {"kv get job/ --prefix --sort-by modified --descending --limit 3", "the three newest"},
       {"kv get greeting --keys-only --json", "its creation revision, version and lease"}},
-     with_connection(concat_options(concat_options(key_range_flags(), read_flags()),
+     with_connection(concat_options(concat_options(key_range_flags(), range_read_flags()),
                                     {with_value("keys-only", "", "without values")})),
-     get});
+     run_kv_get});
   table.push_back(
     {"kv ls",
      "[PREFIX]",
@@ -238,14 +238,14 @@ void add_read_verbs(verb_table& table) {
      {{"kv ls", "all"},
       {"kv ls job/", "the keys with the prefix job/"},
       {"kv ls job/ --count-only", "their number"}},
-     with_connection(read_flags()),
-     ls});
+     with_connection(range_read_flags()),
+     list_keys});
 }
 
 } // namespace
 
-void add_kv_verbs(verb_table& table) {
-  add_read_verbs(table);
+void add_kv_subcommands(verb_table& table) {
+  add_read_subcommands(table);
   table.push_back(
     {"kv put",
      "KEY VALUE|-",
@@ -262,8 +262,8 @@ void add_kv_verbs(verb_table& table) {
      with_connection(concat_options(
        {cas_option("compare-and-swap: write only if the key was last written at this revision, or "
                    "with 'absent' if it doesn't exist")},
-       put_flags())),
-     put});
+       flags_for_put())),
+     run_kv_put});
   table.push_back(
     {"kv erase",
      "KEY",
@@ -277,8 +277,8 @@ void add_kv_verbs(verb_table& table) {
      with_connection(concat_options(
        concat_options({cas_option("delete only if the key was last written at this revision")},
                       key_range_flags()),
-       erase_flags())),
-     erase});
+       flags_for_erase())),
+     run_kv_erase});
 }
 
 } // namespace quorate::app

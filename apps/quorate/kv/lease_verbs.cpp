@@ -165,7 +165,7 @@ int list_leases(call& context) {
 
 } // namespace
 
-void add_lease_verbs(verb_table& table) {
+void add_lease_subcommands(verb_table& table) {
   table.push_back(
     {"kv lease grant",
      "TTL",

@@ -27,7 +27,7 @@ using milliseconds = std::chrono::milliseconds;
 /// How often to check for termination signals.
 constexpr milliseconds signal_poll_interval{100};
 
-result<lock_options> lock_options_from(const invocation& given) {
+result<lock_options> parse_lock_options(const invocation& given) {
   lock_options options;
   for (const auto& [name, target] :
        {std::pair{"ttl", &options.ttl}, std::pair{"wait", &options.wait}})
@@ -46,7 +46,7 @@ result<lock_options> lock_options_from(const invocation& given) {
 constexpr milliseconds cluster_probe_timeout{2'000};
 
 /// The outcome of waiting for a lock.
-enum class lock_wait_outcome { held, signalled, contended };
+enum class lock_wait_outcome { acquired, interrupted_by_signal, contended };
 
 /// A pending lock acquisition that a signal can interrupt.
 class pending_lock {
@@ -59,7 +59,7 @@ public:
       lock_(
         store.lock(name, options,
                    [to = token_promise_](const result<fencing_token>& x) { to->set_value(x); })),
-      cluster_probe_(client_.async_status()) {
+      reachability_probe_(client_.async_status()) {
     // nop
   }
 
@@ -67,15 +67,15 @@ public:
   result<lock_wait_outcome> wait(const termination_signals& signals) {
     while (token_future_.wait_for(signal_poll_interval) != std::future_status::ready) {
       if (signals.wait(milliseconds{0}).signal != 0)
-        return lock_wait_outcome::signalled;
-      if (is_ready(cluster_probe_))
-        if (const auto status = cluster_probe_.get(); !status)
+        return lock_wait_outcome::interrupted_by_signal;
+      if (is_ready(reachability_probe_))
+        if (const auto status = reachability_probe_.get(); !status)
           return status.error();
       if (clock::now() >= deadline_)
         return outcome_after_timeout();
     }
     const auto token = token_future_.get();
-    return token ? result<lock_wait_outcome>{lock_wait_outcome::held} : token.error();
+    return token ? result<lock_wait_outcome>{lock_wait_outcome::acquired} : token.error();
   }
 
   quorate::lock& lock() {
@@ -90,12 +90,12 @@ private:
 
   /// Reports contention only if the cluster responds; otherwise the lock's holder is unknown.
   result<lock_wait_outcome> outcome_after_timeout() {
-    if (!cluster_probe_.valid()) // The first probe's reply was already consumed.
-      cluster_probe_ = client_.async_status();
-    if (cluster_probe_.wait_for(cluster_probe_timeout) != std::future_status::ready)
+    if (!reachability_probe_.valid()) // The first probe's reply was already consumed.
+      reachability_probe_ = client_.async_status();
+    if (reachability_probe_.wait_for(cluster_probe_timeout) != std::future_status::ready)
       return make_error(errc::deadline_exceeded,
                         "The cluster doesn't respond, so the lock's holder is unknown.");
-    const auto reply = cluster_probe_.get();
+    const auto reply = reachability_probe_.get();
     return reply ? result<lock_wait_outcome>{lock_wait_outcome::contended} : reply.error();
   }
 
@@ -106,7 +106,7 @@ private:
   quorate::lock lock_;
   /// Detects an unreachable cluster, which must fail the command even if the wait has no time
   /// limit.
-  std::future<result<store_status>> cluster_probe_;
+  std::future<result<store_status>> reachability_probe_;
 };
 
 /// Returns the exit code if the lock wasn't acquired, or nullopt if it was.
@@ -118,7 +118,7 @@ std::optional<int> exit_code_if_not_acquired(call& context,
     context.around().err << "quorate " << context.given().which->path << ": '"
                          << printable(context.given().operands[0])
                          << "': another client holds the lock, or is ahead in its queue.\n";
-  return *outcome == lock_wait_outcome::held ? std::nullopt : std::optional{exit_failed};
+  return *outcome == lock_wait_outcome::acquired ? std::nullopt : std::optional{exit_failed};
 }
 
 int report_lock_lost(call& context) {
@@ -129,8 +129,8 @@ int report_lock_lost(call& context) {
 }
 
 /// Holds the lock until a signal arrives or the lock is lost.
-int hold_until_signal(call& context, const quorate::lock& held,
-                      const termination_signals& signals) {
+int hold_lock_until_signal(call& context, const quorate::lock& held,
+                           const termination_signals& signals) {
   while (held.held())
     if (signals.wait(signal_poll_interval).signal != 0)
       return exit_ok;
@@ -139,7 +139,7 @@ int hold_until_signal(call& context, const quorate::lock& held,
 
 int run_under_lock(call& context, const quorate::lock& held, const termination_signals& signals) {
   const auto& operands = context.given().operands;
-  guarded_command command;
+  supervised_command command;
   command.args.assign(operands.begin() + 1, operands.end());
   command.environment = {{"QUORATE_LOCK_TOKEN", std::to_string(held.token().value)},
                          {"QUORATE_LOCK_KEY", held.still_held().keys.from}};
@@ -151,7 +151,7 @@ int run_under_lock(call& context, const quorate::lock& held, const termination_s
     }
     return !lost;
   };
-  const auto exit_status = run_guarded(command, signals);
+  const auto exit_status = run_supervised_command(command, signals);
   if (!exit_status)
     return context.fail(exit_status.error());
   // Exit code 0 guarantees that the lock was held until COMMAND exited.
@@ -160,7 +160,7 @@ int run_under_lock(call& context, const quorate::lock& held, const termination_s
 
 int take_lock(call& context) {
   const auto& name = context.given().operands[0];
-  const auto options = lock_options_from(context.given());
+  const auto options = parse_lock_options(context.given());
   if (!options)
     return context.fail(options.error());
   const termination_signals signals;
@@ -179,7 +179,7 @@ int take_lock(call& context) {
   body["token"] = token.value;
   if (!context.tell("cli-kv-lock", std::move(body), std::to_string(token.value) + '\n'))
     return exit_ok;
-  return hold_until_signal(context, pending.lock(), signals);
+  return hold_lock_until_signal(context, pending.lock(), signals);
 }
 
 // -- elections --------------------------------------------------------------------------------------
@@ -225,7 +225,7 @@ int observe_election(call& context, election& contest, const termination_signals
 
 int run_election(call& context) {
   const auto& operands = context.given().operands;
-  auto options = lock_options_from(context.given());
+  auto options = parse_lock_options(context.given());
   if (!options)
     return context.fail(options.error());
   const termination_signals signals;
@@ -244,7 +244,7 @@ int run_election(call& context) {
     return *code;
   if (!print_leader(context, elected{operands[1], pending.lock().token()}))
     return exit_ok;
-  return hold_until_signal(context, pending.lock(), signals);
+  return hold_lock_until_signal(context, pending.lock(), signals);
 }
 
 std::vector<option> lock_option_list() {
@@ -255,7 +255,7 @@ std::vector<option> lock_option_list() {
 
 } // namespace
 
-void add_lock_verbs(verb_table& table) {
+void add_lock_subcommands(verb_table& table) {
   table.push_back(
     {"kv lock",
      "NAME [COMMAND...]",

@@ -18,16 +18,19 @@ namespace quorate::app {
 namespace {
 
 /// A name of a comparable field. etcdctl's abbreviations are accepted, too.
-struct field_name {
+struct compared_field_name {
   std::string_view name;
   compared_field field;
 };
-constexpr std::array field_names{
-  field_name{"value", compared_field::value},       field_name{"val", compared_field::value},
-  field_name{"version", compared_field::version},   field_name{"ver", compared_field::version},
-  field_name{"created", compared_field::created},   field_name{"create", compared_field::created},
-  field_name{"modified", compared_field::modified}, field_name{"mod", compared_field::modified},
-  field_name{"lease", compared_field::lease}};
+constexpr std::array compared_field_names{compared_field_name{"value", compared_field::value},
+                                          compared_field_name{"val", compared_field::value},
+                                          compared_field_name{"version", compared_field::version},
+                                          compared_field_name{"ver", compared_field::version},
+                                          compared_field_name{"created", compared_field::created},
+                                          compared_field_name{"create", compared_field::created},
+                                          compared_field_name{"modified", compared_field::modified},
+                                          compared_field_name{"mod", compared_field::modified},
+                                          compared_field_name{"lease", compared_field::lease}};
 
 quorate::error txn_syntax_error(const std::string& message) {
   return make_error(errc::invalid_argument, message);
@@ -35,10 +38,10 @@ quorate::error txn_syntax_error(const std::string& message) {
 
 // -- comparisons ----------------------------------------------------------------------------------
 
-result<compared_field> field_from(line_reader& in) {
+result<compared_field> parse_compared_field(line_reader& in) {
   const auto name = in.next_token("(");
   if (name && in.consume("("))
-    for (const auto& each : field_names)
+    for (const auto& each : compared_field_names)
       if (each.name == *name)
         return each.field;
   return txn_syntax_error(
@@ -46,7 +49,7 @@ result<compared_field> field_from(line_reader& in) {
     "without comparisons, start with an empty line.");
 }
 
-result<relation> relation_from(line_reader& reader) {
+result<relation> parse_comparison_operator(line_reader& reader) {
   if (reader.consume("="))
     return relation::equal;
   if (reader.consume("!="))
@@ -58,7 +61,7 @@ result<relation> relation_from(line_reader& reader) {
   return txn_syntax_error("expected =, !=, < or > after the key.");
 }
 
-result<std::uint64_t> compared_number(compared_field field, const std::string& typed) {
+result<std::uint64_t> parse_comparison_number(compared_field field, const std::string& typed) {
   if (field != compared_field::lease || typed == "0")
     return parse_number(typed, 0, UINT64_MAX);
   const auto lease = parse_lease_id(typed);
@@ -67,8 +70,8 @@ result<std::uint64_t> compared_number(compared_field field, const std::string& t
 
 /// Parses a comparison such as `modified("job/7") = 17`. With `--prefix` after the key, it applies
 /// to all keys with that prefix.
-result<comparison> comparison_from(line_reader reader) {
-  const auto field = field_from(reader);
+result<comparison> parse_comparison(line_reader reader) {
+  const auto field = parse_compared_field(reader);
   if (!field)
     return field.error();
   auto key = reader.next_token(")");
@@ -77,7 +80,7 @@ result<comparison> comparison_from(line_reader reader) {
   const bool several = reader.consume("--prefix");
   if (!reader.consume(")"))
     return txn_syntax_error("expected ')' after the key.");
-  const auto related = relation_from(reader);
+  const auto related = parse_comparison_operator(reader);
   if (!related)
     return related.error();
   auto value = reader.next_token();
@@ -92,7 +95,7 @@ result<comparison> comparison_from(line_reader reader) {
     out.value = std::move(*value);
     return out;
   }
-  const auto number = compared_number(*field, *value);
+  const auto number = parse_comparison_number(*field, *value);
   if (!number)
     return number.error();
   out.number = *number;
@@ -103,7 +106,7 @@ result<comparison> comparison_from(line_reader reader) {
 
 /// Returns whether a step accepts the option. Connection options and `--local` don't apply to a
 /// single step, and comparisons replace `--cas`.
-bool is_allowed_in_step(const invocation& given, const std::string& name) {
+bool is_option_allowed_in_txn_step(const invocation& given, const std::string& name) {
   const auto& known = given.which->options;
   const auto found = std::find_if(known.begin(), known.end(),
                                   [&](const option& x) { return x.name == name; });
@@ -111,12 +114,12 @@ bool is_allowed_in_step(const invocation& given, const std::string& name) {
 }
 
 template <class T>
-result<txn_step> as_step(result<T> x) {
+result<txn_step> to_txn_step(result<T> x) {
   return x ? result<txn_step>{txn_step{std::move(*x)}} : x.error();
 }
 
 /// Parses the step `enqueue QUEUE NAME VALUE`. `args` starts with "kv".
-result<txn_step> enqueue_step(const std::vector<std::string>& args) {
+result<txn_step> parse_enqueue_step(const std::vector<std::string>& args) {
   if (args.size() != 5)
     return txn_syntax_error("this step is written as: enqueue QUEUE NAME VALUE.");
   txn out;
@@ -125,7 +128,7 @@ result<txn_step> enqueue_step(const std::vector<std::string>& args) {
   return std::move(out.then.front());
 }
 
-result<txn_step> step_from(line_reader in, const verb_table& table) {
+result<txn_step> parse_txn_step(line_reader in, const verb_table& table) {
   std::vector<std::string> args{"kv"};
   while (!in.at_end()) {
     auto token = in.next_token();
@@ -134,7 +137,7 @@ result<txn_step> step_from(line_reader in, const verb_table& table) {
     args.push_back(std::move(*token));
   }
   if (args[1] == "enqueue")
-    return enqueue_step(args);
+    return parse_enqueue_step(args);
   if (args[1] == "del") // etcdctl's name.
     args[1] = "erase";
   if (args[1] != "put" && args[1] != "get" && args[1] != "erase")
@@ -147,12 +150,12 @@ result<txn_step> step_from(line_reader in, const verb_table& table) {
     return txn_syntax_error("'quorate kv " + args[1]
                             + " --help' shows the arguments of this step.");
   for (const auto& [name, value] : given->options)
-    if (!is_allowed_in_step(*given, name))
+    if (!is_option_allowed_in_txn_step(*given, name))
       return txn_syntax_error("--" + name + " isn't allowed in a step.");
   if (args[1] == "put")
-    return as_step(put_request_from(*given));
-  return args[1] == "get" ? as_step(range_request_from(*given))
-                          : as_step(erase_request_from(*given));
+    return to_txn_step(parse_put_request(*given));
+  return args[1] == "get" ? to_txn_step(parse_range_request(*given))
+                          : to_txn_step(parse_erase_request(*given));
 }
 
 std::string trim_line_end(std::string line) {
@@ -160,10 +163,10 @@ std::string trim_line_end(std::string line) {
   return line;
 }
 
-result<void> read_line(txn& into, std::size_t part, const std::string& line,
-                       const verb_table& table) {
+result<void> parse_txn_line(txn& into, std::size_t part, const std::string& line,
+                            const verb_table& table) {
   if (part == 0) {
-    auto read = comparison_from(line_reader{line});
+    auto read = parse_comparison(line_reader{line});
     if (!read)
       return read.error();
     into.when.push_back(std::move(*read));
@@ -175,7 +178,7 @@ result<void> read_line(txn& into, std::size_t part, const std::string& line,
     return txn_syntax_error(
       "this step can never run: the empty line above starts the branch for failed "
       "comparisons, and the transaction has no comparison. Remove that empty line.");
-  auto read = step_from(line_reader{line}, table);
+  auto read = parse_txn_step(line_reader{line}, table);
   if (!read)
     return read.error();
   (part == 1 ? into.then : into.otherwise).push_back(std::move(*read));
@@ -196,7 +199,7 @@ result<txn> parse_txn(const std::string& text, const verb_table& table) {
     if (line.empty()) {
       ++part;
     } else if (line[line.find_first_not_of(" \t\r")] != '#') {
-      if (auto read = read_line(out, part, line, table); !read)
+      if (auto read = parse_txn_line(out, part, line, table); !read)
         return make_error(read.error().code,
                           "line " + std::to_string(number) + ": " + read.error().message);
     }

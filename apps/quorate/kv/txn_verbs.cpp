@@ -15,58 +15,58 @@ namespace quorate::app {
 namespace {
 
 /// A transaction is limited to 16 MiB, and an escaped byte takes four characters.
-constexpr std::size_t text_bytes_max = std::size_t{64} << 20;
+constexpr std::size_t txn_text_bytes_max = std::size_t{64} << 20;
 
 result<std::string> read_txn_text(call& context) {
   const auto& operands = context.given().operands;
   if (operands.empty() || operands[0] == "-")
-    return read_all(context.around().in, text_bytes_max, "standard input");
+    return read_all(context.around().in, txn_text_bytes_max, "standard input");
   std::ifstream file{operands[0], std::ios::binary};
   if (!file)
     return make_error(errc::invalid_argument, operands[0] + ": no such readable file.");
-  return read_all(file, text_bytes_max, operands[0]);
+  return read_all(file, txn_text_bytes_max, operands[0]);
 }
 
 // -- step results ---------------------------------------------------------------------------------
 
 /// The results of the executed steps, as JSON and as text.
-struct formatted_steps {
-  json_object objects = json_object::array();
-  std::string lines;
+struct formatted_txn_results {
+  json_object json_results = json_object::array();
+  std::string text_lines;
 
   void add(const char* step, json_object object) {
     object.erase("revision"); // Every step has the transaction's revision.
     object["step"] = step;
-    objects.push_back(std::move(object));
+    json_results.push_back(std::move(object));
   }
 
-  void add_enqueue(bool added) {
+  void add_enqueue_result(bool added) {
     add("enqueue", {{"added", added}});
-    lines += added ? "job added\n" : "job exists already\n";
+    text_lines += added ? "job added\n" : "job exists already\n";
   }
 
   void add(const put_result& x) {
-    add("put", {{"previous", x.previous ? object_of(*x.previous) : json_object{}}});
-    lines += x.previous ? "was " + line_of(*x.previous) : "";
+    add("put", {{"previous", x.previous ? to_json_object(*x.previous) : json_object{}}});
+    text_lines += x.previous ? "was " + format_key_value_line(*x.previous) : "";
   }
 
   void add(const erase_result& x) {
-    add("erase", object_of(x));
-    lines += std::to_string(x.count) + " erased\n";
+    add("erase", to_json_object(x));
+    text_lines += std::to_string(x.count) + " erased\n";
     for (const auto& each : x.previous)
-      lines += "was " + line_of(each);
+      text_lines += "was " + format_key_value_line(each);
   }
 
   void add(const range_result& x, const range_options& options) {
-    add("get", object_of(x, options));
-    lines += text_of(x, options);
+    add("get", to_json_object(x, options));
+    text_lines += format_range_result(x, options);
   }
 };
 
 /// The only nested transactions are those of `enqueue`.
-formatted_steps format_steps(const std::vector<txn_step>& steps,
-                             const std::vector<txn_step_result>& done) {
-  formatted_steps out;
+formatted_txn_results format_txn_results(const std::vector<txn_step>& steps,
+                                         const std::vector<txn_step_result>& done) {
+  formatted_txn_results out;
   for (std::size_t i = 0; i < done.size(); ++i) {
     if (const auto* put = std::get_if<put_result>(&done[i]))
       out.add(*put);
@@ -75,7 +75,7 @@ formatted_steps format_steps(const std::vector<txn_step>& steps,
     else if (const auto* found = std::get_if<range_result>(&done[i]))
       out.add(*found, std::get<range_request>(steps.at(i)).how);
     else
-      out.add_enqueue(std::get<std::shared_ptr<const txn_result>>(done[i])->succeeded);
+      out.add_enqueue_result(std::get<std::shared_ptr<const txn_result>>(done[i])->succeeded);
   }
   return out;
 }
@@ -106,19 +106,19 @@ int run_txn(call& context) {
   const auto done = (*cluster)->client().run(*transaction);
   if (!done)
     return context.fail(done.error(), "kv get", shell_quoted(first_written_key(*transaction)));
-  auto steps = format_steps(done->succeeded ? transaction->then : transaction->otherwise,
-                            done->steps);
+  auto steps = format_txn_results(done->succeeded ? transaction->then : transaction->otherwise,
+                                  done->steps);
   return context.answer(done->succeeded ? exit_ok : exit_failed, "cli-kv-txn",
                         {{"succeeded", done->succeeded},
                          {"revision", done->at.value},
-                         {"steps", std::move(steps.objects)}},
+                         {"steps", std::move(steps.json_results)}},
                         (done->succeeded ? "succeeded, revision " : "failed, revision ")
-                          + std::to_string(done->at.value) + '\n' + steps.lines);
+                          + std::to_string(done->at.value) + '\n' + steps.text_lines);
 }
 
 } // namespace
 
-void add_txn_verb(verb_table& table) {
+void add_txn_subcommand(verb_table& table) {
   table.push_back(
     {"kv txn",
      "[FILE|-]",

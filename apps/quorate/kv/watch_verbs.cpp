@@ -16,14 +16,14 @@ namespace quorate::app {
 namespace {
 
 /// Linux limits an environment variable to 128 KiB, including its name.
-constexpr std::size_t variable_bytes_max = std::size_t{100} << 10;
+constexpr std::size_t env_variable_bytes_max = std::size_t{100} << 10;
 
-const char* name_of(const key_event& x) {
+const char* event_type_name(const key_event& x) {
   return x.erased ? "erase" : "put";
 }
 
 json_object event_to_json(const key_event& event, bool previous) {
-  json_object body{{"event", name_of(event)}, {"revision", event.now.modified.value}};
+  json_object body{{"event", event_type_name(event)}, {"revision", event.now.modified.value}};
   set_bytes_field(body, "key", event.now.key);
   if (!event.erased) {
     set_bytes_field(body, "value", event.now.value);
@@ -32,36 +32,37 @@ json_object event_to_json(const key_event& event, bool previous) {
     body["lease"] = lease_json(event.now.lease);
   }
   if (previous)
-    body["previous"] = event.before ? object_of(*event.before) : json_object{};
+    body["previous"] = event.before ? to_json_object(*event.before) : json_object{};
   return body;
 }
 
 /// Formats an event as `17 put KEY VALUE`, preceded by a line with the previous value, if any.
 std::string text_of_event(const key_event& x) {
   const auto at = std::to_string(x.now.modified.value);
-  return (x.before ? at + " was " + line_of(*x.before) : "") + at + ' ' + name_of(x) + ' '
-         + (x.erased ? quote_token(x.now.key) + '\n' : line_of(x.now));
+  return (x.before ? at + " was " + format_key_value_line(*x.before) : "") + at + ' '
+         + event_type_name(x) + ' '
+         + (x.erased ? quote_token(x.now.key) + '\n' : format_key_value_line(x.now));
 }
 
 /// Adds a QUORATE_WATCH_ variable, unless the value is too long or contains a NUL byte.
-void add_variable(child_command& to, const std::string& name, const std::string& value) {
-  if (value.size() <= variable_bytes_max && value.find('\0') == std::string::npos)
+void add_watch_env_variable(child_command& to, const std::string& name, const std::string& value) {
+  if (value.size() <= env_variable_bytes_max && value.find('\0') == std::string::npos)
     to.environment.emplace_back("QUORATE_WATCH_" + name, value);
 }
 
 /// Runs the `--exec` command for one event, and returns whether it succeeded. A failure is
 /// reported, but doesn't stop the watch.
-bool run_for_event(call& context, const std::string& script, const key_event& event) {
+bool run_command_for_event(call& context, const std::string& script, const key_event& event) {
   child_command command;
   command.script = script;
   command.input = event.now.value;
-  add_variable(command, "EVENT", name_of(event));
-  add_variable(command, "REVISION", std::to_string(event.now.modified.value));
-  add_variable(command, "KEY", event.now.key);
+  add_watch_env_variable(command, "EVENT", event_type_name(event));
+  add_watch_env_variable(command, "REVISION", std::to_string(event.now.modified.value));
+  add_watch_env_variable(command, "KEY", event.now.key);
   if (!event.erased)
-    add_variable(command, "VALUE", event.now.value);
+    add_watch_env_variable(command, "VALUE", event.now.value);
   if (event.before)
-    add_variable(command, "PREVIOUS", event.before->value);
+    add_watch_env_variable(command, "PREVIOUS", event.before->value);
   const auto exit_status = run_child(command);
   if (exit_status && *exit_status == 0)
     return true;
@@ -75,7 +76,7 @@ bool run_for_event(call& context, const std::string& script, const key_event& ev
 
 /// Adds the oldest readable revision to a `compacted` error, so that the user knows where to
 /// resume.
-quorate::error with_revision(quorate::error failure) {
+quorate::error explain_compacted_error(quorate::error failure) {
   if (failure.code == errc::compacted && failure.at)
     failure.message = "History starts at revision " + std::to_string(failure.at.value)
                       + "; earlier revisions are compacted.";
@@ -89,10 +90,10 @@ int process_watch_events(call& context, quorate::watch& changes, std::uint64_t e
   for (std::uint64_t event_count = 0;;) {
     const auto update = changes.next();
     if (!update)
-      return context.fail(with_revision(update.error()));
+      return context.fail(explain_compacted_error(update.error()));
     for (const auto& each : update->events) {
       if (command)
-        code = run_for_event(context, *command, each) ? code : exit_failed;
+        code = run_command_for_event(context, *command, each) ? code : exit_failed;
       else if (!context.tell("cli-kv-event", event_to_json(each, previous), text_of_event(each)))
         return exit_ok; // The write error is reported when the process exits.
       if (++event_count == events_max)
@@ -103,13 +104,13 @@ int process_watch_events(call& context, quorate::watch& changes, std::uint64_t e
 
 int watch_keys(call& context) {
   const auto& given = context.given();
-  auto keys = keys_from(given);
+  auto keys = parse_key_range_args(given);
   if (!keys)
     return context.fail(keys.error());
-  const auto from = number_from(given, "rev");
+  const auto from = parse_number_option(given, "rev");
   if (!from)
     return context.fail(from.error());
-  const auto events_max = number_from(given, "events");
+  const auto events_max = parse_number_option(given, "events");
   if (!events_max)
     return context.fail(events_max.error());
   auto cluster = context.cluster();
@@ -121,13 +122,13 @@ int watch_keys(call& context) {
   options.previous = given.has("previous");
   auto changes = (*cluster)->client().watch(std::move(*keys), options);
   if (!changes)
-    return context.fail(with_revision(changes.error()));
+    return context.fail(explain_compacted_error(changes.error()));
   return process_watch_events(context, *changes, *events_max);
 }
 
 } // namespace
 
-void add_watch_verb(verb_table& table) {
+void add_watch_subcommand(verb_table& table) {
   table.push_back(
     {"kv watch",
      "KEY",

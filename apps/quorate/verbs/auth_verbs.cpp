@@ -36,7 +36,7 @@ int apply_auth_change(call& context, const std::string& done, Change change) {
 }
 
 template <class Ask>
-int list_names(call& context, Ask action) {
+int print_user_or_role_names(call& context, Ask action) {
   return with_access_control(context, [&](const access_control& auth) {
     const name_list_result found = action(auth);
     if (!found)
@@ -74,7 +74,7 @@ result<std::vector<std::string>> overly_broad_roles(const access_control& auth) 
   return out;
 }
 
-int show_auth(call& context) {
+int show_auth_status(call& context) {
   return with_access_control(context, [&](const access_control& auth) {
     const auto found = auth.status();
     if (!found)
@@ -112,7 +112,7 @@ int disable_auth(call& context) {
 
 /// Reads the password or its hash from standard input, because other local users can see the
 /// command line.
-result<password_hash> password_from(call& context) {
+result<password_hash> read_password_hash(call& context) {
   const bool is_hash = context.given().has("hash-stdin");
   if (!is_hash && !context.given().has("password-stdin"))
     return password_hash{};
@@ -137,7 +137,7 @@ int add_user(call& context) {
       errc::invalid_argument, "the name contains ':', as in etcdctl's NAME:PASSWORD. Give the "
                               "password by --password-stdin, where other users of this machine "
                               "can't see it; or add --literal-name if all of it is the name."));
-  const auto password = password_from(context);
+  const auto password = read_password_hash(context);
   if (!password)
     return context.fail(password.error());
   return apply_auth_change(context, "added.", [&](const access_control& x) {
@@ -146,7 +146,7 @@ int add_user(call& context) {
 }
 
 int set_password(call& context) {
-  const auto password = password_from(context);
+  const auto password = read_password_hash(context);
   if (!password)
     return context.fail(password.error());
   if (password->text().empty() != context.given().has("none"))
@@ -175,23 +175,24 @@ int revoke_role(call& context) {
 }
 
 int list_users(call& context) {
-  return list_names(context, [](const access_control& x) { return x.users(); });
+  return print_user_or_role_names(context, [](const access_control& x) { return x.users(); });
 }
 
 int show_user(call& context) {
-  return list_names(context,
-                    [&](const access_control& x) { return x.roles_of(operand(context, 0)); });
+  return print_user_or_role_names(
+    context, [&](const access_control& x) { return x.roles_of(operand(context, 0)); });
 }
 
 // -- roles ----------------------------------------------------------------------------------------
 
-result<std::vector<permission>> permissions_from(const invocation& given) {
+result<std::vector<permission>> parse_permissions(const invocation& given) {
   const auto shards = given.value("shards");
   const auto queue = given.value("queue");
   const auto entities = given.value("entities");
   const bool has_key = given.operands.size() > 1;
   if ((shards ? 1 : 0) + (queue ? 1 : 0) + (entities ? 1 : 0) + (has_key ? 1 : 0) != 1
-      || (!has_key && (selects_range(given) || given.has("read-only") || given.has("write-only"))))
+      || (!has_key
+          && (has_range_option(given) || given.has("read-only") || given.has("write-only"))))
     return make_error(errc::invalid_argument, "give a key, --entities, --shards or --queue.");
   if (entities)
     return permissions_for_durable_entities(*entities);
@@ -202,7 +203,7 @@ result<std::vector<permission>> permissions_from(const invocation& given) {
                       "--read-only and --write-only are mutually exclusive.");
   auto of_key = given;
   of_key.operands.erase(of_key.operands.begin());
-  auto keys = keys_from(of_key);
+  auto keys = parse_key_range_args(of_key);
   if (!keys)
     return keys.error();
   const auto allows = given.has("read-only")    ? access_mode::read
@@ -211,8 +212,8 @@ result<std::vector<permission>> permissions_from(const invocation& given) {
   return std::vector<permission>{{allows, std::move(*keys)}};
 }
 
-int grant_keys(call& context) {
-  const auto permissions = permissions_from(context.given());
+int grant_role_permissions(call& context) {
+  const auto permissions = parse_permissions(context.given());
   if (!permissions)
     return context.fail(permissions.error());
   return apply_auth_change(context, "granted.", [&](const access_control& x) {
@@ -224,8 +225,8 @@ int grant_keys(call& context) {
 }
 
 /// Revokes a role's permissions, except those that all shard sets and queues share.
-int revoke_keys(call& context) {
-  const auto permissions = permissions_from(context.given());
+int revoke_role_permissions(call& context) {
+  const auto permissions = parse_permissions(context.given());
   if (!permissions)
     return context.fail(permissions.error());
   return apply_auth_change(context, "revoked.", [&](const access_control& x) {
@@ -279,12 +280,12 @@ int remove_role(call& context) {
 }
 
 int list_roles(call& context) {
-  return list_names(context, [](const access_control& x) { return x.roles(); });
+  return print_user_or_role_names(context, [](const access_control& x) { return x.roles(); });
 }
 
 // -- subcommand definitions -----------------------------------------------------------------------
 
-void add_auth_verbs(verb_table& table) {
+void add_auth_subcommands(verb_table& table) {
   table.push_back(
     {"auth status",
      "",
@@ -295,7 +296,7 @@ void add_auth_verbs(verb_table& table) {
      "lists the roles that may change the presence entries of other users.\n",
      {{"auth status", "enabled or disabled"}},
      with_connection(),
-     show_auth});
+     show_auth_status});
   table.push_back(
     {"auth enable",
      "",
@@ -319,7 +320,7 @@ void add_auth_verbs(verb_table& table) {
                    disable_auth});
 }
 
-void add_credential_verbs(verb_table& table) {
+void add_credential_subcommands(verb_table& table) {
   const std::vector<option> secrets{
     with_value("password-stdin", "", "read the password from standard input"),
     with_value("hash-stdin", "",
@@ -351,7 +352,7 @@ void add_credential_verbs(verb_table& table) {
      set_password});
 }
 
-void add_user_verbs(verb_table& table) {
+void add_user_subcommands(verb_table& table) {
   table.push_back({"user grant",
                    "NAME ROLE",
                    2,
@@ -399,7 +400,7 @@ void add_user_verbs(verb_table& table) {
                    show_user});
 }
 
-void add_role_verbs(verb_table& table) {
+void add_role_subcommands(verb_table& table) {
   const auto scope_options = concat_options(
     key_range_flags(),
     {with_value("shards", "NAME",
@@ -430,7 +431,7 @@ void add_role_verbs(verb_table& table) {
      with_connection(concat_options(scope_options,
                                     {with_value("read-only", "", "allow reads and watches only"),
                                      with_value("write-only", "", "allow puts and deletes only")})),
-     grant_keys});
+     grant_role_permissions});
   table.push_back({"role revoke",
                    "NAME [KEY]",
                    1,
@@ -439,7 +440,7 @@ void add_role_verbs(verb_table& table) {
                    "Name the range exactly as it was granted.\n",
                    {{"role revoke shop shop/ --prefix", "as 'role show' prints it"}},
                    with_connection(scope_options),
-                   revoke_keys});
+                   revoke_role_permissions});
   table.push_back({"role rm",
                    "NAME",
                    1,
@@ -471,11 +472,11 @@ void add_role_verbs(verb_table& table) {
 
 } // namespace
 
-void add_access_control_verbs(verb_table& to) {
-  add_auth_verbs(to);
-  add_credential_verbs(to);
-  add_user_verbs(to);
-  add_role_verbs(to);
+void add_access_control_subcommands(verb_table& to) {
+  add_auth_subcommands(to);
+  add_credential_subcommands(to);
+  add_user_subcommands(to);
+  add_role_subcommands(to);
 }
 
 } // namespace quorate::app

@@ -39,7 +39,7 @@ json_object backup_to_json(const backup::contents& contents) {
           {"format", contents.format == backup::file_format::etcd ? "etcd" : "quorate"}};
 }
 
-std::string text_of_backup(const backup::contents& contents) {
+std::string format_backup_metadata(const backup::contents& contents) {
   const auto number = [](std::uint64_t value) { return std::to_string(value); };
   const bool is_native = contents.format == backup::file_format::quorate;
   return table_text({{"saved", is_native ? time_text(contents.made_ms) : "-", ""},
@@ -56,8 +56,8 @@ std::string text_of_backup(const backup::contents& contents) {
 // -- save, verify, show ---------------------------------------------------------------------------
 
 /// Streams the backup to standard output. A failed write fails the backup.
-result<backup::contents> save_to_output(call& context, const client& from,
-                                        const backup::save_options& options) {
+result<backup::contents> save_backup_to_stdout(call& context, const client& from,
+                                               const backup::save_options& options) {
   auto& out = context.around().out;
   return backup::save(
     from,
@@ -104,28 +104,30 @@ int save_backup(call& context) {
   if (!cluster)
     return context.fail(cluster.error());
   const auto from = (*cluster)->client();
-  const auto done = to_output ? save_to_output(context, from, options)
+  const auto done = to_output ? save_backup_to_stdout(context, from, options)
                               : backup::save(from, file, options);
   if (!done)
     return context.fail(done.error());
   if (to_output)
     return exit_ok;
-  return context.answer("cli-backup", backup_to_json(*done), text_of_backup(*done));
+  return context.answer("cli-backup", backup_to_json(*done), format_backup_metadata(*done));
 }
 
-int print_backup(call& context, const result<backup::contents>& found, const std::string& after) {
+int print_backup_metadata(call& context, const result<backup::contents>& found,
+                          const std::string& after) {
   if (!found)
     return context.fail(found.error());
-  return context.answer("cli-backup", backup_to_json(*found), text_of_backup(*found) + after);
+  return context.answer("cli-backup", backup_to_json(*found),
+                        format_backup_metadata(*found) + after);
 }
 
 int verify_backup(call& context) {
-  return print_backup(context, backup::verify(context.given().operands[0]),
-                      "The backup is intact.\n");
+  return print_backup_metadata(context, backup::verify(context.given().operands[0]),
+                               "The backup is intact.\n");
 }
 
 int show_backup(call& context) {
-  return print_backup(context, backup::describe(context.given().operands[0]), "");
+  return print_backup_metadata(context, backup::describe(context.given().operands[0]), "");
 }
 
 // -- restore --------------------------------------------------------------------------------------
@@ -154,7 +156,7 @@ result<option_list<node_options>> resolve_node_options(call& context) {
   return list;
 }
 
-backup::restore_options restore_options_from(const option_list<node_options>& list) {
+backup::restore_options make_restore_options(const option_list<node_options>& list) {
   const auto& node = list.values();
   backup::restore_options out;
   out.name = node.name;
@@ -206,7 +208,7 @@ int restore_backup(call& context) {
   const auto& directory = node->values().data_dir;
   if (node->values().name.empty() || directory.empty())
     return context.misuse("restore needs --data-dir, or --config with a file that sets data-dir.");
-  auto options = restore_options_from(*node);
+  auto options = make_restore_options(*node);
   options.nothing_followed = given.has("nothing-followed");
   options.without_checksum = given.has("without-checksum");
   options.progress = make_progress_printer(context.around().err);
@@ -217,7 +219,7 @@ int restore_backup(call& context) {
   if (!done)
     return context.fail(done.error());
   if (done->cluster_name != node_options{}.cluster_name
-      && !write_restored_name(directory, done->cluster_name))
+      && !write_restored_cluster_name(directory, done->cluster_name))
     options.warning("The cluster's name can't be recorded; start the node with --cluster-name.");
   json_object body{{"changed", done->changed},
                    {"data_dir", directory},
@@ -233,7 +235,7 @@ int restore_backup(call& context) {
                         restore_summary(*done, directory, options.name));
 }
 
-std::vector<option> restore_options() {
+std::vector<option> restore_command_flags() {
   return {
     with_value("config", "FILE", "the node's configuration file, as for 'quorate serve'"),
     with_value("name", "NAME", "the node's name; default: the host name"),
@@ -254,12 +256,12 @@ std::vector<option> restore_options() {
 }
 
 option json_option() {
-  return restore_options().back();
+  return restore_command_flags().back();
 }
 
 } // namespace
 
-void add_backup_verbs(verb_table& table) {
+void add_backup_subcommands(verb_table& table) {
   table.push_back(
     {"backup save",
      "FILE|-",
@@ -308,7 +310,7 @@ void add_backup_verbs(verb_table& table) {
       {"backup restore monday.backup --name n1 --data-dir data/n1", "without a configuration file"},
       {"backup restore etcd.db --name n1 --data-dir data/n1 --nothing-followed",
        "migrate from etcd, keeping the revisions"}},
-     restore_options(),
+     restore_command_flags(),
      restore_backup});
 }
 

@@ -75,7 +75,7 @@ int show_preview(call& in, membership_client& membership, const intent& wanted) 
   const auto seen = wanted.preview(dry);
   if (!seen)
     return in.fail(seen.error());
-  auto body = object_of(*seen);
+  auto body = to_json_object(*seen);
   body["dry_run"] = true;
   std::string text;
   if (!seen->waits_for.empty())

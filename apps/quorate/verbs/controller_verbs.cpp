@@ -17,7 +17,7 @@ int plan(call& in) {
   const auto found = (*reached)->membership().plan();
   if (!found)
     return in.fail(found.error());
-  return in.answer("cli-plan", object_of(*found), text_of(*found));
+  return in.answer("cli-plan", to_json_object(*found), text_of(*found));
 }
 
 int pause(call& in) {

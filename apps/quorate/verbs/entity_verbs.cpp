@@ -67,7 +67,7 @@ std::string text_of_item(const durable_item& item) {
 /// Prints up to `--limit` items of each category: of the entity `key`, or of all entities.
 int print_items(call& context, const std::vector<item_category>& categories,
                 const std::string& key) {
-  const auto limit = context.given().has("limit") ? number_from(context.given(), "limit")
+  const auto limit = context.given().has("limit") ? parse_number_option(context.given(), "limit")
                                                   : result<std::uint64_t>{1'000};
   auto cluster = limit ? context.cluster() : limit.error();
   if (!cluster)

@@ -23,7 +23,7 @@ const node_status* status_of(node_id node, const answers& replies) {
 
 /// Returns the node's result in the leader's health check. Returns null if there was no check, or
 /// if the leader no longer counts the node as a replica.
-const member_health* probe_result_of(node_id node, const answers& replies) {
+const member_health* health_check_result_of(node_id node, const answers& replies) {
   if (!replies.proof)
     return nullptr;
   const auto& all = replies.proof->nodes;
@@ -34,20 +34,20 @@ const member_health* probe_result_of(node_id node, const answers& replies) {
 
 /// Returns whether the node has persisted the leader's probe. Learners always pass, because the
 /// quorum doesn't depend on them.
-bool has_persisted_probe(const node_row& row, const answers& replies) {
+bool has_persisted_health_probe(const node_row& row, const answers& replies) {
   if (!replies.proof || row.record.state != node_state::member)
     return true;
-  const auto* proof = probe_result_of(row.record.id, replies);
+  const auto* proof = health_check_result_of(row.record.id, replies);
   return proof != nullptr && proof->written;
 }
 
 /// Nodes of an older release can't be queried through a forwarding node. Such a node counts as
 /// healthy if the leader confirms that it persists entries.
-bool is_confirmed_by_leader(const node_row& row, const answers& replies) {
+bool is_healthy_according_to_leader(const node_row& row, const answers& replies) {
   const auto& reply = replies.said.at(row.record.id);
-  const auto* proof = probe_result_of(row.record.id, replies);
+  const auto* proof = health_check_result_of(row.record.id, replies);
   return !reply && reply.error().code == errc::feature_level_too_low && proof != nullptr
-         && has_persisted_probe(row, replies);
+         && has_persisted_health_probe(row, replies);
 }
 
 std::string describe_unresponsive_node(const std::string& label, const node_row& row,
@@ -58,7 +58,7 @@ std::string describe_unresponsive_node(const std::string& label, const node_row&
     return label + " can't be queried: " + reply.error().message;
   if (!reply)
     return label + " doesn't answer.";
-  const auto* proof = probe_result_of(row.record.id, replies);
+  const auto* proof = health_check_result_of(row.record.id, replies);
   return label + " hasn't persisted the leader's latest probe"
          + (proof == nullptr ? "" : ": it lags by " + std::to_string(proof->lacks) + " entries")
          + '.';
@@ -96,7 +96,8 @@ void add_node_problems(cluster_health& summary, const node_row& row, const nodes
     summary.reasons.push_back("The disk of " + label + " is almost full.");
 }
 
-void count_members(cluster_health& summary, const nodes_view& view, const answers& replies) {
+void summarize_replica_health(cluster_health& summary, const nodes_view& view,
+                              const answers& replies) {
   summary.feature_level = UINT16_MAX;
   std::vector<node_id> down;
   for (const auto& row : view.rows) {
@@ -182,7 +183,7 @@ std::string health_of(const node_row& row, const answers& replies) {
   if (found == replies.said.end())
     return "-";
   if (!found->second)
-    return is_confirmed_by_leader(row, replies) ? "ok" : "silent";
+    return is_healthy_according_to_leader(row, replies) ? "ok" : "silent";
   const auto& status = *found->second;
   if (status.halted.code != errc::none)
     return "halted";
@@ -191,7 +192,7 @@ std::string health_of(const node_row& row, const answers& replies) {
     return "mistaken";
   if (disk_hangs(status))
     return "disk_hangs";
-  if (!has_persisted_probe(row, replies))
+  if (!has_persisted_health_probe(row, replies))
     return "silent";
   if (status.room == disk_room::low)
     return "disk_low";
@@ -214,7 +215,7 @@ cluster_health health_of_cluster(const nodes_page& page, const membership_plan& 
   cluster_health summary;
   summary.waiting = static_cast<std::uint32_t>(page.waiting);
   summary.parked = static_cast<std::uint32_t>(page.parked);
-  count_members(summary, page.nodes, replies);
+  summarize_replica_health(summary, page.nodes, replies);
   warn_about_in_memory_members(summary, page.nodes, replies);
   const auto majority = summary.members / 2 + 1;
   summary.tolerates = std::int64_t{summary.members_live} - std::int64_t{majority};

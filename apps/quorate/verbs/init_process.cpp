@@ -11,7 +11,7 @@
 
 namespace quorate::app {
 
-void fork_if_init() {
+void fork_if_pid_1() {
   if (::getpid() != 1)
     return;
   const termination_signals signals{true}; // Before the fork, so that no signal is missed.

@@ -7,6 +7,6 @@ namespace quorate::app {
 /// parent forwards termination signals, reaps orphaned processes, and exits as the child does.
 ///
 /// Thread safety: call it before the process has other threads.
-void fork_if_init();
+void fork_if_pid_1();
 
 } // namespace quorate::app

@@ -22,7 +22,7 @@ namespace quorate::app {
 
 namespace {
 
-using steady = std::chrono::steady_clock;
+using steady_clock = std::chrono::steady_clock;
 
 /// How often to check whether the command may continue.
 constexpr int job_poll_interval_ms = 100;
@@ -108,26 +108,26 @@ public:
 
   result<std::string> run() {
     const pipe_end input{make_memory_file(command_.input)};
-    if (!input.is_open() || !output_.open() || !errors_.open())
+    if (!input.is_open() || !stdout_pipe_.open() || !stderr_pipe_.open())
       return errno_error("the command's input and output can't be created", errno);
-    const auto started = start_guarded(
+    const auto started = start_supervised_child(
       command_.args, command_.environment,
-      {input.get(), output_.write_end.get(), errors_.write_end.get(), true});
+      {input.get(), stdout_pipe_.write_end.get(), stderr_pipe_.write_end.get(), true});
     if (!started) {
       if (command_.on_exec_failure && (errno == ENOENT || errno == EACCES || errno == ENOTDIR))
         command_.on_exec_failure(started.error());
       return started.error();
     }
     pid_ = *started;
-    output_.write_end.close();
-    errors_.write_end.close();
+    stdout_pipe_.write_end.close();
+    stderr_pipe_.write_end.close();
     while (!has_finished()) {
       wait_for_output();
       read_streams();
       terminate_if_needed();
     }
     read_streams(); // Collects the remaining output.
-    return outcome();
+    return reap_and_get_result();
   }
 
 private:
@@ -138,12 +138,13 @@ private:
     if (!exited_at_
         && (::waitid(P_PID, static_cast<id_t>(pid_), &exit_info, WEXITED | WNOHANG | WNOWAIT) != 0
             || exit_info.si_pid != 0))
-      exited_at_ = steady::now();
+      exited_at_ = steady_clock::now();
     if (!exited_at_)
       return false;
-    const bool streams_closed = !output_.read_end.is_open() && !errors_.read_end.is_open();
+    const bool streams_closed = !stdout_pipe_.read_end.is_open()
+                                && !stderr_pipe_.read_end.is_open();
     return streams_closed
-           || steady::now()
+           || steady_clock::now()
                 >= (is_terminating_ ? kill_deadline_ : *exited_at_ + output_close_timeout);
   }
 
@@ -151,38 +152,38 @@ private:
   /// with a short, growing backoff.
   void wait_for_output() {
     std::array<pollfd, 2> streams{
-      {{output_.read_end.get(), POLLIN, 0}, {errors_.read_end.get(), POLLIN, 0}}};
-    const bool any_open = output_.read_end.is_open() || errors_.read_end.is_open();
+      {{stdout_pipe_.read_end.get(), POLLIN, 0}, {stderr_pipe_.read_end.get(), POLLIN, 0}}};
+    const bool any_open = stdout_pipe_.read_end.is_open() || stderr_pipe_.read_end.is_open();
     backoff_ms_ = any_open ? 1 : std::min(2 * backoff_ms_, job_poll_interval_ms);
     static_cast<void>(
       ::poll(streams.data(), streams.size(), any_open ? job_poll_interval_ms : backoff_ms_));
   }
 
   void read_streams() {
-    output_.read_available([this](std::string_view bytes) {
-      if (stdout_text_.size() + bytes.size() > job_output_max)
+    stdout_pipe_.read_available([this](std::string_view bytes) {
+      if (stdout_text_.size() + bytes.size() > job_output_bytes_max)
         is_output_too_long_ = true;
       else if (!is_output_too_long_)
         stdout_text_ += bytes;
       return !is_output_too_long_;
     });
     std::size_t taken = 0;
-    errors_.read_available([&](std::string_view bytes) {
+    stderr_pipe_.read_available([&](std::string_view bytes) {
       if (command_.on_stderr)
         command_.on_stderr(bytes);
       stderr_tail_ += bytes;
       stderr_tail_.erase(0, stderr_tail_.size() - std::min(stderr_tail_.size(), stderr_tail_bytes));
       taken += bytes.size();
-      return taken < job_output_max; // Endless output must not starve the cancellation check.
+      return taken < job_output_bytes_max; // Endless output must not starve the cancellation check.
     });
   }
 
   void terminate_if_needed() {
     if (!is_terminating_ && (is_output_too_long_ || (!exited_at_ && !command_.may_continue()))) {
       is_terminating_ = true;
-      kill_deadline_ = steady::now() + job_kill_grace_period;
+      kill_deadline_ = steady_clock::now() + job_kill_grace_period;
       send_signal(SIGTERM);
-    } else if (is_terminating_ && steady::now() >= kill_deadline_) {
+    } else if (is_terminating_ && steady_clock::now() >= kill_deadline_) {
       send_signal(SIGKILL);
     }
   }
@@ -193,7 +194,7 @@ private:
       ::kill(pid_, signal);
   }
 
-  result<std::string> outcome() {
+  result<std::string> reap_and_get_result() {
     if (is_terminating_)
       send_signal(SIGKILL);
     int status = 0;
@@ -212,20 +213,20 @@ private:
                    + (summary.empty() ? "" : ": " + summary);
     if (!summary.empty() && stderr_tail_ != summary && stderr_tail_ != summary + '\n')
       message += '\n' + stderr_tail_;
-    const bool is_permanent = code == command_.permanent_exit_code && !is_terminating_;
+    const bool is_permanent = code == command_.permanent_failure_exit_code && !is_terminating_;
     return make_error(is_permanent ? errc::job_rejected : errc::invalid_argument, message);
   }
 
   const job_command& command_;
   pid_t pid_ = 0;
-  captured_stream output_;
-  captured_stream errors_;
+  captured_stream stdout_pipe_;
+  captured_stream stderr_pipe_;
   std::string stdout_text_;
   std::string stderr_tail_;
   bool is_output_too_long_ = false;
   bool is_terminating_ = false;
-  steady::time_point kill_deadline_;
-  std::optional<steady::time_point> exited_at_;
+  steady_clock::time_point kill_deadline_;
+  std::optional<steady_clock::time_point> exited_at_;
   int backoff_ms_ = 1;
 };
 

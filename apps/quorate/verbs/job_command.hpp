@@ -20,7 +20,7 @@ struct job_command {
   std::function<bool()> may_continue;
   std::function<void(std::string_view)> on_stderr; ///< Receives standard error incrementally.
   /// The exit code that maps to `job_rejected`; zero disables the mapping.
-  int permanent_exit_code = 0;
+  int permanent_failure_exit_code = 0;
   /// Called if the command can't be executed, for a reason that has nothing to do with the job.
   std::function<void(const error&)> on_exec_failure{};
 };
@@ -29,7 +29,7 @@ struct job_command {
 result<void> check_executable(const std::string& program);
 
 /// The maximum size of a job result that a queue stores.
-inline constexpr std::size_t job_output_max = std::size_t{1} << 20;
+inline constexpr std::size_t job_output_bytes_max = std::size_t{1} << 20;
 
 /// Runs the command, and returns its output if it exits with code 0 and wasn't interrupted. Errors:
 /// `invalid_argument` or `job_rejected`. The first line of the message summarizes the failure; if

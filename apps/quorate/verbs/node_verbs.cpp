@@ -209,7 +209,7 @@ int explain(call& in) {
   const auto why = (*reached)->membership().explain(nodes->front().id);
   if (!why)
     return in.fail(why.error());
-  return in.answer("cli-explanation", object_of(*why), text_of(*why));
+  return in.answer("cli-explanation", to_json_object(*why), text_of(*why));
 }
 
 constexpr const char*
@@ -292,7 +292,7 @@ void add_replacing(verb_table& to) {
 } // namespace
 
 void add_node_verbs(verb_table& table) {
-  add_node_list(table);
+  add_node_status_subcommands(table);
   table.push_back(
     {"node explain",
      "NODE",

@@ -8,12 +8,12 @@
 
 namespace quorate::app {
 
-service::json object_of(const explanation& report);
-service::json object_of(const transition_report& report);
-service::json object_of(const change_preview& change);
-service::json object_of(const intent_preview& x);
-service::json object_of(const membership_plan& plan);
-service::json object_of(const op_report& report);
-service::json object_of(const refusal_record& x);
+service::json to_json_object(const explanation& report);
+service::json to_json_object(const transition_report& report);
+service::json to_json_object(const change_preview& change);
+service::json to_json_object(const intent_preview& x);
+service::json to_json_object(const membership_plan& plan);
+service::json to_json_object(const op_report& report);
+service::json to_json_object(const refusal_record& x);
 
 } // namespace quorate::app

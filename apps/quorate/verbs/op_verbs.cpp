@@ -116,7 +116,7 @@ int refusals(call& in) {
     return in.fail(log.error());
   auto list = json_object::array();
   for (const auto& each : log->records)
-    list.push_back(object_of(each));
+    list.push_back(to_json_object(each));
   return in.answer(
     "cli-refusals",
     {{"log_time_ms", view->log_time_ms}, {"total", log->total}, {"refusals", std::move(list)}},
@@ -175,7 +175,7 @@ int show_op(call& in) {
   const auto report = (*reached)->membership().op(*op);
   if (!report)
     return in.fail(report.error());
-  return in.answer("cli-op", object_of(*report), text_of(*report));
+  return in.answer("cli-op", to_json_object(*report), text_of(*report));
 }
 
 std::vector<option> history_options() {

@@ -15,12 +15,12 @@ namespace quorate::app {
 namespace {
 
 /// The library's limit on a job's value. Reading of longer input stops early.
-constexpr std::size_t job_value_max = std::size_t{1} << 20;
+constexpr std::size_t job_value_bytes_max = std::size_t{1} << 20;
 /// The latest accepted time: in the year 2242, within the system clock's range.
 constexpr std::int64_t unix_seconds_max = std::int64_t{1} << 33;
 
 /// Returns Unix seconds, or a negative number. A fraction of a second is rounded up.
-std::int64_t seconds_of_rfc3339(std::string text) {
+std::int64_t parse_rfc3339_seconds(std::string text) {
   constexpr std::size_t date_length = 10;
   if (text.size() > date_length && (text[date_length] == ' ' || text[date_length] == 't'))
     text[date_length] = 'T';
@@ -44,8 +44,9 @@ std::int64_t seconds_of_rfc3339(std::string text) {
 
 } // namespace
 
-result<std::chrono::milliseconds> duration_option(const invocation& given, const std::string& name,
-                                                  std::chrono::milliseconds fallback) {
+result<std::chrono::milliseconds> parse_duration_option(const invocation& given,
+                                                        const std::string& name,
+                                                        std::chrono::milliseconds fallback) {
   const auto typed = given.value(name);
   auto duration = typed ? parse_duration(*typed) : fallback;
   if (!duration)
@@ -56,7 +57,7 @@ result<std::chrono::milliseconds> duration_option(const invocation& given, const
 result<std::chrono::system_clock::time_point> parse_time(const std::string& typed) {
   std::int64_t seconds = -1;
   if (typed.empty() || typed.front() != '@')
-    seconds = seconds_of_rfc3339(typed);
+    seconds = parse_rfc3339_seconds(typed);
   else if (const auto number = parse_number(typed.substr(1), 0, unix_seconds_max))
     seconds = static_cast<std::int64_t>(*number);
   if (seconds < 0 || seconds > unix_seconds_max)
@@ -67,17 +68,17 @@ result<std::chrono::system_clock::time_point> parse_time(const std::string& type
   return std::chrono::system_clock::time_point{std::chrono::seconds{seconds}};
 }
 
-result<std::string> value_from(call& context, const std::string& typed) {
-  return typed == "-" ? read_all(context.around().in, job_value_max, "standard input")
+result<std::string> read_value_argument(call& context, const std::string& typed) {
+  return typed == "-" ? read_all(context.around().in, job_value_bytes_max, "standard input")
                       : result<std::string>{typed};
 }
 
-result<std::int32_t> priority_from(const invocation& given) {
+result<std::int32_t> parse_priority_option(const invocation& given) {
   const auto typed = given.value("priority");
   return typed ? parse_priority(*typed) : result<std::int32_t>{0};
 }
 
-result<queue> queue_from(call& context) {
+result<queue> connect_to_queue(call& context) {
   auto cluster = context.cluster();
   if (!cluster)
     return cluster.error();
@@ -89,8 +90,8 @@ void disable_default_timeout(call& context) {
     context.take_any_time();
 }
 
-int report_change(call& context, const result<bool>& done, const std::string& changed_text,
-                  const std::string& unchanged_reason) {
+int report_queue_change(call& context, const result<bool>& done, const std::string& changed_text,
+                        const std::string& unchanged_reason) {
   const auto& operands = context.given().operands;
   if (!done)
     return context.fail(done.error(),

@@ -15,22 +15,22 @@ namespace quorate::app {
 namespace {
 
 /// Tables show at most this many bytes of a value.
-constexpr std::size_t shown_bytes = 60;
+constexpr std::size_t displayed_value_bytes_max = 60;
 
-constexpr std::array<std::pair<job_state, std::string_view>, 4> state_names{
+constexpr std::array<std::pair<job_state, std::string_view>, 4> job_state_names{
   {{job_state::waiting, "waiting"},
    {job_state::running, "running"},
    {job_state::done, "done"},
    {job_state::failed, "failed"}}};
 
-std::string lines_of(const std::vector<std::vector<std::string>>& rows) {
+std::string format_aligned_rows(const std::vector<std::vector<std::string>>& rows) {
   std::string out;
   for (const auto& line : aligned(rows))
     out += line + '\n';
   return out;
 }
 
-std::vector<std::string> heading_of(job_state state) {
+std::vector<std::string> job_table_header(job_state state) {
   switch (state) {
   case job_state::running:
     return {"NAME", "PROCESS"};
@@ -44,7 +44,7 @@ std::vector<std::string> heading_of(job_state state) {
   return {"NAME", "PRIORITY", "ATTEMPTS", "NOT BEFORE", "VALUE"};
 }
 
-std::vector<std::string> cells_of(const job_info& job) {
+std::vector<std::string> job_table_row(const job_info& job) {
   auto name = quote_last_field(job.name);
   if (job.state == job_state::running)
     return {std::move(name), quote_last_field(job.process)};
@@ -66,14 +66,14 @@ std::vector<std::string> cells_of(const job_info& job) {
 } // namespace
 
 std::string_view name_of(job_state x) noexcept {
-  for (const auto& [state, name] : state_names)
+  for (const auto& [state, name] : job_state_names)
     if (state == x)
       return name;
   return "";
 }
 
 std::optional<job_state> parse_job_state(std::string_view name) noexcept {
-  for (const auto& [state, each] : state_names)
+  for (const auto& [state, each] : job_state_names)
     if (each == name)
       return state;
   return std::nullopt;
@@ -82,15 +82,15 @@ std::optional<job_state> parse_job_state(std::string_view name) noexcept {
 std::string truncate_for_display(std::string_view value) {
   if (!value.empty() && value.back() == '\n')
     value.remove_suffix(1);
-  if (value.size() <= shown_bytes)
+  if (value.size() <= displayed_value_bytes_max)
     return quote_last_field(value);
-  auto end = shown_bytes;
+  auto end = displayed_value_bytes_max;
   while (end > 0 && (static_cast<unsigned char>(value[end]) & 0xC0U) == 0x80U)
     --end; // Avoids splitting a UTF-8 character.
   return quote_last_field(value.substr(0, end)) + " ...";
 }
 
-json_object object_of(const job_info& job) {
+json_object to_json_object(const job_info& job) {
   json_object out;
   set_bytes_field(out, "name", job.name);
   if (job.state == job_state::running) {
@@ -114,14 +114,14 @@ json_object object_of(const job_info& job) {
   return out;
 }
 
-std::string text_of_jobs(job_state state, const std::vector<job_info>& jobs) {
-  std::vector<std::vector<std::string>> rows{heading_of(state)};
+std::string format_jobs_table(job_state state, const std::vector<job_info>& jobs) {
+  std::vector<std::vector<std::string>> rows{job_table_header(state)};
   for (const auto& each : jobs)
-    rows.push_back(cells_of(each));
-  return lines_of(rows);
+    rows.push_back(job_table_row(each));
+  return format_aligned_rows(rows);
 }
 
-json_object object_of(const schedule_info& schedule) {
+json_object to_json_object(const schedule_info& schedule) {
   json_object out;
   set_bytes_field(out, "name", schedule.name);
   out["rule"] = schedule.rule;
@@ -133,16 +133,16 @@ json_object object_of(const schedule_info& schedule) {
   return out;
 }
 
-std::string text_of_schedules(const std::vector<schedule_info>& all) {
+std::string format_schedules_table(const std::vector<schedule_info>& all) {
   std::vector<std::vector<std::string>> rows{{"NAME", "NEXT", "PRIORITY", "RULE", "VALUE"}};
   for (const auto& each : all)
     rows.push_back({quote_last_field(each.name), time_text(each.next_ms),
                     std::to_string(each.priority), quote_last_field(each.rule),
                     truncate_for_display(each.value)});
-  return lines_of(rows);
+  return format_aligned_rows(rows);
 }
 
-json_object object_of(const queue_info& info) {
+json_object to_json_object(const queue_info& info) {
   json_object out;
   set_bytes_field(out, "name", info.name);
   out["ready"] = info.ready;
@@ -157,7 +157,7 @@ json_object object_of(const queue_info& info) {
   return out;
 }
 
-std::string text_of_queues(const std::vector<queue_info>& all) {
+std::string format_queues_table(const std::vector<queue_info>& all) {
   std::vector<std::vector<std::string>> rows{
     {"NAME", "STATE", "READY", "OLDEST", "DELAYED", "RUNNING", "FAILED", "WORKERS", "SCHEDULES"}};
   std::string problems;
@@ -171,7 +171,7 @@ std::string text_of_queues(const std::vector<queue_info>& all) {
     if (!info.problem.empty())
       problems += quote_last_field(info.name) + ": " + printable(info.problem) + '\n';
   }
-  return lines_of(rows) + problems;
+  return format_aligned_rows(rows) + problems;
 }
 
 result<std::int32_t> parse_priority(std::string_view text) {

@@ -17,16 +17,16 @@ std::string_view name_of(job_state x) noexcept;
 std::optional<job_state> parse_job_state(std::string_view name) noexcept;
 
 /// Returns the fields that apply to the job's state.
-json_object object_of(const job_info& job);
+json_object to_json_object(const job_info& job);
 /// Formats jobs, which must all be in the given state, as a table.
-std::string text_of_jobs(job_state state, const std::vector<job_info>& jobs);
+std::string format_jobs_table(job_state state, const std::vector<job_info>& jobs);
 
-json_object object_of(const schedule_info& schedule);
-std::string text_of_schedules(const std::vector<schedule_info>& all);
+json_object to_json_object(const schedule_info& schedule);
+std::string format_schedules_table(const std::vector<schedule_info>& all);
 
-json_object object_of(const queue_info& info);
+json_object to_json_object(const queue_info& info);
 /// Formats queues as a table, followed by a line for each queue with a problem.
-std::string text_of_queues(const std::vector<queue_info>& all);
+std::string format_queues_table(const std::vector<queue_info>& all);
 
 /// Truncates a value for display on one line, and drops its trailing newline.
 std::string truncate_for_display(std::string_view value);

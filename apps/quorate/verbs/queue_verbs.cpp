@@ -19,12 +19,12 @@ namespace {
 int add_job(call& context) {
   const auto& operands = context.given().operands;
   job_options options;
-  const auto priority = priority_from(context.given());
+  const auto priority = parse_priority_option(context.given());
   if (!priority)
     return context.misuse("--priority: " + priority.error().message);
   options.priority = *priority;
-  const auto delay = duration_option(context.given(), "delay");
-  const auto timeout = duration_option(context.given(), "job-timeout");
+  const auto delay = parse_duration_option(context.given(), "delay");
+  const auto timeout = parse_duration_option(context.given(), "job-timeout");
   if (!delay || !timeout)
     return context.fail(delay ? timeout.error() : delay.error());
   options.delay = *delay;
@@ -35,26 +35,26 @@ int add_job(call& context) {
       return context.misuse("--at: " + at.error().message);
     options.run_at = *at;
   }
-  auto value = value_from(context, operands[2]);
+  auto value = read_value_argument(context, operands[2]);
   if (!value)
     return context.fail(value.error());
-  auto jobs = queue_from(context);
+  auto jobs = connect_to_queue(context);
   if (!jobs)
     return context.fail(jobs.error());
-  return report_change(context, jobs->add(operands[1], std::move(*value), options), "added.",
-                       "already exists, or was completed in the last ten minutes.");
+  return report_queue_change(context, jobs->add(operands[1], std::move(*value), options), "added.",
+                             "already exists, or was completed in the last ten minutes.");
 }
 
 int cancel_job(call& context) {
-  auto jobs = queue_from(context);
+  auto jobs = connect_to_queue(context);
   if (!jobs)
     return context.fail(jobs.error());
-  return report_change(context, jobs->cancel(context.given().operands[1]), "cancelled.",
-                       "is neither waiting nor failed.");
+  return report_queue_change(context, jobs->cancel(context.given().operands[1]), "cancelled.",
+                             "is neither waiting nor failed.");
 }
 
-int report_job_count(call& context, const result<std::uint64_t>& count, const std::string& schema,
-                     const std::string& participle) {
+int report_affected_job_count(call& context, const result<std::uint64_t>& count,
+                              const std::string& schema, const std::string& participle) {
   const auto& name = context.given().operands[0];
   if (!count)
     return context.fail(count.error(), "queue ls", shell_quoted(name));
@@ -70,25 +70,25 @@ int retry_job(call& context) {
   const bool retries_all = context.given().has("all");
   if (retries_all == (context.given().operands.size() > 1))
     return context.misuse("give either the name of a job, or --all.");
-  auto jobs = queue_from(context);
+  auto jobs = connect_to_queue(context);
   if (!jobs)
     return context.fail(jobs.error());
   if (!retries_all)
-    return report_change(context, jobs->retry(context.given().operands[1]),
-                         "the job is waiting again.", "isn't in the failed list.");
+    return report_queue_change(context, jobs->retry(context.given().operands[1]),
+                               "the job is waiting again.", "isn't in the failed list.");
   disable_default_timeout(context);
-  return report_job_count(context, jobs->retry_all(), "cli-queue-retried", "retried");
+  return report_affected_job_count(context, jobs->retry_all(), "cli-queue-retried", "retried");
 }
 
 int pause_queue(call& context) {
-  auto jobs = queue_from(context);
-  return jobs ? report_change(context, jobs->pause(), "paused.", "is already paused.")
+  auto jobs = connect_to_queue(context);
+  return jobs ? report_queue_change(context, jobs->pause(), "paused.", "is already paused.")
               : context.fail(jobs.error());
 }
 
 int resume_queue(call& context) {
-  auto jobs = queue_from(context);
-  return jobs ? report_change(context, jobs->resume(), "resumed.", "isn't paused.")
+  auto jobs = connect_to_queue(context);
+  return jobs ? report_queue_change(context, jobs->resume(), "resumed.", "isn't paused.")
               : context.fail(jobs.error());
 }
 
@@ -106,8 +106,8 @@ int list_all_queues(call& context, std::uint64_t limit) {
   json_object body;
   body["queues"] = json_object::array();
   for (const auto& each : *queues)
-    body["queues"].push_back(object_of(each));
-  return context.answer("cli-queues", std::move(body), text_of_queues(*queues));
+    body["queues"].push_back(to_json_object(each));
+  return context.answer("cli-queues", std::move(body), format_queues_table(*queues));
 }
 
 int list_jobs(call& context) {
@@ -116,12 +116,12 @@ int list_jobs(call& context) {
   if (!state)
     return context.misuse("the state must be waiting, running, done or failed, not '"
                           + printable(operands[1]) + "'.");
-  const auto limit = number_from(context.given(), "limit");
+  const auto limit = parse_number_option(context.given(), "limit");
   if (!limit)
     return context.fail(limit.error());
   if (operands.empty())
     return list_all_queues(context, *limit);
-  auto jobs = queue_from(context);
+  auto jobs = connect_to_queue(context);
   if (!jobs)
     return context.fail(jobs.error());
   disable_default_timeout(context);
@@ -140,13 +140,13 @@ int list_jobs(call& context) {
   if (has_more)
     listed.resize(*limit);
   if (!context.json())
-    return context.answer({}, {}, text_of_jobs(*state, listed));
+    return context.answer({}, {}, format_jobs_table(*state, listed));
   json_object body;
   set_bytes_field(body, "queue", operands[0]);
   body["state"] = app::name_of(*state);
   body["jobs"] = json_object::array();
   for (const auto& each : listed)
-    body["jobs"].push_back(object_of(each));
+    body["jobs"].push_back(to_json_object(each));
   body["more"] = has_more;
   return context.answer("cli-queue-jobs", std::move(body), {});
 }
@@ -157,16 +157,16 @@ int clear_jobs(call& context) {
   if (state != job_state::waiting && state != job_state::failed)
     return context.misuse("only failed or waiting jobs can be cleared, not '"
                           + printable(operands[1]) + "'.");
-  auto jobs = queue_from(context);
+  auto jobs = connect_to_queue(context);
   if (!jobs)
     return context.fail(jobs.error());
   disable_default_timeout(context);
-  return report_job_count(context, jobs->clear(*state), "cli-queue-cleared", "removed");
+  return report_affected_job_count(context, jobs->clear(*state), "cli-queue-cleared", "removed");
 }
 
 // -- subcommand definitions -----------------------------------------------------------------------
 
-void add_job_verbs(verb_table& table) {
+void add_job_subcommands(verb_table& table) {
   table.push_back(
     {"queue add",
      "QUEUE NAME VALUE|-",
@@ -186,7 +186,7 @@ void add_job_verbs(verb_table& table) {
                    "run the job no earlier than at this time, such as 2027-01-31T07:00:00+01:00"),
         with_value("job-timeout", "DURATION", "fail an attempt that takes longer")}),
      add_job});
-  add_queue_work_verb(table);
+  add_queue_work_subcommand(table);
   table.push_back(
     {"queue ls",
      "[QUEUE [waiting|running|done|failed]]",
@@ -206,7 +206,7 @@ void add_job_verbs(verb_table& table) {
      list_jobs});
 }
 
-void add_control_verbs(verb_table& table) {
+void add_queue_control_subcommands(verb_table& table) {
   table.push_back({"queue cancel",
                    "QUEUE NAME",
                    2,
@@ -262,10 +262,10 @@ void add_control_verbs(verb_table& table) {
 
 } // namespace
 
-void add_queue_verbs(verb_table& to) {
-  add_job_verbs(to);
-  add_control_verbs(to);
-  add_schedule_verbs(to);
+void add_queue_subcommands(verb_table& to) {
+  add_job_subcommands(to);
+  add_queue_control_subcommands(to);
+  add_schedule_subcommands(to);
 }
 
 } // namespace quorate::app

@@ -25,7 +25,7 @@ namespace quorate::app {
 namespace {
 
 using milliseconds = std::chrono::milliseconds;
-using monotonic = std::chrono::steady_clock;
+using monotonic_clock = std::chrono::steady_clock;
 
 /// Maximum concurrency. A starting command needs up to seven descriptors, and the usual limit is
 /// 1,024.
@@ -33,10 +33,10 @@ constexpr std::uint64_t concurrent_commands_max = 100;
 /// How often to check for termination signals and finished commands.
 constexpr milliseconds worker_poll_interval{100};
 /// How often an idle worker with `--once` checks whether the queue is empty.
-constexpr milliseconds empty_check_interval{500};
+constexpr milliseconds empty_queue_check_interval{500};
 /// How long shutdown waits for the cluster to record the last results. Longer than a leader
 /// election.
-constexpr std::chrono::seconds record_results_timeout{15};
+constexpr std::chrono::seconds job_result_flush_timeout{15};
 
 /// Runs the command for each job, and reports the outcome.
 ///
@@ -46,13 +46,13 @@ public:
   job_runner(call& context, std::uint32_t attempts_max, int permanent_exit_code)
     : context_(context),
       attempts_max_(attempts_max),
-      permanent_exit_code_(permanent_exit_code) {
+      permanent_failure_exit_code_(permanent_exit_code) {
     const auto& operands = context.given().operands;
     args_.assign(operands.begin() + 1, operands.end());
   }
 
   result<std::string> run(const job& current_job) {
-    ++running_;
+    ++running_job_count_;
     job_command command;
     command.args = args_;
     command.environment = {{"QUORATE_ATTEMPT", std::to_string(current_job.attempt)},
@@ -67,19 +67,19 @@ public:
       const std::lock_guard guard{mutex_};
       context_.around().err << bytes << std::flush;
     };
-    command.permanent_exit_code = permanent_exit_code_;
+    command.permanent_failure_exit_code = permanent_failure_exit_code_;
     command.on_exec_failure = [this](const error& reason) { stop_worker(reason); };
-    const auto started = monotonic::now();
+    const auto started = monotonic_clock::now();
     auto done = run_job_command(command);
     // The worker's clock for the timeout has started slightly earlier.
     const bool has_timed_out = !current_job.is_wanted() && current_job.timeout.count() != 0
-                               && monotonic::now() - started + worker_poll_interval
+                               && monotonic_clock::now() - started + worker_poll_interval
                                     >= current_job.timeout;
     if (has_timed_out)
       done = make_error(errc::deadline_exceeded,
                         "it timed out after " + duration_text(current_job.timeout));
-    report_attempt(current_job, done, !current_job.is_wanted() && !has_timed_out);
-    --running_;
+    print_job_attempt_outcome(current_job, done, !current_job.is_wanted() && !has_timed_out);
+    --running_job_count_;
     return done;
   }
 
@@ -103,8 +103,8 @@ public:
   void terminate_commands() noexcept {
     is_terminating_ = true;
   }
-  std::size_t running() const noexcept {
-    return running_;
+  std::size_t running_job_count() const noexcept {
+    return running_job_count_;
   }
   /// Returns whether a job has failed permanently in this worker.
   bool has_permanent_failure() const noexcept {
@@ -123,7 +123,8 @@ private:
     while (!is_draining_);
   }
 
-  void report_attempt(const job& current_job, const result<std::string>& done, bool is_lost) {
+  void print_job_attempt_outcome(const job& current_job, const result<std::string>& done,
+                                 bool is_lost) {
     const std::string outcome = is_lost ? "lost" : done ? "done" : "failed";
     const bool has_failed = !is_lost && !done;
     const auto& cause = has_failed ? done.error().message : outcome;
@@ -147,18 +148,18 @@ private:
 
   call& context_;
   const std::uint32_t attempts_max_;
-  const int permanent_exit_code_;
+  const int permanent_failure_exit_code_;
   std::vector<std::string> args_;
   std::atomic<bool> is_draining_{false};
   std::atomic<bool> is_terminating_{false};
   std::atomic<bool> has_permanent_failure_{false};
-  std::atomic<std::size_t> running_{0};
+  std::atomic<std::size_t> running_job_count_{0};
   std::mutex mutex_; ///< Guards the output streams and the following member.
   std::optional<error> fatal_error_;
 };
 
 /// Returns whether the queue has no pending jobs. Returns false if the query fails.
-bool is_empty(queue& jobs) {
+bool is_queue_empty(queue& jobs) {
   job_page page;
   do {
     auto next = jobs.list(job_state::waiting, page.next, 1);
@@ -173,13 +174,13 @@ bool is_empty(queue& jobs) {
 void wait_for_stop_condition(call& context, queue& jobs, job_runner& runner,
                              const termination_signals& signals) {
   const bool once = context.given().has("once");
-  auto next_check = monotonic::now();
+  auto next_check = monotonic_clock::now();
   while (signals.wait(worker_poll_interval).signal == 0 && !runner.fatal_error()) {
-    if (!once || runner.running() != 0 || monotonic::now() < next_check)
+    if (!once || runner.running_job_count() != 0 || monotonic_clock::now() < next_check)
       continue;
-    if (is_empty(jobs))
+    if (is_queue_empty(jobs))
       return;
-    next_check = monotonic::now() + empty_check_interval;
+    next_check = monotonic_clock::now() + empty_queue_check_interval;
   }
 }
 
@@ -196,20 +197,20 @@ void wait_for_stop_condition(call& context, queue& jobs, job_runner& runner,
 void drain_workers(call& context, queue_workers& workers, job_runner& runner,
                    const termination_signals& signals) {
   const auto drained = std::async(std::launch::async, [&] { workers.drain(); });
-  auto last_run = monotonic::now();
+  auto last_run = monotonic_clock::now();
   while (drained.wait_for(milliseconds{10}) != std::future_status::ready) {
     runner.set_draining();
     if (signals.wait(worker_poll_interval).signal != 0)
       runner.terminate_commands();
-    if (runner.running() != 0)
-      last_run = monotonic::now();
-    else if (monotonic::now() - last_run > record_results_timeout)
+    if (runner.running_job_count() != 0)
+      last_run = monotonic_clock::now();
+    else if (monotonic_clock::now() - last_run > job_result_flush_timeout)
       exit_without_draining(context);
   }
 }
 
-result<std::uint64_t> count_from(const invocation& given, const std::string& name,
-                                 std::uint64_t fallback, std::uint64_t maximum) {
+result<std::uint64_t> parse_count_option(const invocation& given, const std::string& name,
+                                         std::uint64_t fallback, std::uint64_t maximum) {
   const auto typed = given.value(name);
   auto number = typed ? parse_number(*typed, 1, maximum) : result<std::uint64_t>{fallback};
   if (!number)
@@ -217,14 +218,14 @@ result<std::uint64_t> count_from(const invocation& given, const std::string& nam
   return number;
 }
 
-result<work_options> work_options_from(const invocation& given) {
+result<work_options> parse_worker_options(const invocation& given) {
   work_options out;
-  const auto attempts = count_from(given, "attempts", out.attempts_max, 1'000);
-  const auto crashes = count_from(given, "crashes", out.crashes_max, 1'000);
+  const auto attempts = parse_count_option(given, "attempts", out.attempts_max, 1'000);
+  const auto crashes = parse_count_option(given, "crashes", out.crashes_max, 1'000);
   if (!attempts || !crashes)
     return attempts ? crashes.error() : attempts.error();
-  const auto timeout = duration_option(given, "job-timeout", out.timeout);
-  const auto retention = duration_option(given, "keep-failed", out.failed_retention);
+  const auto timeout = parse_duration_option(given, "job-timeout", out.timeout);
+  const auto retention = parse_duration_option(given, "keep-failed", out.failed_retention);
   if (!timeout || !retention)
     return timeout ? retention.error() : timeout.error();
   out.attempts_max = static_cast<std::uint32_t>(*attempts);
@@ -235,16 +236,18 @@ result<work_options> work_options_from(const invocation& given) {
 }
 
 int run_queue_worker(call& context) {
-  const auto concurrency = count_from(context.given(), "at-a-time", 1, concurrent_commands_max);
+  const auto concurrency = parse_count_option(context.given(), "at-a-time", 1,
+                                              concurrent_commands_max);
   if (!concurrency)
     return context.fail(concurrency.error());
-  const auto permanent_exit_code = count_from(context.given(), "permanent-exit-code", 0, 255);
+  const auto permanent_exit_code = parse_count_option(context.given(), "permanent-exit-code", 0,
+                                                      255);
   if (!permanent_exit_code)
     return context.fail(permanent_exit_code.error());
-  auto options = work_options_from(context.given());
+  auto options = parse_worker_options(context.given());
   if (!options)
     return context.fail(options.error());
-  fork_if_init();
+  fork_if_pid_1();
   const termination_signals signals{true};
   auto cluster = context.cluster();
   if (!cluster)
@@ -268,7 +271,7 @@ int run_queue_worker(call& context) {
 
 } // namespace
 
-void add_queue_work_verb(verb_table& to) {
+void add_queue_work_subcommand(verb_table& to) {
   to.push_back(
     {"queue work",
      "QUEUE COMMAND...",

@@ -14,24 +14,24 @@ namespace {
 int add_schedule(call& context) {
   const auto& operands = context.given().operands;
   schedule_options options;
-  const auto priority = priority_from(context.given());
+  const auto priority = parse_priority_option(context.given());
   if (!priority)
     return context.misuse("--priority: " + priority.error().message);
   options.priority = *priority;
   options.all_missed = context.given().has("all-missed");
   options.skip_overlap = context.given().has("skip-overlap");
-  auto value = value_from(context, operands[3]);
+  auto value = read_value_argument(context, operands[3]);
   if (!value)
     return context.fail(value.error());
-  auto jobs = queue_from(context);
+  auto jobs = connect_to_queue(context);
   if (!jobs)
     return context.fail(jobs.error());
   const auto done = jobs->schedule(operands[1], operands[2], std::move(*value), options);
-  return report_change(context, done ? result<bool>{true} : done.error(), "scheduled.", "");
+  return report_queue_change(context, done ? result<bool>{true} : done.error(), "scheduled.", "");
 }
 
 int list_schedules(call& context) {
-  auto jobs = queue_from(context);
+  auto jobs = connect_to_queue(context);
   if (!jobs)
     return context.fail(jobs.error());
   disable_default_timeout(context);
@@ -42,21 +42,21 @@ int list_schedules(call& context) {
   set_bytes_field(body, "queue", context.given().operands[0]);
   body["schedules"] = json_object::array();
   for (const auto& each : *schedules)
-    body["schedules"].push_back(object_of(each));
-  return context.answer("cli-schedules", std::move(body), text_of_schedules(*schedules));
+    body["schedules"].push_back(to_json_object(each));
+  return context.answer("cli-schedules", std::move(body), format_schedules_table(*schedules));
 }
 
 int remove_schedule(call& context) {
-  auto jobs = queue_from(context);
+  auto jobs = connect_to_queue(context);
   if (!jobs)
     return context.fail(jobs.error());
-  return report_change(context, jobs->unschedule(context.given().operands[1]), "removed.",
-                       "has no schedule.");
+  return report_queue_change(context, jobs->unschedule(context.given().operands[1]), "removed.",
+                             "has no schedule.");
 }
 
 } // namespace
 
-void add_schedule_verbs(verb_table& table) {
+void add_schedule_subcommands(verb_table& table) {
   table.push_back(
     {"schedule add",
      "QUEUE NAME RULE VALUE|-",

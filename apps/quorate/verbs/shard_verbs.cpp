@@ -52,7 +52,7 @@ json_object shard_set_to_json(const shard_set& set) {
   return out;
 }
 
-std::string text_of_sets(const std::vector<shard_set>& sets) {
+std::string format_shard_sets_table(const std::vector<shard_set>& sets) {
   std::vector<std::vector<std::string>> rows{
     {"NAME", "SHARDS", "SETTLED", "MOVING", "WAITING", "PROCESSES"}};
   for (const auto& set : sets) {
@@ -72,7 +72,7 @@ std::string text_of_sets(const std::vector<shard_set>& sets) {
   return out;
 }
 
-std::string text_of_faults(const shard_set& set) {
+std::string format_process_faults(const shard_set& set) {
   std::string out;
   for (const auto& process : set.evicted)
     out += quote_last_field(process) + " is evicted.\n";
@@ -88,7 +88,7 @@ std::string text_of_faults(const shard_set& set) {
 }
 
 /// Formats one line per process, and one per shard that is moving or has no owner.
-std::string text_of_set(const shard_set& set) {
+std::string format_shard_set_details(const shard_set& set) {
   std::vector<std::vector<std::string>> rows{{"PROCESS", "WEIGHT", "DEATHS", "HOLDS", "VALUE"}};
   for (const auto& member : set.members) {
     std::vector<std::size_t> held;
@@ -112,10 +112,10 @@ std::string text_of_set(const shard_set& set) {
     out += shard.assigned.empty() ? ".\n"
                                   : ", and moves to " + quote_last_field(shard.assigned) + ".\n";
   }
-  return out + text_of_faults(set);
+  return out + format_process_faults(set);
 }
 
-int fail_for_unknown_set(call& context) {
+int report_unknown_shard_set(call& context) {
   return context.fail_with_advice(
     make_error(errc::key_absent, "There is no shard set of that name."),
     "'quorate shards' lists the shard sets.");
@@ -131,15 +131,16 @@ int show_shards(call& context) {
   if (!sets)
     return context.fail(sets.error());
   if (!name.empty() && sets->empty())
-    return fail_for_unknown_set(context);
+    return report_unknown_shard_set(context);
   json_object body{{"sets", json_object::array()}};
   for (const auto& each : *sets)
     body["sets"].push_back(shard_set_to_json(each));
   return context.answer("cli-shards", std::move(body),
-                        name.empty() ? text_of_sets(*sets) : text_of_set(sets->front()));
+                        name.empty() ? format_shard_sets_table(*sets)
+                                     : format_shard_set_details(sets->front()));
 }
 
-int locate_key(call& context) {
+int show_shard_of_key(call& context) {
   const auto& name = context.given().operands[0];
   auto cluster = context.cluster();
   if (!cluster)
@@ -148,7 +149,7 @@ int locate_key(call& context) {
   if (!sets)
     return context.fail(sets.error());
   if (name.empty() || sets->empty() || sets->front().shards.empty())
-    return fail_for_unknown_set(context);
+    return report_unknown_shard_set(context);
   const auto number = shard_of_key(sets->front(), context.given().operands[1]);
   const auto& shard = sets->front().shards[number];
   const auto owner = shard.waits() ? ", which has no owner"
@@ -164,7 +165,7 @@ int locate_key(call& context) {
 }
 
 template <bool Evicts>
-int set_evicted(call& context) {
+int evict_or_readmit_process(call& context) {
   const auto& name = context.given().operands[0];
   const auto& process = context.given().operands[1];
   auto cluster = context.cluster();
@@ -186,7 +187,7 @@ int set_evicted(call& context) {
 
 } // namespace
 
-void add_shard_verbs(verb_table& table) {
+void add_shard_subcommands(verb_table& table) {
   table.push_back(
     {"shards",
      "[NAME]",
@@ -208,7 +209,7 @@ void add_shard_verbs(verb_table& table) {
      "Prints the key's shard in the set NAME, and the process that owns it. That process handles the key's calls, and hosts its entity.",
      {{"shard locate carts customer/17", "find a customer's cart"}},
      with_connection(),
-     locate_key});
+     show_shard_of_key});
   auto force = force_option();
   force.help = "also revoke the process's lease, as if the process had crashed";
   table.push_back(
@@ -220,7 +221,7 @@ void add_shard_verbs(verb_table& table) {
      "The process hands off its shards of the set NAME, and gets no more until it is readmitted, even after a restart. Use --force for a process that doesn't respond: its shards of all sets and its running jobs then move immediately.",
      {{"shard evict carts n3", "stop serving carts from n3"}},
      with_connection({force}),
-     set_evicted<true>});
+     evict_or_readmit_process<true>});
   table.push_back({"shard readmit",
                    "NAME PROCESS",
                    2,
@@ -229,7 +230,7 @@ void add_shard_verbs(verb_table& table) {
                    "Undoes 'quorate shard evict'.",
                    {{"shard readmit carts n3", "give n3 its share again"}},
                    with_connection(),
-                   set_evicted<false>});
+                   evict_or_readmit_process<false>});
 }
 
 } // namespace quorate::app

@@ -19,7 +19,7 @@ namespace quorate::app {
 namespace {
 
 struct cluster_report {
-  nodes_page page;
+  nodes_page node_list;
   membership_plan plan;
   cluster_health health;
 };
@@ -65,11 +65,11 @@ result<cluster_report> fetch_cluster_report(call& command, cluster_access& clust
   if (!replies)
     return replies.error();
   cluster_report report{std::move(*page), std::move(*plan), {}};
-  report.health = health_of_cluster(report.page, report.plan, *replies);
+  report.health = health_of_cluster(report.node_list, report.plan, *replies);
   return report;
 }
 
-std::string text_of_transition(const membership_plan& plan) {
+std::string format_pending_transition(const membership_plan& plan) {
   if (!plan.in_flight)
     return "none";
   std::vector<node_id> moved;
@@ -79,14 +79,14 @@ std::string text_of_transition(const membership_plan& plan) {
          + (moved.empty() ? "" : list_text(moved)) + (plan.in_flight->joint ? ", joint" : "");
 }
 
-std::string text_of_controller(const membership_plan& plan) {
+std::string format_controller_state(const membership_plan& plan) {
   if (plan.paused_ms == 0)
     return "running";
   return "paused for another " + rough_time(plan.paused_ms)
          + (plan.paused_by.empty() ? "" : ", by " + plan.paused_by);
 }
 
-std::string text_of_zones(const std::vector<std::string>& critical) {
+std::string format_zone_failure_tolerance(const std::vector<std::string>& critical) {
   if (critical.empty())
     return "any one zone may fail";
   std::string zones;
@@ -99,9 +99,11 @@ std::string format_cluster_report(const cluster_report& report) {
   const auto& health = report.health;
   const auto number = [](auto n) { return std::to_string(n); };
   std::vector<std::vector<std::string>> rows{
-    {"CLUSTER", report.page.nodes.cluster_name + " (" + to_string(report.page.nodes.cluster) + ')'},
-    {"LEADER",
-     report.page.nodes.leader ? label_of(report.page.nodes, report.page.nodes.leader) : "none"},
+    {"CLUSTER",
+     report.node_list.nodes.cluster_name + " (" + to_string(report.node_list.nodes.cluster) + ')'},
+    {"LEADER", report.node_list.nodes.leader
+                 ? label_of(report.node_list.nodes, report.node_list.nodes.leader)
+                 : "none"},
     {"TERM", health.term == 0 ? "-" : number(health.term)},
     {"VOTERS", number(health.members_live) + '/' + number(health.members) + " live, "
                  + number(report.plan.target_members) + " wanted"},
@@ -110,12 +112,12 @@ std::string format_cluster_report(const cluster_report& report) {
                                            + (health.tolerates == 1 ? " failure" : " failures")},
     {"SPARES", number(health.warm_spares) + " warm, " + number(health.waiting) + " waiting, "
                  + number(health.parked) + " parked"},
-    {"TRANSITION", text_of_transition(report.plan)},
-    {"CONTROLLER", text_of_controller(report.plan)},
-    {"VERSION",
-     number(report.page.nodes.version.value) + ", feature level " + number(health.feature_level)}};
+    {"TRANSITION", format_pending_transition(report.plan)},
+    {"CONTROLLER", format_controller_state(report.plan)},
+    {"VERSION", number(report.node_list.nodes.version.value) + ", feature level "
+                  + number(health.feature_level)}};
   if (health.critical_zones)
-    rows.push_back({"ZONES", text_of_zones(*health.critical_zones)});
+    rows.push_back({"ZONES", format_zone_failure_tolerance(*health.critical_zones)});
   rows.push_back({"HEALTH", health.reasons.empty() ? "good" : "degraded"});
   auto text = table_text(rows);
   for (const auto& reason : health.reasons)
@@ -126,11 +128,11 @@ std::string format_cluster_report(const cluster_report& report) {
 json_object cluster_report_to_json(const cluster_report& report) {
   const auto& health = report.health;
   json_object body;
-  body["cluster"] = report.page.nodes.cluster_name;
-  body["fingerprint"] = to_string(report.page.nodes.cluster);
-  body["leader"] = service::id_json(report.page.nodes.leader);
+  body["cluster"] = report.node_list.nodes.cluster_name;
+  body["fingerprint"] = to_string(report.node_list.nodes.cluster);
+  body["leader"] = service::id_json(report.node_list.nodes.leader);
   body["term"] = health.term == 0 ? json_object{} : json_object(health.term);
-  body["version"] = report.page.nodes.version.value;
+  body["version"] = report.node_list.nodes.version.value;
   body["feature_level"] = health.feature_level;
   body["members"] = health.members;
   body["members_live"] = health.members_live;
@@ -139,8 +141,9 @@ json_object cluster_report_to_json(const cluster_report& report) {
   body["warm_spares"] = health.warm_spares;
   body["waiting"] = health.waiting;
   body["parked"] = health.parked;
-  body["joint"] = report.page.nodes.joint;
-  body["in_flight"] = report.plan.in_flight ? object_of(*report.plan.in_flight) : json_object{};
+  body["joint"] = report.node_list.nodes.joint;
+  body["in_flight"] = report.plan.in_flight ? to_json_object(*report.plan.in_flight)
+                                            : json_object{};
   body["paused_ms"] = report.plan.paused_ms;
   body["paused_by"] = report.plan.paused_by;
   body["healthy"] = health.reasons.empty();
@@ -179,7 +182,7 @@ int fail_with_diagnosis(call& context, cluster_access& cluster, quorate::error f
   return code;
 }
 
-int status(call& context) {
+int show_cluster_status(call& context) {
   auto cluster = context.cluster();
   if (!cluster)
     return context.fail(cluster.error());
@@ -193,7 +196,7 @@ int status(call& context) {
                         cluster_report_to_json(*report), format_cluster_report(*report));
 }
 
-int node_status_verb(call& context) {
+int show_node_status(call& context) {
   const auto& operands = context.given().operands;
   const auto address = operands.empty() ? std::string{} : without_url_scheme(operands.front());
   auto cluster = context.cluster(); // Another node may have to forward the query.
@@ -294,7 +297,7 @@ int list_nodes(call& context) {
 
 } // namespace
 
-void add_status(verb_table& to) {
+void add_status_subcommand(verb_table& to) {
   option check;
   check.name = "check";
   check.help = "exit with code 8 if the cluster is degraded";
@@ -311,10 +314,10 @@ void add_status(verb_table& to) {
                 {{"status --address db1:7400", "the cluster that db1 belongs to"},
                  {"status --check", "for a monitor"}},
                 with_connection({check}),
-                status});
+                show_cluster_status});
 }
 
-void add_node_list(verb_table& table) {
+void add_node_status_subcommands(verb_table& table) {
   option all_option;
   all_option.name = "all";
   all_option.help = "include auto_join nodes that are outside of consensus";
@@ -340,7 +343,7 @@ void add_node_list(verb_table& table) {
      "queries the first node that responds.",
      {{"node status db2:7400", "the status of the node at that address"}},
      with_connection(),
-     node_status_verb});
+     show_node_status});
 }
 
 } // namespace quorate::app

@@ -16,14 +16,14 @@ void add_local_subcommand(verb_table& table, std::string path, own_main entry_po
   table.push_back(std::move(subcommand));
 }
 
-void add_demo(verb_table& to, own_main entry_point) {
+void add_demo_subcommand(verb_table& to, own_main entry_point) {
   add_local_subcommand(to, "demo", entry_point, "run a failover demo in this process",
                        "'quorate demo --help' lists its options.",
                        {{"demo", "five nodes in memory"},
                         {"demo --data-dir data --json", "on disk, one JSON object per line"}});
 }
 
-void add_cert(verb_table& to, own_main entry_point) {
+void add_cert_subcommand(verb_table& to, own_main entry_point) {
   add_local_subcommand(
     to, "cert", entry_point, "create and inspect TLS certificates",
     "'quorate cert --help' describes its subcommands: ca, node, client, operator and show.",
@@ -32,7 +32,7 @@ void add_cert(verb_table& to, own_main entry_point) {
      {"cert show n1.pem", "show its owner and expiry"}});
 }
 
-void add_recover(verb_table& to, own_main entry_point) {
+void add_recover_subcommand(verb_table& to, own_main entry_point) {
   add_local_subcommand(
     to, "recover", entry_point, "recover a cluster that has permanently lost its quorum",
     "'quorate recover --help' describes its subcommands: inspect, plan and apply. "
@@ -40,7 +40,7 @@ void add_recover(verb_table& to, own_main entry_point) {
     {{"recover inspect /var/lib/n1 /var/lib/n2", "find the newest surviving directory"}});
 }
 
-void add_dev(verb_table& to, own_main entry_point) {
+void add_dev_subcommand(verb_table& to, own_main entry_point) {
   add_local_subcommand(
     to, "dev", entry_point, "run a single-node cluster for development",
     "Serves etcd clients at 127.0.0.1:2379, and prints the dashboard's address. The data is in "
@@ -49,7 +49,7 @@ void add_dev(verb_table& to, own_main entry_point) {
      {"dev --listen 127.0.0.1:0 --http off --etcd 127.0.0.1:0", "on free ports, which it prints"}});
 }
 
-void add_serve(verb_table& to, own_main entry_point) {
+void add_serve_subcommand(verb_table& to, own_main entry_point) {
   add_local_subcommand(
     to, "serve", entry_point, "run a node",
     "'quorate serve --help' and docs/options.md list its options. docs/operating.md covers "
@@ -59,7 +59,7 @@ void add_serve(verb_table& to, own_main entry_point) {
      {"serve --name n1 --etcd 127.0.0.1:2379", "also serve etcd clients"}});
 }
 
-void add_etcd(verb_table& to, own_main entry_point) {
+void add_etcd_subcommand(verb_table& to, own_main entry_point) {
   add_local_subcommand(
     to, "etcd", entry_point, "run a node with etcd's flags, variables or YAML file",
     "A link named etcd does the same. docs/etcd_configuration.md lists the settings that are "
@@ -77,36 +77,36 @@ verb_table all_verbs(const own_verbs& entry_points) {
       if (each.section.empty())
         each.section = title;
   };
-  add_kv_verbs(table);
-  add_txn_verb(table);
-  add_call_verb(table);
-  add_watch_verb(table);
-  add_lease_verbs(table);
-  add_lock_verbs(table);
-  add_history_verbs(table);
+  add_kv_subcommands(table);
+  add_txn_subcommand(table);
+  add_call_subcommand(table);
+  add_watch_subcommand(table);
+  add_lease_subcommands(table);
+  add_lock_subcommands(table);
+  add_history_subcommands(table);
   end_section("Keys, leases and locks");
-  add_queue_verbs(table);
-  add_shard_verbs(table);
+  add_queue_subcommands(table);
+  add_shard_subcommands(table);
   add_entity_verbs(table);
   end_section("Job queues and sharding");
-  add_dev(table, entry_points.serve);
-  add_serve(table, entry_points.serve);
-  add_etcd(table, entry_points.serve);
+  add_dev_subcommand(table, entry_points.serve);
+  add_serve_subcommand(table, entry_points.serve);
+  add_etcd_subcommand(table, entry_points.serve);
   add_provision(table);
-  add_demo(table, entry_points.demo);
+  add_demo_subcommand(table, entry_points.demo);
   end_section("Running nodes");
-  add_status(table);
+  add_status_subcommand(table);
   add_node_verbs(table);
   add_policy_verbs(table);
   add_op_verbs(table);
   add_controller_verbs(table);
   add_leader_verbs(table);
   end_section("Cluster status and membership");
-  add_access_control_verbs(table);
-  add_cert(table, entry_points.cert);
+  add_access_control_subcommands(table);
+  add_cert_subcommand(table, entry_points.cert);
   end_section("Authentication, RBAC and TLS");
-  add_backup_verbs(table);
-  add_recover(table, entry_points.recover);
+  add_backup_subcommands(table);
+  add_recover_subcommand(table, entry_points.recover);
   end_section("Backup and disaster recovery");
   add_manual_verbs(table);
   end_section("Documentation");

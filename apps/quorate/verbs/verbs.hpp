@@ -17,28 +17,28 @@ struct own_verbs {
 /// Whoever adds a verb adds a line there, and regenerates docs/command.md and docs/quorate.1.
 verb_table all_verbs(const own_verbs& entry_points);
 
-void add_status(verb_table& to);
+void add_status_subcommand(verb_table& to);
 void add_node_verbs(verb_table& table);
-void add_node_list(verb_table& table);
+void add_node_status_subcommands(verb_table& table);
 void add_policy_verbs(verb_table& table);
 void add_provision(verb_table& table);
 void add_leader_verbs(verb_table& to);
 void add_op_verbs(verb_table& table);
 void add_controller_verbs(verb_table& table);
-void add_kv_verbs(verb_table& table);
-void add_txn_verb(verb_table& table);
-void add_call_verb(verb_table& table);
-void add_watch_verb(verb_table& table);
-void add_lease_verbs(verb_table& table);
-void add_lock_verbs(verb_table& table);
-void add_history_verbs(verb_table& table);
-void add_shard_verbs(verb_table& table);
+void add_kv_subcommands(verb_table& table);
+void add_txn_subcommand(verb_table& table);
+void add_call_subcommand(verb_table& table);
+void add_watch_subcommand(verb_table& table);
+void add_lease_subcommands(verb_table& table);
+void add_lock_subcommands(verb_table& table);
+void add_history_subcommands(verb_table& table);
+void add_shard_subcommands(verb_table& table);
 void add_entity_verbs(verb_table& table);
-void add_queue_verbs(verb_table& to);
-void add_queue_work_verb(verb_table& to);
-void add_schedule_verbs(verb_table& table);
-void add_access_control_verbs(verb_table& to);
-void add_backup_verbs(verb_table& table);
+void add_queue_subcommands(verb_table& to);
+void add_queue_work_subcommand(verb_table& to);
+void add_schedule_subcommands(verb_table& table);
+void add_access_control_subcommands(verb_table& to);
+void add_backup_subcommands(verb_table& table);
 void add_manual_verbs(verb_table& table);
 
 } // namespace quorate::app
