@@ -19,13 +19,13 @@ namespace quorate::bench {
 
 namespace {
 
-void write_secret(const std::string& path, const std::string& content) {
+void write_owner_only_file(const std::string& path, const std::string& content) {
   const auto file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
   if (file < 0 || ::write(file, content.data(), content.size()) < 0 || ::close(file) != 0)
     throw std::runtime_error{path + " can't be written"};
 }
 
-certificate_pem require_certificate(result<certificate_pem> made) {
+certificate_pem certificate_or_throw(result<certificate_pem> made) {
   if (!made)
     throw std::runtime_error{to_string(made.error())};
   return std::move(made).value();
@@ -44,7 +44,7 @@ scratch_directory::~scratch_directory() {
   std::filesystem::remove_all(path_, ignored);
 }
 
-std::uint16_t free_port() {
+std::uint16_t find_free_port() {
   const auto socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_in address{};
   address.sin_family = AF_INET;
@@ -60,21 +60,21 @@ std::uint16_t free_port() {
 void write_certificates(const std::string& directory, const std::string& cluster_name,
                         const std::vector<std::string>& nodes) {
   const certificate_validity valid{static_cast<std::int64_t>(std::time(nullptr)), 2};
-  const auto authority = require_certificate(make_authority(cluster_name, valid));
+  const auto authority = certificate_or_throw(make_authority(cluster_name, valid));
   const auto issue = [&](certificate_role role, const std::string& name) {
-    const auto made = require_certificate(
+    const auto made = certificate_or_throw(
       issue_certificate(authority, {cluster_name, role, name}, valid));
-    const auto files = certificates_of(directory, name);
-    write_secret(files.certificate_file, made.certificate);
-    write_secret(files.key_file, made.key);
+    const auto files = tls_files_of(directory, name);
+    write_owner_only_file(files.certificate_file, made.certificate);
+    write_owner_only_file(files.key_file, made.key);
   };
-  write_secret(certificates_of(directory, {}).ca_file, authority.certificate);
+  write_owner_only_file(tls_files_of(directory, {}).ca_file, authority.certificate);
   for (const auto& each : nodes)
     issue(certificate_role::node, each);
   issue(certificate_role::operator_, "operator");
 }
 
-tls_options certificates_of(const std::string& directory, const std::string& name) {
+tls_options tls_files_of(const std::string& directory, const std::string& name) {
   const auto file = directory + '/' + name;
   return {directory + "/ca.pem", file + ".pem", file + ".key"};
 }

@@ -27,7 +27,7 @@ private:
 };
 
 /// Returns a loopback port that was free during the call. Throws `std::runtime_error` on failure.
-std::uint16_t free_port();
+std::uint16_t find_free_port();
 
 /// Writes a CA certificate, and certificates for `nodes` and `operator`, to `directory`. They are
 /// valid for two days. Throws `std::runtime_error` on failure.
@@ -35,6 +35,6 @@ void write_certificates(const std::string& directory, const std::string& cluster
                         const std::vector<std::string>& nodes);
 
 /// Returns the paths of the files that `write_certificates` creates for `name`.
-tls_options certificates_of(const std::string& directory, const std::string& name);
+tls_options tls_files_of(const std::string& directory, const std::string& name);
 
 } // namespace quorate::bench

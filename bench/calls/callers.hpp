@@ -33,17 +33,17 @@ public:
 private:
   struct caller {
     std::string key;
-    histogram times_ns;
+    histogram latencies_ns;
     std::chrono::steady_clock::time_point started_at;
     error failure;
-    std::promise<void> ended;
+    std::promise<void> finished_promise;
   };
 
-  void start_next(caller& sender);
-  void wait();
+  void send_next_call(caller& sender);
+  void stop_and_wait();
 
   const shards& shards_;
-  const std::string input_;
+  const std::string call_payload_;
   std::atomic<bool> stopping_{false};
   std::vector<std::unique_ptr<caller>> callers_;
 };

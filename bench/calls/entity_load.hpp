@@ -18,10 +18,10 @@ public:
   ~entity_load();
 
   /// Keeps one request in flight for each of `keys` entities. Returns the requests per second.
-  double throughput(std::size_t keys, std::size_t bytes, double seconds);
+  double measure_throughput(std::size_t keys, std::size_t bytes, double seconds);
   /// Sends one entity ten times as many requests as it can handle. Measures another entity's
   /// latency before and during the overload, and how long the overloaded entity needs to recover.
-  nlohmann::ordered_json overload(double seconds);
+  nlohmann::ordered_json measure_overload(double seconds);
 
 private:
   struct state;

@@ -32,15 +32,16 @@ using seconds = std::chrono::duration<double>;
 
 struct settings {
   double seconds = 0; ///< Duration of each measurement.
-  std::size_t callers = 0;
+  std::size_t caller_count = 0;
 };
 
-constexpr int rounds = 10;
-constexpr std::size_t small_bytes = 64;
-constexpr std::size_t large_bytes = std::size_t{1} << 20;
+constexpr int measurement_rounds = 10;
+constexpr std::size_t small_payload_bytes = 64;
+constexpr std::size_t large_payload_bytes = std::size_t{1} << 20;
 
 /// Runs `action` repeatedly for `for_seconds`, and records each latency.
-void repeat(double for_seconds, histogram& times_ns, const std::function<void()>& action) {
+void record_latencies(double for_seconds, histogram& times_ns,
+                      const std::function<void()>& action) {
   const auto until = clock::now() + seconds{for_seconds};
   for (auto from = clock::now(); from < until;) {
     action();
@@ -51,20 +52,20 @@ void repeat(double for_seconds, histogram& times_ns, const std::function<void()>
 }
 
 /// Rounds to one decimal place; further digits would be noise.
-double rounded(double x) {
+double round_to_tenths(double x) {
   return std::round(x * 10) / 10;
 }
 
-ordered_json summary(const histogram& times_ns) {
+ordered_json latency_summary(const histogram& times_ns) {
   const auto us = [&](double percent) {
-    return rounded(static_cast<double>(times_ns.percentile(percent)) / 1e3);
+    return round_to_tenths(static_cast<double>(times_ns.percentile(percent)) / 1e3);
   };
   return {{"count", times_ns.count()}, {"p50_us", us(50)}, {"p99_us", us(99)}};
 }
 
 /// Returns the ratio between the values of `figure` in two summaries.
 double ratio(const ordered_json& of, const ordered_json& to, const char* figure) {
-  return rounded(of[figure].get<double>() / to[figure].get<double>());
+  return round_to_tenths(of[figure].get<double>() / to[figure].get<double>());
 }
 
 template <class T>
@@ -74,25 +75,27 @@ void require_ok(const result<T>& x) {
 }
 
 ordered_json measure_one_caller(const shards& shard_set, echo& reference, const settings& options) {
-  const std::string bytes(small_bytes, 'x');
+  const std::string bytes(small_payload_bytes, 'x');
   histogram bare;
   histogram calls;
-  for (int i = 0; i < rounds; ++i) {
-    repeat(options.seconds / rounds, bare, [&] { reference.send_and_wait(bytes); });
-    repeat(options.seconds / rounds, calls, [&] { require_ok(shard_set.call("key", bytes)); });
+  for (int i = 0; i < measurement_rounds; ++i) {
+    record_latencies(options.seconds / measurement_rounds, bare,
+                     [&] { reference.send_and_wait(bytes); });
+    record_latencies(options.seconds / measurement_rounds, calls,
+                     [&] { require_ok(shard_set.call("key", bytes)); });
   }
-  ordered_json out{{"bare_connection", summary(bare)}, {"calls", summary(calls)}};
+  ordered_json out{{"bare_connection", latency_summary(bare)}, {"calls", latency_summary(calls)}};
   out["times_as_long"] = ratio(out["calls"], out["bare_connection"], "p50_us");
   return out;
 }
 
 ordered_json measure_many_callers(const shards& shard_set, const settings& options) {
-  callers all{shard_set, options.callers, small_bytes};
+  callers all{shard_set, options.caller_count, small_payload_bytes};
   const auto from = clock::now();
   std::this_thread::sleep_for(seconds{options.seconds});
   const auto times = all.stop();
-  auto out = summary(times);
-  out["callers"] = options.callers;
+  auto out = latency_summary(times);
+  out["callers"] = options.caller_count;
   out["calls_a_second"] = std::round(static_cast<double>(times.count())
                                      / seconds{clock::now() - from}.count());
   return out;
@@ -101,58 +104,60 @@ ordered_json measure_many_callers(const shards& shard_set, const settings& optio
 /// Alternates between plain calls and entities, so that both see the same machine.
 ordered_json compare_entities_with_calls(two_nodes& nodes, const settings& options) {
   entity_load load{nodes.client(), false};
-  const settings slice{options.seconds / rounds, options.callers};
-  load.throughput(slice.callers, small_bytes, 0); // Activates the entities.
+  const settings slice{options.seconds / measurement_rounds, options.caller_count};
+  load.measure_throughput(slice.caller_count, small_payload_bytes, 0); // Activates the entities.
   double calls = 0;
   double requests = 0;
-  for (int i = 0; i < rounds; ++i) {
+  for (int i = 0; i < measurement_rounds; ++i) {
     calls += measure_many_callers(nodes.shard_set(), slice)["calls_a_second"].get<double>()
-             / rounds;
-    requests += load.throughput(slice.callers, small_bytes, slice.seconds) / rounds;
+             / measurement_rounds;
+    requests += load.measure_throughput(slice.caller_count, small_payload_bytes, slice.seconds)
+                / measurement_rounds;
   }
   return {{"requests_a_second", std::round(requests)},
           {"plain_calls_a_second", std::round(calls)},
           {"ratio", std::round(100 * requests / calls) / 100},
-          {"overload", load.overload(std::min(options.seconds, 2.0))}};
+          {"overload", load.measure_overload(std::min(options.seconds, 2.0))}};
 }
 
 /// Sends 100 calls of 1 MiB per second, enough to saturate a 1 Gbit/s network.
-class large_calls {
+class large_call_sender {
 public:
-  explicit large_calls(const shards& target) : thread_([this, &target] { send_loop(target); }) {
+  explicit large_call_sender(const shards& target)
+    : thread_([this, &target] { send_loop(target); }) {
     // nop
   }
-  ~large_calls() {
+  ~large_call_sender() {
     stopping_ = true;
     if (thread_.joinable())
       thread_.join();
   }
-  large_calls(const large_calls&) = delete;
-  large_calls& operator=(const large_calls&) = delete;
+  large_call_sender(const large_call_sender&) = delete;
+  large_call_sender& operator=(const large_call_sender&) = delete;
 
   /// Stops sending and returns the latencies. Throws `std::runtime_error` if a call failed.
   histogram stop() {
     stopping_ = true;
     thread_.join();
     require_ok(outcome_);
-    return std::move(times_ns_);
+    return std::move(latencies_ns_);
   }
 
 private:
   void send_loop(const shards& target) {
-    const std::string input(large_bytes, 'x');
+    const std::string input(large_payload_bytes, 'x');
     for (auto next = clock::now(); !stopping_ && outcome_; next += std::chrono::milliseconds{10}) {
       std::this_thread::sleep_until(next);
       const auto from = clock::now();
       if (const auto answer = target.call("key", input); !answer)
         outcome_ = answer.error();
       const std::chrono::nanoseconds took = clock::now() - from;
-      times_ns_.record(static_cast<std::uint64_t>(took.count()));
+      latencies_ns_.record(static_cast<std::uint64_t>(took.count()));
     }
   }
 
   std::atomic<bool> stopping_{false};
-  histogram times_ns_;
+  histogram latencies_ns_;
   result<void> outcome_;
   std::thread thread_; ///< Declared last, because the thread uses the other members.
 };
@@ -164,19 +169,20 @@ ordered_json measure_puts_during_calls(two_nodes& nodes, const settings& options
   histogram alone;
   histogram beside;
   histogram calls;
-  for (int i = 0; i < rounds; ++i) {
-    repeat(options.seconds / rounds, alone, put);
-    large_calls some{nodes.shard_set()};
-    repeat(options.seconds / rounds, beside, put);
+  for (int i = 0; i < measurement_rounds; ++i) {
+    record_latencies(options.seconds / measurement_rounds, alone, put);
+    large_call_sender some{nodes.shard_set()};
+    record_latencies(options.seconds / measurement_rounds, beside, put);
     calls.merge(some.stop());
   }
-  ordered_json out{
-    {"puts_alone", summary(alone)}, {"puts_beside", summary(beside)}, {"calls", summary(calls)}};
+  ordered_json out{{"puts_alone", latency_summary(alone)},
+                   {"puts_beside", latency_summary(beside)},
+                   {"calls", latency_summary(calls)}};
   out["times_as_long"] = ratio(out["puts_beside"], out["puts_alone"], "p99_us");
   return out;
 }
 
-ordered_json measure(bool with_tls, const settings& options) {
+ordered_json run_all_measurements(bool with_tls, const settings& options) {
   echo reference; // Both objects fork, so they are created before any thread starts.
   two_nodes nodes{with_tls};
   return {{"one_caller", measure_one_caller(nodes.shard_set(), reference, options)},
@@ -185,7 +191,7 @@ ordered_json measure(bool with_tls, const settings& options) {
           {"entities", compare_entities_with_calls(nodes, options)}};
 }
 
-void print(const std::string& connections, const ordered_json& report) {
+void print_report(const std::string& connections, const ordered_json& report) {
   const auto times = [](const ordered_json& of) {
     return "p50 " + of["p50_us"].dump() + " us, p99 " + of["p99_us"].dump() + " us";
   };
@@ -212,11 +218,11 @@ int run(const settings& options, bool json) {
   ordered_json report;
   for (const bool with_tls : {false, true}) {
     const std::string connections = with_tls ? "TLS" : "plain";
-    report[connections] = in_own_process([&] { return measure(with_tls, options); });
+    report[connections] = in_own_process([&] { return run_all_measurements(with_tls, options); });
     if (report[connections].count("error") != 0)
       return 1;
     if (!json)
-      print(connections, report[connections]);
+      print_report(connections, report[connections]);
   }
   if (json)
     std::cout << report.dump(2) << '\n';
@@ -245,8 +251,8 @@ int main(int argc, char** argv) {
   }
   const quorate::bench::settings options{given["seconds"].as<double>(),
                                          given["callers"].as<std::size_t>()};
-  const bool valid = options.seconds >= 0.1 && options.seconds <= 600 && options.callers >= 1
-                     && options.callers <= 10'000;
+  const bool valid = options.seconds >= 0.1 && options.seconds <= 600 && options.caller_count >= 1
+                     && options.caller_count <= 10'000;
   if (given.count("help") != 0 || !valid) {
     std::cout << known;
     return given.count("help") != 0 ? 0 : 2;

@@ -17,24 +17,24 @@ namespace {
 using namespace std::chrono_literals;
 
 template <class T>
-T require_result(result<T> x) {
+T unwrap_or_throw(result<T> x) {
   if (!x)
     throw std::runtime_error{to_string(x.error())};
   return std::move(x).value();
 }
 
 node start_node(const node_options& options) {
-  auto out = require_result(node::start(options));
+  auto out = unwrap_or_throw(node::start(options));
   if (const auto joined = out.wait_until_joined(1min); !joined)
     throw std::runtime_error{to_string(joined.error())};
   return out;
 }
 
-[[noreturn]] void own_all_shards(const node_options& options) {
+[[noreturn]] void run_shard_owner(const node_options& options) {
   auto node = start_node(options);
   shard_callbacks callbacks;
   callbacks.on_call = [](incoming_call x) { x.answer(std::string{x.input()}); };
-  const auto all = require_result(shards::join(node.client(), "calls", callbacks));
+  const auto all = unwrap_or_throw(shards::join(node.client(), "calls", callbacks));
   const entity_load entities{node.client(), true};
   for (;;)
     ::pause();
@@ -47,22 +47,22 @@ two_nodes::two_nodes(bool with_tls) {
   const std::vector<std::string> names{"holder", "caller"};
   node_options holder;
   for (const auto& name : names)
-    holder.initial_nodes.push_back(name + "=127.0.0.1:" + std::to_string(free_port()));
+    holder.initial_nodes.push_back(name + "=127.0.0.1:" + std::to_string(find_free_port()));
   if (with_tls)
-    write_certificates(files_.path(), holder.cluster_name, names);
+    write_certificates(directory_.path(), holder.cluster_name, names);
   auto caller = holder;
   for (auto* each : {&holder, &caller}) {
     each->name = names[each == &holder ? 0 : 1];
-    each->data_dir = files_.path() + "/data-" + each->name;
+    each->data_dir = directory_.path() + "/data-" + each->name;
     if (with_tls)
-      each->tls = certificates_of(files_.path(), each->name);
+      each->tls = tls_files_of(directory_.path(), each->name);
   }
-  owner_process_.emplace([&holder] { own_all_shards(holder); });
+  owner_process_.emplace([&holder] { run_shard_owner(holder); });
   node_ = start_node(caller);
   shards_options caller_options;
   caller_options.weight = 0;
-  shard_set_ = require_result(shards::join(node_->client(), "calls", {}, caller_options));
-  require_result(shard_set_->call("key", "are you there?", 1min));
+  shard_set_ = unwrap_or_throw(shards::join(node_->client(), "calls", {}, caller_options));
+  unwrap_or_throw(shard_set_->call("key", "are you there?", 1min));
 }
 
 } // namespace quorate::bench

@@ -26,7 +26,7 @@ public:
   }
 
 private:
-  scratch_directory files_;
+  scratch_directory directory_;
   std::optional<child_process> owner_process_;
   std::optional<node> node_;
   std::optional<shards> shard_set_;

@@ -158,7 +158,7 @@ json run_benchmark(double seconds, std::size_t sleepers) {
   const scratch_directory files;
   node_options options;
   for (const std::string name : {"n1", "n2", "n3"})
-    options.initial_nodes.push_back(name + "=127.0.0.1:" + std::to_string(free_port()));
+    options.initial_nodes.push_back(name + "=127.0.0.1:" + std::to_string(find_free_port()));
   const auto options_of = [&](const std::string& name) {
     options.name = name;
     options.data_dir = files.path() + '/' + name;

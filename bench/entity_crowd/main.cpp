@@ -50,13 +50,13 @@ double idle_cpu_percent() {
   return (cpu_seconds() - before) * 100 / 2;
 }
 
-caf::behavior counter(caf::event_based_actor*, int from) {
+caf::behavior counter_behavior(caf::event_based_actor*, int from) {
   return {[sum = from](int x) mutable { return sum += x; }};
 }
 
 /// Sends one request to each of `count` actors, in batches.
 template <class Find>
-void request_all(const caf::scoped_actor& self, std::uint32_t count, const Find& find) {
+void send_request_to_each(const caf::scoped_actor& self, std::uint32_t count, const Find& find) {
   for (std::uint32_t from = 0; from < count; from += batch_size) {
     std::vector<decltype(actors::request(self, caf::actor{}, 1min, 1))> answers;
     for (auto i = from; i < std::min(count, from + batch_size); ++i)
@@ -74,8 +74,8 @@ ordered_json measure_actors(std::uint32_t count) {
   std::vector<caf::actor> spawned(count);
   const auto memory = resident_bytes();
   const auto cpu = cpu_seconds();
-  request_all(self, count, [&](std::uint32_t i) {
-    spawned[i] = host.spawn(counter, 0);
+  send_request_to_each(self, count, [&](std::uint32_t i) {
+    spawned[i] = host.spawn(counter_behavior, 0);
     return spawned[i];
   });
   const ordered_json out{{"bytes_each", (resident_bytes() - memory) / count},
@@ -93,7 +93,9 @@ ordered_json measure_entities(std::uint32_t count, std::uint32_t busy) {
     throw std::runtime_error{to_string(cluster.error())};
   entities_options options;
   options.quiet_time = 1h;
-  const auto spawn = [&host](const entity&) -> caf::actor { return host.spawn(counter, 0); };
+  const auto spawn = [&host](const entity&) -> caf::actor {
+    return host.spawn(counter_behavior, 0);
+  };
   const auto entity_set = entities::join(cluster->client(), host, "crowd", {}, spawn, options);
   if (!entity_set)
     throw std::runtime_error{to_string(entity_set.error())};
@@ -101,14 +103,15 @@ ordered_json measure_entities(std::uint32_t count, std::uint32_t busy) {
   const auto find = [&](std::uint32_t i) {
     return entity_set->at("customer/" + std::to_string(i));
   };
-  request_all(self, batch_size,
-              [&](std::uint32_t i) { return entity_set->at("first/" + std::to_string(i)); });
+  send_request_to_each(self, batch_size, [&](std::uint32_t i) {
+    return entity_set->at("first/" + std::to_string(i));
+  });
 
   const auto idle_without = idle_cpu_percent();
   const auto memory = resident_bytes();
   const auto cpu = cpu_seconds();
   const auto from = clock::now();
-  request_all(self, count, find);
+  send_request_to_each(self, count, find);
   ordered_json out{{"bytes_each", (resident_bytes() - memory) / count},
                    {"spawn_cpu_us", (cpu_seconds() - cpu) * 1e6 / count},
                    {"spawn_us", seconds_since(from) * 1e6 / count}};
@@ -117,7 +120,7 @@ ordered_json measure_entities(std::uint32_t count, std::uint32_t busy) {
   const auto busy_from = clock::now();
   std::uint32_t requests = 0;
   for (; seconds_since(busy_from) < 2; requests += busy)
-    request_all(self, busy, find);
+    send_request_to_each(self, busy, find);
   out["asked_a_second"] = requests / seconds_since(busy_from);
   out["ask_cpu_us"] = (cpu_seconds() - busy_cpu) * 1e6 / requests;
 

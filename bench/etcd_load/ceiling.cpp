@@ -29,12 +29,12 @@ using bytes = ::grpc::ByteBuffer;
 constexpr std::size_t events_per_message_max = 100;
 
 template <class Message>
-::grpc::Slice slice_of(const Message& x) {
+::grpc::Slice serialize_to_slice(const Message& x) {
   return ::grpc::Slice{x.SerializeAsString()};
 }
 
 template <class Response>
-Response with_header() {
+Response make_response_with_header() {
   Response response;
   response.mutable_header()->set_cluster_id(~std::uint64_t{0});
   response.mutable_header()->set_member_id(~std::uint64_t{0});
@@ -43,7 +43,7 @@ Response with_header() {
   return response;
 }
 
-void fill(::mvccpb::KeyValue& entry) {
+void fill_sample_key_value(::mvccpb::KeyValue& entry) {
   entry.set_key("k00000000");
   entry.set_value(std::string(256, 'v'));
   entry.set_create_revision(1'000'000);
@@ -53,24 +53,24 @@ void fill(::mvccpb::KeyValue& entry) {
 
 struct canned_responses {
   canned_responses() {
-    put = slice_of(with_header<pb::PutResponse>());
-    auto range = with_header<pb::RangeResponse>();
-    fill(*range.add_kvs());
+    put = serialize_to_slice(make_response_with_header<pb::PutResponse>());
+    auto range = make_response_with_header<pb::RangeResponse>();
+    fill_sample_key_value(*range.add_kvs());
     range.set_count(1);
-    get = slice_of(range);
-    auto held = with_header<pb::TxnResponse>();
+    get = serialize_to_slice(range);
+    auto held = make_response_with_header<pb::TxnResponse>();
     held.set_succeeded(true);
     held.add_responses()->mutable_response_put()->mutable_header()->set_revision(1'000'000);
-    txn = slice_of(held);
-    auto made = with_header<pb::WatchResponse>();
+    txn = serialize_to_slice(held);
+    auto made = make_response_with_header<pb::WatchResponse>();
     made.set_created(true);
-    created = slice_of(made);
+    watch_created = serialize_to_slice(made);
     pb::WatchResponse single;
-    fill(*single.add_events()->mutable_kv());
-    event = slice_of(single);
+    fill_sample_key_value(*single.add_events()->mutable_kv());
+    event = serialize_to_slice(single);
   }
 
-  ::grpc::Slice put, get, txn, created, event;
+  ::grpc::Slice put, get, txn, watch_created, event;
 };
 
 class watcher;
@@ -106,7 +106,7 @@ public:
     if (!ok)
       return finish();
     const std::lock_guard guard{mutex_};
-    write({&responses_.created, 1});
+    write({&responses_.watch_created, 1});
     watchers_.add(this);
   }
 
@@ -176,34 +176,36 @@ public:
     add_unary_method("/etcdserverpb.KV/Range", responses_.get, false);
     add_unary_method("/etcdserverpb.KV/Put", responses_.put, true);
     add_unary_method("/etcdserverpb.KV/Txn", responses_.txn, true);
-    add("/etcdserverpb.Watch/Watch", internal::RpcMethod::BIDI_STREAMING,
-        new internal::CallbackBidiHandler<bytes, bytes>([this](::grpc::CallbackServerContext*) {
-          return new watcher{responses_, watchers_};
-        }));
+    register_method(
+      "/etcdserverpb.Watch/Watch", internal::RpcMethod::BIDI_STREAMING,
+      new internal::CallbackBidiHandler<bytes, bytes>([this](::grpc::CallbackServerContext*) {
+        return new watcher{responses_, watchers_};
+      }));
   }
 
 private:
   void add_unary_method(const char* name, const ::grpc::Slice& answer, bool writes) {
-    add(name, internal::RpcMethod::NORMAL_RPC,
-        new internal::CallbackUnaryHandler<bytes, bytes>(
-          [=](::grpc::CallbackServerContext* context, const bytes*, bytes* to) {
-            *to = bytes{&answer, 1};
-            auto* reactor = context->DefaultReactor();
-            reactor->Finish(::grpc::Status::OK);
-            if (writes)
-              watchers_.notify_all();
-            return reactor;
-          }));
+    register_method(name, internal::RpcMethod::NORMAL_RPC,
+                    new internal::CallbackUnaryHandler<bytes, bytes>(
+                      [=](::grpc::CallbackServerContext* context, const bytes*, bytes* to) {
+                        *to = bytes{&answer, 1};
+                        auto* reactor = context->DefaultReactor();
+                        reactor->Finish(::grpc::Status::OK);
+                        if (writes)
+                          watchers_.notify_all();
+                        return reactor;
+                      }));
   }
 
-  void add(const char* name, internal::RpcMethod::RpcType type, internal::MethodHandler* handler) {
+  void register_method(const char* name, internal::RpcMethod::RpcType type,
+                       internal::MethodHandler* handler) {
     AddMethod(new internal::RpcServiceMethod(name, type, nullptr));
-    MarkMethodCallback(count_++, handler);
+    MarkMethodCallback(method_count_++, handler);
   }
 
   const canned_responses responses_;
   watcher_set watchers_;
-  int count_ = 0;
+  int method_count_ = 0;
 };
 
 } // namespace

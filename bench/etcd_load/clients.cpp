@@ -26,7 +26,7 @@ struct shared_client_state {
   const measurement_window window;
   const request_builder requests;
   clients_report report;
-  std::uint64_t filled = 0;
+  std::uint64_t filled_key_count = 0;
 };
 
 class client final : public completion_handler {
@@ -37,11 +37,13 @@ public:
       loop_(in),
       stub_(stub),
       random_(std::uint64_t(number) + 7),
-      due_(now_ns()) {
-    loop_.enter();
-    if (shared_.options.rate > 0) {
-      interval_ = std::uint64_t(1e9 * double(shared_.options.clients) / shared_.options.rate);
-      due_ += interval_ * std::uint64_t(number) / std::uint64_t(shared_.options.clients);
+      send_due_ns_(now_ns()) {
+    loop_.add_active_handler();
+    if (shared_.options.requests_per_second > 0) {
+      send_interval_ns_ = std::uint64_t(1e9 * double(shared_.options.clients)
+                                        / shared_.options.requests_per_second);
+      send_due_ns_ += send_interval_ns_ * std::uint64_t(number)
+                      / std::uint64_t(shared_.options.clients);
     }
     schedule_request();
   }
@@ -57,26 +59,26 @@ private:
   /// Sends the next request when it is due.
   void schedule_request() {
     const auto now = now_ns();
-    if (due_ > now) {
-      const std::chrono::nanoseconds left{due_ - now};
+    if (send_due_ns_ > now) {
+      const std::chrono::nanoseconds left{send_due_ns_ - now};
       return alarm_.Set(&loop_.queue(), std::chrono::system_clock::now() + left, this);
     }
-    if (interval_ == 0)
-      due_ = now;
+    if (send_interval_ns_ == 0)
+      send_due_ns_ = now;
     send_request();
   }
 
   void send_request() {
-    const bool fills = shared_.options.operation == etcd_operation::fill;
+    const bool fills = shared_.options.operation == etcd_operation::fill_keys;
     const auto keys = std::uint64_t(shared_.options.keys);
-    if (fills ? shared_.filled == keys : due_ >= shared_.window.until)
-      return loop_.leave();
-    const auto key = fills ? shared_.filled++ : random_() % keys;
+    if (fills ? shared_.filled_key_count == keys : send_due_ns_ >= shared_.window.end_ns)
+      return loop_.remove_active_handler();
+    const auto key = fills ? shared_.filled_key_count++ : random_() % keys;
     context_.emplace();
     context_->set_deadline(std::chrono::system_clock::now() + rpc_timeout);
     response_.emplace();
     call_ = stub_.PrepareUnaryCall(&*context_, shared_.requests.method(),
-                                   shared_.requests.build(key, due_), &loop_.queue());
+                                   shared_.requests.build(key, send_due_ns_), &loop_.queue());
     call_->StartCall();
     call_->Finish(&*response_, &status_, this);
   }
@@ -89,11 +91,13 @@ private:
       ++report.errors;
       if (report.first_error.empty())
         report.first_error = status_.error_message();
-    } else if (now >= shared_.window.from) {
-      report.latencies.record(now - due_);
-      report.completed_in_window += now < shared_.window.until ? 1 : 0;
+    } else if (now >= shared_.window.start_ns) {
+      report.latencies.record(now - send_due_ns_);
+      report.completed_in_window += now < shared_.window.end_ns ? 1 : 0;
     }
-    due_ = interval_ != 0 ? due_ + interval_ : status_.ok() ? now : now + error_backoff_ns;
+    send_due_ns_ = send_interval_ns_ != 0 ? send_due_ns_ + send_interval_ns_
+                   : status_.ok()         ? now
+                                          : now + error_backoff_ns;
     schedule_request();
   }
 
@@ -101,8 +105,8 @@ private:
   event_loop& loop_;
   ::grpc::GenericStub& stub_;
   std::mt19937_64 random_;
-  std::uint64_t due_; ///< Scheduled send time, from which latency is measured.
-  std::uint64_t interval_ = 0;
+  std::uint64_t send_due_ns_; ///< Scheduled send time, from which latency is measured.
+  std::uint64_t send_interval_ns_ = 0;
   ::grpc::Alarm alarm_;
   std::optional<::grpc::ClientContext> context_;
   std::unique_ptr<::grpc::GenericClientAsyncResponseReader> call_;

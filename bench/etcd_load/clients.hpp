@@ -24,8 +24,8 @@ std::uint64_t now_ns() noexcept;
 /// Start and end of the measurement, as `now_ns()` values. `fill` instead runs until all keys are
 /// written.
 struct measurement_window {
-  std::uint64_t from = 0;
-  std::uint64_t until = 0;
+  std::uint64_t start_ns = 0;
+  std::uint64_t end_ns = 0;
 };
 
 /// Runs all clients to completion on the calling thread.

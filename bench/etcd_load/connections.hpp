@@ -44,10 +44,10 @@ public:
     return queue_;
   }
 
-  void enter() noexcept {
+  void add_active_handler() noexcept {
     ++active_handlers_;
   }
-  void leave() noexcept {
+  void remove_active_handler() noexcept {
     --active_handlers_;
   }
 

@@ -34,22 +34,22 @@ bool try_write(::grpc::GenericStub& stub, const request_builder& requests,
 
 } // namespace
 
-gap_report measure_gap(const etcd_load_options& options) {
+write_gap_report measure_write_gap(const etcd_load_options& options) {
   connections pool{options.endpoints, options.endpoints.size()};
   const request_builder requests{options};
   const std::chrono::milliseconds timeout{options.attempt_timeout_ms};
   const auto until = now_ns() + std::uint64_t(options.seconds * 1e9);
-  gap_report report;
+  write_gap_report report;
   std::uint64_t longest = 0;
   std::size_t endpoint = 0;
   for (auto last = now_ns(); last < until;) {
     const bool ok = try_write(pool.stub_for(endpoint), requests, timeout);
     const auto now = now_ns();
-    if (report.written > 0)
+    if (report.acknowledged_writes > 0)
       longest = std::max(longest, now - last);
     if (ok) {
       last = now;
-      ++report.written;
+      ++report.acknowledged_writes;
     } else if (now >= until) {
       break;
     } else {
@@ -57,7 +57,7 @@ gap_report measure_gap(const etcd_load_options& options) {
       std::this_thread::sleep_for(1ms);
     }
   }
-  report.longest_ms = double(longest) / 1e6;
+  report.longest_gap_ms = double(longest) / 1e6;
   return report;
 }
 

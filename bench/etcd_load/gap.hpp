@@ -7,11 +7,11 @@
 
 namespace quorate::bench {
 
-struct gap_report {
-  double longest_ms = 0; ///< Longest interval between two acknowledged writes.
-  std::uint64_t written = 0;
+struct write_gap_report {
+  double longest_gap_ms = 0; ///< Longest interval between two acknowledged writes.
+  std::uint64_t acknowledged_writes = 0;
 };
 
-gap_report measure_gap(const etcd_load_options& options);
+write_gap_report measure_write_gap(const etcd_load_options& options);
 
 } // namespace quorate::bench

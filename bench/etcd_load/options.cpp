@@ -22,11 +22,12 @@ constexpr const char* usage_text =
   "  gap            one writer, whose tries are bounded and repeated at the next endpoint: the\n"
   "                 longest time between two writes that were answered\n\n";
 
-const std::map<std::string, etcd_operation> operations{
-  {"put", etcd_operation::put},   {"get", etcd_operation::get},     {"txn", etcd_operation::txn},
-  {"fill", etcd_operation::fill}, {"watch", etcd_operation::watch}, {"gap", etcd_operation::gap}};
+const std::map<std::string, etcd_operation> operations_by_name{
+  {"put", etcd_operation::put},     {"get", etcd_operation::get},
+  {"txn", etcd_operation::txn},     {"fill", etcd_operation::fill_keys},
+  {"watch", etcd_operation::watch}, {"gap", etcd_operation::write_gap}};
 
-struct limit {
+struct option_range {
   const char* option;
   double value;
   double min;
@@ -34,13 +35,13 @@ struct limit {
 };
 
 std::optional<std::string> check_limits(const etcd_load_options& options) {
-  const limit limits[] = {
+  const option_range limits[] = {
     {"clients", double(options.clients), 1, 10'000},
     {"connections", double(options.connections), 1, 10'000},
     {"watchers", double(options.watchers), 1, 100'000},
     {"keys", double(options.keys), 1, 100'000'000},
     {"value-bytes", double(options.value_bytes), 16, 1'000'000},
-    {"rate", options.rate, 0, 1e9},
+    {"rate", options.requests_per_second, 0, 1e9},
     {"seconds", options.seconds, 0.1, 3'600},
     {"warmup-seconds", options.warmup_seconds, 0, 3'600},
     {"try-ms", double(options.attempt_timeout_ms), 1, 60'000},
@@ -65,13 +66,13 @@ std::vector<std::string> split_at_commas(const std::string& text) {
   return all;
 }
 
-etcd_load_exit usage_error(const std::string& why) {
+early_exit usage_error(const std::string& why) {
   return {"etcd_load: " + why + "\nTry 'etcd_load --help'.\n", 2};
 }
 
 } // namespace
 
-std::variant<etcd_load_options, etcd_load_exit> parse_etcd_load(int argc, char** argv) {
+std::variant<etcd_load_options, early_exit> parse_etcd_load_options(int argc, char** argv) {
   etcd_load_options options;
   std::string operation = "put";
   std::string endpoints = options.endpoints.front();
@@ -90,7 +91,7 @@ std::variant<etcd_load_options, etcd_load_exit> parse_etcd_load(int argc, char**
   add("watchers", number(options.watchers), "streams with one watch each");
   add("keys", number(options.keys), "how many keys are used, each as often");
   add("value-bytes", number(options.value_bytes), "size of every value");
-  add("rate", number(options.rate),
+  add("rate", number(options.requests_per_second),
       "operations a second that are due, whatever is answered; latencies count from then. 0: each "
       "client goes on when it is answered");
   add("seconds", number(options.seconds), "how long is measured");
@@ -112,16 +113,17 @@ std::variant<etcd_load_options, etcd_load_exit> parse_etcd_load(int argc, char**
   if (given.count("help") != 0) {
     std::ostringstream out;
     out << usage_text << known;
-    return etcd_load_exit{out.str(), 0};
+    return early_exit{out.str(), 0};
   }
-  const auto found = operations.find(operation);
-  if (found == operations.end())
+  const auto found = operations_by_name.find(operation);
+  if (found == operations_by_name.end())
     return usage_error("there is no operation '" + operation + "'.");
   options.operation = found->second;
-  options.use_restate = protocol == "restate";
-  if (!options.use_restate && protocol != "etcd")
+  options.use_restate_protocol = protocol == "restate";
+  if (!options.use_restate_protocol && protocol != "etcd")
     return usage_error("--protocol is etcd or restate.");
-  if (options.use_restate && operation != "put" && operation != "get" && operation != "fill")
+  if (options.use_restate_protocol && operation != "put" && operation != "get"
+      && operation != "fill")
     return usage_error("--protocol restate knows put, get and fill.");
   options.endpoints = split_at_commas(endpoints);
   if (options.endpoints.empty())

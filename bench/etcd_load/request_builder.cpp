@@ -17,7 +17,7 @@ namespace pb = ::etcdserverpb;
 
 constexpr std::size_t timestamp_size = 16;
 
-std::string method_of(etcd_operation x, bool use_restate) {
+std::string grpc_method_name(etcd_operation x, bool use_restate) {
   if (use_restate)
     return std::string{x == etcd_operation::get ? restate::get_method : restate::put_method};
   switch (x) {
@@ -30,29 +30,29 @@ std::string method_of(etcd_operation x, bool use_restate) {
   }
 }
 
-std::string hexadecimal(std::uint64_t x) {
+std::string to_hex(std::uint64_t x) {
   char text[timestamp_size + 1];
   std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(x));
   return text;
 }
 
-std::string name_of(std::uint64_t key) {
+std::string key_name(std::uint64_t key) {
   char text[16];
   std::snprintf(text, sizeof text, "k%08llu", static_cast<unsigned long long>(key));
   return text;
 }
 
-::grpc::ByteBuffer buffer_of(const std::string& bytes) {
+::grpc::ByteBuffer to_byte_buffer(const std::string& bytes) {
   const ::grpc::Slice all{bytes};
   return {&all, 1};
 }
 
 template <class Message>
-::grpc::ByteBuffer bytes_of(const Message& x) {
-  return buffer_of(x.SerializeAsString());
+::grpc::ByteBuffer serialize_to_buffer(const Message& x) {
+  return to_byte_buffer(x.SerializeAsString());
 }
 
-pb::PutRequest put_of(std::string key, std::string value) {
+pb::PutRequest make_put_request(std::string key, std::string value) {
   pb::PutRequest x;
   x.set_key(std::move(key));
   x.set_value(std::move(value));
@@ -60,15 +60,15 @@ pb::PutRequest put_of(std::string key, std::string value) {
 }
 
 /// Builds a transaction that updates the key if it exists, and creates it otherwise.
-pb::TxnRequest txn_of(const std::string& key, const std::string& value) {
+pb::TxnRequest make_upsert_txn(const std::string& key, const std::string& value) {
   pb::TxnRequest request;
   auto& there = *request.add_compare();
   there.set_key(key);
   there.set_target(pb::Compare::CREATE);
   there.set_result(pb::Compare::GREATER);
   there.set_create_revision(0);
-  *request.add_success()->mutable_request_put() = put_of(key, value);
-  *request.add_failure()->mutable_request_put() = put_of(key, value);
+  *request.add_success()->mutable_request_put() = make_put_request(key, value);
+  *request.add_failure()->mutable_request_put() = make_put_request(key, value);
   return request;
 }
 
@@ -76,37 +76,37 @@ pb::TxnRequest txn_of(const std::string& key, const std::string& value) {
 
 request_builder::request_builder(const etcd_load_options& options)
   : operation_(options.operation),
-    use_restate_(options.use_restate),
-    method_(method_of(options.operation, options.use_restate)),
+    use_restate_protocol_(options.use_restate_protocol),
+    method_(grpc_method_name(options.operation, options.use_restate_protocol)),
     padding_(std::size_t(options.value_bytes) - timestamp_size, 'v') {
   // nop
 }
 
 ::grpc::ByteBuffer request_builder::build(std::uint64_t key, std::uint64_t sent_at_ns) const {
-  if (use_restate_ && operation_ == etcd_operation::get)
-    return buffer_of(restate::encode_get(name_of(key)));
-  if (use_restate_)
-    return buffer_of(restate::encode_put(name_of(key), hexadecimal(sent_at_ns) + padding_));
+  if (use_restate_protocol_ && operation_ == etcd_operation::get)
+    return to_byte_buffer(restate::encode_get(key_name(key)));
+  if (use_restate_protocol_)
+    return to_byte_buffer(restate::encode_put(key_name(key), to_hex(sent_at_ns) + padding_));
   if (operation_ == etcd_operation::get) {
     pb::RangeRequest x;
-    x.set_key(name_of(key));
-    return bytes_of(x);
+    x.set_key(key_name(key));
+    return serialize_to_buffer(x);
   }
-  auto value = hexadecimal(sent_at_ns) + padding_;
+  auto value = to_hex(sent_at_ns) + padding_;
   if (operation_ == etcd_operation::txn)
-    return bytes_of(txn_of(name_of(key), value));
-  return bytes_of(put_of(name_of(key), std::move(value)));
+    return serialize_to_buffer(make_upsert_txn(key_name(key), value));
+  return serialize_to_buffer(make_put_request(key_name(key), std::move(value)));
 }
 
-::grpc::ByteBuffer request_builder::watch() {
+::grpc::ByteBuffer request_builder::build_watch_request() {
   pb::WatchRequest x;
   const std::string everything(1, '\0');
   x.mutable_create_request()->set_key(everything);
   x.mutable_create_request()->set_range_end(everything);
-  return bytes_of(x);
+  return serialize_to_buffer(x);
 }
 
-event_summary events_in(const ::grpc::ByteBuffer& answer, bool with_timestamp) {
+event_summary summarize_events(const ::grpc::ByteBuffer& answer, bool with_timestamp) {
   using google::protobuf::internal::WireFormatLite;
   ::grpc::Slice slice;
   if (!answer.TrySingleSlice(&slice).ok() && !answer.DumpToSingleSlice(&slice).ok())

@@ -24,11 +24,11 @@ public:
   ::grpc::ByteBuffer build(std::uint64_t key, std::uint64_t sent_at_ns) const;
 
   /// Builds a request to watch all keys.
-  static ::grpc::ByteBuffer watch();
+  static ::grpc::ByteBuffer build_watch_request();
 
 private:
   const etcd_operation operation_;
-  const bool use_restate_;
+  const bool use_restate_protocol_;
   const std::string method_;
   const std::string padding_; ///< Follows the timestamp in each value.
 };
@@ -40,6 +40,6 @@ struct event_summary {
 };
 
 /// Counts the events in a watch response. Parses them only if the timestamp is requested.
-event_summary events_in(const ::grpc::ByteBuffer& answer, bool with_timestamp);
+event_summary summarize_events(const ::grpc::ByteBuffer& answer, bool with_timestamp);
 
 } // namespace quorate::bench

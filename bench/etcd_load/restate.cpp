@@ -13,15 +13,15 @@ namespace {
 using wire = google::protobuf::internal::WireFormatLite;
 
 /// Encodes a protobuf message field by field; so few messages don't justify generated code.
-class message {
+class protobuf_writer {
 public:
-  message& text(int field, std::string_view x) {
+  protobuf_writer& add_bytes_field(int field, std::string_view x) {
     google::protobuf::io::StringOutputStream to{&bytes_};
     google::protobuf::io::CodedOutputStream out{&to};
     wire::WriteBytes(field, std::string{x}, &out);
     return *this;
   }
-  message& number(int field, std::uint32_t x) {
+  protobuf_writer& add_uint32_field(int field, std::uint32_t x) {
     google::protobuf::io::StringOutputStream to{&bytes_};
     google::protobuf::io::CodedOutputStream out{&to};
     wire::WriteUInt32(field, x, &out);
@@ -38,15 +38,20 @@ private:
 } // namespace
 
 std::string encode_get(std::string_view key) {
-  return message{}.text(1, key).bytes();
+  return protobuf_writer{}.add_bytes_field(1, key).bytes();
 }
 
 std::string encode_put(std::string_view key, std::string_view value) {
   constexpr std::uint32_t no_precondition = 1;
-  const auto version = message{}.number(1, 1).bytes();
-  const auto versioned = message{}.text(1, version).text(2, value).bytes();
-  const auto condition = message{}.number(1, no_precondition).bytes();
-  return message{}.text(1, key).text(2, versioned).text(3, condition).bytes();
+  const auto version = protobuf_writer{}.add_uint32_field(1, 1).bytes();
+  const auto
+    versioned = protobuf_writer{}.add_bytes_field(1, version).add_bytes_field(2, value).bytes();
+  const auto condition = protobuf_writer{}.add_uint32_field(1, no_precondition).bytes();
+  return protobuf_writer{}
+    .add_bytes_field(1, key)
+    .add_bytes_field(2, versioned)
+    .add_bytes_field(3, condition)
+    .bytes();
 }
 
 } // namespace quorate::bench::restate

@@ -17,11 +17,11 @@ namespace {
 constexpr std::uint64_t sample_interval = 64;
 
 struct shared_watcher_state {
-  std::atomic<std::uint64_t> from{std::numeric_limits<std::uint64_t>::max()};
-  std::atomic<std::uint64_t> until{std::numeric_limits<std::uint64_t>::max()};
-  std::atomic<std::size_t> listening{0};
+  std::atomic<std::uint64_t> window_start_ns{std::numeric_limits<std::uint64_t>::max()};
+  std::atomic<std::uint64_t> window_end_ns{std::numeric_limits<std::uint64_t>::max()};
+  std::atomic<std::size_t> started_watch_count{0};
   std::atomic<bool> stopping{false};
-  std::uint64_t responses = 0;
+  std::uint64_t response_count = 0;
   watchers_report report;
 };
 
@@ -30,7 +30,7 @@ public:
   watcher(shared_watcher_state& with, event_loop& in, ::grpc::GenericStub& on)
     : shared_(with),
       loop_(in) {
-    loop_.enter();
+    loop_.add_active_handler();
     stream_ = on.PrepareCall(&context_, "/etcdserverpb.Watch/Watch", &loop_.queue());
     stream_->StartCall(this);
   }
@@ -38,13 +38,13 @@ public:
   void on_completion(bool ok) override {
     if (!ok)
       return on_closed();
-    switch (step_++) {
+    switch (completion_count_++) {
     case 0:
-      return stream_->Write(request_builder::watch(), this);
+      return stream_->Write(request_builder::build_watch_request(), this);
     case 1:
       break;
     case 2: // The server confirmed the watch's creation.
-      ++shared_.listening;
+      ++shared_.started_watch_count;
       break;
     default:
       on_response();
@@ -60,18 +60,18 @@ public:
 private:
   void on_response() {
     const auto now = now_ns();
-    if (now < shared_.from || now >= shared_.until)
+    if (now < shared_.window_start_ns || now >= shared_.window_end_ns)
       return;
-    const auto found = events_in(response_, shared_.responses++ % sample_interval == 0);
+    const auto found = summarize_events(response_, shared_.response_count++ % sample_interval == 0);
     shared_.report.events += found.count;
     if (found.sent_at_ns != 0 && found.sent_at_ns < now)
-      shared_.report.delays.record(now - found.sent_at_ns);
+      shared_.report.event_delays.record(now - found.sent_at_ns);
   }
 
   void on_closed() {
-    shared_.report.lost += shared_.stopping ? 0 : 1;
-    ++shared_.listening; // Startup must not wait for a failed watch.
-    loop_.leave();
+    shared_.report.failed_watches += shared_.stopping ? 0 : 1;
+    ++shared_.started_watch_count; // Startup must not wait for a failed watch.
+    loop_.remove_active_handler();
   }
 
   shared_watcher_state& shared_;
@@ -79,7 +79,7 @@ private:
   ::grpc::ClientContext context_;
   std::unique_ptr<::grpc::GenericClientAsyncReaderWriter> stream_;
   ::grpc::ByteBuffer response_;
-  std::uint64_t step_ = 0;
+  std::uint64_t completion_count_ = 0;
 };
 
 } // namespace
@@ -90,7 +90,7 @@ public:
     for (std::size_t i = 0; i < count; ++i)
       watchers_.push_back(std::make_unique<watcher>(shared, loop_, on.stub_for(i)));
     thread_ = std::thread{[this] { loop_.run(); }};
-    while (shared.listening < count)
+    while (shared.started_watch_count < count)
       std::this_thread::sleep_for(std::chrono::milliseconds{1});
   }
 
@@ -122,9 +122,9 @@ watchers::watchers(connections& on, std::size_t count)
 
 watchers::~watchers() = default;
 
-void watchers::measure(measurement_window window) {
-  state_->shared.until = window.until;
-  state_->shared.from = window.from;
+void watchers::set_measurement_window(measurement_window window) {
+  state_->shared.window_end_ns = window.end_ns;
+  state_->shared.window_start_ns = window.start_ns;
 }
 
 watchers_report watchers::stop() {

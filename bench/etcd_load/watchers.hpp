@@ -10,9 +10,9 @@
 namespace quorate::bench {
 
 struct watchers_report {
-  std::uint64_t events = 0; ///< Events received within the measurement window.
-  histogram delays;         ///< Sampled delays from the start of a write to its event.
-  std::uint64_t lost = 0;   ///< Watches that ended early.
+  std::uint64_t events = 0;         ///< Events received within the measurement window.
+  histogram event_delays;           ///< Sampled delays from the start of a write to its event.
+  std::uint64_t failed_watches = 0; ///< Watches that ended early.
 };
 
 class watchers {
@@ -24,7 +24,7 @@ public:
   ~watchers();
 
   /// Sets the window in which events are counted.
-  void measure(measurement_window window);
+  void set_measurement_window(measurement_window window);
   /// Cancels the watches and returns their statistics.
   watchers_report stop();
 

@@ -39,10 +39,10 @@ std::string name_of(std::size_t which) {
 three_processes::three_processes(std::string quorate) : quorate_(std::move(quorate)) {
   write_certificates(directory_.path(), cluster_name, {name_of(0), name_of(1), name_of(2)});
   for (auto& address : addresses_) {
-    address = "127.0.0.1:" + std::to_string(free_port());
+    address = "127.0.0.1:" + std::to_string(find_free_port());
     access_.addresses.push_back(address);
   }
-  access_.tls = certificates_of(directory_.path(), "operator");
+  access_.tls = tls_files_of(directory_.path(), "operator");
   remote_ = std::make_unique<remote_cluster>(must(remote_cluster::connect(access_)));
   for (std::size_t i = 0; i < 3; ++i)
     start(i);

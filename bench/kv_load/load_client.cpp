@@ -107,7 +107,7 @@ void load_client::begin(std::int64_t due_ns) {
     return cluster_.erase(std::move(key), condition,
                           [this](const auto& answer) { on_written(answer); });
   case op_kind::range:
-    asked_ = txn_of(current_, number_, setup_.shape);
+    asked_ = make_workload_txn(current_, number_, setup_.shape);
     return cluster_.range(std::get<range_request>(asked_.then.front()).keys, {},
                           [this](result<range_result> answer) {
                             if (!answer)
@@ -120,7 +120,7 @@ void load_client::begin(std::int64_t due_ns) {
                             on_txn(std::move(found));
                           });
   case op_kind::txn:
-    asked_ = txn_of(current_, number_, setup_.shape);
+    asked_ = make_workload_txn(current_, number_, setup_.shape);
     return cluster_.run(asked_, [this](result<txn_result> answer) { on_txn(std::move(answer)); });
   }
 }
@@ -202,7 +202,7 @@ void load_client::close(outcome became, errc why) {
     record_.kind = current_.kind;
     record_.pre = current_.pre;
     if (current_.kind == op_kind::range || current_.kind == op_kind::txn)
-      history_.add_line(txn_line(number_, record_, asked_, found_, setup_.shape));
+      history_.add_line(format_txn_line(number_, record_, asked_, found_, setup_.shape));
     else
       history_.add(record_);
   }

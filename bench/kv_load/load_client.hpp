@@ -72,7 +72,7 @@ public:
     return history_;
   }
   /// Those that it knows for certain: an erase doesn't say whether there was something to erase.
-  const std::vector<change>& changes() const noexcept {
+  const std::vector<key_change>& changes() const noexcept {
     return changes_;
   }
 
@@ -94,7 +94,7 @@ private:
   workload choices_;
   tally counted_;
   client_history history_;
-  std::vector<change> changes_;
+  std::vector<key_change> changes_;
   operation current_;
   txn asked_;               ///< If the current operation is a range or a transaction.
   txn_result found_;        ///< And its answer.

@@ -49,5 +49,5 @@ int main(int argc, char** argv) {
   if (options.keeps_history() && !history.flush())
     return fail(options.history + ": not everything could be written.");
   const bool good = options.chaos ? report->recovered : report->counted.errors() == 0;
-  return good && report->watched.good() ? exit_ok : exit_failed;
+  return good && report->watched.has_no_violations() ? exit_ok : exit_failed;
 }

@@ -84,9 +84,9 @@ std::string watches_text(const run_report& report) {
               + fixed(us(all.latencies.percentile(99)), 1) + " us, max "
               + fixed(us(all.latencies.max()), 1) + " us\n";
   return text + "             of " + std::to_string(all.events) + " events "
-         + std::to_string(all.missed) + " were missed and " + std::to_string(all.repeated)
-         + " came again or too late; " + std::to_string(all.compacted)
-         + " times history was compacted first\n";
+         + std::to_string(all.missed_events) + " were missed and "
+         + std::to_string(all.repeated_events) + " came again or too late; "
+         + std::to_string(all.compaction_gap_count) + " times history was compacted first\n";
 }
 
 nlohmann::ordered_json watches_json(const run_report& report) {
@@ -98,9 +98,9 @@ nlohmann::ordered_json watches_json(const run_report& report) {
   for (const auto& x : percentiles)
     out[x.member] = us(all.latencies.percentile(x.percent));
   out["max_us"] = us(all.latencies.max());
-  out["missed"] = all.missed;
-  out["repeated"] = all.repeated;
-  out["compacted"] = all.compacted;
+  out["missed"] = all.missed_events;
+  out["repeated"] = all.repeated_events;
+  out["compacted"] = all.compaction_gap_count;
   return out;
 }
 

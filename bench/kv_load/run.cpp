@@ -184,7 +184,7 @@ void load_run::finish(run_report& into) {
                       watches_wait_max);
   pacer_.reset();
   cluster_.reset(); // Answers what is left, so nobody is missing after it.
-  std::vector<change> changes;
+  std::vector<key_change> changes;
   for (const auto& client : clients_) {
     into.counted.merge(client.counted());
     changes.insert(changes.end(), client.changes().begin(), client.changes().end());

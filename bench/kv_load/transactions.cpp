@@ -12,7 +12,7 @@ namespace {
 using nlohmann::ordered_json;
 
 /// Returns the name encoded in `value`, which is unique and shorter than the value.
-ordered_json value_name_of(const std::string& value, const workload_shape& shape) {
+ordered_json value_id_to_json(const std::string& value, const workload_shape& shape) {
   if (value.empty())
     return nullptr; // The value was not requested.
   const auto name = parse_value(value, shape.value_bytes);
@@ -27,7 +27,7 @@ ordered_json json_of(const key_range& x) {
 
 ordered_json json_of(const key_value& x, const workload_shape& shape) {
   return ordered_json::array(
-    {x.key, value_name_of(x.value, shape), x.created.value, x.modified.value, x.version});
+    {x.key, value_id_to_json(x.value, shape), x.created.value, x.modified.value, x.version});
 }
 
 ordered_json json_of(const std::vector<key_value>& all, const workload_shape& shape) {
@@ -44,7 +44,7 @@ ordered_json json_of(const comparison& condition, const workload_shape& shape) {
                    {"field", fields[static_cast<int>(condition.field)]},
                    {"how", relations[static_cast<int>(condition.how)]}};
   if (condition.field == compared_field::value)
-    out["value"] = value_name_of(condition.value, shape);
+    out["value"] = value_id_to_json(condition.value, shape);
   else
     out["number"] = condition.number;
   return out;
@@ -52,8 +52,9 @@ ordered_json json_of(const comparison& condition, const workload_shape& shape) {
 
 ordered_json json_of(const txn_step& step, const workload_shape& shape) {
   if (const auto* put = std::get_if<put_request>(&step))
-    return {
-      {"put", put->key}, {"value", value_name_of(put->value, shape)}, {"previous", put->previous}};
+    return {{"put", put->key},
+            {"value", value_id_to_json(put->value, shape)},
+            {"previous", put->previous}};
   if (const auto* erase = std::get_if<erase_request>(&step))
     return {{"erase", json_of(erase->keys)}, {"previous", erase->previous}};
   const auto& range = std::get<range_request>(step);
@@ -83,7 +84,7 @@ ordered_json json_of(const txn_step_result& step, const workload_shape& shape) {
 }
 
 template <class T>
-ordered_json list_of(const std::vector<T>& all, const workload_shape& shape) {
+ordered_json to_json_array(const std::vector<T>& all, const workload_shape& shape) {
   auto out = ordered_json::array();
   for (const auto& x : all)
     out.push_back(json_of(x, shape));
@@ -91,7 +92,7 @@ ordered_json list_of(const std::vector<T>& all, const workload_shape& shape) {
 }
 
 /// Tolerates invalid UTF-8, because a corrupt value may contain arbitrary bytes.
-std::string text_of(const ordered_json& x) {
+std::string dump_json(const ordered_json& x) {
   return x.dump(-1, ' ', true, ordered_json::error_handler_t::replace);
 }
 
@@ -99,7 +100,7 @@ std::string text_of(const ordered_json& x) {
 
 // -- requests -------------------------------------------------------------------------------------
 
-key_range keys_from(std::uint32_t key, std::uint32_t count, const workload_shape& shape) {
+key_range make_key_range(std::uint32_t key, std::uint32_t count, const workload_shape& shape) {
   if (key == 0 && count >= shape.keys)
     return {"k", "l"}; // All keys start with "k".
   auto from = key_text(key, shape.key_bytes);
@@ -111,10 +112,10 @@ key_range keys_from(std::uint32_t key, std::uint32_t count, const workload_shape
   return {std::move(from), key_text(static_cast<std::uint32_t>(end), shape.key_bytes)};
 }
 
-txn txn_of(const operation& op, std::uint32_t client, const workload_shape& shape) {
+txn make_workload_txn(const operation& op, std::uint32_t client, const workload_shape& shape) {
   const auto key = key_text(op.key, shape.key_bytes);
   const auto other = key_text(op.other, shape.key_bytes);
-  const auto near = keys_from(op.key, shape.range_keys, shape);
+  const auto near = make_key_range(op.key, shape.range_keys, shape);
   const auto put = [&](const std::string& to, std::uint32_t offset, bool previous) {
     put_request out;
     out.key = to;
@@ -168,52 +169,53 @@ txn txn_of(const operation& op, std::uint32_t client, const workload_shape& shap
 
 // -- lines of a history ---------------------------------------------------------------------------
 
-std::string txn_line(std::uint32_t client, const record& entry, const txn& request,
-                     const txn_result& found, const workload_shape& shape) {
+std::string format_txn_line(std::uint32_t client, const record& entry, const txn& request,
+                            const txn_result& found, const workload_shape& shape) {
   ordered_json out{
     {"client", client}, {"op", std::string{to_string(entry.kind)}}, {"call", entry.call_ns}};
   out["return"] = entry.outcome == outcome::unknown ? ordered_json()
                                                     : ordered_json(entry.return_ns);
   out["outcome"] = std::string{to_string(entry.outcome)};
   out["revision"] = entry.at.value;
-  out["when"] = list_of(request.when, shape);
-  out["then"] = list_of(request.then, shape);
-  out["otherwise"] = list_of(request.otherwise, shape);
+  out["when"] = to_json_array(request.when, shape);
+  out["then"] = to_json_array(request.then, shape);
+  out["otherwise"] = to_json_array(request.otherwise, shape);
   if (entry.outcome == outcome::ok) {
     out["succeeded"] = found.succeeded;
-    out["answers"] = list_of(found.steps, shape);
+    out["answers"] = to_json_array(found.steps, shape);
   }
-  return text_of(out);
+  return dump_json(out);
 }
 
-std::string watch_line(std::uint32_t watch, const key_range& keys, std::int64_t call_ns,
-                       std::int64_t return_ns, revision first) {
-  return text_of({{"op", "watch"},
-                  {"watch", watch},
-                  {"keys", json_of(keys)},
-                  {"call", call_ns},
-                  {"return", return_ns},
-                  {"revision", first.value}});
+std::string format_watch_start_line(std::uint32_t watch, const key_range& keys,
+                                    std::int64_t call_ns, std::int64_t return_ns, revision first) {
+  return dump_json({{"op", "watch"},
+                    {"watch", watch},
+                    {"keys", json_of(keys)},
+                    {"call", call_ns},
+                    {"return", return_ns},
+                    {"revision", first.value}});
 }
 
-std::string watch_update_line(std::uint32_t watch, std::int64_t at_ns, const watch_update& update,
-                              const workload_shape& shape) {
+std::string format_watch_update_line(std::uint32_t watch, std::int64_t at_ns,
+                                     const watch_update& update, const workload_shape& shape) {
   auto events = ordered_json::array();
   for (const auto& each : update.events)
     events.push_back(each.erased ? ordered_json::array({each.now.key}) : json_of(each.now, shape));
-  return text_of({{"op", "told"},
-                  {"watch", watch},
-                  {"at", at_ns},
-                  {"revision", update.at.value},
-                  {"events", std::move(events)}});
+  return dump_json({{"op", "told"},
+                    {"watch", watch},
+                    {"at", at_ns},
+                    {"revision", update.at.value},
+                    {"events", std::move(events)}});
 }
 
-std::string compacted_line(std::uint32_t watch, std::int64_t at_ns, revision up_to) {
-  return text_of({{"op", "compacted"}, {"watch", watch}, {"at", at_ns}, {"revision", up_to.value}});
+std::string format_compaction_line(std::uint32_t watch, std::int64_t at_ns, revision up_to) {
+  return dump_json(
+    {{"op", "compacted"}, {"watch", watch}, {"at", at_ns}, {"revision", up_to.value}});
 }
 
-std::string watch_end_line(std::uint32_t watch, revision until) {
-  return text_of({{"op", "end"}, {"watch", watch}, {"revision", until.value}});
+std::string format_watch_end_line(std::uint32_t watch, revision until) {
+  return dump_json({{"op", "end"}, {"watch", watch}, {"revision", until.value}});
 }
 
 } // namespace quorate::bench

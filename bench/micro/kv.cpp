@@ -26,12 +26,12 @@ kv::store store_of(std::uint64_t count) {
 
 /// A put as it is applied: decoded, through its session, into a store of 100,000 keys.
 void kv_apply(benchmark::State& state) {
-  auto store = store_of(keys);
+  auto store = store_of(store_key_count);
   kv::sessions sessions;
   sessions.open(kv::session_id{1}, 1);
   std::uint64_t sequence = 0;
   for (auto _ : state) {
-    const kv::write_request request{command_of(++sequence)};
+    const kv::write_request request{encode_put_command(++sequence)};
     benchmark::DoNotOptimize(
       sessions.execute(std::move(kv::read_write_request(request)).value(), 1, store));
   }
@@ -39,10 +39,10 @@ void kv_apply(benchmark::State& state) {
 }
 
 void kv_get(benchmark::State& state) {
-  const auto store = store_of(keys);
+  const auto store = store_of(store_key_count);
   std::uint64_t sequence = 0;
   for (auto _ : state)
-    benchmark::DoNotOptimize(store.get(key_of(next_key(++sequence))));
+    benchmark::DoNotOptimize(store.get(key_of(scattered_key_number(++sequence))));
   state.SetItemsProcessed(state.iterations());
 }
 
@@ -61,7 +61,7 @@ machine::machine machine_of(std::uint64_t puts) {
   machine::machine out;
   out.apply(entry_at(1, kv::make_open_session_entry()));
   for (std::uint64_t i = 1; i <= puts; ++i)
-    out.apply(entry_at(i + 1, command_of(i)));
+    out.apply(entry_at(i + 1, encode_put_command(i)));
   return out;
 }
 
@@ -71,7 +71,7 @@ void machine_apply(benchmark::State& state) {
   std::uint64_t sequence = 1'000;
   for (auto _ : state) {
     ++sequence;
-    benchmark::DoNotOptimize(machine.apply(entry_at(sequence + 1, command_of(sequence))));
+    benchmark::DoNotOptimize(machine.apply(entry_at(sequence + 1, encode_put_command(sequence))));
   }
   state.SetItemsProcessed(state.iterations());
 }

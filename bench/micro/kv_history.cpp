@@ -24,12 +24,12 @@ void kv_apply_with_history(benchmark::State& state) {
 
 // -- transactions ---------------------------------------------------------------------------------
 
-kv::txn puts_of(std::uint64_t first, std::int64_t count) {
+kv::txn make_txn_with_puts(std::uint64_t first, std::int64_t count) {
   kv::txn out;
   auto& block = out.blocks.emplace_back();
   for (std::int64_t i = 0; i < count; ++i)
     block.then.emplace_back(
-      kv::put_step{key_of(next_key(++first)), payload_of(), {}, false, false, false});
+      kv::put_step{key_of(scattered_key_number(++first)), payload_of(), {}, false, false, false});
   return out;
 }
 
@@ -39,13 +39,13 @@ void kv_txn(benchmark::State& state) {
   std::uint64_t iteration = 0;
   for (auto _ : state) {
     iteration += 100;
-    auto request = puts_of(iteration, state.range(0));
+    auto request = make_txn_with_puts(iteration, state.range(0));
     request.blocks[0].conditions.push_back({kv::single_key(key_of(iteration)),
                                             kv::compare_target::version,
                                             kv::relation::greater,
                                             0,
                                             {}});
-    benchmark::DoNotOptimize(store.change(std::move(request)));
+    benchmark::DoNotOptimize(store.execute_txn(std::move(request)));
   }
   state.SetItemsProcessed(state.iterations());
 }
@@ -63,7 +63,7 @@ void kv_walk(benchmark::State& state) {
     });
     benchmark::DoNotOptimize(sum);
   }
-  state.SetItemsProcessed(state.iterations() * static_cast<std::int64_t>(keys));
+  state.SetItemsProcessed(state.iterations() * static_cast<std::int64_t>(store_key_count));
 }
 
 /// Reads all keys page by page.
@@ -79,12 +79,12 @@ void kv_range_all(benchmark::State& state) {
       more = page->more;
     }
   }
-  state.SetItemsProcessed(state.iterations() * static_cast<std::int64_t>(keys));
+  state.SetItemsProcessed(state.iterations() * static_cast<std::int64_t>(store_key_count));
 }
 
-kv::range_query query_100_keys(std::uint64_t iteration) {
+kv::range_query make_100_key_query(std::uint64_t iteration) {
   kv::range_query out;
-  out.keys.from = key_of(next_key(iteration));
+  out.keys.from = key_of(scattered_key_number(iteration));
   out.limit = 100;
   return out;
 }
@@ -93,7 +93,7 @@ void kv_range_100(benchmark::State& state) {
   const populated_store store{true};
   std::uint64_t iteration = 0;
   for (auto _ : state)
-    benchmark::DoNotOptimize(store.content().range(query_100_keys(++iteration)));
+    benchmark::DoNotOptimize(store.content().range(make_100_key_query(++iteration)));
   state.SetItemsProcessed(state.iterations() * 100);
 }
 
@@ -101,11 +101,11 @@ void kv_range_100(benchmark::State& state) {
 void kv_range_100_before(benchmark::State& state) {
   populated_store store{true};
   const auto past = store.content().current_revision();
-  for (std::uint64_t i = 0; i < keys; ++i)
-    store.put();
+  for (std::uint64_t i = 0; i < store_key_count; ++i)
+    store.put_next_key();
   std::uint64_t iteration = 0;
   for (auto _ : state) {
-    auto request = query_100_keys(++iteration);
+    auto request = make_100_key_query(++iteration);
     request.at_revision = past;
     benchmark::DoNotOptimize(store.content().range(request));
   }
@@ -128,7 +128,7 @@ void kv_compact_1000(benchmark::State& state) {
       // Free the older events.
     }
     for (std::uint64_t i = 0; i < batches * events; ++i)
-      store.put();
+      store.put_next_key();
   };
   make_events(); // Outside the loop: instruction counts include paused sections.
   for (auto _ : state) {
@@ -147,7 +147,7 @@ void kv_compact_1000(benchmark::State& state) {
 // -- snapshots ------------------------------------------------------------------------------------
 
 /// Returns a store in which each key has been written several times.
-kv::store store_with_events(std::int64_t events) {
+kv::store make_store_with_history(std::int64_t events) {
   kv::store out;
   out.enable_history();
   for (std::int64_t i = 0; i < events; ++i)
@@ -156,7 +156,7 @@ kv::store store_with_events(std::int64_t events) {
 }
 
 void kv_save_history(benchmark::State& state) {
-  const auto store = store_with_events(state.range(0));
+  const auto store = make_store_with_history(state.range(0));
   std::size_t bytes = 0;
   for (auto _ : state)
     bytes = base::encode(store).size();
@@ -164,7 +164,7 @@ void kv_save_history(benchmark::State& state) {
 }
 
 void kv_load_history(benchmark::State& state) {
-  const auto image = base::encode(store_with_events(state.range(0)));
+  const auto image = base::encode(make_store_with_history(state.range(0)));
   for (auto _ : state) {
     auto loaded = kv::store::load(image);
     QUORATE_CHECK(loaded, "bytes", image.size());
@@ -175,7 +175,7 @@ void kv_load_history(benchmark::State& state) {
 
 } // namespace
 
-void add_kv_history(registry& benchmarks) {
+void add_kv_history_benchmarks(registry& benchmarks) {
   benchmarks.add("kv_apply_with_history", kv_apply_with_history, 1'000);
   benchmarks.add("kv_txn", kv_txn, 1'000, {2, 10});
   benchmarks.add("kv_walk", kv_walk, 1);

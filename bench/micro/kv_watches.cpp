@@ -13,7 +13,7 @@ namespace quorate::micro {
 
 namespace {
 
-constexpr std::uint64_t watchers = 100;
+constexpr std::uint64_t watcher_count = 100;
 
 void start_watch(kv::watches& watches, std::uint64_t number, const std::string& key,
                  const kv::store& store) {
@@ -21,7 +21,7 @@ void start_watch(kv::watches& watches, std::uint64_t number, const std::string& 
   request.id = kv::watch_id{number};
   request.keys = kv::single_key(key);
   request.from = revision{store.current_revision().value + 1};
-  watches.start(kv::watcher_id{number % watchers + 1}, std::move(request), store);
+  watches.start(kv::watcher_id{number % watcher_count + 1}, std::move(request), store);
 }
 
 /// Like `kv_apply_with_history`, with `state.range(0)` watches on unrelated keys.
@@ -62,7 +62,7 @@ void kv_fan_out(benchmark::State& state) {
 
 } // namespace
 
-void add_kv_watches(registry& to) {
+void add_kv_watch_benchmarks(registry& to) {
   to.add("kv_apply_watched", kv_apply_watched, 1'000, {0, 10'000});
   to.add("kv_fan_out", kv_fan_out, 100, {1, 100, 10'000});
 }

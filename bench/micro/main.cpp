@@ -17,8 +17,8 @@ int main(int argc, char** argv) {
   argc = static_cast<int>(end - argv);
   quorate::micro::add_raft(all);
   quorate::micro::add_kv(all);
-  quorate::micro::add_kv_history(all);
-  quorate::micro::add_kv_watches(all);
+  quorate::micro::add_kv_history_benchmarks(all);
+  quorate::micro::add_kv_watch_benchmarks(all);
   quorate::micro::add_membership(all);
   quorate::micro::add_wire(all);
   quorate::micro::add_storage(all);

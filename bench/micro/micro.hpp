@@ -39,8 +39,8 @@ private:
 };
 
 void add_kv(registry& to);
-void add_kv_history(registry& benchmarks);
-void add_kv_watches(registry& to);
+void add_kv_history_benchmarks(registry& benchmarks);
+void add_kv_watch_benchmarks(registry& to);
 void add_membership(registry& to);
 void add_raft(registry& to);
 void add_storage(registry& to);

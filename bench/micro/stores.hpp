@@ -10,15 +10,15 @@
 
 namespace quorate::micro {
 
-inline constexpr std::uint64_t keys = 100'000;
+inline constexpr std::uint64_t store_key_count = 100'000;
 
 std::string key_of(std::uint64_t number);
 
 /// Maps consecutive sequence numbers deterministically to widely spaced keys.
-std::uint64_t next_key(std::uint64_t sequence);
+std::uint64_t scattered_key_number(std::uint64_t sequence);
 
 /// Returns an encoded put of the next key, as a client would send it.
-shared_bytes command_of(std::uint64_t sequence);
+shared_bytes encode_put_command(std::uint64_t sequence);
 
 /// A store that receives writes as a replica does: encoded, and through a session.
 class populated_store {
@@ -26,8 +26,8 @@ public:
   /// Creates all keys. If `with_history` is set, records history from the first write.
   explicit populated_store(bool with_history);
 
-  kv::write_result put();
-  kv::change_result change(kv::txn transaction);
+  kv::write_result put_next_key();
+  kv::change_result execute_txn(kv::txn transaction);
 
   /// Writes until the history reaches its default size limit. `put_and_compact` then keeps the size
   /// steady, as a leader does.

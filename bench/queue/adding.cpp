@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t in_flight_max = 1'000;
 constexpr std::size_t value_bytes = 100;
 /// `queue::schedule` has no asynchronous form.
-constexpr std::size_t threads = 64;
+constexpr std::size_t producer_thread_count = 64;
 
 } // namespace
 
@@ -43,13 +43,13 @@ void add_jobs(queue& target, const std::string& name, std::size_t count) {
     throw std::runtime_error{"a job can't be added: " + to_string(failure)};
 }
 
-void add_timers(queue& target, std::size_t count) {
+void add_daily_schedules(queue& target, std::size_t count) {
   std::vector<std::thread> producers;
   std::mutex mutex;
   error failure;
-  for (std::size_t i = 0; i < std::min(threads, count); ++i)
+  for (std::size_t i = 0; i < std::min(producer_thread_count, count); ++i)
     producers.emplace_back([&, i] {
-      for (auto number = i; number < count; number += threads)
+      for (auto number = i; number < count; number += producer_thread_count)
         if (const auto done = target.schedule("timer" + std::to_string(number), "every 24h", "x");
             !done) {
           const std::lock_guard guard{mutex};

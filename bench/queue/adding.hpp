@@ -21,6 +21,6 @@ T require_ok(result<T> x) {
 /// `std::runtime_error` on failure.
 void add_jobs(queue& target, const std::string& name, std::size_t count);
 /// Adds `count` daily schedules. Throws `std::runtime_error` on failure.
-void add_timers(queue& target, std::size_t count);
+void add_daily_schedules(queue& target, std::size_t count);
 
 } // namespace quorate::bench

@@ -26,7 +26,8 @@ namespace {
 using namespace std::chrono_literals;
 using clock = std::chrono::steady_clock;
 
-constexpr std::size_t measured_jobs = 300; ///< Number of jobs that are run sequentially and timed.
+constexpr std::size_t timed_job_count = 300; ///< Number of jobs that are run sequentially and
+                                             ///< timed.
 
 std::uint64_t memory_in_use() {
   std::ifstream from{"/proc/self/statm"};
@@ -37,34 +38,34 @@ std::uint64_t memory_in_use() {
 }
 
 /// Admits a given number of jobs and blocks the next job until more are admitted.
-class gate {
+class job_gate {
 public:
-  void pass() {
+  void wait_for_admission() {
     std::unique_lock lock{mutex_};
-    ++arrived_;
+    ++arrived_jobs_;
     changed_.notify_all();
-    changed_.wait(lock, [this] { return arrived_ <= admitted_; });
+    changed_.wait(lock, [this] { return arrived_jobs_ <= admitted_jobs_; });
   }
   /// Admits `count` more jobs, and returns when the following job is blocked.
-  void let_through(std::size_t count) {
+  void admit_jobs(std::size_t count) {
     std::unique_lock lock{mutex_};
-    admitted_ += count;
+    admitted_jobs_ += count;
     changed_.notify_all();
-    if (!changed_.wait_for(lock, 5min, [this] { return arrived_ > admitted_; }))
+    if (!changed_.wait_for(lock, 5min, [this] { return arrived_jobs_ > admitted_jobs_; }))
       throw std::runtime_error{"jobs wait, and none is done"};
   }
 
   void open_permanently() {
     const std::lock_guard guard{mutex_};
-    admitted_ = SIZE_MAX;
+    admitted_jobs_ = SIZE_MAX;
     changed_.notify_all();
   }
 
 private:
   std::mutex mutex_; ///< Guards the members below.
   std::condition_variable changed_;
-  std::size_t arrived_ = 0;
-  std::size_t admitted_ = 0;
+  std::size_t arrived_jobs_ = 0;
+  std::size_t admitted_jobs_ = 0;
 };
 
 double measure_idle_cpu_percent() {
@@ -75,7 +76,7 @@ double measure_idle_cpu_percent() {
 }
 
 /// Elects another leader, and adds the size and the build time of its index.
-void add_index_figures(local_cluster& cluster, nlohmann::ordered_json& figures) {
+void measure_index_rebuild(local_cluster& cluster, nlohmann::ordered_json& figures) {
   const auto from = clock::now();
   const auto leader = require_ok(cluster.membership().transfer_leadership()).leader;
   require_ok(list_queues(cluster.client())); // Waits for the index.
@@ -92,40 +93,40 @@ void add_index_figures(local_cluster& cluster, nlohmann::ordered_json& figures) 
 
 } // namespace
 
-nlohmann::ordered_json measure_backlog(const backlog& size) {
+nlohmann::ordered_json measure_backlog(const backlog_size& size) {
   local_cluster_options options;
   options.deadline = 1min;
   auto cluster = require_ok(local_cluster::start(options));
   queue job_queue{cluster.client(), "backlog"};
   const auto without = memory_in_use();
   add_jobs(job_queue, "job", size.jobs);
-  add_timers(job_queue, size.timers);
+  add_daily_schedules(job_queue, size.schedules);
   const auto stored = memory_in_use();
 
-  gate jobs;
+  job_gate jobs;
   const auto from = clock::now();
   auto workers = require_ok(job_queue.work(1, [&jobs](const job&) -> result<std::string> {
-    jobs.pass();
+    jobs.wait_for_admission();
     return "";
   }));
-  jobs.let_through(0);
+  jobs.admit_jobs(0);
   const std::chrono::duration<double, std::milli> first = clock::now() - from;
   const auto idle = measure_idle_cpu_percent();
   const auto known = memory_in_use();
   const auto cpu = cpu_seconds();
   const auto begin = clock::now();
-  jobs.let_through(measured_jobs);
+  jobs.admit_jobs(timed_job_count);
   const std::chrono::duration<double, std::micro> took = clock::now() - begin;
   nlohmann::ordered_json out{
     {"jobs", size.jobs},
-    {"timers", size.timers},
+    {"timers", size.schedules},
     {"mb_in_the_store", static_cast<double>(stored - without) / 1e6},
     {"mb_at_a_worker", static_cast<double>(known - std::min(known, stored)) / 1e6},
     {"first_job_ms", first.count()},
     {"idle_cpu_percent", idle},
-    {"next_job_us", took.count() / measured_jobs},
-    {"next_job_cpu_us", (cpu_seconds() - cpu) * 1e6 / measured_jobs}};
-  add_index_figures(cluster, out);
+    {"next_job_us", took.count() / timed_job_count},
+    {"next_job_cpu_us", (cpu_seconds() - cpu) * 1e6 / timed_job_count}};
+  measure_index_rebuild(cluster, out);
   jobs.open_permanently();
   return out;
 }

@@ -19,7 +19,7 @@ namespace {
 
 using nlohmann::ordered_json;
 
-ordered_json measure(const std::function<ordered_json()>& benchmark) {
+ordered_json run_in_child_process(const std::function<ordered_json()>& benchmark) {
   return in_own_process([&]() -> ordered_json {
     try {
       return benchmark();
@@ -29,22 +29,22 @@ ordered_json measure(const std::function<ordered_json()>& benchmark) {
   });
 }
 
-void print(const std::string& title, const ordered_json& x) {
+void print_report(const std::string& title, const ordered_json& x) {
   std::cout << title << ":\n";
   for (const auto& [name, value] : x.items())
     std::cout << "  " << name << ": " << value << '\n';
 }
 
 /// Runs the benchmarks. A small backlog is the baseline for the large one.
-int run(std::size_t jobs, const backlog& many, bool json) {
-  const backlog few{1'000, 0};
+int run(std::size_t jobs, const backlog_size& many, bool json) {
+  const backlog_size few{1'000, 0};
   ordered_json report;
   if (jobs > 0)
-    report["three processes with 64 workers each"] = measure(
+    report["three processes with 64 workers each"] = run_in_child_process(
       [&] { return measure_throughput(jobs); });
   if (many.jobs > 0) {
-    report["few jobs wait"] = measure([&] { return measure_backlog(few); });
-    report["many jobs wait"] = measure([&] { return measure_backlog(many); });
+    report["few jobs wait"] = run_in_child_process([&] { return measure_backlog(few); });
+    report["many jobs wait"] = run_in_child_process([&] { return measure_backlog(many); });
   }
   if (json)
     std::cout << report.dump(2) << '\n';
@@ -52,7 +52,7 @@ int run(std::size_t jobs, const backlog& many, bool json) {
   for (const auto& [title, x] : report.items()) {
     failed = failed || x.count("error") != 0;
     if (!json)
-      print(title, x);
+      print_report(title, x);
   }
   return failed ? 1 : 0;
 }
@@ -81,9 +81,9 @@ int main(int argc, char** argv) {
     return 2;
   }
   const auto jobs = given["jobs"].as<std::size_t>();
-  const quorate::bench::backlog many{given["waiting"].as<std::size_t>(),
-                                     given["timers"].as<std::size_t>()};
-  const bool valid = jobs <= 10'000'000 && many.jobs <= 10'000'000 && many.timers <= 1'000'000;
+  const quorate::bench::backlog_size many{given["waiting"].as<std::size_t>(),
+                                          given["timers"].as<std::size_t>()};
+  const bool valid = jobs <= 10'000'000 && many.jobs <= 10'000'000 && many.schedules <= 1'000'000;
   if (given.count("help") != 0 || !valid) {
     std::cout << known;
     return given.count("help") != 0 ? 0 : 2;

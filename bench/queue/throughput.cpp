@@ -25,9 +25,9 @@ namespace {
 using namespace std::chrono_literals;
 using clock = std::chrono::steady_clock;
 
-constexpr std::size_t processes = 3;
-constexpr std::size_t workers = 64; ///< Workers per process.
-constexpr const char* start_key = "begins";
+constexpr std::size_t process_count = 3;
+constexpr std::size_t workers_per_process = 64; ///< Workers per process.
+constexpr const char* start_signal_key = "begins";
 constexpr const char* queue_name = "jobs";
 
 /// A process with its node and its workers.
@@ -40,9 +40,9 @@ public:
 
   void start_workers() {
     workers_ = std::make_unique<queue_workers>(require_ok(queue{node_.client(), queue_name}.work(
-      workers, [](const job&) -> result<std::string> { return "done"; })));
+      workers_per_process, [](const job&) -> result<std::string> { return "done"; })));
   }
-  void add(std::size_t count) {
+  void enqueue_jobs(std::size_t count) {
     queue jobs{node_.client(), queue_name};
     add_jobs(jobs, std::to_string(::getpid()) + '.', count);
   }
@@ -62,11 +62,11 @@ private:
 [[noreturn]] void run_child_worker(const node_options& options, std::size_t jobs) {
   worker_process self{options};
   auto client = self.client();
-  auto starts = require_ok(client.watch(only(start_key)));
+  auto starts = require_ok(client.watch(only(start_signal_key)));
   self.start_workers();
   require_ok(client.put("ready/" + options.name, ""));
   require_ok(starts.next());
-  self.add(jobs);
+  self.enqueue_jobs(jobs);
   require_ok(client.put("added/" + options.name, ""));
   for (;;)
     ::pause();
@@ -86,7 +86,7 @@ void wait_for_keys(quorate::client store, const std::string& key_prefix, std::si
                            + " keys that begin with " + key_prefix};
 }
 
-std::uint64_t log_bytes(const node_status& x) {
+std::uint64_t stored_log_bytes(const node_status& x) {
   for (const auto& each : x.counters)
     if (each.name == "bytes_total" && each.label == "stored")
       return each.value;
@@ -125,7 +125,7 @@ std::pair<double, double> measure_latency(quorate::client store) {
   return {median_us(std::move(puts)), median_us(std::move(starts))};
 }
 
-double rounded(double x) {
+double round_to_hundredths(double x) {
   return std::round(x * 100) / 100;
 }
 
@@ -133,48 +133,50 @@ double rounded(double x) {
 
 nlohmann::ordered_json measure_throughput(std::size_t jobs) {
   const scratch_directory files;
-  std::vector<node_options> configs(processes);
+  std::vector<node_options> configs(process_count);
   std::vector<std::string> addresses;
-  for (std::size_t i = 0; i < processes; ++i) {
+  for (std::size_t i = 0; i < process_count; ++i) {
     configs[i].name = "n" + std::to_string(i + 1);
-    addresses.push_back(configs[i].name + "=127.0.0.1:" + std::to_string(free_port()));
+    addresses.push_back(configs[i].name + "=127.0.0.1:" + std::to_string(find_free_port()));
   }
   std::vector<std::unique_ptr<child_process>> children;
   for (auto& options : configs) {
     options.initial_nodes = addresses;
     options.data_dir = files.path() + '/' + options.name;
   }
-  const auto part = jobs / processes;
-  for (std::size_t i = 1; i < processes; ++i)
+  const auto part = jobs / process_count;
+  for (std::size_t i = 1; i < process_count; ++i)
     children.push_back(
       std::make_unique<child_process>([&] { run_child_worker(configs[i], part); }));
   worker_process self{configs.front()};
   self.start_workers();
   auto client = self.client();
-  wait_for_keys(client, "ready/", processes - 1);
+  wait_for_keys(client, "ready/", process_count - 1);
   const auto [put_us, start_us] = measure_latency(client);
 
   const auto before = self.status();
   const auto from = clock::now();
-  require_ok(client.put(start_key, ""));
-  self.add(part);
-  wait_for_keys(client, "added/", processes - 1);
+  require_ok(client.put(start_signal_key, ""));
+  self.enqueue_jobs(part);
+  wait_for_keys(client, "added/", process_count - 1);
   const std::chrono::duration<double> added = clock::now() - from;
   wait_for_keys(client, "_quorate/1/jobs/jobs/0", 0); // The key prefix of pending jobs.
   const std::chrono::duration<double> done = clock::now() - from;
   const auto after = self.status();
-  const auto count = static_cast<double>(part * processes);
+  const auto count = static_cast<double>(part * process_count);
   return {
-    {"jobs", part * processes},
+    {"jobs", part * process_count},
     {"jobs_a_second", std::round(count / done.count())},
     {"put_p50_us", std::round(put_us)},
     {"enqueue_to_start_p50_us", std::round(start_us)},
-    {"enqueue_to_start_in_puts", rounded(start_us / put_us)},
-    {"seconds_until_added", rounded(added.count())},
+    {"enqueue_to_start_in_puts", round_to_hundredths(start_us / put_us)},
+    {"seconds_until_added", round_to_hundredths(added.count())},
     {"entries_each",
-     rounded(static_cast<double>(after.commit.value - before.commit.value) / count)},
-    {"bytes_each", std::round(static_cast<double>(log_bytes(after) - log_bytes(before)) / count)},
-    {"writes_each", rounded(static_cast<double>(after.store.value - before.store.value) / count)}};
+     round_to_hundredths(static_cast<double>(after.commit.value - before.commit.value) / count)},
+    {"bytes_each",
+     std::round(static_cast<double>(stored_log_bytes(after) - stored_log_bytes(before)) / count)},
+    {"writes_each",
+     round_to_hundredths(static_cast<double>(after.store.value - before.store.value) / count)}};
 }
 
 } // namespace quorate::bench

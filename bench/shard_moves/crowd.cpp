@@ -39,7 +39,7 @@ double ms_since(clock::time_point from) {
 
 class process_group {
 public:
-  process_group() : cluster_(start()) {
+  process_group() : cluster_(start_cluster()) {
     // nop
   }
   ~process_group() {
@@ -51,7 +51,7 @@ public:
   void add_process() {
     shards_options options;
     options.count = shard_count;
-    const shard_callbacks counted{[this](const shard&) { ++owned_shards_, ++moves_; },
+    const shard_callbacks counted{[this](const shard&) { ++owned_shards_, ++shard_move_count_; },
                                   [this](const shard&) { --owned_shards_; }};
     auto joined = shards::join(cluster_->client(), "crowd", counted, options);
     if (!joined)
@@ -70,17 +70,17 @@ public:
     }
   }
 
-  std::uint64_t moves() const {
-    return moves_;
+  std::uint64_t shard_move_count() const {
+    return shard_move_count_;
   }
   /// Returns the store's revision, which counts its writes.
-  std::uint64_t changes() {
+  std::uint64_t store_revision() {
     const auto now = cluster_->client().status();
     return now ? now->current.value : 0;
   }
 
 private:
-  static std::optional<local_cluster> start() {
+  static std::optional<local_cluster> start_cluster() {
     local_cluster_options options;
     options.work_lease = 30s;
     options.deadline = 1min;
@@ -91,7 +91,7 @@ private:
   }
 
   std::atomic<std::uint32_t> owned_shards_{0};
-  std::atomic<std::uint64_t> moves_{0};
+  std::atomic<std::uint64_t> shard_move_count_{0};
   std::optional<local_cluster> cluster_;
   std::vector<shards> participants_;
 };
@@ -125,16 +125,16 @@ nlohmann::ordered_json measure_many_processes(std::uint32_t processes) {
 
   out["idle_cpu_percent"] = {idle_without, idle_with_one, idle_cpu_percent()};
 
-  const auto moves = group.moves();
-  const auto changes = group.changes();
+  const auto moves = group.shard_move_count();
+  const auto changes = group.store_revision();
   const auto one_cpu = cpu_seconds();
   const auto join_start = clock::now();
   group.add_process();
   group.wait_until_balanced();
   out["one_more_ms"] = ms_since(join_start);
   out["one_more_cpu_ms"] = (cpu_seconds() - one_cpu) * 1'000;
-  out["one_more_moves"] = group.moves() - moves;
-  out["one_more_changes"] = group.changes() - changes;
+  out["one_more_moves"] = group.shard_move_count() - moves;
+  out["one_more_changes"] = group.store_revision() - changes;
   return out;
 }
 

@@ -30,7 +30,7 @@ using namespace std::chrono_literals;
 using nlohmann::ordered_json;
 using clock = ownership_tracker::clock;
 
-constexpr auto lease = 3s;
+constexpr auto lease_ttl = 3s;
 constexpr std::uint32_t large_shard_count = 2'048;
 
 double ms_between(clock::time_point from, clock::time_point to) {
@@ -44,7 +44,7 @@ T value_or_throw(result<T> x) {
   return std::move(x).value();
 }
 
-ordered_json summary(std::string name, std::vector<double> gaps_ms) {
+ordered_json summarize_durations(std::string name, std::vector<double> gaps_ms) {
   std::sort(gaps_ms.begin(), gaps_ms.end());
   return {{"what", std::move(name)},
           {"repetitions", gaps_ms.size()},
@@ -65,25 +65,25 @@ public:
     shards_options options;
     options.count = count;
     shard_set_.emplace(
-      value_or_throw(shards::join(cluster_.client(), name, record_.callbacks(), options)));
+      value_or_throw(shards::join(cluster_.client(), name, ownership_.callbacks(), options)));
   }
   void leave() {
     shard_set_.reset();
   }
   clock::time_point wait_until_owns(std::size_t count) {
-    const auto at = record_.wait_until_owns(count);
+    const auto at = ownership_.wait_until_owns(count);
     if (at == clock::time_point{})
       throw std::runtime_error{"shards don't come to where they should be: "
                                + std::to_string(count)};
     return at;
   }
-  clock::time_point last_release() const {
-    return record_.last_release();
+  clock::time_point last_release_time() const {
+    return ownership_.last_release_time();
   }
 
 private:
   remote_cluster cluster_;
-  ownership_tracker record_;
+  ownership_tracker ownership_;
   std::optional<shards> shard_set_;
 };
 
@@ -100,9 +100,9 @@ ordered_json measure_single_handoff(const remote_options& to, int repetitions) {
     std::this_thread::sleep_for(500ms); // Let the join settle.
     has.leave();
     const auto begun = next.wait_until_owns(1);
-    gaps.push_back(ms_between(has.last_release(), begun));
+    gaps.push_back(ms_between(has.last_release_time(), begun));
   }
-  return summary("a shard that is given back has its next process", std::move(gaps));
+  return summarize_durations("a shard that is given back has its next process", std::move(gaps));
 }
 
 /// Measures the time from a graceful leave until all of the process's shards have a new owner.
@@ -120,7 +120,8 @@ ordered_json measure_bulk_handoff(const remote_options& to, int repetitions) {
     goes.leave();
     gaps.push_back(ms_between(from, stays.wait_until_owns(large_shard_count)));
   }
-  return summary("1,024 shards of a process that ends have their next one", std::move(gaps));
+  return summarize_durations("1,024 shards of a process that ends have their next one",
+                             std::move(gaps));
 }
 
 /// Measures put latency as the baseline: a shard move takes several sequential writes.
@@ -133,10 +134,10 @@ ordered_json measure_put(const remote_options& to) {
     value_or_throw(client.put("key", "value"));
     times.push_back(ms_between(from, clock::now()));
   }
-  return summary("a put is done", std::move(times));
+  return summarize_durations("a put is done", std::move(times));
 }
 
-ordered_json measure_failover(const remote_options& to, victim& child) {
+ordered_json measure_failover(const remote_options& to, killable_worker& child) {
   worker stays{to};
   stays.join("killed", large_shard_count);
   stays.wait_until_owns(large_shard_count);
@@ -145,21 +146,22 @@ ordered_json measure_failover(const remote_options& to, victim& child) {
   std::this_thread::sleep_for(1s);
   const auto from = clock::now();
   child.kill();
-  return summary(
+  return summarize_durations(
     "1,024 shards of a process that is killed, with a lease of 3 s, have their next one",
     {ms_between(from, stays.wait_until_owns(large_shard_count))});
 }
 
-ordered_json measure(const std::string& quorate, int repetitions, victim& child) {
+ordered_json run_all_measurements(const std::string& quorate, int repetitions,
+                                  killable_worker& child) {
   three_processes on{quorate};
   on.wait_until_whole();
   auto to = on.access();
-  to.work_lease = lease;
+  to.work_lease = lease_ttl;
   return {measure_put(to), measure_single_handoff(to, repetitions),
           measure_bulk_handoff(to, std::min(repetitions, 5)), measure_failover(to, child)};
 }
 
-void print(const ordered_json& x) {
+void print_summary(const ordered_json& x) {
   std::cout << x["what"].get<std::string>() << " after " << x["median_ms"].get<double>()
             << " ms in the median, " << x["min_ms"].get<double>() << " to "
             << x["max_ms"].get<double>() << " ms, of " << x["repetitions"].get<int>() << std::endl;
@@ -167,14 +169,14 @@ void print(const ordered_json& x) {
 
 int run(const std::string& quorate, int repetitions, std::uint32_t processes, bool json) {
   const auto many_processes = in_own_process([&] { return measure_many_processes(processes); });
-  victim child;
-  const auto moves = measure(quorate, repetitions, child);
+  killable_worker child;
+  const auto moves = run_all_measurements(quorate, repetitions, child);
   if (json) {
     std::cout << ordered_json{{"moves", moves}, {"crowd", many_processes}}.dump(2) << '\n';
     return 0;
   }
   for (const auto& each : moves)
-    print(each);
+    print_summary(each);
   for (const auto& [name, value] : many_processes.items())
     std::cout << name << ": " << value << '\n';
   return 0;

@@ -20,24 +20,24 @@ shard_callbacks ownership_tracker::callbacks() {
   return {[this](const shard&) {
             const std::lock_guard guard{mutex_};
             last_acquisition_ = clock::now();
-            ++owned_;
+            ++owned_shard_count_;
             changed_.notify_all();
           },
           [this](const shard&) {
             const std::lock_guard guard{mutex_};
             last_release_ = clock::now();
-            --owned_;
+            --owned_shard_count_;
             changed_.notify_all();
           }};
 }
 
 ownership_tracker::clock::time_point ownership_tracker::wait_until_owns(std::size_t count) {
   std::unique_lock lock{mutex_};
-  const bool in_time = changed_.wait_for(lock, 1min, [&] { return owned_ == count; });
+  const bool in_time = changed_.wait_for(lock, 1min, [&] { return owned_shard_count_ == count; });
   return in_time ? last_acquisition_ : clock::time_point{};
 }
 
-ownership_tracker::clock::time_point ownership_tracker::last_release() const {
+ownership_tracker::clock::time_point ownership_tracker::last_release_time() const {
   const std::lock_guard guard{mutex_};
   return last_release_;
 }
@@ -47,7 +47,7 @@ ownership_tracker::clock::time_point ownership_tracker::last_release() const {
 namespace {
 
 /// The main function of the child process.
-[[noreturn]] void work_until_killed(int orders) {
+[[noreturn]] void own_shards_until_killed(int orders) {
   std::string text;
   char buffer[4096];
   for (ssize_t got = 0; (got = ::read(orders, buffer, sizeof buffer)) > 0;)
@@ -71,27 +71,28 @@ namespace {
 
 } // namespace
 
-victim::victim() {
+killable_worker::killable_worker() {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0)
     throw std::runtime_error{"no pipe"};
-  process_ = ::fork();
-  if (process_ < 0)
+  child_pid_ = ::fork();
+  if (child_pid_ < 0)
     throw std::runtime_error{"no process"};
-  if (process_ == 0) {
+  if (child_pid_ == 0) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ::close(ends[1]);
-    work_until_killed(ends[0]);
+    own_shards_until_killed(ends[0]);
   }
   ::close(ends[0]);
   command_pipe_ = ends[1];
 }
 
-victim::~victim() {
+killable_worker::~killable_worker() {
   kill();
 }
 
-void victim::join(const remote_options& cluster, const std::string& name, std::uint32_t count) {
+void killable_worker::join(const remote_options& cluster, const std::string& name,
+                           std::uint32_t count) {
   const nlohmann::json order{{"addresses", cluster.addresses},
                              {"ca", cluster.tls.ca_file},
                              {"certificate", cluster.tls.certificate_file},
@@ -105,13 +106,13 @@ void victim::join(const remote_options& cluster, const std::string& name, std::u
   ::close(std::exchange(command_pipe_, -1));
 }
 
-void victim::kill() {
+void killable_worker::kill() {
   if (command_pipe_ >= 0)
     ::close(std::exchange(command_pipe_, -1));
-  if (process_ == 0)
+  if (child_pid_ == 0)
     return;
-  ::kill(process_, SIGKILL);
-  ::waitpid(std::exchange(process_, 0), nullptr, 0);
+  ::kill(child_pid_, SIGKILL);
+  ::waitpid(std::exchange(child_pid_, 0), nullptr, 0);
 }
 
 } // namespace quorate::bench

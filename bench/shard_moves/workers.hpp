@@ -30,12 +30,12 @@ public:
   /// Waits until exactly `count` shards are owned. Returns the time of the last acquisition, or
   /// zero after a one-minute timeout.
   clock::time_point wait_until_owns(std::size_t count);
-  clock::time_point last_release() const;
+  clock::time_point last_release_time() const;
 
 private:
   mutable std::mutex mutex_;
   std::condition_variable changed_;
-  std::size_t owned_ = 0;
+  std::size_t owned_shard_count_ = 0;
   clock::time_point last_acquisition_;
   clock::time_point last_release_;
 };
@@ -43,19 +43,19 @@ private:
 /// A child process that joins a shard set on request and owns shards until it is killed.
 ///
 /// Thread safety: not thread-safe.
-class victim {
+class killable_worker {
 public:
   /// Forks, so it must run before any thread starts.
-  victim();
-  ~victim();
-  victim(const victim&) = delete;
-  victim& operator=(const victim&) = delete;
+  killable_worker();
+  ~killable_worker();
+  killable_worker(const killable_worker&) = delete;
+  killable_worker& operator=(const killable_worker&) = delete;
 
   void join(const remote_options& cluster, const std::string& name, std::uint32_t count);
   void kill();
 
 private:
-  pid_t process_ = 0;
+  pid_t child_pid_ = 0;
   int command_pipe_ = -1;
 };
 

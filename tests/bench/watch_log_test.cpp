@@ -11,13 +11,13 @@ namespace quorate::bench {
 namespace {
 
 /// Three writes at 10, 20 and 30 ns. The last one changes both keys.
-const std::vector<change> written{{2, 10, 0}, {3, 20, 1}, {4, 30, 0}, {4, 30, 1}};
+const std::vector<key_change> written{{2, 10, 0}, {3, 20, 1}, {4, 30, 0}, {4, 30, 1}};
 
 watch_log complete_log() {
   watch_log out;
-  out.to = 2;
-  out.first = 2;
-  out.until = 4;
+  out.end_key = 2;
+  out.start_revision = 2;
+  out.target_revision = 4;
   out.events = {{2, 15, 0}, {3, 26, 1}, {4, 37, 1}, {4, 37, 0}};
   return out;
 }
@@ -30,7 +30,7 @@ watch_counts check_log(const watch_log& log) {
 
 TEST(watch_check, passes_if_every_change_arrives_once_and_in_order) {
   const auto found = check_log(complete_log());
-  EXPECT_TRUE(found.good());
+  EXPECT_TRUE(found.has_no_violations());
   EXPECT_EQ(found.watches, 1u);
   EXPECT_EQ(found.events, 4u);
   EXPECT_EQ(found.events_in_window, 3u);
@@ -41,31 +41,31 @@ TEST(watch_check, passes_if_every_change_arrives_once_and_in_order) {
 TEST(watch_check, counts_missed_events) {
   auto log = complete_log();
   log.events.erase(log.events.begin() + 1);
-  EXPECT_EQ(check_log(log).missed, 1u);
-  log.compacted.push_back({3, 3});
-  EXPECT_TRUE(check_log(log).good());
-  EXPECT_EQ(check_log(log).compacted, 1u);
+  EXPECT_EQ(check_log(log).missed_events, 1u);
+  log.compaction_gaps.push_back({3, 3});
+  EXPECT_TRUE(check_log(log).has_no_violations());
+  EXPECT_EQ(check_log(log).compaction_gap_count, 1u);
   log.events.pop_back();
-  EXPECT_EQ(check_log(log).missed, 1u);
+  EXPECT_EQ(check_log(log).missed_events, 1u);
 }
 
 TEST(watch_check, counts_duplicate_and_reordered_events) {
   auto log = complete_log();
   log.events.insert(log.events.begin() + 1, log.events.front());
-  EXPECT_EQ(check_log(log).repeated, 1u);
+  EXPECT_EQ(check_log(log).repeated_events, 1u);
   log = complete_log();
   std::swap(log.events[0], log.events[1]);
-  EXPECT_EQ(check_log(log).repeated, 1u);
+  EXPECT_EQ(check_log(log).repeated_events, 1u);
 }
 
 TEST(watch_check, requires_only_watched_keys_and_revisions) {
   auto log = complete_log();
-  log.to = 1;
-  log.until = 3;
+  log.end_key = 1;
+  log.target_revision = 3;
   log.events = {{2, 15, 0}};
-  EXPECT_TRUE(check_log(log).good());
+  EXPECT_TRUE(check_log(log).has_no_violations());
   log.events = {{2, 15, 0}, {3, 16, 0}}; // Includes a write with an unknown outcome.
-  EXPECT_TRUE(check_log(log).good());
+  EXPECT_TRUE(check_log(log).has_no_violations());
 }
 
 } // namespace

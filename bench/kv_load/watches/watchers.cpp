@@ -15,7 +15,7 @@ using clock = std::chrono::steady_clock;
 using namespace std::chrono_literals;
 
 /// Attempts per final write; the cluster may still be recovering after the load.
-constexpr int attempts_max = 50;
+constexpr int marker_write_attempts_max = 50;
 
 } // namespace
 
@@ -23,15 +23,15 @@ constexpr int attempts_max = 50;
 
 watcher::watcher(std::uint32_t number, std::uint32_t first_key, std::uint32_t keys, client cluster,
                  const setup& config)
-  : number_(number),
+  : watch_number_(number),
     setup_(config),
-    keys_(keys_from(first_key, keys, config.shape)),
+    keys_(make_key_range(first_key, keys, config.shape)),
     cluster_(std::move(cluster)) {
-  log_.from = first_key;
-  log_.to = std::min(config.shape.keys, first_key + keys);
+  log_.first_key = first_key;
+  log_.end_key = std::min(config.shape.keys, first_key + keys);
 }
 
-std::int64_t watcher::ns_at(clock::time_point x) const {
+std::int64_t watcher::ns_since_epoch(clock::time_point x) const {
   return std::chrono::nanoseconds{x - setup_.epoch}.count();
 }
 
@@ -55,50 +55,52 @@ result<bool> watcher::has_started() {
   const std::lock_guard guard{mutex_};
   if (failure_.code != errc::none)
     return failure_;
-  if (log_.first != 0)
+  if (log_.start_revision != 0)
     return true;
-  log_.first = watch_ ? watch_->from().value : 0;
+  log_.start_revision = watch_ ? watch_->from().value : 0;
   started_at_ = clock::now();
-  return log_.first != 0;
+  return log_.start_revision != 0;
 }
 
 void watcher::on_update(const result<watch_update>& update) {
   if (!update)
-    return fail(update.error());
-  const auto now = ns_at(clock::now());
+    return on_watch_error(update.error());
+  const auto now = ns_since_epoch(clock::now());
   for (const auto& each : update->events)
     log_.events.push_back({update->at.value, now, key_number(each.now.key)});
-  if (setup_.keeps_lines)
+  if (setup_.records_history)
     partial_update_.events.insert(partial_update_.events.end(), update->events.begin(),
                                   update->events.end());
   if (!update->complete)
     return;
   partial_update_.at = update->at;
-  if (setup_.keeps_lines)
-    lines_.push_back(
-      watch_update_line(number_, now, std::exchange(partial_update_, {}), setup_.shape));
-  reached_ = update->at.value;
+  if (setup_.records_history)
+    history_lines_.push_back(format_watch_update_line(
+      watch_number_, now, std::exchange(partial_update_, {}), setup_.shape));
+  received_revision_ = update->at.value;
 }
 
-void watcher::fail(const error& failure) {
+void watcher::on_watch_error(const error& failure) {
   if (failure.code == errc::compacted) {
-    log_.compacted.push_back({reached_ + 1, failure.at.value});
-    if (setup_.keeps_lines)
-      lines_.push_back(compacted_line(number_, ns_at(clock::now()), failure.at));
-    reached_ = failure.at.value;
+    log_.compaction_gaps.push_back({received_revision_ + 1, failure.at.value});
+    if (setup_.records_history)
+      history_lines_.push_back(
+        format_compaction_line(watch_number_, ns_since_epoch(clock::now()), failure.at));
+    received_revision_ = failure.at.value;
     return open(revision{failure.at.value + 1});
   }
-  if (failure.code == errc::deadline_exceeded && reached_ != 0)
-    return open(revision{reached_ + 1});
+  if (failure.code == errc::deadline_exceeded && received_revision_ != 0)
+    return open(revision{received_revision_ + 1});
   const std::lock_guard guard{mutex_};
   failure_ = failure;
 }
 
-std::vector<std::string> watcher::lines() const {
+std::vector<std::string> watcher::history_lines() const {
   std::vector<std::string> out{
-    watch_line(number_, keys_, ns_at(requested_at_), ns_at(started_at_), revision{log_.first})};
-  out.insert(out.end(), lines_.begin(), lines_.end());
-  out.push_back(watch_end_line(number_, revision{log_.until}));
+    format_watch_start_line(watch_number_, keys_, ns_since_epoch(requested_at_),
+                            ns_since_epoch(started_at_), revision{log_.start_revision})};
+  out.insert(out.end(), history_lines_.begin(), history_lines_.end());
+  out.push_back(format_watch_end_line(watch_number_, revision{log_.target_revision}));
   return out;
 }
 
@@ -136,14 +138,14 @@ result<void> watchers::start(std::chrono::milliseconds timeout) {
 }
 
 /// Returns false if the write failed or its outcome is unknown.
-bool watchers::write(client& cluster, std::uint32_t key) {
+bool watchers::write_end_marker(client& cluster, std::uint32_t key) {
   const auto now_ns = [this] {
     return std::chrono::nanoseconds{clock::now() - setup_.epoch}.count();
   };
   record entry;
   entry.kind = op_kind::put;
   entry.key = key;
-  entry.value = {writer_, ++values_};
+  entry.value = {writer_id_, ++written_value_count_};
   entry.call_ns = now_ns();
   const auto done = cluster.put(key_text(key, setup_.shape.key_bytes),
                                 value_text(entry.value, setup_.shape.value_bytes));
@@ -153,21 +155,21 @@ bool watchers::write(client& cluster, std::uint32_t key) {
                                                                : outcome::rejected;
   if (done) {
     entry.at = *done;
-    last_changes_.push_back({done->value, entry.call_ns, key});
+    end_marker_changes_.push_back({done->value, entry.call_ns, key});
   }
-  last_writes_.add(entry);
+  end_marker_history_.add(entry);
   return static_cast<bool>(done);
 }
 
 void watchers::finish(client cluster, std::uint32_t writer, std::chrono::milliseconds timeout) {
-  writer_ = writer;
+  writer_id_ = writer;
   std::map<std::uint32_t, revision> written; // By key.
   for (auto& current : watchers_) {
     const auto key = current.first_key();
-    for (int i = 0; written.count(key) == 0 && i < attempts_max; ++i)
-      if (write(cluster, key))
-        written[key] = revision{last_changes_.back().revision};
-    current.expect(written[key]);
+    for (int i = 0; written.count(key) == 0 && i < marker_write_attempts_max; ++i)
+      if (write_end_marker(cluster, key))
+        written[key] = revision{end_marker_changes_.back().revision};
+    current.set_target_revision(written[key]);
   }
   const auto until = clock::now() + timeout;
   for (const auto& each : watchers_)
@@ -175,9 +177,9 @@ void watchers::finish(client cluster, std::uint32_t writer, std::chrono::millise
       std::this_thread::sleep_for(1ms);
 }
 
-watch_counts watchers::check(std::vector<change> acknowledged, std::int64_t from_ns,
+watch_counts watchers::check(std::vector<key_change> acknowledged, std::int64_t from_ns,
                              std::int64_t until_ns) const {
-  acknowledged.insert(acknowledged.end(), last_changes_.begin(), last_changes_.end());
+  acknowledged.insert(acknowledged.end(), end_marker_changes_.begin(), end_marker_changes_.end());
   sort_by_revision(acknowledged);
   watch_counts out;
   for (const auto& each : watchers_)
@@ -187,9 +189,9 @@ watch_counts watchers::check(std::vector<change> acknowledged, std::int64_t from
 
 void watchers::write_history_to(std::ostream& out) const {
   for (const auto& each : watchers_)
-    for (const auto& line : each.lines())
+    for (const auto& line : each.history_lines())
       out << line << '\n';
-  write_history(out, writer_, last_writes_, setup_.shape.key_bytes);
+  write_history(out, writer_id_, end_marker_history_, setup_.shape.key_bytes);
 }
 
 } // namespace quorate::bench

@@ -28,7 +28,7 @@ public:
   struct setup {
     workload_shape shape;
     const std::chrono::steady_clock::time_point& epoch; ///< Set when the load starts.
-    bool keeps_lines = false;
+    bool records_history = false;
   };
 
   watcher(std::uint32_t number, std::uint32_t first_key, std::uint32_t keys, client cluster,
@@ -40,40 +40,41 @@ public:
   /// Returns whether the watch is established, or the error that made it fail.
   result<bool> has_started();
   /// Sets the revision that the watch must reach.
-  void expect(revision until) noexcept {
-    log_.until = until.value;
+  void set_target_revision(revision until) noexcept {
+    log_.target_revision = until.value;
   }
   bool has_caught_up() const noexcept {
-    return reached_ >= log_.until;
+    return received_revision_ >= log_.target_revision;
   }
   std::uint32_t first_key() const noexcept {
-    return log_.from;
+    return log_.first_key;
   }
 
   const bench::watch_log& log() const noexcept {
     return log_;
   }
   /// Returns the history lines. Events are included only with `keeps_lines`.
-  std::vector<std::string> lines() const;
+  std::vector<std::string> history_lines() const;
 
 private:
   void open(revision from);
   void on_update(const result<watch_update>& update);
-  void fail(const error& failure);
-  std::int64_t ns_at(std::chrono::steady_clock::time_point x) const;
+  void on_watch_error(const error& failure);
+  std::int64_t ns_since_epoch(std::chrono::steady_clock::time_point x) const;
 
-  const std::uint32_t number_;
+  const std::uint32_t watch_number_;
   const setup& setup_;
   const key_range keys_;
   client cluster_;
   bench::watch_log log_;
-  std::vector<std::string> lines_;
+  std::vector<std::string> history_lines_;
   /// Events received so far of a large write that spans several updates.
   watch_update partial_update_;
   std::chrono::steady_clock::time_point requested_at_;
   std::chrono::steady_clock::time_point started_at_;
-  std::atomic<std::uint64_t> reached_{0}; ///< All events up to this revision were received.
-  std::mutex mutex_;                      ///< Guards the members below.
+  std::atomic<std::uint64_t> received_revision_{0}; ///< All events up to this revision were
+                                                    ///< received.
+  std::mutex mutex_;                                ///< Guards the members below.
   std::optional<watch> watch_;
   error failure_;
 };
@@ -93,20 +94,20 @@ public:
 
   /// Checks all watches after the cluster has stopped. `acknowledged` holds the other clients'
   /// writes.
-  watch_counts check(std::vector<change> acknowledged, std::int64_t from_ns,
+  watch_counts check(std::vector<key_change> acknowledged, std::int64_t from_ns,
                      std::int64_t until_ns) const;
   /// Writes the received events and the writes made by `finish`.
   void write_history_to(std::ostream& out) const;
 
 private:
-  bool write(client& cluster, std::uint32_t key);
+  bool write_end_marker(client& cluster, std::uint32_t key);
 
   const watcher::setup setup_;
   std::deque<watcher> watchers_;
-  client_history last_writes_;
-  std::vector<change> last_changes_;
-  std::uint32_t writer_ = 0;
-  std::uint32_t values_ = 0;
+  client_history end_marker_history_;
+  std::vector<key_change> end_marker_changes_;
+  std::uint32_t writer_id_ = 0;
+  std::uint32_t written_value_count_ = 0;
 };
 
 } // namespace quorate::bench
