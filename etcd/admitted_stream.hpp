@@ -19,20 +19,22 @@ namespace quorate::etcd {
 template <class Request, class Response>
 class admitted_stream final : public stream<Request, Response> {
 public:
-  using method = stream_ptr<Request, Response> (rpc_service::*)(ready_callback, bool);
+  using stream_factory_method = stream_ptr<Request, Response> (rpc_service::*)(ready_callback,
+                                                                               bool);
 
-  static stream_ptr<Request, Response> open(rpc_service& service, method make,
+  static stream_ptr<Request, Response> open(rpc_service& service, stream_factory_method make,
                                             const credentials& presented, ready_callback on_ready) {
     if constexpr (std::is_same_v<Request, health::HealthCheckRequest>) // Needs no authentication.
       return (service.*make)(std::move(on_ready), presented.needs_leader);
     auto out = std::make_shared<admitted_stream>();
     out->on_ready_ = std::move(on_ready);
     constexpr auto needed = std::is_same_v<Request, pb::SnapshotRequest>
-                              ? admission::root_or_operator
-                            : std::is_same_v<Request, pb::WatchRequest> ? admission::watch
+                              ? access_check::root_or_operator
+                            : std::is_same_v<Request, pb::WatchRequest>
+                              ? access_check::token_checked_per_watch
                             : std::is_same_v<Request, pb::LeaseKeepAliveRequest>
-                              ? admission::keep_alive
-                              : admission::stream;
+                              ? access_check::keep_alive
+                              : access_check::token_checked_once;
     service.admit(presented, needed,
                   [out, make, needs_leader = presented.needs_leader](const outcome& decision,
                                                                      rpc_service& authorized) {
@@ -40,7 +42,7 @@ public:
                     if (!out->on_ready_)
                       return;
                     if (decision)
-                      out->attach((authorized.*make)(out->on_ready_, needs_leader));
+                      out->attach_inner_stream((authorized.*make)(out->on_ready_, needs_leader));
                     else
                       out->refuse(decision);
                   });
@@ -55,9 +57,9 @@ public:
       return inner_->on_request(request);
     buffered_bytes_ += sizeof request + request.ByteSizeLong();
     if (buffered_bytes_ <= waiting_bytes_max)
-      buffered_.push_back(request);
+      buffered_requests_.push_back(request);
     else
-      refuse(refusal(status_code::resource_exhausted, texts::too_many_requests));
+      refuse(error_outcome(status_code::resource_exhausted, texts::too_many_requests));
   }
 
   void on_half_close() override {
@@ -73,7 +75,7 @@ public:
   }
 
   std::optional<outcome> final_outcome() const override {
-    if (const auto refused = std::atomic_load(&refused_))
+    if (const auto refused = std::atomic_load(&refusal_))
       return *refused;
     const auto inner = std::atomic_load(&inner_);
     return inner != nullptr ? inner->final_outcome() : std::nullopt;
@@ -87,9 +89,9 @@ public:
   }
 
 private:
-  void attach(const stream_ptr<Request, Response>& inner) {
+  void attach_inner_stream(const stream_ptr<Request, Response>& inner) {
     std::atomic_store(&inner_, inner);
-    for (const auto& each : std::exchange(buffered_, {}))
+    for (const auto& each : std::exchange(buffered_requests_, {}))
       inner->on_request(each);
     if (is_half_closed_)
       inner->on_half_close();
@@ -98,16 +100,16 @@ private:
 
   void refuse(const outcome& reason) {
     if (const auto notify = std::exchange(on_ready_, nullptr)) {
-      std::atomic_store(&refused_, std::make_shared<const outcome>(reason));
+      std::atomic_store(&refusal_, std::make_shared<const outcome>(reason));
       notify();
     }
   }
 
   stream_ptr<Request, Response> inner_;
-  std::shared_ptr<const outcome> refused_;
+  std::shared_ptr<const outcome> refusal_;
   std::mutex mutex_;        ///< Guards the members below, and writes to the two above.
   ready_callback on_ready_; ///< Empty once the client has disconnected or been refused.
-  std::vector<Request> buffered_;
+  std::vector<Request> buffered_requests_;
   std::size_t buffered_bytes_ = 0;
   bool is_half_closed_ = false;
 };

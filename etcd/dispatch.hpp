@@ -17,12 +17,12 @@ namespace quorate::etcd {
 inline constexpr std::size_t request_bytes_max = (std::size_t{1'536} + 512) << 10;
 
 /// Returns an error that makes clients fail over to another member.
-inline outcome too_many_streams() {
+inline outcome too_many_streams_error() {
   return {status_code::unavailable, "etcdserver: too many long-lived client connections"};
 }
 
 /// Uses gRPC's exact message, which clients recognize.
-inline outcome request_too_long(std::size_t bytes) {
+inline outcome request_too_long_error(std::size_t bytes) {
   return {status_code::resource_exhausted, "grpc: received message larger than max ("
                                              + std::to_string(bytes) + " vs. "
                                              + std::to_string(request_bytes_max) + ")"};
@@ -42,7 +42,7 @@ inline constexpr bool is_one_of = (std::is_same_v<Request, Kinds> || ...);
 
 /// Returns the access level that a request needs. Unlisted requests need root or an operator.
 template <class Request>
-admission admission_for([[maybe_unused]] const Request& request) {
+access_check required_access_check([[maybe_unused]] const Request& request) {
   if constexpr (is_one_of<Request, pb::RangeRequest, pb::PutRequest, pb::DeleteRangeRequest,
                           pb::TxnRequest, pb::CompactionRequest, pb::LeaseGrantRequest,
                           pb::LeaseRevokeRequest, pb::LeaseTimeToLiveRequest,
@@ -50,41 +50,41 @@ admission admission_for([[maybe_unused]] const Request& request) {
                           elections::LeaderRequest, elections::ResignRequest, pb::AuthStatusRequest,
                           pb::AuthDisableRequest, pb::AuthUserGetRequest, pb::AuthUserListRequest,
                           pb::AuthRoleGetRequest, pb::AuthRoleListRequest>)
-    return admission::checked_by_store;
+    return access_check::checked_by_store;
   else if constexpr (is_one_of<Request, pb::AuthenticateRequest>)
-    return admission::login;
+    return access_check::login;
   else if constexpr (is_one_of<Request, pb::MemberListRequest>)
-    return admission::member_list;
+    return access_check::member_list;
   else if constexpr (is_one_of<Request, pb::StatusRequest>)
-    return admission::any_user;
+    return access_check::any_user;
   else if constexpr (is_one_of<Request, pb::AlarmRequest>)
-    return request.action() == pb::AlarmRequest::GET ? admission::any_user : admission::root;
+    return request.action() == pb::AlarmRequest::GET ? access_check::any_user : access_check::root;
   else if constexpr (is_one_of<Request, pb::HashRequest, pb::HashKVRequest>)
-    return admission::root;
+    return access_check::root;
   else
-    return admission::root_or_operator;
+    return access_check::root_or_operator;
 }
 
 /// Lets a partitioned member fail early enough for a client with the usual 8 s timeout to try
 /// another member.
-inline constexpr std::chrono::milliseconds response_time_max{6'500};
+inline constexpr std::chrono::milliseconds store_request_timeout{6'500};
 
 /// Authorizes and handles a unary request. `client` holds the client's deadline.
 template <class Request, class Response>
 void dispatch(rpc_service& service, const credentials& presented, call_limits client,
               const Request& request, Response& response, done_callback on_done) {
   if (const auto bytes = request.ByteSizeLong(); bytes > request_bytes_max)
-    return on_done(request_too_long(bytes));
+    return on_done(request_too_long_error(bytes));
   if constexpr (is_one_of<Request, health::HealthCheckRequest>) {
     service.handle(request, response, std::move(on_done));
   } else {
-    client.each = response_time_max;
-    service.admit(presented, admission_for(request),
+    client.each = store_request_timeout;
+    service.admit(presented, required_access_check(request),
                   [&request, &response, client = std::move(client), on_done = std::move(on_done)](
                     const outcome& decision, rpc_service& authorized) mutable {
                     if (!decision)
                       return on_done(decision);
-                    authorized.set_limits(std::move(client));
+                    authorized.set_call_limits(std::move(client));
                     authorized.handle(request, response, std::move(on_done));
                   });
   }

@@ -32,7 +32,7 @@ using std::chrono::milliseconds;
 /// How long shutdown waits for RPCs in flight.
 constexpr milliseconds shutdown_grace{1'000};
 
-web::server_limits limits() {
+web::server_limits make_server_limits() {
   web::server_limits out;
   out.connections_max = 65'536; // High, because clients keep their connections open.
   out.body_bytes_max = 4 << 20; // The largest request in Base64, plus whitespace.
@@ -42,7 +42,7 @@ web::server_limits limits() {
 }
 
 /// Returns the URL that is advertised to clients.
-std::string url_of(const front_options& options, std::uint16_t port) {
+std::string make_advertised_url(const front_options& options, std::uint16_t port) {
   auto address = *parse_endpoint(options.advertise.empty() ? options.listen : options.advertise);
   if (address.port == 0)
     address.port = port;
@@ -59,7 +59,7 @@ web::response not_found_page() {
   return {404, "text/plain; charset=utf-8", "404 page not found\n", {}};
 }
 
-error invalid_option(const std::string& option, const std::string& message) {
+error invalid_option_error(const std::string& option, const std::string& message) {
   return make_error(errc::invalid_argument, "front_options." + option + ": " + message);
 }
 
@@ -68,33 +68,33 @@ error invalid_option(const std::string& option, const std::string& message) {
 result<void> front_options::validate() const {
   const auto at = parse_endpoint(listen);
   if (!at)
-    return invalid_option("listen", at.error().message);
+    return invalid_option_error("listen", at.error().message);
   if (advertise.empty() && is_every_address(*at))
-    return invalid_option("advertise",
-                          "'" + listen + "' names no host that clients could connect to.");
+    return invalid_option_error("advertise",
+                                "'" + listen + "' names no host that clients could connect to.");
   if (!advertise.empty()) {
     const auto advertised = parse_endpoint(advertise);
     if (!advertised)
-      return invalid_option("advertise", advertised.error().message);
+      return invalid_option_error("advertise", advertised.error().message);
     if (is_every_address(*advertised))
-      return invalid_option("advertise",
-                            "'" + advertise + "' names no host that clients could connect to.");
+      return invalid_option_error(
+        "advertise", "'" + advertise + "' names no host that clients could connect to.");
   }
   for (const auto* urls : {&extra_urls, &metrics_urls})
     for (const auto& url : *urls)
       if (!is_plaintext_url(url) && !tls.wanted())
-        return invalid_option("tls", "it is required by '" + url + "'.");
+        return invalid_option_error("tls", "it is required by '" + url + "'.");
   if (!advertise_scheme.empty() && advertise_scheme != "http" && advertise_scheme != "https")
-    return invalid_option("advertise_scheme", "it must be http, https or empty.");
+    return invalid_option_error("advertise_scheme", "it must be http, https or empty.");
   if (external_ca && !tls.wanted())
-    return invalid_option("tls", "it is required by external_ca.");
+    return invalid_option_error("tls", "it is required by external_ca.");
   const bool lacks_ca = tls.ca_file.empty() && !(external_ca && certificate_optional);
   if (tls.wanted() && (lacks_ca || tls.certificate_file.empty() || tls.key_file.empty()))
-    return invalid_option("tls", "all three files are required, or none of them.");
+    return invalid_option_error("tls", "all three files are required, or none of them.");
   if (tokens.ttl < std::chrono::seconds{1} || tokens.ttl > std::chrono::hours{24 * 7})
-    return invalid_option("tokens.ttl", "it must be 1 s to 7 days.");
+    return invalid_option_error("tokens.ttl", "it must be 1 s to 7 days.");
   if (progress_interval < milliseconds{100} || progress_interval > std::chrono::hours{24})
-    return invalid_option("progress_interval", "it must be 100 ms to 1 day.");
+    return invalid_option_error("progress_interval", "it must be 100 ms to 1 day.");
   return {};
 }
 
@@ -110,7 +110,7 @@ public:
   ~state() {
     stop();
     streams_.clear();
-    tasks_.reset();
+    task_thread_.reset();
     service_.reset(); // Completes pending RPCs, which requires a live gateway.
   }
 
@@ -122,21 +122,23 @@ public:
     if (!made)
       return made.error();
     server_.emplace(std::move(*made));
-    url_ = url_of(options_, server_->port());
-    auto backend = cluster_of(node_, url_);
+    url_ = make_advertised_url(options_, server_->port());
+    auto backend = make_node_backend(node_, url_);
     backend.token_ttl = options_.tokens.ttl;
     backend.progress_interval = options_.progress_interval;
-    backend.signer = std::move(*signer);
-    status_pages::sources pages{[&local_node = node_] { return local_node.status(); },
-                                options_.metrics, nullptr};
+    backend.jwt_signer = std::move(*signer);
+    status_pages::data_sources pages{[&local_node = node_] { return local_node.status(); },
+                                     options_.metrics, nullptr};
     if (!options_.metrics_without_auth)
-      pages.guard = std::make_shared<web::http_authorizer>(access_control{backend.clients.front()});
+      pages.metrics_authorizer = std::make_shared<web::http_authorizer>(
+        access_control{backend.clients.front()});
     service_.emplace(std::move(backend));
-    tasks_.emplace();
-    gateway_.emplace(*service_, streams_, *tasks_, pending_rpcs_);
-    grpc_.emplace(*service_, streams_, *tasks_, pending_rpcs_);
-    status_pages_.emplace(*service_, *tasks_, std::move(pages), grpc_->counts(), pending_rpcs_);
-    opened_.set_value();
+    task_thread_.emplace();
+    gateway_.emplace(*service_, streams_, *task_thread_, pending_rpcs_);
+    grpc_.emplace(*service_, streams_, *task_thread_, pending_rpcs_);
+    status_pages_.emplace(*service_, *task_thread_, std::move(pages), grpc_->rpc_counters(),
+                          pending_rpcs_);
+    service_ready_promise_.set_value();
     return open_metrics_servers();
   }
 
@@ -154,7 +156,7 @@ public:
     node_.serves("etcd", {}); // First stop other nodes from advertising this URL.
     const auto deadline = clock::now() + shutdown_grace;
     streams_.cancel_all();
-    pending_rpcs_.wait_until(deadline);
+    pending_rpcs_.wait_until_drained(deadline);
     server_->stop();
     for (auto& server : metrics_servers_)
       server.stop();
@@ -164,9 +166,9 @@ private:
   web::server_options server_options() {
     web::server_options out;
     out.listen = options_.listen;
-    out.limits = limits();
+    out.limits = make_server_limits();
     out.on_request = [this](const web::exchange_ptr& exchange) {
-      ready_.wait();
+      service_ready_.wait();
       handle(exchange);
     };
     out.make_error_response = [](int status, const std::string& message) -> web::response {
@@ -174,7 +176,7 @@ private:
       return {status, "application/json", json_of(outcome{refused, message}), {}};
     };
     out.accept_http2 = [this](web::server_context& server, web::http2_handoff&& handoff) {
-      return std::make_shared<grpc_connection>(server, std::move(handoff), handle_grpc_);
+      return std::make_shared<grpc_connection>(server, std::move(handoff), grpc_handler_);
     };
     out.keep_streams_open = false; // The gateway decides which streams are long-lived.
     out.tls = options_.tls;
@@ -217,19 +219,20 @@ private:
   node& node_;
   const front_options options_;
   std::string url_;
-  std::promise<void> opened_;
-  const std::shared_future<void> ready_{opened_.get_future()};
+  std::promise<void> service_ready_promise_;
+  const std::shared_future<void> service_ready_{service_ready_promise_.get_future()};
   std::mutex stop_mutex_; ///< Guards `stopped_`; held until the server has stopped.
   bool stopped_ = false;
   std::optional<rpc_service> service_;
   pending_rpcs pending_rpcs_;
   open_streams streams_;
-  std::optional<platform::task_thread> tasks_; ///< Keeps blocking work off the server's thread.
+  std::optional<platform::task_thread> task_thread_; ///< Keeps blocking work off the server's
+                                                     ///< thread.
   std::optional<status_pages> status_pages_;
   std::optional<gateway> gateway_;
   std::optional<grpc_server> grpc_;
-  const grpc_handler handle_grpc_ = [this](const grpc_exchange_ptr& exchange) {
-    ready_.wait();
+  const grpc_handler grpc_handler_ = [this](const grpc_exchange_ptr& exchange) {
+    service_ready_.wait();
     return grpc_->handle(exchange);
   };
   std::optional<web::server> server_;

@@ -27,13 +27,13 @@ public:
   }
 
   void start_metric(std::string_view name, std::string_view type, std::string_view help) {
-    name_ = name;
+    current_metric_name_ = name;
     text_ << "# HELP " << name << ' ' << help << "\n# TYPE " << name << ' ' << type << '\n';
   }
   /// Writes a sample of the current metric. `suffix`, including any labels, follows the name.
   template <class Number>
   void add_sample(const std::string& suffix, Number value) {
-    text_ << name_ << suffix << ' ' << value << '\n';
+    text_ << current_metric_name_ << suffix << ' ' << value << '\n';
   }
 
   void add_gauge(std::string_view name, std::uint64_t value, std::string_view help) {
@@ -51,7 +51,7 @@ public:
 
 private:
   std::ostringstream text_;
-  std::string_view name_;
+  std::string_view current_metric_name_;
 };
 
 void add_process_metrics(metrics_page& page) {
@@ -77,9 +77,9 @@ void add_process_metrics(metrics_page& page) {
 void add_server_metrics(metrics_page& page, const node_status& node,
                         const endpoint_stats& endpoint) {
   page.start_metric("etcd_server_version", "gauge", "The etcd version whose API is served.");
-  page.add_sample("{server_version=\"" + std::string{version} + "\"}", 1);
+  page.add_sample("{server_version=\"" + std::string{reported_etcd_version} + "\"}", 1);
   page.start_metric("etcd_cluster_version", "gauge", "The major and minor etcd version.");
-  page.add_sample("{cluster_version=\"" + std::string{minor_version} + "\"}", 1);
+  page.add_sample("{cluster_version=\"" + std::string{reported_minor_version} + "\"}", 1);
   page.add_gauge("etcd_server_has_leader", node.leader ? 1 : 0, "1 if there is a leader.");
   page.add_gauge("etcd_server_is_leader", node.leads ? 1 : 0, "1 if this node is the leader.");
   page.add_gauge("etcd_server_is_learner", is_learner(node) ? 1 : 0, "1 if this node has no vote.");
@@ -88,7 +88,7 @@ void add_server_metrics(metrics_page& page, const node_status& node,
   page.add_gauge("etcd_server_proposals_committed_total", node.commit.value,
                  "The committed index.");
   page.add_gauge("etcd_server_proposals_applied_total", node.applied.value, "The applied index.");
-  page.add_gauge("etcd_server_proposals_pending", endpoint.pending_calls,
+  page.add_gauge("etcd_server_proposals_pending", endpoint.pending_rpc_count,
                  "Unary requests in flight at this endpoint.");
   page.add_counter("etcd_server_proposals_failed_total",
                    counter_value(node, "proposals_refused_total"),
@@ -134,7 +134,7 @@ void add_sync_histogram(metrics_page& page, const node_status& node, std::string
   page.add_sample("_count", counter_value(node, "storage_syncs_total"));
 }
 
-std::string labels_of(const method_counts& x) {
+std::string grpc_method_labels(const rpc_method_counters& x) {
   const auto slash = x.name.rfind('/');
   return "grpc_method=\"" + std::string{x.name.substr(slash + 1)} + "\",grpc_service=\""
          + std::string{x.name.substr(1, slash - 1)} + "\",grpc_type=\"" + std::string{x.type}
@@ -147,17 +147,17 @@ void add_rpc_metrics(metrics_page& page, const rpc_counts& counts) {
     "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
     "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
     "DataLoss", "Unauthenticated"};
-  static_assert(std::size(codes) == method_counts::status_code_count);
+  static_assert(std::size(codes) == rpc_method_counters::status_code_count);
   page.start_metric("grpc_server_started_total", "counter", "Started gRPC calls.");
   for (const auto& each : counts)
-    page.add_sample('{' + labels_of(each), each.started.load());
+    page.add_sample('{' + grpc_method_labels(each), each.started_count.load());
   page.start_metric("grpc_server_handled_total", "counter",
                     "Completed gRPC calls, by status code.");
   for (const auto& each : counts)
     for (std::size_t code = 0; code < std::size(codes); ++code)
-      if (const auto count = each.completed[code].load(); count != 0 || code == 0)
-        page.add_sample("{grpc_code=\"" + std::string{codes[code]} + "\"," + labels_of(each),
-                        count);
+      if (const auto count = each.completed_by_status[code].load(); count != 0 || code == 0)
+        page.add_sample(
+          "{grpc_code=\"" + std::string{codes[code]} + "\"," + grpc_method_labels(each), count);
 }
 
 } // namespace
@@ -169,7 +169,7 @@ std::string metrics_text(const node_status& node, const endpoint_stats& endpoint
   add_store_metrics(out, node);
   add_sync_histogram(out, node, "etcd_disk_wal_fsync_duration_seconds");
   add_sync_histogram(out, node, "etcd_disk_backend_commit_duration_seconds");
-  add_rpc_metrics(out, endpoint.calls);
+  add_rpc_metrics(out, endpoint.rpc_counters);
   return out.text();
 }
 

@@ -14,8 +14,8 @@ namespace quorate::etcd {
 
 /// Statistics that the endpoint collects, as opposed to the node.
 struct endpoint_stats {
-  const rpc_counts& calls;
-  std::uint64_t pending_calls = 0;
+  const rpc_counts& rpc_counters;
+  std::uint64_t pending_rpc_count = 0;
   std::uint64_t leader_changes = 0;
   std::uint64_t health_successes = 0;
   std::uint64_t health_failures = 0;

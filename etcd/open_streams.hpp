@@ -13,17 +13,17 @@ namespace quorate::etcd {
 /// Thread safety: all methods may be called from any thread.
 class open_streams {
 public:
-  using owner = std::shared_ptr<cancellable>;
+  using owning_ptr = std::shared_ptr<cancellable>;
 
-  void add(cancellable& stream, owner kept_by) {
+  void add(cancellable& stream, owning_ptr kept_by) {
     const std::lock_guard guard{mutex_};
     if (stopped_)
-      stream.cancel(server_stopped());
+      stream.cancel(server_stopped_error());
     streams_.emplace(&stream, std::move(kept_by));
   }
 
   /// Unregisters the stream and returns the owning pointer for the caller to release.
-  owner remove(cancellable& stream) {
+  owning_ptr remove(cancellable& stream) {
     const std::lock_guard guard{mutex_};
     auto found = streams_.extract(&stream);
     return found ? std::move(found.mapped()) : nullptr;
@@ -34,7 +34,7 @@ public:
     const std::lock_guard guard{mutex_};
     stopped_ = true;
     for (const auto& [stream, kept_by] : streams_)
-      stream->cancel(server_stopped());
+      stream->cancel(server_stopped_error());
   }
 
   /// Releases the references to all streams.
@@ -45,13 +45,13 @@ public:
   }
 
 private:
-  static outcome server_stopped() {
+  static outcome server_stopped_error() {
     return {status_code::unavailable, "etcdserver: server stopped"};
   }
 
   std::mutex mutex_;
   bool stopped_ = false;
-  std::map<cancellable*, owner> streams_;
+  std::map<cancellable*, owning_ptr> streams_;
 };
 
 } // namespace quorate::etcd

@@ -28,7 +28,7 @@ public:
   }
 
   /// Blocks until no RPC is in flight or the deadline passes.
-  void wait_until(std::chrono::steady_clock::time_point deadline) {
+  void wait_until_drained(std::chrono::steady_clock::time_point deadline) {
     std::unique_lock guard{mutex_};
     drained_.wait_until(guard, deadline, [this] { return count_ == 0; });
   }

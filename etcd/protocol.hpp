@@ -65,7 +65,7 @@ void visit_unary_rpcs(Visitor& visitor) {
 /// The number of responses of a stream, which `visit_streams` passes to `visitor.add_stream`.
 enum class response_count { many, one };
 template <class Visitor>
-void visit_streams(Visitor& visitor) {
+void visit_streaming_rpcs(Visitor& visitor) {
   visitor.add_stream("/etcdserverpb.Watch/Watch", "/watch", &rpc_service::watch,
                      response_count::many);
   visitor.add_stream("/etcdserverpb.Lease/LeaseKeepAlive", "/lease/keepalive",

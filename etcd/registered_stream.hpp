@@ -20,7 +20,7 @@ public:
   /// `streams` and `tasks` must outlive this object.
   registered_stream(open_streams& streams, platform::task_thread& tasks)
     : streams_(streams),
-      tasks_(tasks) {
+      task_thread_(tasks) {
     // nop
   }
   registered_stream(const registered_stream&) = delete;
@@ -40,7 +40,7 @@ protected:
   virtual void send_final_status(const outcome& result) = 0;
 
   /// Returns the callback to invoke when sending a response has succeeded or failed.
-  std::function<void(bool arrived)> sent_callback() {
+  std::function<void(bool arrived)> make_on_sent_callback() {
     return [self = this->shared_from_this()](bool arrived) { self->on_sent(arrived); };
   }
 
@@ -49,11 +49,11 @@ private:
     send_final_status(result);
     // Unregister on another thread: this thread may be inside a method of the stream being
     // destroyed.
-    tasks_.run([self = this->shared_from_this()] { self->streams_.remove(*self); });
+    task_thread_.run([self = this->shared_from_this()] { self->streams_.remove(*self); });
   }
 
   open_streams& streams_;
-  platform::task_thread& tasks_;
+  platform::task_thread& task_thread_;
 };
 
 } // namespace quorate::etcd

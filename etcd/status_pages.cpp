@@ -10,8 +10,8 @@ namespace quorate::etcd {
 
 namespace {
 
-constexpr auto text = "text/plain; charset=utf-8";
-constexpr auto prometheus_text = "text/plain; version=0.0.4; charset=utf-8";
+constexpr auto plain_text_content_type = "text/plain; charset=utf-8";
+constexpr auto prometheus_content_type = "text/plain; version=0.0.4; charset=utf-8";
 
 /// Returns whether the query string contains the given `name=value` parameter.
 bool has_query_parameter(const web::request& request, const std::string& part) {
@@ -20,12 +20,12 @@ bool has_query_parameter(const web::request& request, const std::string& part) {
 
 } // namespace
 
-status_pages::status_pages(rpc_service& service, platform::task_thread& tasks, sources from,
+status_pages::status_pages(rpc_service& service, platform::task_thread& tasks, data_sources from,
                            const rpc_counts& counts, const pending_rpcs& pending)
   : service_(service),
-    tasks_(tasks),
+    task_thread_(tasks),
     sources_(std::move(from)),
-    counts_(counts),
+    rpc_counts_(counts),
     pending_rpcs_(pending) {
   // nop
 }
@@ -37,9 +37,9 @@ bool status_pages::handle(const web::exchange_ptr& exchange) {
   else if (path == "/health" || path == "/readyz")
     check_health(exchange);
   else if (path == "/livez")
-    exchange->respond({200, text, "ok", {}});
+    exchange->respond({200, plain_text_content_type, "ok", {}});
   else if (path == "/metrics")
-    tasks_.run([this, exchange] { send_metrics(exchange); });
+    task_thread_.run([this, exchange] { send_metrics(exchange); });
   else
     return false;
   return true;
@@ -48,29 +48,29 @@ bool status_pages::handle(const web::exchange_ptr& exchange) {
 void status_pages::send_version(const web::exchange_ptr& exchange) {
   exchange->respond({200,
                      "application/json",
-                     R"({"etcdserver":")" + std::string{version} + R"(","etcdcluster":")"
-                       + std::string{minor_version} + ".0\"}",
+                     R"({"etcdserver":")" + std::string{reported_etcd_version}
+                       + R"(","etcdcluster":")" + std::string{reported_minor_version} + ".0\"}",
                      {}});
 }
 
 void status_pages::check_health(const web::exchange_ptr& exchange) {
   const auto& request = exchange->request();
-  const auto known = service_.cached_state();
+  const auto known = service_.cached_cluster_state();
   const bool is_local = has_query_parameter(request, "serializable=true")
                         || has_query_parameter(request, "exclude=linearizable_read");
-  if (known.is_full && request.path == "/health"
+  if (known.is_out_of_space && request.path == "/health"
       && !has_query_parameter(request, "exclude=NOSPACE"))
     return send_health(exchange, "ALARM NOSPACE");
   if (known.has_leader || is_local)
-    return check_read(exchange, is_local);
-  tasks_.run([this, exchange] { // A leader may have been elected since the last poll.
+    return check_health_by_read(exchange, is_local);
+  task_thread_.run([this, exchange] { // A leader may have been elected since the last poll.
     if (const auto now = sources_.status(); now && now->leader)
-      return check_read(exchange, false);
+      return check_health_by_read(exchange, false);
     send_health(exchange, "NO LEADER");
   });
 }
 
-void status_pages::check_read(const web::exchange_ptr& exchange, bool is_local) {
+void status_pages::check_health_by_read(const web::exchange_ptr& exchange, bool is_local) {
   struct messages {
     pb::RangeRequest request;
     pb::RangeResponse response;
@@ -88,8 +88,10 @@ void status_pages::send_health(const web::exchange_ptr& exchange, std::string_vi
   ++(failure.empty() ? health_successes_ : health_failures_);
   const auto status = failure.empty() ? 200 : 503;
   if (exchange->request().path != "/health")
-    return exchange->respond(
-      {status, text, failure.empty() ? "ok" : "no response from the cluster", {}});
+    return exchange->respond({status,
+                              plain_text_content_type,
+                              failure.empty() ? "ok" : "no response from the cluster",
+                              {}});
   const std::string verdict = failure.empty() ? "true" : "false";
   exchange->respond({status,
                      "application/json",
@@ -98,16 +100,17 @@ void status_pages::send_health(const web::exchange_ptr& exchange, std::string_vi
 }
 
 void status_pages::send_metrics(const web::exchange_ptr& exchange) {
-  if (auto refused = sources_.guard
-                       ? sources_.guard->check_access(exchange->request(), clearance::any_user)
-                       : std::nullopt)
+  if (auto refused = sources_.metrics_authorizer ? sources_.metrics_authorizer->check_access(
+                       exchange->request(), clearance::any_user)
+                                                 : std::nullopt)
     return exchange->respond(std::move(*refused));
   auto body = metrics_text(sources_.status().value_or(node_status{}),
-                           {counts_, pending_rpcs_.count(), service_.cached_state().leader_changes,
-                            health_successes_, health_failures_});
+                           {rpc_counts_, pending_rpcs_.count(),
+                            service_.cached_cluster_state().leader_changes, health_successes_,
+                            health_failures_});
   if (sources_.metrics)
     body += sources_.metrics();
-  exchange->respond({200, prometheus_text, std::move(body), {}});
+  exchange->respond({200, prometheus_content_type, std::move(body), {}});
 }
 
 } // namespace quorate::etcd

@@ -32,14 +32,15 @@ namespace quorate::etcd {
 /// Thread safety: all methods may be called from any thread.
 class status_pages {
 public:
-  struct sources {
+  struct data_sources {
     std::function<result<node_status>()> status;
-    std::function<std::string()> metrics;        ///< May be empty.
-    std::shared_ptr<web::http_authorizer> guard; ///< Authorizes `/metrics`; null if it is public.
+    std::function<std::string()> metrics;                     ///< May be empty.
+    std::shared_ptr<web::http_authorizer> metrics_authorizer; ///< Authorizes `/metrics`; null if it
+                                                              ///< is public.
   };
 
   /// All referenced objects must outlive this object. The sources may block.
-  status_pages(rpc_service& service, platform::task_thread& tasks, sources from,
+  status_pages(rpc_service& service, platform::task_thread& tasks, data_sources from,
                const rpc_counts& counts, const pending_rpcs& pending);
 
   /// Handles the request. Returns false if the path is unknown.
@@ -48,15 +49,15 @@ public:
 private:
   static void send_version(const web::exchange_ptr& exchange);
   void check_health(const web::exchange_ptr& exchange);
-  void check_read(const web::exchange_ptr& exchange, bool is_local);
+  void check_health_by_read(const web::exchange_ptr& exchange, bool is_local);
   /// Sends the result of a health check. An empty `failure` means healthy.
   void send_health(const web::exchange_ptr& exchange, std::string_view failure);
   void send_metrics(const web::exchange_ptr& exchange);
 
   rpc_service& service_;
-  platform::task_thread& tasks_;
-  const sources sources_;
-  const rpc_counts& counts_;
+  platform::task_thread& task_thread_;
+  const data_sources sources_;
+  const rpc_counts& rpc_counts_;
   const pending_rpcs& pending_rpcs_;
   std::atomic<std::uint64_t> health_successes_{0};
   std::atomic<std::uint64_t> health_failures_{0};

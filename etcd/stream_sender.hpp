@@ -19,7 +19,7 @@ public:
   virtual void cancel(outcome reason) = 0;
 };
 
-inline outcome client_disconnected() {
+inline outcome client_disconnected_error() {
   return {status_code::cancelled, "context canceled"};
 }
 
@@ -30,15 +30,15 @@ public:
   using stream_factory = std::function<stream_ptr<Request, Response>(ready_callback)>;
 
   void open(const stream_factory& make) {
-    source_ = make([this] { on_ready(); });
+    source_ = make([this] { on_source_ready(); });
     send_next();
   }
 
   void cancel(outcome reason) override {
     {
       const std::lock_guard guard{mutex_};
-      if (!cancelled_)
-        cancelled_ = std::move(reason);
+      if (!cancel_reason_)
+        cancel_reason_ = std::move(reason);
       if (std::exchange(busy_, true))
         return;
     }
@@ -53,7 +53,7 @@ protected:
 
   void on_sent(bool arrived) {
     if (!arrived)
-      cancel(client_disconnected()); // `busy_` is set, so this only records the reason.
+      cancel(client_disconnected_error()); // `busy_` is set, so this only records the reason.
     send_next();
   }
 
@@ -62,10 +62,10 @@ protected:
   }
 
 private:
-  void on_ready() {
+  void on_source_ready() {
     {
       const std::lock_guard guard{mutex_};
-      ready_again_ = true;
+      has_pending_wakeup_ = true;
       if (std::exchange(busy_, true))
         return;
     }
@@ -75,7 +75,7 @@ private:
   /// Only to be called by the thread that has set `busy_`.
   void send_next() {
     do {
-      if (auto reason = begin_round())
+      if (auto reason = begin_poll())
         return finish(std::move(*reason));
       if (auto response = source_->take())
         return write(std::move(*response));
@@ -85,24 +85,24 @@ private:
   }
 
   /// Returns why the stream was cancelled, if it was.
-  std::optional<outcome> begin_round() {
+  std::optional<outcome> begin_poll() {
     const std::lock_guard guard{mutex_};
-    ready_again_ = false;
-    return cancelled_;
+    has_pending_wakeup_ = false;
+    return cancel_reason_;
   }
 
   /// Clears `busy_`. Returns false instead if a response or cancellation arrived during this round.
   bool try_become_idle() {
     const std::lock_guard guard{mutex_};
-    busy_ = ready_again_ || cancelled_;
+    busy_ = has_pending_wakeup_ || cancel_reason_;
     return !busy_;
   }
 
   stream_ptr<Request, Response> source_;
   std::mutex mutex_;
   bool busy_ = true; ///< A thread is fetching or sending a response.
-  bool ready_again_ = false;
-  std::optional<outcome> cancelled_;
+  bool has_pending_wakeup_ = false;
+  std::optional<outcome> cancel_reason_;
 };
 
 } // namespace quorate::etcd

@@ -72,6 +72,6 @@ int main(int argc, char** argv) {
   // `argv[1]` is the subcommand, as in `quorate`.
   if (argc > 1 && std::string_view{argv[1]} == "etcd")
     return app::exit_code_after_flush(app::etcd_config::etcd_command(
-      {argv + 2, argv + argc}, quorate::etcd::version, start_etcd_server));
+      {argv + 2, argv + argc}, quorate::etcd::reported_etcd_version, start_etcd_server));
   return app::exit_code_after_flush(app::serve(argc - 1, argv + 1, start_etcd_server));
 }

@@ -17,7 +17,7 @@ namespace quorate::etcd {
 namespace {
 
 /// The current API path prefix, and older prefixes that clients still use.
-constexpr std::array<std::string_view, 3> versions{"/v3", "/v3beta", "/v3alpha"};
+constexpr std::array<std::string_view, 3> api_path_prefixes{"/v3", "/v3beta", "/v3alpha"};
 
 /// Delay before abandoning a request: a half-closed client looks disconnected, but still expects
 /// its response.
@@ -31,7 +31,7 @@ credentials credentials_of(const web::exchange& call) {
   return {call.request().from, extract_token(call.request().field("Authorization"))};
 }
 
-void refuse(const web::exchange_ptr& exchange, const outcome& reason) {
+void respond_with_error(const web::exchange_ptr& exchange, const outcome& reason) {
   exchange->respond({http_status_of(reason.code), "application/json", json_of(reason), {}});
 }
 
@@ -44,7 +44,7 @@ public:
               platform::task_thread& tasks)
     : registered_stream<Request, Response>(streams, tasks),
       exchange_(std::move(exchange)),
-      responses_(responses) {
+      response_count_(responses) {
     // nop
   }
 
@@ -53,7 +53,7 @@ public:
     registered_stream<Request, Response>::start(make);
     exchange_->on_disconnect([self = this->weak_from_this()] {
       if (const auto alive = self.lock())
-        alive->cancel(client_disconnected());
+        alive->cancel(client_disconnected_error());
     });
     this->source()->on_request(request);
     this->source()->on_half_close();
@@ -61,23 +61,24 @@ public:
 
 private:
   void write(Response response) override {
-    if (responses_ == response_count::one) {
+    if (response_count_ == response_count::one) {
       headers_sent_ = true;
       exchange_->respond({200, "application/json", json_of(response), {}});
       return this->on_sent(true);
     }
     send_headers_once(200);
-    exchange_->send_chunk(R"({"result":)" + json_of(response) + "}\n", this->sent_callback());
+    exchange_->send_chunk(R"({"result":)" + json_of(response) + "}\n",
+                          this->make_on_sent_callback());
   }
 
   void send_final_status(const outcome& result) override {
-    if (responses_ == response_count::many)
-      finish_lines(result);
+    if (response_count_ == response_count::many)
+      finish_chunked_response(result);
     else if (!headers_sent_)
-      refuse(exchange_, result);
+      respond_with_error(exchange_, result);
   }
 
-  void finish_lines(const outcome& result) {
+  void finish_chunked_response(const outcome& result) {
     if (!result) {
       send_headers_once(http_status_of(result.code));
       exchange_->send_chunk(stream_error_json(result) + '\n', [](bool) {});
@@ -92,7 +93,7 @@ private:
   }
 
   const web::exchange_ptr exchange_;
-  const response_count responses_;
+  const response_count response_count_;
   bool headers_sent_ = false; ///< Only used by the thread that sends the next response.
 };
 
@@ -102,22 +103,22 @@ gateway::gateway(rpc_service& service, open_streams& streams, platform::task_thr
                  pending_rpcs& pending)
   : service_(service),
     streams_(streams),
-    tasks_(tasks),
+    task_thread_(tasks),
     pending_rpcs_(pending) {
   visit_unary_rpcs(*this);
-  visit_streams(*this);
+  visit_streaming_rpcs(*this);
   // Early versions of the API served these RPCs under `/kv`.
   for (const char* path : {"/lease/revoke", "/lease/timetolive", "/lease/leases"})
-    paths_["/kv" + std::string{path}] = paths_[path];
+    handlers_by_path_["/kv" + std::string{path}] = handlers_by_path_[path];
 }
 
 bool gateway::handle(const web::exchange_ptr& exchange) {
   const std::string_view path = exchange->request().path;
-  for (const auto version : versions) {
+  for (const auto version : api_path_prefixes) {
     if (path.substr(0, version.size() + 1) != std::string{version} + '/')
       continue;
-    const auto found = paths_.find(path.substr(version.size()));
-    if (found == paths_.end())
+    const auto found = handlers_by_path_.find(path.substr(version.size()));
+    if (found == handlers_by_path_.end())
       exchange->respond(text_response(404, "Not Found\n"));
     else if (exchange->request().method != "POST")
       exchange->respond(text_response(405, "Method Not Allowed\n"));
@@ -132,7 +133,7 @@ template <class Request, class Response>
 void gateway::add_unary(const char*, const char* path) {
   if (path == nullptr)
     return;
-  paths_[path] = [this](const web::exchange_ptr& exchange) {
+  handlers_by_path_[path] = [this](const web::exchange_ptr& exchange) {
     struct messages {
       Request request;
       Response response;
@@ -140,12 +141,12 @@ void gateway::add_unary(const char*, const char* path) {
     };
     const auto kept = std::make_shared<messages>(); // Must live until the RPC completes.
     if (const auto read = read_json(exchange->request().body, kept->request); !read)
-      return refuse(exchange, read);
+      return respond_with_error(exchange, read);
     pending_rpcs_.add();
     call_limits client;
     client.abandoned = {kept, &kept->is_abandoned};
     exchange->on_disconnect([this, call = std::weak_ptr{kept}] {
-      tasks_.run_after(half_closed_grace, [call] {
+      task_thread_.run_after(half_closed_grace, [call] {
         if (const auto waiting = call.lock())
           waiting->is_abandoned = true;
       });
@@ -155,7 +156,7 @@ void gateway::add_unary(const char*, const char* path) {
                if (result)
                  exchange->respond({200, "application/json", json_of(kept->response), {}});
                else
-                 refuse(exchange, result);
+                 respond_with_error(exchange, result);
                pending_rpcs_.remove();
              });
   };
@@ -167,17 +168,17 @@ void gateway::add_stream(const char*, const char* path,
                          response_count responses) {
   if (path == nullptr)
     return;
-  paths_[path] = [this, method, responses](const web::exchange_ptr& exchange) {
+  handlers_by_path_[path] = [this, method, responses](const web::exchange_ptr& exchange) {
     Request request;
     if (const auto read = read_json(exchange->request().body, request); !read)
-      return refuse(exchange, read);
+      return respond_with_error(exchange, read);
     if (is_long_lived<Request> && !exchange->try_keep_open())
-      return refuse(exchange, too_many_streams());
+      return respond_with_error(exchange, too_many_streams_error());
     const auto make = [&](ready_callback on_ready) {
       return admitted_stream<Request, Response>::open(service_, method, credentials_of(*exchange),
                                                       std::move(on_ready));
     };
-    std::make_shared<json_stream<Request, Response>>(exchange, responses, streams_, tasks_)
+    std::make_shared<json_stream<Request, Response>>(exchange, responses, streams_, task_thread_)
       ->start(make, request);
   };
 }

@@ -40,9 +40,10 @@ private:
 
   rpc_service& service_;
   open_streams& streams_;
-  platform::task_thread& tasks_;
+  platform::task_thread& task_thread_;
   pending_rpcs& pending_rpcs_;
-  std::map<std::string, handler, std::less<>> paths_; ///< Keyed by the path without `/v3`.
+  std::map<std::string, handler, std::less<>> handlers_by_path_; ///< Keyed by the path without
+                                                                 ///< `/v3`.
 };
 
 } // namespace quorate::etcd

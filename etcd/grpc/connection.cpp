@@ -20,9 +20,9 @@ grpc_connection::grpc_connection(web::server_context& server, web::http2_handoff
     socket_(server.loop, std::move(handoff.socket)),
     channel_(std::move(handoff.channel)),
     on_rpc_(on_rpc),
-    received_(std::move(handoff.received)),
+    initial_input_(std::move(handoff.received)),
     session_([this](std::int32_t stream_id, grpc_request request) {
-      return open(stream_id, std::move(request));
+      return start_rpc(stream_id, std::move(request));
     }) {
   // nop
 }
@@ -31,9 +31,10 @@ std::shared_ptr<grpc_connection> grpc_connection::self() {
   return std::static_pointer_cast<grpc_connection>(shared_from_this());
 }
 
-std::shared_ptr<grpc_listener> grpc_connection::open(std::int32_t stream_id, grpc_request request) {
+std::shared_ptr<grpc_listener> grpc_connection::start_rpc(std::int32_t stream_id,
+                                                          grpc_request request) {
   if (const auto* secure = channel_.secure(); secure != nullptr)
-    request.from = web::peer_of(secure->peer(), server_.options.external_ca);
+    request.sender = web::peer_of(secure->peer(), server_.options.external_ca);
   return on_rpc_(
     std::make_shared<grpc_exchange>(server_.tasks, self(), stream_id, std::move(request)));
 }
@@ -44,7 +45,7 @@ void grpc_connection::read_available() {
   const auto alive = self();
   if (!socket_.is_open()) // The OS refused to poll another socket.
     return close();
-  auto received = std::exchange(received_, {});
+  auto received = std::exchange(initial_input_, {});
   if (channel_.receive(received) == web::channel::progress::broken) {
     channel_.flush(); // Sends any pending TLS alert.
     return close();
@@ -53,19 +54,20 @@ void grpc_connection::read_available() {
   flush();
   if (!is_valid || channel_.is_input_closed())
     return close();
-  update_state();
+  update_eviction_state();
   wait_to_read();
 }
 
-bool grpc_connection::try_keep_open() {
-  was_refused_ = !server_.connections.try_keep_open(*this);
-  return !was_refused_;
+bool grpc_connection::try_reserve_long_lived_slot() {
+  long_lived_slot_denied_ = !server_.connections.try_keep_open(*this);
+  return !long_lived_slot_denied_;
 }
 
 /// Marks a connection without RPCs as evictable. A full server first evicts connections that were
 /// denied a long-lived slot.
-void grpc_connection::update_state() {
-  const auto idle = was_refused_ ? web::connection_state::closing : web::connection_state::idle;
+void grpc_connection::update_eviction_state() {
+  const auto idle = long_lived_slot_denied_ ? web::connection_state::closing
+                                            : web::connection_state::idle;
   const auto busy = state() == web::connection_state::kept_open ? state()
                                                                 : web::connection_state::handling;
   const auto next = session_.open_rpc_count() > 0 ? busy : idle;
@@ -80,7 +82,7 @@ void grpc_connection::close() {
   is_closed_ = true;
   if (socket_.is_open()) {
     session_.send_goaway(); // Follows the responses already queued.
-    channel_.send(session_.output(output_bytes_max));
+    channel_.send(session_.take_output(output_bytes_max));
     channel_.flush();
   }
   server_.connections.remove(*this);
@@ -102,22 +104,22 @@ void grpc_connection::wait_to_write() {
 void grpc_connection::send(std::int32_t stream_id, std::string message,
                            std::function<void(bool arrived)> on_sent) {
   session_.send(stream_id, std::move(message), std::move(on_sent));
-  flush_soon();
+  schedule_flush();
 }
 
 void grpc_connection::finish(std::int32_t stream_id, const outcome& result) {
   session_.finish(stream_id, result);
-  flush_soon();
+  schedule_flush();
 }
 
-void grpc_connection::reset(std::int32_t stream_id) {
-  session_.reset(stream_id);
-  flush_soon();
+void grpc_connection::reset_stream(std::int32_t stream_id) {
+  session_.reset_stream(stream_id);
+  schedule_flush();
 }
 
 /// Schedules a flush after the server thread's current tasks, so that ready responses share one
 /// write.
-void grpc_connection::flush_soon() {
+void grpc_connection::schedule_flush() {
   if (flush_scheduled_ || socket_.waits_to_write() || is_closed_)
     return;
   flush_scheduled_ = true;
@@ -132,7 +134,7 @@ void grpc_connection::flush() {
     return;
   for (;;) {
     if (!channel_.has_output())
-      if (auto more = session_.output(output_bytes_max); !more.empty())
+      if (auto more = session_.take_output(output_bytes_max); !more.empty())
         channel_.send(std::move(more));
     if (!channel_.has_output())
       break;
@@ -143,7 +145,7 @@ void grpc_connection::flush() {
   }
   if (session_.is_finished())
     return close();
-  update_state();
+  update_eviction_state();
 }
 
 } // namespace quorate::etcd

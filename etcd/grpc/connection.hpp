@@ -26,27 +26,28 @@ public:
   // These methods queue output for one RPC; the output of all RPCs is flushed together.
   void send(std::int32_t stream_id, std::string message, std::function<void(bool arrived)> on_sent);
   void finish(std::int32_t stream_id, const outcome& result);
-  void reset(std::int32_t stream_id);
-  bool try_keep_open();
+  void reset_stream(std::int32_t stream_id);
+  bool try_reserve_long_lived_slot();
 
 private:
   std::shared_ptr<grpc_connection> self();
-  std::shared_ptr<grpc_listener> open(std::int32_t stream_id, grpc_request request);
-  void update_state();
+  std::shared_ptr<grpc_listener> start_rpc(std::int32_t stream_id, grpc_request request);
+  void update_eviction_state();
   void wait_to_read();
   void wait_to_write();
-  void flush_soon();
+  void schedule_flush();
   void flush();
 
   web::server_context& server_;
   platform::watched_socket socket_;
   web::channel channel_;
   const grpc_handler& on_rpc_;
-  std::string received_; ///< Bytes that were read before HTTP/2 was detected.
+  std::string initial_input_; ///< Bytes that were read before HTTP/2 was detected.
   bool is_closed_ = false;
   bool flush_scheduled_ = false;
-  bool was_refused_ = false; ///< The connection was denied a slot for long-lived streams.
-  grpc_session session_;     ///< Declared last: its listeners may use the members above.
+  bool long_lived_slot_denied_ = false; ///< The connection was denied a slot for long-lived
+                                        ///< streams.
+  grpc_session session_;                ///< Declared last: its listeners may use the members above.
 };
 
 } // namespace quorate::etcd

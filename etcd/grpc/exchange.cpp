@@ -7,56 +7,56 @@
 
 namespace quorate::etcd {
 
-grpc_exchange::grpc_exchange(std::shared_ptr<web::task_queue> calls,
-                             std::weak_ptr<grpc_connection> connection, std::int32_t call,
+grpc_exchange::grpc_exchange(std::shared_ptr<web::task_queue> server_tasks,
+                             std::weak_ptr<grpc_connection> connection, std::int32_t stream_id,
                              grpc_request request)
-  : server_tasks_(std::move(calls)),
+  : server_tasks_(std::move(server_tasks)),
     connection_(std::move(connection)),
-    stream_id_(call),
+    stream_id_(stream_id),
     request_(std::move(request)) {
   // nop
 }
 
 grpc_exchange::~grpc_exchange() {
-  if (!complete_)
-    server_tasks_->post([weak = connection_, call = stream_id_] {
+  if (!is_finished_)
+    server_tasks_->post([weak = connection_, stream_id = stream_id_] {
       if (const auto to = weak.lock())
-        to->reset(call);
+        to->reset_stream(stream_id);
     });
 }
 
-bool grpc_exchange::try_keep_open() {
+bool grpc_exchange::try_reserve_long_lived_slot() {
   const auto to = connection_.lock();
-  return to && to->try_keep_open();
+  return to && to->try_reserve_long_lived_slot();
 }
 
 void grpc_exchange::send(std::string message, std::function<void(bool arrived)> on_sent) {
-  server_tasks_->post([weak = connection_, call = stream_id_, message = std::move(message),
+  server_tasks_->post([weak = connection_, stream_id = stream_id_, message = std::move(message),
                        on_sent = std::move(on_sent)]() mutable {
     if (const auto to = weak.lock())
-      to->send(call, std::move(message), std::move(on_sent));
+      to->send(stream_id, std::move(message), std::move(on_sent));
     else if (on_sent)
       on_sent(false);
   });
 }
 
 void grpc_exchange::finish(outcome result) {
-  complete_ = true;
-  server_tasks_->post([weak = connection_, call = stream_id_, result = std::move(result)] {
+  is_finished_ = true;
+  server_tasks_->post([weak = connection_, stream_id = stream_id_, result = std::move(result)] {
     if (const auto to = weak.lock())
-      to->finish(call, result);
+      to->finish(stream_id, result);
   });
 }
 
 void grpc_exchange::respond(std::string message) {
-  complete_ = true;
+  is_finished_ = true;
   server_tasks_->post(
-    [weak = connection_, call = stream_id_, message = std::move(message)]() mutable {
+    [weak = connection_, stream_id = stream_id_, message = std::move(message)]() mutable {
       const auto to = weak.lock();
       if (!to)
         return;
-      to->send(call, std::move(message), {});
-      to->finish(call, {});
+      to->send(stream_id, std::move(message), {});
+      to->finish(stream_id, {});
     });
 }
 

@@ -25,7 +25,7 @@ class grpc_connection;
 struct grpc_request {
   std::string method;        ///< `/package.Service/Method`.
   bool needs_leader = false; ///< The client has sent the metadata `hasleader`.
-  web::peer from;
+  web::peer sender;
   std::string token{};
   /// The client's deadline, from the `grpc-timeout` header.
   std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max();
@@ -38,8 +38,9 @@ struct grpc_request {
 /// thread, and are dropped after `server::stop`.
 class grpc_exchange {
 public:
-  grpc_exchange(std::shared_ptr<web::task_queue> calls, std::weak_ptr<grpc_connection> connection,
-                std::int32_t call, grpc_request request);
+  grpc_exchange(std::shared_ptr<web::task_queue> server_tasks,
+                std::weak_ptr<grpc_connection> connection, std::int32_t stream_id,
+                grpc_request request);
   grpc_exchange(const grpc_exchange&) = delete;
   grpc_exchange& operator=(const grpc_exchange&) = delete;
   ~grpc_exchange();
@@ -50,7 +51,7 @@ public:
 
   /// Reserves a slot for a long-lived stream; returns false if none is free. Call only from the
   /// `grpc_handler`, on the server's thread.
-  bool try_keep_open();
+  bool try_reserve_long_lived_slot();
 
   /// Sends a message built by `frame_message`. Wait for `on_sent` before sending the next, so that
   /// a slow client causes backpressure. `on_sent(false)` means that the client disconnected.
@@ -68,7 +69,7 @@ private:
   const std::weak_ptr<grpc_connection> connection_;
   const std::int32_t stream_id_;
   const grpc_request request_;
-  std::atomic<bool> complete_{false};
+  std::atomic<bool> is_finished_{false};
 };
 
 using grpc_exchange_ptr = std::shared_ptr<grpc_exchange>;

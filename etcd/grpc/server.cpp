@@ -14,10 +14,10 @@ namespace quorate::etcd {
 namespace {
 
 credentials credentials_of(const grpc_exchange& call) {
-  return {call.request().from, call.request().token, call.request().needs_leader};
+  return {call.request().sender, call.request().token, call.request().needs_leader};
 }
 
-outcome unparsable_request() {
+outcome unparsable_request_error() {
   return {status_code::internal, "grpc: the request message can't be parsed"};
 }
 
@@ -26,31 +26,32 @@ template <class Request, class Response>
 class unary_rpc final : public grpc_listener,
                         public std::enable_shared_from_this<unary_rpc<Request, Response>> {
 public:
-  unary_rpc(rpc_service& service, pending_rpcs& pending, std::shared_ptr<incomplete_messages> total,
-            grpc_exchange_ptr exchange, method_counts& counts)
+  unary_rpc(rpc_service& service, pending_rpcs& pending, std::shared_ptr<reassembly_budget> budget,
+            grpc_exchange_ptr exchange, rpc_method_counters& counts)
     : service_(service),
       pending_rpcs_(pending),
-      counts_(counts),
+      rpc_counters_(counts),
       exchange_(std::move(exchange)),
-      reader_(std::move(total)) {
+      reader_(std::move(budget)) {
     // nop
   }
 
   void on_data(std::string_view bytes) override {
-    if (refused_)
+    if (is_refused_)
       return;
     auto result = reader_.read(bytes, [this](std::string_view message) {
-      is_complete_ = request_.ParseFromArray(message.data(), static_cast<int>(message.size()));
+      is_request_parsed_ = request_.ParseFromArray(message.data(),
+                                                   static_cast<int>(message.size()));
     });
     if (!result)
       refuse(std::move(result));
   }
 
   void on_half_close() override {
-    if (refused_)
+    if (is_refused_)
       return;
-    if (!is_complete_)
-      return refuse(unparsable_request());
+    if (!is_request_parsed_)
+      return refuse(unparsable_request_error());
     pending_rpcs_.add();
     exchange_->post([self = this->shared_from_this()] { self->dispatch(); });
   }
@@ -64,10 +65,10 @@ private:
     call_limits client;
     client.until = exchange_->request().deadline;
     client.abandoned = {this->shared_from_this(), &is_abandoned_};
-    counts_.record_start();
+    rpc_counters_.record_start();
     etcd::dispatch(service_, credentials_of(*exchange_), std::move(client), request_, response_,
                    [self = this->shared_from_this()](outcome result) {
-                     self->counts_.record_completion(result.code);
+                     self->rpc_counters_.record_completion(result.code);
                      if (result)
                        self->exchange_->respond(frame_message(self->response_));
                      else
@@ -77,18 +78,18 @@ private:
   }
 
   void refuse(outcome reason) {
-    refused_ = true;
+    is_refused_ = true;
     exchange_->finish(std::move(reason));
   }
 
   rpc_service& service_;
   pending_rpcs& pending_rpcs_;
-  method_counts& counts_;
+  rpc_method_counters& rpc_counters_;
   std::atomic<bool> is_abandoned_{false};
   const grpc_exchange_ptr exchange_;
   message_reader reader_;
-  bool is_complete_ = false;
-  bool refused_ = false;
+  bool is_request_parsed_ = false;
+  bool is_refused_ = false;
   Request request_;
   Response response_;
 };
@@ -97,24 +98,24 @@ template <class Request, class Response>
 class streaming_rpc final : public registered_stream<Request, Response>, public grpc_listener {
 public:
   streaming_rpc(open_streams& streams, platform::task_thread& tasks,
-                std::shared_ptr<incomplete_messages> total, grpc_exchange_ptr exchange,
-                method_counts& counts)
+                std::shared_ptr<reassembly_budget> budget, grpc_exchange_ptr exchange,
+                rpc_method_counters& counts)
     : registered_stream<Request, Response>(streams, tasks),
-      counts_(counts),
+      rpc_counters_(counts),
       exchange_(std::move(exchange)),
-      reader_(std::move(total)) {
-    counts_.record_start();
+      reader_(std::move(budget)) {
+    rpc_counters_.record_start();
   }
 
   void on_data(std::string_view bytes) override {
-    if (refused_)
+    if (is_refused_)
       return;
     auto result = reader_.read(bytes, [this](std::string_view message) {
       Request request;
       if (request.ParseFromArray(message.data(), static_cast<int>(message.size())))
         this->source()->on_request(request);
       else
-        refuse(unparsable_request());
+        refuse(unparsable_request_error());
     });
     if (!result)
       refuse(std::move(result));
@@ -125,28 +126,28 @@ public:
   }
 
   void on_closed() override {
-    this->cancel(client_disconnected());
+    this->cancel(client_disconnected_error());
   }
 
 private:
   void refuse(outcome reason) {
-    refused_ = true;
+    is_refused_ = true;
     this->cancel(std::move(reason));
   }
 
   void write(Response response) override {
-    exchange_->send(frame_message(response), this->sent_callback());
+    exchange_->send(frame_message(response), this->make_on_sent_callback());
   }
 
   void send_final_status(const outcome& result) override {
-    counts_.record_completion(result.code);
+    rpc_counters_.record_completion(result.code);
     exchange_->finish(result);
   }
 
-  method_counts& counts_;
+  rpc_method_counters& rpc_counters_;
   const grpc_exchange_ptr exchange_;
   message_reader reader_;
-  bool refused_ = false;
+  bool is_refused_ = false;
 };
 
 /// Discards the input of an RPC that was refused before its first message.
@@ -168,23 +169,23 @@ grpc_server::grpc_server(rpc_service& service, open_streams& streams, platform::
                          pending_rpcs& pending)
   : service_(service),
     streams_(streams),
-    tasks_(tasks),
+    task_thread_(tasks),
     pending_rpcs_(pending) {
   visit_unary_rpcs(*this);
-  visit_streams(*this);
+  visit_streaming_rpcs(*this);
 }
 
 std::shared_ptr<grpc_listener> grpc_server::handle(const grpc_exchange_ptr& exchange) const {
-  const auto found = methods_.find(exchange->request().method);
-  return found != methods_.end() ? found->second(exchange) : nullptr;
+  const auto found = handlers_by_method_.find(exchange->request().method);
+  return found != handlers_by_method_.end() ? found->second(exchange) : nullptr;
 }
 
 template <class Request, class Response>
 void grpc_server::add_unary(const char* name, const char*) {
-  methods_[name] =
-    [this, &counts = counts_.emplace_back(name, "unary")](const grpc_exchange_ptr& exchange) {
-      return std::make_shared<unary_rpc<Request, Response>>(service_, pending_rpcs_, messages_,
-                                                            exchange, counts);
+  handlers_by_method_[name] =
+    [this, &counts = rpc_counters_.emplace_back(name, "unary")](const grpc_exchange_ptr& exchange) {
+      return std::make_shared<unary_rpc<Request, Response>>(service_, pending_rpcs_,
+                                                            reassembly_budget_, exchange, counts);
     };
 }
 
@@ -197,14 +198,14 @@ void grpc_server::add_stream(const char* name, const char*,
   const auto* type = is_one_of<Request, pb::WatchRequest, pb::LeaseKeepAliveRequest> ? "bidi_stream"
                      : responses == response_count::one                              ? "unary"
                                                         : "server_stream";
-  methods_[name] = [this, method,
-                    &counts = counts_.emplace_back(name, type)](const grpc_exchange_ptr& exchange) {
-    if (is_long_lived<Request> && !exchange->try_keep_open()) {
-      exchange->finish(too_many_streams());
+  handlers_by_method_[name] = [this, method, &counts = rpc_counters_.emplace_back(name, type)](
+                                const grpc_exchange_ptr& exchange) {
+    if (is_long_lived<Request> && !exchange->try_reserve_long_lived_slot()) {
+      exchange->finish(too_many_streams_error());
       return std::shared_ptr<grpc_listener>{std::make_shared<ignoring_listener>()};
     }
     const auto call = std::make_shared<streaming_rpc<Request, Response>>(
-      streams_, tasks_, messages_, exchange, counts);
+      streams_, task_thread_, reassembly_budget_, exchange, counts);
     call->start([&](ready_callback on_ready) {
       return admitted_stream<Request, Response>::open(service_, method, credentials_of(*exchange),
                                                       std::move(on_ready));

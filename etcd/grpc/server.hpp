@@ -28,8 +28,8 @@ public:
   /// Starts an RPC and returns its listener, or null for an unknown method.
   std::shared_ptr<grpc_listener> handle(const grpc_exchange_ptr& exchange) const;
 
-  const rpc_counts& counts() const noexcept {
-    return counts_;
+  const rpc_counts& rpc_counters() const noexcept {
+    return rpc_counters_;
   }
 
   // -- visitor interface for protocol.hpp
@@ -43,11 +43,12 @@ public:
 private:
   rpc_service& service_;
   open_streams& streams_;
-  platform::task_thread& tasks_;
+  platform::task_thread& task_thread_;
   pending_rpcs& pending_rpcs_;
-  const std::shared_ptr<incomplete_messages> messages_ = std::make_shared<incomplete_messages>();
-  rpc_counts counts_;
-  std::unordered_map<std::string, grpc_handler> methods_;
+  const std::shared_ptr<reassembly_budget>
+    reassembly_budget_ = std::make_shared<reassembly_budget>();
+  rpc_counts rpc_counters_;
+  std::unordered_map<std::string, grpc_handler> handlers_by_method_;
 };
 
 } // namespace quorate::etcd

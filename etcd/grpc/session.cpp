@@ -55,7 +55,7 @@ std::string percent_encoded(std::string_view text) {
 }
 
 /// Uses the same error messages as standard gRPC servers.
-outcome unknown_method(const std::string& path) {
+outcome unknown_method_error(const std::string& path) {
   const auto slash = path.rfind('/');
   if (slash == std::string::npos || slash == 0)
     return {status_code::unimplemented, "malformed method name: \"" + path + '"'};
@@ -87,14 +87,15 @@ struct queued_message {
 struct rpc_state {
   grpc_request request;
   std::size_t header_bytes = 0;
-  bool is_grpc = false;
+  bool has_grpc_content_type = false;
   std::shared_ptr<grpc_listener> listener;
 
-  bool headers_submitted = false; ///< The headers of the response were submitted.
-  bool is_deferred = false;       ///< nghttp2 has paused the stream until more messages are queued.
-  std::deque<queued_message> messages;
-  std::size_t sent = 0; ///< Bytes of the first queued message already sent.
-  std::optional<outcome> result;
+  bool headers_submitted = false;  ///< The headers of the response were submitted.
+  bool is_output_deferred = false; ///< nghttp2 has paused the stream until more messages are
+                                   ///< queued.
+  std::deque<queued_message> outgoing_messages;
+  std::size_t front_message_sent_bytes = 0; ///< Bytes of the first queued message already sent.
+  std::optional<outcome> final_status;
 };
 
 } // namespace
@@ -144,7 +145,7 @@ public:
            >= 0;
   }
 
-  std::string output(std::size_t bytes) {
+  std::string take_output(std::size_t bytes) {
     std::string out;
     while (out.size() < bytes) {
       const std::uint8_t* some = nullptr;
@@ -166,29 +167,29 @@ public:
 
   void send(std::int32_t stream_id, std::string message,
             std::function<void(bool arrived)> on_sent) {
-    auto* found = find(stream_id);
-    if (found == nullptr || found->result) {
+    auto* found = find_rpc(stream_id);
+    if (found == nullptr || found->final_status) {
       if (on_sent)
         on_sent(false);
       return;
     }
-    found->messages.push_back({std::move(message), std::move(on_sent)});
-    resume(stream_id, *found);
+    found->outgoing_messages.push_back({std::move(message), std::move(on_sent)});
+    resume_output(stream_id, *found);
   }
 
   void finish(std::int32_t stream_id, const outcome& result) {
-    auto* found = find(stream_id);
-    if (found == nullptr || found->result)
+    auto* found = find_rpc(stream_id);
+    if (found == nullptr || found->final_status)
       return;
-    found->result = result;
-    if (found->headers_submitted || !found->messages.empty())
-      resume(stream_id, *found);
+    found->final_status = result;
+    if (found->headers_submitted || !found->outgoing_messages.empty())
+      resume_output(stream_id, *found);
     else
-      refuse(stream_id, result);
+      send_trailers_only(stream_id, result);
   }
 
-  void reset(std::int32_t stream_id) {
-    if (find(stream_id) != nullptr)
+  void reset_stream(std::int32_t stream_id) {
+    if (find_rpc(stream_id) != nullptr)
       nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream_id, NGHTTP2_INTERNAL_ERROR);
   }
 
@@ -208,13 +209,13 @@ private:
     return *static_cast<state*>(user_data);
   }
 
-  rpc_state* find(std::int32_t stream_id) {
+  rpc_state* find_rpc(std::int32_t stream_id) {
     const auto found = rpcs_.find(stream_id);
     return found != rpcs_.end() ? &found->second : nullptr;
   }
 
   static void close_rpc(rpc_state& closed) {
-    for (auto& each : std::exchange(closed.messages, {}))
+    for (auto& each : std::exchange(closed.outgoing_messages, {}))
       if (each.on_sent)
         each.on_sent(false);
     if (const auto listener = std::exchange(closed.listener, nullptr))
@@ -223,8 +224,8 @@ private:
 
   // -- output
 
-  void resume(std::int32_t stream_id, rpc_state& opened) {
-    if (std::exchange(opened.is_deferred, false))
+  void resume_output(std::int32_t stream_id, rpc_state& opened) {
+    if (std::exchange(opened.is_output_deferred, false))
       nghttp2_session_resume_data(session_, stream_id);
     if (std::exchange(opened.headers_submitted, true))
       return;
@@ -232,12 +233,12 @@ private:
                           make_header("content-type", "application/grpc")};
     nghttp2_data_provider from{};
     from.source.ptr = &opened; // The address is stable: the map never moves its elements.
-    from.read_callback = read;
+    from.read_callback = read_response_data;
     nghttp2_submit_response(session_, stream_id, head.data(), head.size(), &from);
   }
 
   /// Sends the result as headers, without a body.
-  void refuse(std::int32_t stream_id, const outcome& result) {
+  void send_trailers_only(std::int32_t stream_id, const outcome& result) {
     const auto status = std::to_string(static_cast<int>(result.code));
     const auto message = percent_encoded(result.message);
     const std::array head{make_header(":status", "200"),
@@ -255,31 +256,32 @@ private:
     nghttp2_submit_trailer(session, stream_id, trailers.data(), message.empty() ? 1 : 2);
   }
 
-  static ssize_t read(nghttp2_session* session, std::int32_t stream_id, std::uint8_t* buffer,
-                      std::size_t bytes, std::uint32_t* flags, nghttp2_data_source* from, void*) {
+  static ssize_t read_response_data(nghttp2_session* session, std::int32_t stream_id,
+                                    std::uint8_t* buffer, std::size_t bytes, std::uint32_t* flags,
+                                    nghttp2_data_source* from, void*) {
     auto& opened = *static_cast<rpc_state*>(from->ptr);
     std::size_t out = 0;
-    while (out < bytes && !opened.messages.empty()) {
-      auto& first = opened.messages.front();
-      const auto some = std::min(bytes - out, first.bytes.size() - opened.sent);
-      std::memcpy(buffer + out, first.bytes.data() + opened.sent, some);
+    while (out < bytes && !opened.outgoing_messages.empty()) {
+      auto& first = opened.outgoing_messages.front();
+      const auto some = std::min(bytes - out, first.bytes.size() - opened.front_message_sent_bytes);
+      std::memcpy(buffer + out, first.bytes.data() + opened.front_message_sent_bytes, some);
       out += some;
-      opened.sent += some;
-      if (opened.sent < first.bytes.size())
+      opened.front_message_sent_bytes += some;
+      if (opened.front_message_sent_bytes < first.bytes.size())
         break;
       const auto on_sent = std::move(first.on_sent);
-      opened.messages.pop_front();
-      opened.sent = 0;
+      opened.outgoing_messages.pop_front();
+      opened.front_message_sent_bytes = 0;
       if (on_sent)
         on_sent(true);
     }
-    if (!opened.messages.empty())
+    if (!opened.outgoing_messages.empty())
       return static_cast<ssize_t>(out);
-    if (opened.result) {
+    if (opened.final_status) {
       *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
-      submit_trailers(session, stream_id, *opened.result);
+      submit_trailers(session, stream_id, *opened.final_status);
     } else if (out == 0) {
-      opened.is_deferred = true;
+      opened.is_output_deferred = true;
       return NGHTTP2_ERR_DEFERRED;
     }
     return static_cast<ssize_t>(out);
@@ -300,7 +302,8 @@ private:
   static int on_header(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
                        std::size_t name_bytes, const std::uint8_t* value, std::size_t value_bytes,
                        std::uint8_t, void* user_data) {
-    auto* found = starts_rpc(frame) ? from_user_data(user_data).find(frame->hd.stream_id) : nullptr;
+    auto* found = starts_rpc(frame) ? from_user_data(user_data).find_rpc(frame->hd.stream_id)
+                                    : nullptr;
     if (found == nullptr)
       return 0;
     const std::string_view field_name{reinterpret_cast<const char*>(name), name_bytes};
@@ -311,7 +314,7 @@ private:
     if (field_name == ":path")
       found->request.method = field_value;
     else if (field_name == "content-type")
-      found->is_grpc = field_value.substr(0, 16) == "application/grpc";
+      found->has_grpc_content_type = field_value.substr(0, 16) == "application/grpc";
     else if (field_name == "hasleader")
       found->request.needs_leader = field_value == "true";
     else if (field_name == "grpc-timeout")
@@ -324,21 +327,21 @@ private:
 
   static int on_frame(nghttp2_session*, const nghttp2_frame* frame, void* user_data) {
     if (starts_rpc(frame))
-      from_user_data(user_data).open(frame->hd.stream_id);
+      from_user_data(user_data).start_rpc(frame->hd.stream_id);
     const bool is_last = (frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA)
                          && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
-    auto* found = is_last ? from_user_data(user_data).find(frame->hd.stream_id) : nullptr;
+    auto* found = is_last ? from_user_data(user_data).find_rpc(frame->hd.stream_id) : nullptr;
     if (found != nullptr && found->listener)
       found->listener->on_half_close();
     return 0;
   }
 
-  void open(std::int32_t stream_id) {
-    auto* found = find(stream_id);
+  void start_rpc(std::int32_t stream_id) {
+    auto* found = find_rpc(stream_id);
     if (found == nullptr)
       return;
-    if (!found->is_grpc) {
-      found->result.emplace();
+    if (!found->has_grpc_content_type) {
+      found->final_status.emplace();
       const std::array head{make_header(":status", "415")};
       nghttp2_submit_response(session_, stream_id, head.data(), head.size(), nullptr);
       return;
@@ -347,12 +350,12 @@ private:
     found->listener = on_rpc_(stream_id, std::move(found->request));
     if (found->listener)
       return;
-    finish(stream_id, unknown_method(method));
+    finish(stream_id, unknown_method_error(method));
   }
 
   static int on_data_chunk(nghttp2_session*, std::uint8_t, std::int32_t stream_id,
                            const std::uint8_t* bytes, std::size_t length, void* user_data) {
-    auto* found = from_user_data(user_data).find(stream_id);
+    auto* found = from_user_data(user_data).find_rpc(stream_id);
     if (found != nullptr && found->listener)
       found->listener->on_data({reinterpret_cast<const char*>(bytes), length});
     return 0;
@@ -390,8 +393,8 @@ bool grpc_session::receive(std::string_view bytes) {
   return state_->receive(bytes);
 }
 
-std::string grpc_session::output(std::size_t bytes) {
-  return state_->output(bytes);
+std::string grpc_session::take_output(std::size_t bytes) {
+  return state_->take_output(bytes);
 }
 
 bool grpc_session::is_finished() const noexcept {
@@ -411,8 +414,8 @@ void grpc_session::finish(std::int32_t stream_id, const outcome& result) {
   state_->finish(stream_id, result);
 }
 
-void grpc_session::reset(std::int32_t stream_id) {
-  state_->reset(stream_id);
+void grpc_session::reset_stream(std::int32_t stream_id) {
+  state_->reset_stream(stream_id);
 }
 
 void grpc_session::send_goaway() {

@@ -30,7 +30,7 @@ public:
   /// client.
   bool receive(std::string_view bytes);
   /// Returns pending output, if any. The result may exceed `bytes` by one frame.
-  std::string output(std::size_t bytes);
+  std::string take_output(std::size_t bytes);
   /// Returns whether both sides have finished sending.
   bool is_finished() const noexcept;
   std::size_t open_rpc_count() const noexcept;
@@ -38,7 +38,7 @@ public:
   // These methods queue output for an RPC, and have no effect once it is closed.
   void send(std::int32_t stream_id, std::string message, std::function<void(bool arrived)> on_sent);
   void finish(std::int32_t stream_id, const outcome& result);
-  void reset(std::int32_t stream_id);
+  void reset_stream(std::int32_t stream_id);
 
   /// Tells the client that no new calls are accepted.
   void send_goaway();

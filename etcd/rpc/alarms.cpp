@@ -20,8 +20,8 @@ constexpr auto alarms_key = "_quorate/1/etcd/nospace";
 /// A node without a log must read from another node, so it polls less often.
 constexpr std::chrono::seconds spare_refresh_interval{1};
 
-alarms::members parse_members(const std::optional<versioned_value>& found) {
-  alarms::members out;
+alarms::member_ids parse_members(const std::optional<versioned_value>& found) {
+  alarms::member_ids out;
   if (!found)
     return out;
   std::istringstream text{found->value};
@@ -31,7 +31,7 @@ alarms::members parse_members(const std::optional<versioned_value>& found) {
   return out;
 }
 
-std::string format_members(const alarms::members& all) {
+std::string format_members(const alarms::member_ids& all) {
   std::string out;
   for (const auto each : all)
     out += (out.empty() ? "" : " ") + std::to_string(each);
@@ -41,17 +41,19 @@ std::string format_members(const alarms::members& all) {
 } // namespace
 
 void alarms::check_space(client store, done_callback on_done) {
-  read(std::move(store), read_level::linearizable,
-       [on_done = std::move(on_done)](const result<members>& raised) {
-         on_done(!raised           ? outcome_of(raised.error())
-                 : raised->empty() ? outcome{}
-                                   : refusal(status_code::resource_exhausted, texts::no_space));
-       });
+  read_alarmed_members(
+    std::move(store), read_level::linearizable,
+    [on_done = std::move(on_done)](const result<member_ids>& raised) {
+      on_done(!raised           ? outcome_of(raised.error())
+              : raised->empty() ? outcome{}
+                                : error_outcome(status_code::resource_exhausted, texts::no_space));
+    });
 }
 
-void alarms::read(client store, read_level level, client::callback<members> done) {
+void alarms::read_alarmed_members(client store, read_level level,
+                                  client::callback<member_ids> done) {
   store.get(alarms_key, level,
-            [self = shared_from_this(), level, doubts = invalidations_.load(),
+            [self = shared_from_this(), level, invalidations_before = invalidation_count_.load(),
              done = std::move(done)](const result<std::optional<versioned_value>>& found) {
               if (!found)
                 return done(found.error());
@@ -59,27 +61,28 @@ void alarms::read(client store, read_level level, client::callback<members> done
               self->update_cache(raised, level);
               if (raised.empty() && level == read_level::linearizable) {
                 const std::lock_guard guard{self->mutex_}; // Later invalidations stay pending.
-                self->validated_ = std::max(self->validated_.load(), doubts);
+                self->resolved_invalidations_ = std::max(self->resolved_invalidations_.load(),
+                                                         invalidations_before);
               }
               done(std::move(raised));
             });
 }
 
-alarms::members alarms::last_read() const {
+alarms::member_ids alarms::cached_alarmed_members() const {
   const std::lock_guard guard{mutex_};
-  return last_read_;
+  return alarmed_members_;
 }
 
-void alarms::update_cache(const members& raised, read_level level) {
+void alarms::update_cache(const member_ids& raised, read_level level) {
   if (!raised.empty())
-    ++invalidations_;
+    ++invalidation_count_;
   const std::lock_guard guard{mutex_};
-  last_read_ = raised;
+  alarmed_members_ = raised;
   if (level != read_level::local) // The result may already be stale, so refresh again.
     refreshed_revision_ = {};
 }
 
-result<bool> alarms::set(client store, std::uint64_t member, bool is_raised) {
+result<bool> alarms::set_alarm(client store, std::uint64_t member, bool is_raised) {
   for (;;) {
     const auto found = store.get(alarms_key);
     if (!found)
@@ -87,7 +90,8 @@ result<bool> alarms::set(client store, std::uint64_t member, bool is_raised) {
     auto raised = parse_members(*found);
     const bool changes = is_raised ? raised.insert(member).second : raised.erase(member) != 0;
     if (changes) {
-      const auto written = replace_value(store, alarms_key, *found, format_members(raised));
+      const auto written = replace_value_if_unchanged(store, alarms_key, *found,
+                                                      format_members(raised));
       if (!written && written.error().code == errc::precondition_failed)
         continue;
       if (!written)
@@ -100,7 +104,7 @@ result<bool> alarms::set(client store, std::uint64_t member, bool is_raised) {
 
 void alarms::refresh(const client& store, const node_status& node, bool has_leader) {
   if (!has_leader) // Clients may reach a new leader before this node has caught up.
-    ++invalidations_;
+    ++invalidation_count_;
   const auto now = clock::now();
   {
     const std::lock_guard guard{mutex_};
@@ -111,12 +115,13 @@ void alarms::refresh(const client& store, const node_status& node, bool has_lead
     refreshed_revision_ = node.store;
     refreshed_at_ = now;
   }
-  read(store, read_level::local, [self = shared_from_this()](const result<members>& found) {
-    const std::lock_guard guard{self->mutex_};
-    self->is_refreshing_ = false;
-    if (!found)
-      self->refreshed_revision_ = {};
-  });
+  read_alarmed_members(store, read_level::local,
+                       [self = shared_from_this()](const result<member_ids>& found) {
+                         const std::lock_guard guard{self->mutex_};
+                         self->is_refreshing_ = false;
+                         if (!found)
+                           self->refreshed_revision_ = {};
+                       });
 }
 
 } // namespace quorate::etcd

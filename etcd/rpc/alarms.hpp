@@ -22,21 +22,21 @@ namespace quorate::etcd {
 /// Thread safety: all methods may be called from any thread.
 class alarms : public std::enable_shared_from_this<alarms> {
 public:
-  using members = std::set<std::uint64_t>;
+  using member_ids = std::set<std::uint64_t>;
 
   /// Returns whether no alarm is known or suspected. Otherwise, writes that add data must call
   /// `check_space` first.
   bool are_clear() const noexcept {
-    return invalidations_.load() == validated_.load();
+    return invalidation_count_.load() == resolved_invalidations_.load();
   }
   /// Reports an error if an alarm is raised or the alarm key cannot be read.
   void check_space(client store, done_callback on_done);
 
-  void read(client store, read_level level, client::callback<members> done);
-  members last_read() const;
+  void read_alarmed_members(client store, read_level level, client::callback<member_ids> done);
+  member_ids cached_alarmed_members() const;
 
   /// Raises or clears a member's alarm, and returns whether that changed anything. Blocks.
-  result<bool> set(client store, std::uint64_t member, bool is_raised);
+  result<bool> set_alarm(client store, std::uint64_t member, bool is_raised);
 
   /// Refreshes the cache. Call after each poll of the node's status, from one thread at a time.
   void refresh(const client& store, const node_status& node, bool has_leader);
@@ -44,12 +44,12 @@ public:
 private:
   using clock = std::chrono::steady_clock;
 
-  void update_cache(const members& raised, read_level level);
+  void update_cache(const member_ids& raised, read_level level);
 
-  std::atomic<std::uint64_t> invalidations_{1}; ///< Starts at 1: the initial state is unknown.
-  std::atomic<std::uint64_t> validated_{0};
+  std::atomic<std::uint64_t> invalidation_count_{1}; ///< Starts at 1: the initial state is unknown.
+  std::atomic<std::uint64_t> resolved_invalidations_{0};
   mutable std::mutex mutex_; ///< Guards the members below, and writes to `validated_`.
-  members last_read_;
+  member_ids alarmed_members_;
   bool is_refreshing_ = false; ///< A read started by `refresh` is in flight.
   revision refreshed_revision_{};
   clock::time_point refreshed_at_;

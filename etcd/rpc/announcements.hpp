@@ -13,33 +13,34 @@ namespace quorate::etcd {
 
 /// The internal key that stores all announcements; absent if there are none. The leader also reads
 /// it (runtime/membership/added_learners.hpp).
-inline constexpr auto announcements_key = "_quorate/1/etcd/members";
+inline constexpr auto member_announcements_key = "_quorate/1/etcd/members";
 
-enum class added_as {
+enum class member_addition_kind {
   member,       ///< Fills a vacancy below the target size.
   extra_member, ///< Raised the target size, which the next removal lowers again.
   learner,      ///< Stays a learner until `member promote`.
 };
 
-struct announcement {
+struct member_announcement {
   std::uint64_t member_id = 0; ///< The id returned by `member add`; 0 after only `member update`.
   node_id node{};              ///< Zero until the node has started.
-  added_as kind = added_as::member;
-  std::string previous_address;  ///< The node's address before `member update`, or empty.
-  std::vector<std::string> urls; ///< The expected peer URLs; cleared once the node uses them.
+  member_addition_kind kind = member_addition_kind::member;
+  std::string previous_address;       ///< The node's address before `member update`, or empty.
+  std::vector<std::string> peer_urls; ///< The expected peer URLs; cleared once the node uses them.
 };
 
 /// Returns whether `urls` holds 1 to 8 URLs of the form `http(s)://host:port`.
-bool are_peer_urls(const std::vector<std::string>& urls);
+bool are_valid_peer_urls(const std::vector<std::string>& urls);
 
 /// The `host:port` of a peer's URL.
 std::string address_of(const std::string& peer_url);
 
 /// Serializes the announcements; empty if there are none. Includes the cluster id, because a
 /// restored backup carries the key into another cluster.
-std::string to_text(const std::vector<announcement>& all, std::uint64_t cluster);
+std::string format_announcements(const std::vector<member_announcement>& all,
+                                 std::uint64_t cluster);
 
 /// Parses the key's value. Skips malformed lines and another cluster's announcements.
-std::vector<announcement> parse_announcements(std::string_view text, std::uint64_t cluster);
+std::vector<member_announcement> parse_announcements(std::string_view text, std::uint64_t cluster);
 
 } // namespace quorate::etcd

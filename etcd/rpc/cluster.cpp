@@ -17,7 +17,7 @@ constexpr std::chrono::milliseconds status_timeout{1'000};
 
 } // namespace
 
-cluster cluster_of(node& from, std::string url) {
+cluster make_node_backend(node& from, std::string url) {
   cluster out;
   for (std::size_t i = 0; i < clients_per_node; ++i)
     out.clients.push_back(from.client());
@@ -25,13 +25,13 @@ cluster cluster_of(node& from, std::string url) {
   out.status = [&from] { return from.status(); };
   out.current_term = from.term_source();
   out.url = std::move(url);
-  out.url_of = [&from](const node_record& other) -> result<std::string> {
+  out.query_client_url = [&from](const node_record& other) -> result<std::string> {
     const auto found = from.status_of(other.address, status_timeout);
     if (!found)
       return found.error();
     return served_at(*found, "etcd");
   };
-  out.has_tls = from.certificate_expires_s().has_value();
+  out.peers_use_tls = from.certificate_expires_s().has_value();
   from.serves("etcd", out.url);
   return out;
 }

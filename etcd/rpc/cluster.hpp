@@ -38,14 +38,15 @@ struct cluster {
   /// How often a watch without events reports its progress, if its client has asked for that.
   std::chrono::milliseconds progress_interval{5'000};
   /// Queries another node for its etcd client URL, which is empty if it has no endpoint.
-  std::function<result<std::string>(const node_record&)> url_of;
-  bool has_tls = true; ///< Whether connections between nodes use TLS.
+  std::function<result<std::string>(const node_record&)> query_client_url;
+  bool peers_use_tls = true; ///< Whether connections between nodes use TLS.
   std::chrono::milliseconds token_ttl{300'000};
-  std::shared_ptr<const signed_tokens> signer; ///< Null if simple tokens are used instead of JWTs.
+  std::shared_ptr<const signed_tokens> jwt_signer; ///< Null if simple tokens are used instead of
+                                                   ///< JWTs.
 };
 
 /// Also publishes the URL in the node's status, from which other nodes learn it. The node has to
 /// outlive the cluster.
-cluster cluster_of(node& from, std::string url);
+cluster make_node_backend(node& from, std::string url);
 
 } // namespace quorate::etcd

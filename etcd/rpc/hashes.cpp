@@ -12,7 +12,7 @@ namespace quorate::etcd {
 namespace {
 
 /// 32-bit FNV-1a. Must stay stable across releases.
-class key_hash {
+class key_value_hasher {
 public:
   void add(const key_value& entry) noexcept {
     for (const std::uint64_t each :
@@ -44,7 +44,7 @@ result<std::uint32_t> hash_of_keys(client& store, revision at) {
   options.at = at;
   options.limit = page_keys;
   options.level = read_level::local;
-  key_hash out;
+  key_value_hasher out;
   for (key_range rest;;) {
     const auto page = store.range(rest, options);
     if (!page)

@@ -31,7 +31,7 @@ constexpr std::uint64_t provisional_member_id(std::uint32_t random_bits) noexcep
 }
 
 /// Inverse of `etcd_member_id`. Returns zero for any other id.
-constexpr node_id node_of(std::uint64_t member) noexcept {
+constexpr node_id node_id_of_member(std::uint64_t member) noexcept {
   return node_id{(member >> 32U) == 1 ? static_cast<std::uint32_t>(member) : 0};
 }
 
@@ -47,19 +47,19 @@ public:
   /// Updates the cluster id, member id and term from `status`.
   void update(const node_status& status) noexcept;
   /// Records a revision that the store has reached.
-  void note_revision(revision at) noexcept;
+  void record_revision(revision at) noexcept;
 
   /// The newest revision that is known here.
-  revision newest() const noexcept {
-    return revision{newest_.load(std::memory_order_relaxed)};
+  revision newest_revision() const noexcept {
+    return revision{newest_revision_.load(std::memory_order_relaxed)};
   }
-  std::uint64_t member() const noexcept {
-    return member_.load(std::memory_order_relaxed);
+  std::uint64_t member_id() const noexcept {
+    return member_id_.load(std::memory_order_relaxed);
   }
   /// Returns whether the cluster id, member id and term are all known. A node without a log has no
   /// term before it joins.
-  bool is_complete() const noexcept {
-    return complete_.load(std::memory_order_relaxed);
+  bool has_ids_and_term() const noexcept {
+    return has_ids_and_term_.load(std::memory_order_relaxed);
   }
 
   void fill(pb::ResponseHeader& header, revision store_revision) const;
@@ -67,16 +67,16 @@ public:
   void fill_and_record_revision(pb::ResponseHeader& to, revision at);
   /// Fills the header with the newest known revision.
   void fill(pb::ResponseHeader& to) const {
-    fill(to, newest());
+    fill(to, newest_revision());
   }
 
 private:
   const std::function<term()> current_term_;
-  std::atomic<std::uint64_t> cluster_{0};
-  std::atomic<std::uint64_t> member_{0};
-  std::atomic<std::uint64_t> term_{0};
-  std::atomic<std::uint64_t> newest_{0};
-  std::atomic<bool> complete_{false};
+  std::atomic<std::uint64_t> cluster_id_{0};
+  std::atomic<std::uint64_t> member_id_{0};
+  std::atomic<std::uint64_t> polled_term_{0};
+  std::atomic<std::uint64_t> newest_revision_{0};
+  std::atomic<bool> has_ids_and_term_{false};
 };
 
 } // namespace quorate::etcd

@@ -10,7 +10,7 @@ namespace quorate::etcd {
 namespace {
 
 /// Sends the serving status once, and stays open until the endpoint stops.
-class health_watch final : public health_stream, public closable {
+class health_watch final : public health_stream, public closable_stream {
 public:
   explicit health_watch(ready_callback on_ready) : responses_(std::move(on_ready)) {
     // nop
@@ -23,7 +23,7 @@ public:
     now.set_status(request.service().empty() ? health::HealthCheckResponse::SERVING
                                              : health::HealthCheckResponse::SERVICE_UNKNOWN);
     responses_.add(std::move(now));
-    responses_.notify();
+    responses_.notify_sender();
   }
   void on_half_close() override {
     // The client may still read responses.
@@ -39,7 +39,7 @@ public:
   }
   void close(const outcome& reason) override {
     responses_.finish(reason);
-    responses_.notify();
+    responses_.notify_sender();
   }
 
 private:

@@ -19,14 +19,14 @@ constexpr std::size_t outstanding_requests_max = 100'000;
 
 /// Batches the requests that arrive while a renewal is in flight. Without a leader, retries until
 /// one is elected.
-class lease_renewals : public keep_alive_stream,
-                       public closable,
-                       public std::enable_shared_from_this<lease_renewals> {
+class keep_alive_rpc : public keep_alive_stream,
+                       public closable_stream,
+                       public std::enable_shared_from_this<keep_alive_rpc> {
 public:
-  lease_renewals(std::shared_ptr<rpc_context> context, client store, std::string token,
+  keep_alive_rpc(std::shared_ptr<rpc_context> context, client store, std::string token,
                  ready_callback on_ready)
     : context_(std::move(context)),
-      token_(std::move(token)),
+      auth_token_(std::move(token)),
       client_(std::move(store)),
       responses_(std::move(on_ready)) {
     // nop
@@ -35,14 +35,14 @@ public:
   void on_request(const pb::LeaseKeepAliveRequest& request) override {
     {
       const std::lock_guard guard{mutex_};
-      if (waiting_.size() + responses_.bytes() >= outstanding_requests_max)
+      if (queued_lease_ids_.size() + responses_.queued_bytes() >= outstanding_requests_max)
         responses_.finish(
           {status_code::resource_exhausted, "etcdserver: too many requests without an answer"});
       else
-        waiting_.push_back(lease_id{static_cast<std::uint64_t>(request.id())});
+        queued_lease_ids_.push_back(lease_id{static_cast<std::uint64_t>(request.id())});
     }
     renew();
-    responses_.notify();
+    responses_.notify_sender();
   }
 
   void on_half_close() override {
@@ -51,7 +51,7 @@ public:
       half_closed_ = true;
       finish_if_done();
     }
-    responses_.notify();
+    responses_.notify_sender();
   }
 
   std::optional<pb::LeaseKeepAliveResponse> take() override {
@@ -65,14 +65,14 @@ public:
     {
       const std::lock_guard guard{mutex_};
       disconnected_ = true;
-      waiting_.clear();
+      queued_lease_ids_.clear();
     }
     responses_.close();
   }
 
   void close(const outcome& reason) override {
     responses_.finish(reason);
-    responses_.notify();
+    responses_.notify_sender();
   }
 
 private:
@@ -80,13 +80,13 @@ private:
     std::vector<lease_id> leases;
     {
       const std::lock_guard guard{mutex_};
-      if (disconnected_ || renewing_ || waiting_.empty())
+      if (disconnected_ || is_renewal_in_flight_ || queued_lease_ids_.empty())
         return;
-      renewing_ = true;
-      leases = std::exchange(waiting_, {});
+      is_renewal_in_flight_ = true;
+      leases = std::exchange(queued_lease_ids_, {});
     }
-    if (!token_.empty())
-      context_->tokens->use_for_keep_alive(token_);
+    if (!auth_token_.empty())
+      context_->tokens->authenticate_keep_alive(auth_token_);
     renew(leases);
   }
 
@@ -100,13 +100,13 @@ private:
                   const result<std::vector<lease_state>>& found) {
     if (!found) {
       if (has_renewed_ && needs_login(found.error()))
-        responses_.finish(outcome_of_open_stream(found.error()));
+        responses_.finish(stream_failure_outcome(found.error()));
       else if (auto failure = outcome_of(found.error());
                failure.code != status_code::unavailable
                || found.error().code == errc::shutting_down)
         responses_.finish(std::move(failure));
       else if (!is_disconnected())
-        return context_->timers.run_after(
+        return context_->timer_thread.run_after(
           rpc_context::retry_delay, [self = shared_from_this(), leases] { self->renew(leases); });
     } else {
       has_renewed_ = true;
@@ -120,10 +120,10 @@ private:
     }
     {
       const std::lock_guard guard{mutex_};
-      renewing_ = false;
+      is_renewal_in_flight_ = false;
       finish_if_done();
     }
-    responses_.notify();
+    responses_.notify_sender();
     renew();
   }
 
@@ -133,18 +133,18 @@ private:
   }
 
   void finish_if_done() {
-    if (half_closed_ && !renewing_ && waiting_.empty())
+    if (half_closed_ && !is_renewal_in_flight_ && queued_lease_ids_.empty())
       responses_.finish({});
   }
 
   const std::shared_ptr<rpc_context> context_;
-  const std::string token_;  ///< The client's auth token, if any.
-  bool has_renewed_ = false; ///< Only used by `on_renewed`, whose calls never overlap.
-  client client_;            ///< A single client keeps responses in request order.
+  const std::string auth_token_; ///< The client's auth token, if any.
+  bool has_renewed_ = false;     ///< Only used by `on_renewed`, whose calls never overlap.
+  client client_;                ///< A single client keeps responses in request order.
   response_queue<pb::LeaseKeepAliveResponse> responses_;
   mutable std::mutex mutex_; ///< Guards the members below.
-  std::vector<lease_id> waiting_;
-  bool renewing_ = false; ///< A renewal is in flight.
+  std::vector<lease_id> queued_lease_ids_;
+  bool is_renewal_in_flight_ = false; ///< A renewal is in flight.
   bool half_closed_ = false;
   bool disconnected_ = false;
 };
@@ -153,8 +153,8 @@ private:
 
 std::shared_ptr<keep_alive_stream> rpc_service::keep_alive(ready_callback on_ready,
                                                            bool needs_leader) {
-  auto out = std::make_shared<lease_renewals>(state_->context, store(), token_,
-                                              std::move(on_ready));
+  auto out = std::make_shared<keep_alive_rpc>(state_->context, requester_client(),
+                                              keep_alive_token_, std::move(on_ready));
   state_->context->add_stream(out, needs_leader);
   return out;
 }

@@ -20,19 +20,19 @@ public:
   lease_id next(std::uint64_t member) noexcept {
     using namespace std::chrono;
     const auto now = duration_cast<microseconds>(system_clock::now().time_since_epoch()).count();
-    auto before = last_.load();
+    auto before = last_timestamp_us_.load();
     auto count = before;
     do
       count = std::max(before + 1, now > 0 ? static_cast<std::uint64_t>(now) : 0);
-    while (!last_.compare_exchange_weak(before, count));
-    return lease_id{id_min + (count * member_slots + member % member_slots) % id_min};
+    while (!last_timestamp_us_.compare_exchange_weak(before, count));
+    return lease_id{id_min + (count * member_id_modulus + member % member_id_modulus) % id_min};
   }
 
 private:
-  static constexpr std::uint64_t member_slots = 1'024;
+  static constexpr std::uint64_t member_id_modulus = 1'024;
   static constexpr std::uint64_t id_min = std::uint64_t{1} << 62U;
 
-  std::atomic<std::uint64_t> last_{0};
+  std::atomic<std::uint64_t> last_timestamp_us_{0};
 };
 
 } // namespace quorate::etcd

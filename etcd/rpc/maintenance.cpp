@@ -16,8 +16,9 @@ void add_alarm(pb::AlarmResponse& response, std::uint64_t member) {
   alarm.set_alarm(pb::NOSPACE);
 }
 
-void fill_status(pb::StatusResponse& response, const node_status& status, alarms::members raised) {
-  response.set_version(std::string{version});
+void fill_status(pb::StatusResponse& response, const node_status& status,
+                 alarms::member_ids raised) {
+  response.set_version(std::string{reported_etcd_version});
   const auto bytes = database_bytes(status);
   response.set_dbsize(static_cast<std::int64_t>(bytes));
   response.set_dbsizeinuse(static_cast<std::int64_t>(bytes));
@@ -28,7 +29,7 @@ void fill_status(pb::StatusResponse& response, const node_status& status, alarms
   response.set_islearner(is_learner(status));
   if (!status.leader)
     response.add_errors(std::string{texts::no_leader});
-  if (is_full(status))
+  if (is_out_of_space(status))
     raised.insert(etcd_member_id(status.id));
   for (const auto member : raised)
     response.add_errors("memberID:" + std::to_string(member) + " alarm:NOSPACE");
@@ -40,7 +41,7 @@ void fill_status(pb::StatusResponse& response, const node_status& status, alarms
 
 /// `fill(context, status)` writes the response, and returns the outcome.
 template <class Fill>
-void rpc_service::handle_with_status(done_callback on_done, Fill fill) {
+void rpc_service::handle_with_node_status(done_callback on_done, Fill fill) {
   state_->context->blocking_tasks.run(
     [self = state_, on_done = std::move(on_done), fill = std::move(fill)] {
       const auto found = self->context->backend().status();
@@ -53,24 +54,25 @@ void rpc_service::handle_with_status(done_callback on_done, Fill fill) {
 
 void rpc_service::handle(const pb::StatusRequest&, pb::StatusResponse& response,
                          done_callback on_done) {
-  handle_with_status(std::move(on_done), [&response](auto& context, const node_status& status) {
-    context.headers.fill(*response.mutable_header());
-    fill_status(response, status, context.alarms->last_read());
-    return outcome{};
-  });
+  handle_with_node_status(std::move(on_done),
+                          [&response](auto& context, const node_status& status) {
+                            context.headers.fill(*response.mutable_header());
+                            fill_status(response, status, context.alarms->cached_alarmed_members());
+                            return outcome{};
+                          });
 }
 
 /// Falls back to a local read if there is no leader.
 void rpc_service::list_alarms(pb::AlarmResponse& response, done_callback on_done) {
   auto& context = *state_->context;
   const auto level = context.has_leader ? read_level::linearizable : read_level::local;
-  context.alarms->read(
-    context.next_client().within(limits_.value_or(call_limits{})), level,
-    [shared = state_, &response, on_done = std::move(on_done)](result<alarms::members> raised) {
+  context.alarms->read_alarmed_members(
+    context.next_client().within(call_limits_.value_or(call_limits{})), level,
+    [shared = state_, &response, on_done = std::move(on_done)](result<alarms::member_ids> raised) {
       if (!raised)
         return on_done(outcome_of(raised.error()));
-      if (shared->context->is_full)
-        raised->insert(shared->context->headers.member());
+      if (shared->context->is_out_of_space)
+        raised->insert(shared->context->headers.member_id());
       for (const auto member : *raised)
         add_alarm(response, member);
       on_done({});
@@ -87,17 +89,18 @@ void rpc_service::handle(const pb::AlarmRequest& request, pb::AlarmResponse& res
     return on_done({});
   if (!changes)
     return list_alarms(response, std::move(on_done));
-  state_->context->blocking_tasks.run([self = state_, user_store = store(),
+  state_->context->blocking_tasks.run([self = state_, user_store = requester_client(),
                                        member = request.memberid(), raises, &response,
                                        on_done = std::move(on_done)] {
     auto& context = *self->context;
-    const auto changed = context.alarms->set(user_store, member, raises);
+    const auto changed = context.alarms->set_alarm(user_store, member, raises);
     if (!changed)
       return on_done(outcome_of(changed.error()));
     if (raises || *changed)
       add_alarm(response, member);
     // Delay the response until the other members have polled the alarm key.
-    context.timers.run_after(3 * rpc_context::refresh_interval, [self, on_done] { on_done({}); });
+    context.timer_thread.run_after(3 * rpc_context::status_poll_interval,
+                                   [self, on_done] { on_done({}); });
   });
 }
 

@@ -19,7 +19,7 @@ namespace quorate::etcd {
 /// A roster and the stored value from which it was read.
 struct stored_roster {
   roster members;
-  std::optional<versioned_value> announcements; ///< The value of `announcements_key`.
+  std::optional<versioned_value> stored_announcements; ///< The value of `announcements_key`.
 };
 
 /// The leader knows the nodes and their client URLs. A node without a recorded URL, as below
@@ -33,7 +33,7 @@ public:
   }
 
   /// Returns the cached list, or `nullopt` if it has expired.
-  std::optional<std::vector<pb::Member>> cached() const;
+  std::optional<std::vector<pb::Member>> cached_members() const;
   /// Returns the cached list if still valid, and otherwise blocks to refresh it.
   std::vector<pb::Member> fetch();
   /// Refreshes the list regardless of the cache, so that it reflects a recent membership change.
@@ -43,34 +43,34 @@ public:
 
   /// Reads the roster from the leader. Blocks. Fails with `invalid_argument` if the endpoint has no
   /// membership client.
-  result<stored_roster> read() const;
+  result<stored_roster> read_roster() const;
   /// Stores the target size and announcements of `after` where they changed. Fails with
   /// `precondition_failed` if the announcements were modified concurrently.
-  result<void> write(const stored_roster& before, const roster& after) const;
+  result<void> write_roster(const stored_roster& before, const roster& after) const;
 
 private:
   using clock = std::chrono::steady_clock;
 
-  struct client_url {
+  struct cached_client_url {
     std::string url; ///< Empty if the node has no etcd endpoint.
     clock::time_point queried_at;
   };
 
-  result<stored_roster> read(node_id self, read_level level) const;
+  result<stored_roster> read_roster(node_id self, read_level level) const;
   std::vector<pb::Member> refresh(read_level level);
   void fetch_roster(const node_status& self, read_level level);
-  void adopt_roster(stored_roster found);
+  void save_and_cache_roster(stored_roster found);
   std::vector<pb::Member> update_cache(node_id self);
-  void fetch_urls(node_id self);
+  void fetch_client_urls(node_id self);
 
   const cluster& cluster_;
   std::mutex fetch_mutex_; ///< Guards `roster_` and `urls_`.
   roster roster_;
-  std::map<node_id, client_url> urls_;
+  std::map<node_id, cached_client_url> client_urls_;
 
   mutable std::mutex mutex_; ///< Guards the members below.
   std::vector<pb::Member> members_;
-  clock::time_point valid_until_;
+  clock::time_point cache_valid_until_;
 };
 
 } // namespace quorate::etcd

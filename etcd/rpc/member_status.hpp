@@ -18,7 +18,7 @@ inline std::uint64_t counter_value(const node_status& status, std::string_view n
 }
 
 /// Whether writes are refused because disk or memory is full: the alarm NOSPACE.
-inline bool is_full(const node_status& status) {
+inline bool is_out_of_space(const node_status& status) {
   return status.room != disk_room::enough || memory_taken(status) >= 1;
 }
 

@@ -4,7 +4,7 @@
 
 namespace quorate::etcd {
 
-std::vector<pb::Member> members_of(const roster& members, const known_urls& urls) {
+std::vector<pb::Member> to_etcd_members(const roster& members, const known_client_urls& urls) {
   std::vector<pb::Member> out;
   for (const auto& row : members.nodes().rows) {
     const auto id = row.record.id;
@@ -18,21 +18,21 @@ std::vector<pb::Member> members_of(const roster& members, const known_urls& urls
     auto& next = out.emplace_back();
     next.set_id(etcd_member_id(id));
     next.set_name(row.record.name);
-    if (announced != nullptr && !announced->urls.empty())
-      next.mutable_peerurls()->Add(announced->urls.begin(), announced->urls.end());
+    if (announced != nullptr && !announced->peer_urls.empty())
+      next.mutable_peerurls()->Add(announced->peer_urls.begin(), announced->peer_urls.end());
     else
       next.add_peerurls(urls.peer_scheme + row.record.address);
     if (!url.empty())
       next.add_clienturls(url);
     next.set_islearner(row.role == node_role::outsider || row.role == node_role::learner);
   }
-  for (const auto& added : members.announced()) {
+  for (const auto& added : members.announcements()) {
     if (added.node)
       continue;
     auto& next = out.emplace_back();
     next.set_id(added.member_id);
-    next.mutable_peerurls()->Add(added.urls.begin(), added.urls.end());
-    next.set_islearner(added.kind == added_as::learner);
+    next.mutable_peerurls()->Add(added.peer_urls.begin(), added.peer_urls.end());
+    next.set_islearner(added.kind == member_addition_kind::learner);
   }
   return out;
 }

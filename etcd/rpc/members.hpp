@@ -15,7 +15,7 @@ namespace quorate::etcd {
 namespace pb = ::etcdserverpb;
 
 /// The known etcd client URLs of the nodes.
-struct known_urls {
+struct known_client_urls {
   node_id local_id{};
   std::string local_url;
   std::map<node_id, std::string> queried_urls; ///< For nodes without a replicated URL.
@@ -24,6 +24,6 @@ struct known_urls {
 
 /// Lists voters, learners, spares with an etcd endpoint, and announced members. A node without an
 /// endpoint has no client URL; an unstarted member also has no name.
-std::vector<pb::Member> members_of(const roster& members, const known_urls& urls);
+std::vector<pb::Member> to_etcd_members(const roster& members, const known_client_urls& urls);
 
 } // namespace quorate::etcd

@@ -11,7 +11,7 @@ namespace quorate::etcd {
 
 namespace {
 
-bool is_filtered(const pb::RangeRequest& x) {
+bool has_revision_filter(const pb::RangeRequest& x) {
   return x.min_mod_revision() != 0 || x.max_mod_revision() != 0 || x.min_create_revision() != 0
          || x.max_create_revision() != 0;
 }
@@ -22,10 +22,10 @@ bool is_filtered(const pb::RangeRequest& x) {
 bool needs_local_sort(const pb::RangeRequest& x) {
   if (x.sort_target() == pb::RangeRequest::KEY || x.count_only())
     return false;
-  return x.limit() <= 0 || (x.sort_order() == pb::RangeRequest::NONE && !is_filtered(x));
+  return x.limit() <= 0 || (x.sort_order() == pb::RangeRequest::NONE && !has_revision_filter(x));
 }
 
-sort_by order_of(pb::RangeRequest::SortTarget x) {
+sort_by to_store_sort_field(pb::RangeRequest::SortTarget x) {
   switch (x) {
   case pb::RangeRequest::VERSION:
     return sort_by::version;
@@ -40,7 +40,7 @@ sort_by order_of(pb::RangeRequest::SortTarget x) {
   }
 }
 
-bool is_before(sort_by order, const key_value& a, const key_value& b) {
+bool sorts_before(sort_by order, const key_value& a, const key_value& b) {
   switch (order) {
   case sort_by::version:
     return a.version < b.version;
@@ -57,16 +57,16 @@ bool is_before(sort_by order, const key_value& a, const key_value& b) {
 }
 
 /// Revisions begin at 1, so a negative bound is the same as none, which is zero.
-revision to_bound(std::int64_t bound) {
+revision to_revision_bound(std::int64_t bound) {
   return revision{static_cast<std::uint64_t>(std::max<std::int64_t>(bound, 0))};
 }
 
 void sort_and_limit(const pb::RangeRequest& request, range_result& found) {
-  const auto order = order_of(request.sort_target());
+  const auto order = to_store_sort_field(request.sort_target());
   const bool descends = request.sort_order() == pb::RangeRequest::DESCEND;
   std::stable_sort(found.entries.begin(), found.entries.end(),
                    [&](const key_value& a, const key_value& b) {
-                     return descends ? is_before(order, b, a) : is_before(order, a, b);
+                     return descends ? sorts_before(order, b, a) : sorts_before(order, a, b);
                    });
   const auto limit = static_cast<std::uint64_t>(std::max<std::int64_t>(request.limit(), 0));
   found.more = limit != 0 && found.entries.size() > limit;
@@ -76,7 +76,7 @@ void sort_and_limit(const pb::RangeRequest& request, range_result& found) {
 
 } // namespace
 
-key_range keys_of(const std::string& key, const std::string& end) {
+key_range to_key_range(const std::string& key, const std::string& end) {
   if (end.empty())
     return only(key);
   if (end.size() == 1 && end.front() == '\0')
@@ -84,20 +84,20 @@ key_range keys_of(const std::string& key, const std::string& end) {
   return {key, end};
 }
 
-outcome check(const pb::RangeRequest& request) {
+outcome validate_request(const pb::RangeRequest& request) {
   if (request.key().empty())
-    return refusal(status_code::invalid_argument, texts::no_key);
+    return error_outcome(status_code::invalid_argument, texts::key_not_provided);
   if (!pb::RangeRequest::SortOrder_IsValid(request.sort_order())
       || !pb::RangeRequest::SortTarget_IsValid(request.sort_target()))
-    return refusal(status_code::invalid_argument, texts::invalid_sort_option);
+    return error_outcome(status_code::invalid_argument, texts::invalid_sort_option);
   return {};
 }
 
-range_request to_store(const pb::RangeRequest& request) {
+range_request to_store_request(const pb::RangeRequest& request) {
   range_request out;
-  out.keys = keys_of(request.key(), request.range_end());
+  out.keys = to_key_range(request.key(), request.range_end());
   auto& options = out.how;
-  options.at = to_bound(request.revision());
+  options.at = to_revision_bound(request.revision());
   options.limit = static_cast<std::uint64_t>(std::max<std::int64_t>(request.limit(), 0));
   options.count_only = request.count_only();
   options.keys_only = request.keys_only();
@@ -106,22 +106,23 @@ range_request to_store(const pb::RangeRequest& request) {
     options.limit += options.limit != 0 ? 1 : 0;
     options.keys_only = request.keys_only() && request.sort_target() != pb::RangeRequest::VALUE;
   } else {
-    options.order = order_of(request.sort_target());
+    options.order = to_store_sort_field(request.sort_target());
     options.descending = request.sort_order() == pb::RangeRequest::DESCEND;
   }
-  options.created_min = to_bound(request.min_create_revision());
-  options.created_max = to_bound(request.max_create_revision());
-  options.modified_min = to_bound(request.min_mod_revision());
-  options.modified_max = to_bound(request.max_mod_revision());
+  options.created_min = to_revision_bound(request.min_create_revision());
+  options.created_max = to_revision_bound(request.max_create_revision());
+  options.modified_min = to_revision_bound(request.min_mod_revision());
+  options.modified_max = to_revision_bound(request.max_mod_revision());
   // No key has a negative revision, so the result must be empty.
   if (request.max_create_revision() < 0 || request.max_mod_revision() < 0)
     options.created_min = revision{std::numeric_limits<std::uint64_t>::max()};
   // Counting scans the whole range, so skip it if all keys are returned anyway.
-  options.counted = !request.range_end().empty() && (options.limit != 0 || is_filtered(request));
+  options.counted = !request.range_end().empty()
+                    && (options.limit != 0 || has_revision_filter(request));
   return out;
 }
 
-void fill(pb::RangeResponse& response, const pb::RangeRequest& request, range_result found) {
+void fill_proto(pb::RangeResponse& response, const pb::RangeRequest& request, range_result found) {
   if (needs_local_sort(request))
     sort_and_limit(request, found);
   response.set_more(found.more);
@@ -131,11 +132,11 @@ void fill(pb::RangeResponse& response, const pb::RangeRequest& request, range_re
   for (auto& each : found.entries) {
     if (request.keys_only())
       each.value.clear();
-    fill(*entries.Add(), std::move(each));
+    fill_proto(*entries.Add(), std::move(each));
   }
 }
 
-void fill(mvccpb::KeyValue& message, key_value from) {
+void fill_proto(mvccpb::KeyValue& message, key_value from) {
   message.set_key(std::move(from.key));
   message.set_value(std::move(from.value));
   message.set_create_revision(static_cast<std::int64_t>(from.created.value));

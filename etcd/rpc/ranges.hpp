@@ -17,16 +17,16 @@ namespace pb = ::etcdserverpb;
 
 /// Converts an etcd range, in which an empty `end` means a single key and a zero byte means no
 /// upper bound.
-key_range keys_of(const std::string& key, const std::string& end);
+key_range to_key_range(const std::string& key, const std::string& end);
 
 /// Validates the request as etcd does before reading the store.
-outcome check(const pb::RangeRequest& request);
+outcome validate_request(const pb::RangeRequest& request);
 
-range_request to_store(const pb::RangeRequest& request);
+range_request to_store_request(const pb::RangeRequest& request);
 
 /// Fills all but the header. Sorts, limits and strips the entries where the store hasn't done so.
-void fill(pb::RangeResponse& response, const pb::RangeRequest& request, range_result found);
+void fill_proto(pb::RangeResponse& response, const pb::RangeRequest& request, range_result found);
 
-void fill(mvccpb::KeyValue& message, key_value from);
+void fill_proto(mvccpb::KeyValue& message, key_value from);
 
 } // namespace quorate::etcd

@@ -12,8 +12,9 @@ namespace quorate::etcd {
 
 /// Replaces the key's value, or erases the key if `value` is empty. Blocks. Fails with
 /// `precondition_failed` if the key changed since `before` was read.
-inline result<void> replace_value(client store, const std::string& key,
-                                  const std::optional<versioned_value>& before, std::string value) {
+inline result<void> replace_value_if_unchanged(client store, const std::string& key,
+                                               const std::optional<versioned_value>& before,
+                                               std::string value) {
   const auto unchanged = before ? matches(before->revision) : absent;
   const auto written = value.empty() ? store.erase(key, unchanged)
                                      : store.put(key, std::move(value), unchanged);

@@ -27,56 +27,57 @@ public:
 
   void add(Response response, std::size_t bytes = 0) {
     const std::lock_guard guard{mutex_};
-    if (closed_ || result_)
+    if (closed_ || final_status_)
       return;
     queue_.emplace_back(std::move(response), bytes);
-    bytes_ += bytes;
+    queued_bytes_ += bytes;
   }
 
   /// Sets the final status. Later responses and statuses are ignored.
   void finish(outcome result) {
     const std::lock_guard guard{mutex_};
-    if (!result_)
-      result_ = std::move(result);
+    if (!final_status_)
+      final_status_ = std::move(result);
   }
 
   /// Calls `on_ready` if the sender is waiting and there is something to send. The caller must not
   /// hold a lock that `on_ready` needs.
-  void notify() {
+  void notify_sender() {
     {
       const std::lock_guard guard{mutex_};
-      if (closed_ || !sender_waits_ || (queue_.empty() && !result_))
+      if (closed_ || !is_sender_waiting_ || (queue_.empty() && !final_status_))
         return;
-      sender_waits_ = false;
-      notifying_.push_back(std::this_thread::get_id());
+      is_sender_waiting_ = false;
+      notifying_threads_.push_back(std::this_thread::get_id());
     }
     on_ready_();
     const std::lock_guard guard{mutex_};
-    notifying_.erase(std::find(notifying_.begin(), notifying_.end(), std::this_thread::get_id()));
-    notified_.notify_all();
+    notifying_threads_.erase(
+      std::find(notifying_threads_.begin(), notifying_threads_.end(), std::this_thread::get_id()));
+    notification_done_.notify_all();
   }
 
   std::optional<Response> take() {
     const std::lock_guard guard{mutex_};
     if (queue_.empty()) {
-      sender_waits_ = !result_;
+      is_sender_waiting_ = !final_status_;
       return std::nullopt;
     }
     std::optional out{std::move(queue_.front().first)};
-    bytes_ -= queue_.front().second;
+    queued_bytes_ -= queue_.front().second;
     queue_.pop_front();
     return out;
   }
 
   std::optional<outcome> final_outcome() const {
     const std::lock_guard guard{mutex_};
-    return queue_.empty() ? result_ : std::nullopt;
+    return queue_.empty() ? final_status_ : std::nullopt;
   }
 
   /// Returns the total size of the queued responses.
-  std::size_t bytes() const {
+  std::size_t queued_bytes() const {
     const std::lock_guard guard{mutex_};
-    return bytes_;
+    return queued_bytes_;
   }
 
   /// Discards queued responses, and waits until no other thread is inside `on_ready`.
@@ -84,10 +85,10 @@ public:
     std::unique_lock lock{mutex_};
     closed_ = true;
     queue_.clear();
-    bytes_ = 0;
+    queued_bytes_ = 0;
     const auto this_thread = std::this_thread::get_id();
-    notified_.wait(lock, [&] {
-      return std::all_of(notifying_.begin(), notifying_.end(),
+    notification_done_.wait(lock, [&] {
+      return std::all_of(notifying_threads_.begin(), notifying_threads_.end(),
                          [&](auto thread) { return thread == this_thread; });
     });
   }
@@ -96,12 +97,12 @@ private:
   const ready_callback on_ready_;
   mutable std::mutex mutex_; ///< Guards the members below.
   std::deque<std::pair<Response, std::size_t>> queue_;
-  std::size_t bytes_ = 0;
-  std::optional<outcome> result_;
-  bool sender_waits_ = true;
+  std::size_t queued_bytes_ = 0;
+  std::optional<outcome> final_status_;
+  bool is_sender_waiting_ = true;
   bool closed_ = false;
-  std::vector<std::thread::id> notifying_; ///< Threads that are within `on_ready`.
-  std::condition_variable notified_;
+  std::vector<std::thread::id> notifying_threads_; ///< Threads that are within `on_ready`.
+  std::condition_variable notification_done_;
 };
 
 } // namespace quorate::etcd

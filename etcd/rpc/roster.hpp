@@ -22,59 +22,59 @@ public:
   roster() = default;
   /// Reconciles the announcements with `nodes`, which must be at least as recent: records which
   /// nodes have started or moved, and drops removed nodes.
-  roster(nodes_view nodes, std::vector<announcement> announced);
+  roster(nodes_view nodes, std::vector<member_announcement> announced);
 
   const nodes_view& nodes() const noexcept {
     return nodes_;
   }
-  const std::vector<announcement>& announced() const noexcept {
-    return announced_;
+  const std::vector<member_announcement>& announcements() const noexcept {
+    return announcements_;
   }
-  std::uint32_t target() const noexcept {
+  std::uint32_t target_size() const noexcept {
     return nodes_.policy.target_members;
   }
 
   // These lookups return null if there is no match.
   const node_row* find_node(std::uint64_t member) const;
   const node_row* find_node_by_url(const std::vector<std::string>& urls) const;
-  const announcement* announcement_of(std::uint64_t member) const;
+  const member_announcement* announcement_of(std::uint64_t member) const;
 
   std::vector<node_id> voters() const;
 
   /// Announces a member, and raises the target size if there is no vacancy. A learner uses a warm
   /// spare's slot.
-  outcome add(std::uint64_t number, std::vector<std::string> urls, bool as_learner);
-  outcome update(std::uint64_t member, std::vector<std::string> urls);
+  outcome add_member(std::uint64_t member_id, std::vector<std::string> urls, bool as_learner);
+  outcome update_peer_urls(std::uint64_t member, std::vector<std::string> urls);
   /// Creates a voter vacancy for a learner. The leader decides whether the learner has caught up.
   outcome promote(std::uint64_t member);
   /// Undoes an `add` whose node has not started.
-  outcome withdraw(std::uint64_t member);
+  outcome cancel_member_add(std::uint64_t member);
 
   /// Refuses to remove a live voter while an added member is still waiting for its vote.
-  outcome check_removal_of_live(node_id node) const;
+  outcome check_live_voter_removal(node_id node) const;
   /// Returns the target after the node's removal, which undoes one raise by `add` or `promote`.
-  std::uint32_t target_without(node_id node) const;
+  std::uint32_t target_size_after_removal(node_id node) const;
   /// Applies the result of `target_without`.
-  void lower_target(node_id leaving, std::uint32_t new_target);
+  void lower_target_size(node_id leaving, std::uint32_t new_target);
 
 private:
   /// Updates an announcement from the node table. Returns false if it is obsolete.
-  bool reconcile(announcement& entry) const;
-  announcement* find(std::uint64_t member);
-  void erase(const announcement& x);
+  bool reconcile_announcement(member_announcement& entry) const;
+  member_announcement* find_announcement(std::uint64_t member);
+  void erase_announcement(const member_announcement& x);
   /// Returns whether a member other than `member` uses one of `urls`.
   bool are_urls_taken(const std::vector<std::string>& urls, std::uint64_t member) const;
 
-  std::size_t count(node_role role) const;
-  bool awaits_promotion(const announcement& x) const;
+  std::size_t count_nodes_with_role(node_role role) const;
+  bool awaits_promotion(const member_announcement& x) const;
   /// Counts the voters and the added members that will become voters.
-  std::size_t expected_voters() const;
+  std::size_t expected_voter_count() const;
   bool has_learner_capacity() const;
   /// Raises the target size unless there is a vacancy. Returns whether it was raised.
-  bool ensure_vacancy();
+  bool ensure_voter_vacancy();
 
   nodes_view nodes_;
-  std::vector<announcement> announced_;
+  std::vector<member_announcement> announcements_;
 };
 
 } // namespace quorate::etcd

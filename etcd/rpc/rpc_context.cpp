@@ -13,7 +13,7 @@ namespace {
 using std::chrono::milliseconds;
 
 /// The faster poll interval used until the node knows its id, term and leader.
-constexpr milliseconds first_refresh_interval{50};
+constexpr milliseconds startup_poll_interval{50};
 /// A node without a term is assumed to be joining for this long. After that it counts as a spare,
 /// which may stay idle for months.
 constexpr milliseconds join_time_max{10'000};
@@ -25,8 +25,8 @@ constexpr milliseconds leaderless_timeout{3'000};
 rpc_context::rpc_context(cluster source)
   : headers(source.current_term),
     backend_(std::move(source)),
-    started_(std::chrono::steady_clock::now()),
-    leader_seen_at_(started_) {
+    started_at_(std::chrono::steady_clock::now()),
+    leader_seen_at_(started_at_) {
   refresh_status();
 }
 
@@ -35,7 +35,7 @@ void rpc_context::refresh_status() {
   const auto status = backend_.status();
   if (status) {
     headers.update(*status);
-    is_full = etcd::is_full(*status);
+    is_out_of_space = etcd::is_out_of_space(*status);
   }
   has_leader = status && knows_of_leader(*status);
   if (status)
@@ -52,32 +52,33 @@ void rpc_context::refresh_status() {
     leaderless = now - leader_seen_at_ > leaderless_timeout;
   }
   if (leaderless)
-    close_streams(refusal(status_code::unavailable, texts::no_leader), false);
-  const bool is_spare = headers.member() != 0 && now - started_ > join_time_max;
-  const bool is_settled = has_leader && (headers.is_complete() || is_spare);
-  timers.run_after(is_settled ? refresh_interval : first_refresh_interval,
-                   [this] { refresh_status(); });
+    close_streams(error_outcome(status_code::unavailable, texts::no_leader), false);
+  const bool is_spare = headers.member_id() != 0 && now - started_at_ > join_time_max;
+  const bool is_settled = has_leader && (headers.has_ids_and_term() || is_spare);
+  timer_thread.run_after(is_settled ? status_poll_interval : startup_poll_interval,
+                         [this] { refresh_status(); });
 }
 
-void rpc_context::add_stream(const std::shared_ptr<closable>& stream, bool needs_leader) {
+void rpc_context::add_stream(const std::shared_ptr<closable_stream>& stream, bool needs_leader) {
   {
     const std::lock_guard guard{mutex_};
     if (!stopped_) {
-      if (streams_.size() >= cleanup_size_) {
+      if (streams_.size() >= stream_purge_threshold_) {
         streams_.erase(std::remove_if(streams_.begin(), streams_.end(),
                                       [](const auto& each) { return each.stream.expired(); }),
                        streams_.end());
-        cleanup_size_ = 2 * streams_.size() + 64; // Keeps cleanup amortized O(1).
+        stream_purge_threshold_ = 2 * streams_.size() + 64; // Keeps cleanup amortized O(1).
       }
       streams_.push_back({stream, needs_leader});
       return;
     }
   }
-  stream->close(refusal(status_code::unavailable, texts::stopped));
+  stream->close(error_outcome(status_code::unavailable, texts::server_stopped));
 }
 
 void rpc_context::close_streams(const outcome& reason, bool close_all) {
-  std::vector<std::shared_ptr<closable>> closed; // Closed without the lock: streams may call back.
+  std::vector<std::shared_ptr<closable_stream>> closed; // Closed without the lock: streams may call
+                                                        // back.
   {
     const std::lock_guard guard{mutex_};
     for (const auto& each : streams_)
@@ -93,11 +94,11 @@ void rpc_context::stop() {
     const std::lock_guard guard{mutex_};
     stopped_ = true;
   }
-  close_streams(refusal(status_code::unavailable, texts::stopped), true);
-  timers.stop();
+  close_streams(error_outcome(status_code::unavailable, texts::server_stopped), true);
+  timer_thread.stop();
   blocking_tasks.stop();
-  logins.stop();
-  snapshots.stop();
+  login_thread.stop();
+  snapshot_thread.stop();
 }
 
 } // namespace quorate::etcd

@@ -23,9 +23,9 @@
 namespace quorate::etcd {
 
 /// A stream that the endpoint may close.
-class closable {
+class closable_stream {
 public:
-  virtual ~closable() = default;
+  virtual ~closable_stream() = default;
   virtual void close(const outcome& reason) = 0;
 };
 
@@ -36,7 +36,7 @@ public:
   static constexpr std::chrono::milliseconds retry_delay{100};
   /// Interval of the status poll that detects leader loss and alarms: a tenth of an election
   /// timeout.
-  static constexpr std::chrono::milliseconds refresh_interval{100};
+  static constexpr std::chrono::milliseconds status_poll_interval{100};
 
   explicit rpc_context(cluster source);
   rpc_context(const rpc_context&) = delete;
@@ -47,13 +47,13 @@ public:
   }
   /// Returns a store client, chosen round-robin.
   client& next_client() noexcept {
-    return backend_
-      .clients[next_.fetch_add(1, std::memory_order_relaxed) % backend_.clients.size()];
+    return backend_.clients[next_client_index_.fetch_add(1, std::memory_order_relaxed)
+                            % backend_.clients.size()];
   }
 
   /// Registers a stream to be closed at shutdown or, with `needs_leader`, after a few seconds
   /// without a leader.
-  void add_stream(const std::shared_ptr<closable>& stream, bool needs_leader);
+  void add_stream(const std::shared_ptr<closable_stream>& stream, bool needs_leader);
 
   /// Closes all streams and waits for running tasks.
   void stop();
@@ -61,15 +61,15 @@ public:
   etcd::headers headers;
   // Cached from the last poll of the node's status.
   std::atomic<bool> has_leader{false};
-  std::atomic<bool> is_full{false};
+  std::atomic<bool> is_out_of_space{false};
   std::atomic<std::uint64_t> leader_changes{0};
   member_list members{backend_};
   const std::shared_ptr<etcd::alarms> alarms = std::make_shared<etcd::alarms>();
   etcd::lease_ids lease_ids;
 
 private:
-  struct open_stream {
-    std::weak_ptr<closable> stream;
+  struct tracked_stream {
+    std::weak_ptr<closable_stream> stream;
     bool needs_leader = false;
   };
 
@@ -77,21 +77,21 @@ private:
   void close_streams(const outcome& reason, bool close_all);
 
   cluster backend_;
-  std::atomic<std::size_t> next_{0};
-  std::mutex mutex_;                 ///< Guards the members below.
-  std::vector<open_stream> streams_; ///< May contain expired entries.
-  std::size_t cleanup_size_ = 64;    ///< Expired entries are purged at this size.
+  std::atomic<std::size_t> next_client_index_{0};
+  std::mutex mutex_;                        ///< Guards the members below.
+  std::vector<tracked_stream> streams_;     ///< May contain expired entries.
+  std::size_t stream_purge_threshold_ = 64; ///< Expired entries are purged at this size.
   bool stopped_ = false;
   term last_leader_term_{}; ///< The latest term known to have had a leader.
-  const std::chrono::steady_clock::time_point started_;
+  const std::chrono::steady_clock::time_point started_at_;
   std::chrono::steady_clock::time_point leader_seen_at_;
 
 public:
-  platform::task_thread timers;         ///< Runs delayed tasks.
-  platform::task_thread blocking_tasks; ///< Runs tasks that block on the cluster.
-  platform::task_thread logins;         ///< Checks passwords, which is slow on purpose.
-  platform::task_thread snapshots;      ///< Streams snapshots at their clients' pace.
-  std::atomic<std::size_t> logins_waiting{0};
+  platform::task_thread timer_thread;    ///< Runs delayed tasks.
+  platform::task_thread blocking_tasks;  ///< Runs tasks that block on the cluster.
+  platform::task_thread login_thread;    ///< Checks passwords, which is slow on purpose.
+  platform::task_thread snapshot_thread; ///< Streams snapshots at their clients' pace.
+  std::atomic<std::size_t> queued_login_count{0};
   const access_control auth{backend_.clients.front()}; ///< Has the node's privileges.
   const std::shared_ptr<etcd::tokens> tokens = std::make_shared<etcd::tokens>(auth, backend_);
 };

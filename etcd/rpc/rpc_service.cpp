@@ -16,15 +16,16 @@ rpc_service::rpc_service(std::shared_ptr<state> source, principal requester)
   // nop
 }
 
-client rpc_service::store() const {
+client rpc_service::requester_client() const {
   auto& next = state_->context->next_client();
   auto out = requester_.by == proof::trusted ? next : next.on_behalf_of(requester_);
-  return limits_ ? out.within(*limits_) : out;
+  return call_limits_ ? out.within(*call_limits_) : out;
 }
 
-cluster_state rpc_service::cached_state() const {
+cluster_state rpc_service::cached_cluster_state() const {
   const auto& context = *state_->context;
-  return {context.has_leader, context.is_full || !context.alarms->last_read().empty(),
+  return {context.has_leader,
+          context.is_out_of_space || !context.alarms->cached_alarmed_members().empty(),
           context.leader_changes};
 }
 
@@ -32,9 +33,9 @@ rpc_service::~rpc_service() {
   if (!owns_context_)
     return;
   const auto context = state_->context;
-  const auto all_answered = state_->all_completed.get_future();
+  const auto completion = state_->all_rpcs_completed.get_future();
   state_.reset();
-  all_answered.wait();
+  completion.wait();
   context->stop();
 }
 

@@ -28,9 +28,10 @@ namespace health = ::quorate_health;
 
 /// The etcd version reported to clients, which use it for feature detection. kubeadm rejects lower
 /// versions (docs/etcd.md).
-inline constexpr std::string_view version = "3.5.24";
+inline constexpr std::string_view reported_etcd_version = "3.5.24";
 /// `version` without the patch number.
-inline constexpr std::string_view minor_version = version.substr(0, version.rfind('.'));
+inline constexpr std::string_view reported_minor_version = reported_etcd_version.substr(
+  0, reported_etcd_version.rfind('.'));
 
 using watch_stream = stream<pb::WatchRequest, pb::WatchResponse>;
 using keep_alive_stream = stream<pb::LeaseKeepAliveRequest, pb::LeaseKeepAliveResponse>;
@@ -42,7 +43,7 @@ using health_stream = stream<health::HealthCheckRequest, health::HealthCheckResp
 
 /// The client identity and metadata that accompany a request.
 struct credentials {
-  web::peer from;
+  web::peer sender;
   std::string token;         ///< Optional; takes precedence over the certificate.
   bool needs_leader = false; ///< Fail immediately if the cluster has no leader.
 };
@@ -50,12 +51,13 @@ struct credentials {
 /// The endpoint's cached view of the cluster, at most 100 ms old.
 struct cluster_state {
   bool has_leader = false;
-  bool is_full = false; ///< Writes are refused: disk or memory is full, or an alarm is raised.
+  bool is_out_of_space = false; ///< Writes are refused: disk or memory is full, or an alarm is
+                                ///< raised.
   std::uint64_t leader_changes = 0;
 };
 
 /// The access check that a client must pass before its request is handled.
-enum class admission {
+enum class access_check {
   checked_by_store, ///< No check here: the store authorizes each operation.
   any_user,         ///< Like `root`, enforced only while auth is enabled.
   root,
@@ -63,9 +65,9 @@ enum class admission {
   login,            ///< Needs no credentials, not even a certificate.
   member_list,      ///< No user: `etcdctl --cluster` lists the members before it logs in.
   /// The next three are like `checked_by_store`, but the stream outlives its token.
-  watch,      ///< The token is checked for each new watch.
-  stream,     ///< The token is checked once.
-  keep_alive, ///< See `tokens::use_for_keep_alive`.
+  token_checked_per_watch, ///< The token is checked for each new watch.
+  token_checked_once,      ///< The token is checked once.
+  keep_alive,              ///< See `tokens::use_for_keep_alive`.
 };
 
 /// Thread safety: all methods are thread-safe and non-blocking. The request and response must live
@@ -82,14 +84,14 @@ public:
   /// requests to the given service, which acts with the client's permissions and is valid only
   /// during the callback. The original service acts with the node's privileges.
   using admitted_callback = std::function<void(const outcome&, rpc_service& as)>;
-  void admit(const credentials& presented, admission needed, admitted_callback on_admitted);
+  void admit(const credentials& presented, access_check needed, admitted_callback on_admitted);
 
   /// Sets the deadline and cancellation flag for unary RPCs on a service created by `admit`.
-  void set_limits(call_limits to) {
-    limits_ = std::move(to);
+  void set_call_limits(call_limits to) {
+    call_limits_ = std::move(to);
   }
 
-  cluster_state cached_state() const;
+  cluster_state cached_cluster_state() const;
 
   // -- KV -------------------------------------------------------------------------------------------
   void handle(const pb::RangeRequest& request, pb::RangeResponse& response, done_callback on_done);
@@ -200,28 +202,28 @@ private:
   rpc_service(std::shared_ptr<state> source, principal requester);
 
   /// Returns a store client that acts on behalf of the requesting user.
-  client store() const;
+  client requester_client() const;
   /// Called for writes that add data. Returns true if the request was deferred to check for a
   /// NOSPACE alarm; it is then resumed or refused.
   template <class Request, class Response>
   bool defer_for_alarm_check(const Request& request, Response& response, done_callback& on_done);
   void list_alarms(pb::AlarmResponse& response, done_callback on_done);
   template <class Fill>
-  void handle_with_status(done_callback on_done, Fill fill);
+  void handle_with_node_status(done_callback on_done, Fill fill);
   template <class Response>
   void handle_hash(revision at, Response& response, done_callback on_done);
   template <class Response, class Ask>
   void handle_auth_rpc(Response& response, done_callback on_done, Ask action);
-  void authorize(principal requester, admission needed, bool is_operator,
+  void authorize(principal requester, access_check needed, bool is_operator,
                  admitted_callback on_admitted);
-  void admit_stream(principal requester, admission needed, admitted_callback on_admitted);
+  void admit_stream(principal requester, access_check needed, admitted_callback on_admitted);
   void admit_keep_alive(const credentials& presented, admitted_callback on_admitted);
-  void admit_to_member_list(const principal& requester, admitted_callback on_admitted);
+  void admit_member_list_rpc(const principal& requester, admitted_callback on_admitted);
 
   std::shared_ptr<state> state_;
   const principal requester_;
-  std::string token_; ///< The auth token of a keep-alive stream.
-  std::optional<call_limits> limits_;
+  std::string keep_alive_token_; ///< The auth token of a keep-alive stream.
+  std::optional<call_limits> call_limits_;
   bool alarms_checked_ = false;    ///< This request has passed the alarm check.
   const bool owns_context_ = true; ///< False for the per-client services that `admit` creates.
 };

@@ -23,7 +23,7 @@ constexpr std::size_t buffered_bytes_max = 4 * blob_bytes_max;
 constexpr std::chrono::seconds stalled_client_timeout{60};
 
 class snapshot_rpc final : public snapshot_stream,
-                           public closable,
+                           public closable_stream,
                            public std::enable_shared_from_this<snapshot_rpc> {
 public:
   snapshot_rpc(std::shared_ptr<rpc_context> context, client store, ready_callback on_ready)
@@ -35,7 +35,7 @@ public:
 
   void on_request(const pb::SnapshotRequest&) override {
     if (!started_.exchange(true))
-      context_->snapshots.run([self = shared_from_this()] { self->save(); });
+      context_->snapshot_thread.run([self = shared_from_this()] { self->save(); });
   }
 
   void on_half_close() override {
@@ -45,7 +45,7 @@ public:
   std::optional<pb::SnapshotResponse> take() override {
     auto out = responses_.take();
     const std::lock_guard guard{mutex_};
-    changed_.notify_one();
+    buffer_space_changed_.notify_one();
     return out;
   }
 
@@ -61,21 +61,23 @@ public:
   void close(const outcome& reason) override {
     responses_.finish(reason);
     abort_transfer();
-    responses_.notify();
+    responses_.notify_sender();
   }
 
 private:
   void abort_transfer() {
     const std::lock_guard guard{mutex_};
     aborted_ = true;
-    changed_.notify_one();
+    buffer_space_changed_.notify_one();
   }
 
   /// Blocks until the response queue has space. Returns false on timeout or cancellation.
   bool wait_for_buffer_space() {
     std::unique_lock lock{mutex_};
-    const auto may_go_on = [this] { return aborted_ || responses_.bytes() < buffered_bytes_max; };
-    return changed_.wait_for(lock, stalled_client_timeout, may_go_on) && !aborted_;
+    const auto may_continue = [this] {
+      return aborted_ || responses_.queued_bytes() < buffered_bytes_max;
+    };
+    return buffer_space_changed_.wait_for(lock, stalled_client_timeout, may_continue) && !aborted_;
   }
 
   void save() {
@@ -83,7 +85,9 @@ private:
       return;
     backup::save_options options;
     options.format = backup::file_format::etcd;
-    options.progress = [this](std::uint64_t done, std::uint64_t all) { remaining_ = all - done; };
+    options.progress = [this](std::uint64_t done, std::uint64_t all) {
+      remaining_bytes_ = all - done;
+    };
     const auto saved = backup::save(
       store_, [this](std::string_view bytes) { return send(bytes); }, options);
     close(saved ? outcome{} : outcome_of(saved.error()));
@@ -97,9 +101,9 @@ private:
       bytes.remove_prefix(blob.size());
       pb::SnapshotResponse next;
       next.set_blob(blob.data(), blob.size());
-      next.set_remaining_bytes(remaining_ -= blob.size());
+      next.set_remaining_bytes(remaining_bytes_ -= blob.size());
       responses_.add(std::move(next), blob.size());
-      responses_.notify();
+      responses_.notify_sender();
     }
     return {};
   }
@@ -108,16 +112,17 @@ private:
   const client store_;
   response_queue<pb::SnapshotResponse> responses_;
   std::atomic<bool> started_{false};
-  std::uint64_t remaining_ = 0; ///< Only used by the snapshot thread.
-  std::mutex mutex_;            ///< Guards the members below.
-  std::condition_variable changed_;
+  std::uint64_t remaining_bytes_ = 0; ///< Only used by the snapshot thread.
+  std::mutex mutex_;                  ///< Guards the members below.
+  std::condition_variable buffer_space_changed_;
   bool aborted_ = false;
 };
 
 } // namespace
 
 std::shared_ptr<snapshot_stream> rpc_service::snapshot(ready_callback on_ready, bool needs_leader) {
-  auto out = std::make_shared<snapshot_rpc>(state_->context, store(), std::move(on_ready));
+  auto out = std::make_shared<snapshot_rpc>(state_->context, requester_client(),
+                                            std::move(on_ready));
   state_->context->add_stream(out, needs_leader);
   return out;
 }

@@ -18,13 +18,13 @@ public:
     // nop
   }
   ~state() {
-    all_completed.set_value();
+    all_rpcs_completed.set_value();
   }
   state(const state&) = delete;
   state& operator=(const state&) = delete;
 
   const std::shared_ptr<rpc_context> context; ///< Also shared with streams.
-  std::promise<void> all_completed;
+  std::promise<void> all_rpcs_completed;
 };
 
 template <class Request, class Response>
@@ -35,14 +35,14 @@ bool rpc_service::defer_for_alarm_check(const Request& request, Response& respon
     return false;
   // The user may not be allowed to read the alarm key.
   const auto& node_client = context.next_client();
-  context.alarms->check_space(limits_ ? node_client.within(*limits_) : node_client,
-                              [shared = state_, requester = requester_, limits = limits_, &request,
-                               &response,
+  context.alarms->check_space(call_limits_ ? node_client.within(*call_limits_) : node_client,
+                              [shared = state_, requester = requester_, limits = call_limits_,
+                               &request, &response,
                                on_done = std::move(on_done)](const outcome& space_check) mutable {
                                 if (!space_check)
                                   return on_done(space_check);
                                 rpc_service authorized{std::move(shared), std::move(requester)};
-                                authorized.limits_ = std::move(limits);
+                                authorized.call_limits_ = std::move(limits);
                                 authorized.alarms_checked_ = true;
                                 authorized.handle(request, response, std::move(on_done));
                               });
@@ -52,7 +52,8 @@ bool rpc_service::defer_for_alarm_check(const Request& request, Response& respon
 /// Returns a store callback that completes an RPC: `fill(context, found)` writes the response, and
 /// an error becomes the RPC's status.
 template <class T, class State, class Fill>
-client::callback<T> respond(const std::shared_ptr<State>& state, done_callback on_done, Fill fill) {
+client::callback<T> make_response_callback(const std::shared_ptr<State>& state,
+                                           done_callback on_done, Fill fill) {
   return [state, on_done = std::move(on_done), fill = std::move(fill)](result<T> found) {
     if (!found)
       return on_done(outcome_of(found.error()));

@@ -7,7 +7,7 @@ namespace quorate::etcd {
 namespace {
 
 /// Uses quorate's message, for errors that have no etcd equivalent.
-outcome with_quorate_message(status_code code, const error& failure) {
+outcome outcome_with_native_message(status_code code, const error& failure) {
   return {code, "etcdserver: " + (failure.message.empty() ? to_string(failure) : failure.message)};
 }
 
@@ -18,7 +18,7 @@ struct error_mapping {
 };
 
 constexpr error_mapping auth_error_mappings[] = {
-  {errc::no_user, status_code::invalid_argument, texts::no_user},
+  {errc::no_user, status_code::invalid_argument, texts::user_name_empty},
   {errc::invalid_token, status_code::unauthenticated, texts::invalid_token},
   {errc::outdated_token, status_code::invalid_argument, texts::outdated_token},
   {errc::wrong_password, status_code::invalid_argument, texts::wrong_password},
@@ -31,27 +31,27 @@ constexpr error_mapping auth_error_mappings[] = {
 };
 
 /// Maps auth errors by table, and all remaining errors by their kind.
-outcome outcome_by_kind(const error& failure) {
+outcome outcome_by_error_kind(const error& failure) {
   for (const auto& each : auth_error_mappings)
     if (each.code == failure.code)
-      return refusal(each.status, each.text);
+      return error_outcome(each.status, each.text);
   switch (kind_of(failure.code)) {
   case error_kind::success:
     return {};
   case error_kind::misuse:
-    return with_quorate_message(status_code::invalid_argument, failure);
+    return outcome_with_native_message(status_code::invalid_argument, failure);
   case error_kind::undecided:
-    return refusal(status_code::deadline_exceeded, texts::undecided);
+    return error_outcome(status_code::deadline_exceeded, texts::context_deadline_exceeded);
   case error_kind::unreachable:
-    return refusal(status_code::unavailable, texts::timed_out);
+    return error_outcome(status_code::unavailable, texts::timed_out);
   case error_kind::unauthorised:
-    return refusal(status_code::permission_denied, texts::forbidden);
+    return error_outcome(status_code::permission_denied, texts::forbidden);
   case error_kind::refusal:
   case error_kind::stranger:
   case error_kind::unanswered:
     break;
   }
-  return with_quorate_message(status_code::unknown, failure);
+  return outcome_with_native_message(status_code::unknown, failure);
 }
 
 } // namespace
@@ -59,37 +59,37 @@ outcome outcome_by_kind(const error& failure) {
 outcome outcome_of(const error& failure) {
   switch (failure.code) {
   case errc::compacted:
-    return refusal(status_code::out_of_range, texts::compacted);
+    return error_outcome(status_code::out_of_range, texts::revision_compacted);
   case errc::future_revision:
-    return refusal(status_code::out_of_range, texts::future);
+    return error_outcome(status_code::out_of_range, texts::future_revision);
   case errc::lease_unknown:
-    return refusal(status_code::not_found, texts::lease_unknown);
+    return error_outcome(status_code::not_found, texts::lease_unknown);
   case errc::lease_exists:
-    return refusal(status_code::failed_precondition, texts::lease_exists);
+    return error_outcome(status_code::failed_precondition, texts::lease_exists);
   case errc::key_empty:
-    return refusal(status_code::invalid_argument, texts::no_key);
+    return error_outcome(status_code::invalid_argument, texts::key_not_provided);
   case errc::key_absent:
-    return refusal(status_code::invalid_argument, texts::key_not_found);
+    return error_outcome(status_code::invalid_argument, texts::key_not_found);
   case errc::duplicate_key:
-    return refusal(status_code::invalid_argument, texts::duplicate_key);
+    return error_outcome(status_code::invalid_argument, texts::duplicate_key);
   case errc::key_too_large:
   case errc::value_too_large:
-    return refusal(status_code::invalid_argument, texts::too_large);
+    return error_outcome(status_code::invalid_argument, texts::request_too_large);
   case errc::memory_full:
   case errc::storage_full:
-    return refusal(status_code::resource_exhausted, texts::no_space);
+    return error_outcome(status_code::resource_exhausted, texts::no_space);
   case errc::shutting_down:
-    return refusal(status_code::unavailable, texts::stopped);
+    return error_outcome(status_code::unavailable, texts::server_stopped);
   case errc::answer_too_long:
   case errc::too_many_keys:
   case errc::too_many_leases:
   case errc::too_many_rights:
-    return with_quorate_message(status_code::resource_exhausted, failure);
+    return outcome_with_native_message(status_code::resource_exhausted, failure);
   case errc::feature_level_too_low:
   case errc::tls_needed:
-    return with_quorate_message(status_code::failed_precondition, failure);
+    return outcome_with_native_message(status_code::failed_precondition, failure);
   default:
-    return outcome_by_kind(failure);
+    return outcome_by_error_kind(failure);
   }
 }
 

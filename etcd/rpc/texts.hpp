@@ -11,27 +11,27 @@ namespace quorate::etcd {
 
 namespace texts {
 
-inline constexpr std::string_view no_key = "etcdserver: key is not provided";
+inline constexpr std::string_view key_not_provided = "etcdserver: key is not provided";
 inline constexpr std::string_view key_not_found = "etcdserver: key not found";
-inline constexpr std::string_view value_given = "etcdserver: value is provided";
-inline constexpr std::string_view lease_given = "etcdserver: lease is provided";
+inline constexpr std::string_view unexpected_value = "etcdserver: value is provided";
+inline constexpr std::string_view unexpected_lease = "etcdserver: lease is provided";
 inline constexpr std::string_view duplicate_key = "etcdserver: duplicate key given in txn request";
 inline constexpr std::string_view
   too_many_operations = "etcdserver: too many operations in txn request";
 inline constexpr std::string_view invalid_sort_option = "etcdserver: invalid sort option";
-inline constexpr std::string_view too_large = "etcdserver: request is too large";
+inline constexpr std::string_view request_too_large = "etcdserver: request is too large";
 inline constexpr std::string_view
-  compacted = "etcdserver: mvcc: required revision has been compacted";
+  revision_compacted = "etcdserver: mvcc: required revision has been compacted";
 inline constexpr std::string_view
-  future = "etcdserver: mvcc: required revision is a future revision";
+  future_revision = "etcdserver: mvcc: required revision is a future revision";
 inline constexpr std::string_view lease_unknown = "etcdserver: requested lease not found";
 inline constexpr std::string_view lease_exists = "etcdserver: lease already exists";
 inline constexpr std::string_view ttl_too_large = "etcdserver: too large lease TTL";
 inline constexpr std::string_view no_space = "etcdserver: mvcc: database space exceeded";
 inline constexpr std::string_view no_leader = "etcdserver: no leader";
 inline constexpr std::string_view timed_out = "etcdserver: request timed out";
-inline constexpr std::string_view undecided = "context deadline exceeded";
-inline constexpr std::string_view stopped = "etcdserver: server stopped";
+inline constexpr std::string_view context_deadline_exceeded = "context deadline exceeded";
+inline constexpr std::string_view server_stopped = "etcdserver: server stopped";
 inline constexpr std::string_view forbidden = "etcdserver: permission denied";
 inline constexpr std::string_view member_unknown = "etcdserver: member not found";
 inline constexpr std::string_view peer_urls_exist = "etcdserver: Peer URLs already exists";
@@ -42,9 +42,9 @@ inline constexpr std::string_view not_a_learner = "etcdserver: can only promote 
 inline constexpr std::string_view
   learner_not_ready = "etcdserver: can only promote a learner member which is in sync with leader";
 inline constexpr std::string_view auth_not_enabled = "etcdserver: authentication is not enabled";
-inline constexpr std::string_view no_user = "etcdserver: user name is empty";
-inline constexpr std::string_view no_role = "etcdserver: role name is empty";
-inline constexpr std::string_view no_permission = "etcdserver: permission not given";
+inline constexpr std::string_view user_name_empty = "etcdserver: user name is empty";
+inline constexpr std::string_view role_name_empty = "etcdserver: role name is empty";
+inline constexpr std::string_view permission_not_given = "etcdserver: permission not given";
 inline constexpr std::string_view invalid_token = "etcdserver: invalid auth token";
 inline constexpr std::string_view outdated_token = "etcdserver: revision of auth store is old";
 inline constexpr std::string_view
@@ -66,7 +66,7 @@ inline constexpr std::string_view watch_range_empty = "mvcc: watcher range is em
 
 } // namespace texts
 
-inline outcome refusal(status_code code, std::string_view text) {
+inline outcome error_outcome(status_code code, std::string_view text) {
   return {code, std::string{text}};
 }
 

@@ -20,51 +20,52 @@ namespace {
 constexpr std::size_t log_entry_bytes_max = std::size_t{1536} << 10;
 constexpr std::size_t log_overhead_bytes = 24;
 
-constexpr int operations_max = 128;
+constexpr int txn_operations_max = 128;
 /// The store's limit for a transaction including all nested transactions.
-constexpr int nested_operations_max = 8 * operations_max;
+constexpr int nested_operations_max = 8 * txn_operations_max;
 
 /// Most requests are so far below the limit that their exact length doesn't matter.
 template <class Request>
-outcome check_size(const Request& x) {
+outcome check_request_size(const Request& x) {
   if (x.ByteSizeLong() + log_overhead_bytes > log_entry_bytes_max)
-    return refusal(status_code::invalid_argument, texts::too_large);
+    return error_outcome(status_code::invalid_argument, texts::request_too_large);
   return {};
 }
 
 /// A transaction awaiting validation, with the operation budget left by its parents.
-struct pending_txn {
+struct unvalidated_txn {
   const pb::TxnRequest* request;
   int operations_left;
 };
 
 outcome check_operation(const pb::RequestOp& operation, int operations_left,
-                        std::deque<pending_txn>& inner) {
+                        std::deque<unvalidated_txn>& inner) {
   switch (operation.request_case()) {
   case pb::RequestOp::kRequestRange:
-    return check(operation.request_range());
+    return validate_request(operation.request_range());
   case pb::RequestOp::kRequestPut:
-    return check(operation.request_put());
+    return validate_request(operation.request_put());
   case pb::RequestOp::kRequestDeleteRange:
-    return check(operation.request_delete_range());
+    return validate_request(operation.request_delete_range());
   case pb::RequestOp::kRequestTxn:
     inner.push_back({&operation.request_txn(), operations_left});
     return {};
   case pb::RequestOp::REQUEST_NOT_SET:
     break;
   }
-  return refusal(status_code::invalid_argument, texts::key_not_found);
+  return error_outcome(status_code::invalid_argument, texts::key_not_found);
 }
 
-outcome check_lists(const pending_txn& transaction, std::deque<pending_txn>& inner) {
+outcome check_compares_and_branches(const unvalidated_txn& transaction,
+                                    std::deque<unvalidated_txn>& inner) {
   const auto count = std::max({transaction.request->compare_size(),
                                transaction.request->success_size(),
                                transaction.request->failure_size()});
   if (count > transaction.operations_left)
-    return refusal(status_code::invalid_argument, texts::too_many_operations);
+    return error_outcome(status_code::invalid_argument, texts::too_many_operations);
   for (const auto& each : transaction.request->compare())
     if (each.key().empty())
-      return refusal(status_code::invalid_argument, texts::no_key);
+      return error_outcome(status_code::invalid_argument, texts::key_not_provided);
   for (const auto* branch : {&transaction.request->success(), &transaction.request->failure()})
     for (const auto& each : *branch)
       if (auto valid = check_operation(each, transaction.operations_left - count, inner); !valid)
@@ -72,7 +73,7 @@ outcome check_lists(const pending_txn& transaction, std::deque<pending_txn>& inn
   return {};
 }
 
-bool may_write(const pb::TxnRequest& x) {
+bool may_contain_writes(const pb::TxnRequest& x) {
   const auto is_write = [](const pb::RequestOp& each) { return !each.has_request_range(); };
   return std::any_of(x.success().begin(), x.success().end(), is_write)
          || std::any_of(x.failure().begin(), x.failure().end(), is_write);
@@ -80,7 +81,7 @@ bool may_write(const pb::TxnRequest& x) {
 
 // -- comparisons ----------------------------------------------------------------------------------
 
-std::int64_t operand_of(const pb::Compare& compare) {
+std::int64_t numeric_operand_of(const pb::Compare& compare) {
   switch (compare.target()) {
   case pb::Compare::CREATE:
     return compare.create_revision();
@@ -121,13 +122,13 @@ relation relation_of(const pb::Compare& x) {
   }
 }
 
-comparison to_store(const pb::Compare& request) {
+comparison to_store_request(const pb::Compare& request) {
   comparison out;
-  out.keys = keys_of(request.key(), request.range_end());
+  out.keys = to_key_range(request.key(), request.range_end());
   out.field = field_of(request);
   out.how = relation_of(request);
   out.value = request.value();
-  const auto number = operand_of(request);
+  const auto number = numeric_operand_of(request);
   out.number = static_cast<std::uint64_t>(number);
   // The store compares unsigned numbers. Against a negative operand, "greater" is always true and
   // "less" always false, which "unequal" and "equal" to the wrapped value reproduce.
@@ -142,24 +143,24 @@ comparison to_store(const pb::Compare& request) {
 
 /// Sets the revisions in a transaction's nested response headers: the old revision before the first
 /// write, and the new revision from then on.
-class inner_headers {
+class nested_response_headers {
 public:
   void add(pb::ResponseHeader& x, bool changes) {
-    changed_ |= changes;
-    (changed_ ? after_ : before_).push_back(&x);
+    has_seen_write_ |= changes;
+    (has_seen_write_ ? headers_after_write_ : headers_before_write_).push_back(&x);
   }
 
-  void finish(revision at) {
-    for (auto* x : after_)
+  void assign_revisions(revision at) {
+    for (auto* x : headers_after_write_)
       x->set_revision(static_cast<std::int64_t>(at.value));
-    for (auto* x : before_)
-      x->set_revision(static_cast<std::int64_t>(at.value - (changed_ ? 1 : 0)));
+    for (auto* x : headers_before_write_)
+      x->set_revision(static_cast<std::int64_t>(at.value - (has_seen_write_ ? 1 : 0)));
   }
 
 private:
-  std::vector<pb::ResponseHeader*> before_;
-  std::vector<pb::ResponseHeader*> after_;
-  bool changed_ = false;
+  std::vector<pb::ResponseHeader*> headers_before_write_;
+  std::vector<pb::ResponseHeader*> headers_after_write_;
+  bool has_seen_write_ = false;
 };
 
 /// The next step of a transaction whose response is being written.
@@ -167,11 +168,11 @@ struct response_cursor {
   const pb::TxnRequest* request;
   pb::TxnResponse* response;
   std::shared_ptr<const txn_result> results;
-  std::size_t next = 0;
+  std::size_t next_step_index = 0;
 
-  const pb::RequestOp& request_at(std::size_t which) const {
+  const pb::RequestOp& request_at(std::size_t index) const {
     return (results->succeeded ? request->success() : request->failure())
-      .at(static_cast<int>(which));
+      .at(static_cast<int>(index));
   }
 };
 
@@ -179,35 +180,35 @@ struct response_cursor {
 
 // -- checks ---------------------------------------------------------------------------------------
 
-outcome check(const pb::PutRequest& request) {
+outcome validate_request(const pb::PutRequest& request) {
   if (request.key().empty())
-    return refusal(status_code::invalid_argument, texts::no_key);
+    return error_outcome(status_code::invalid_argument, texts::key_not_provided);
   if (request.ignore_value() && !request.value().empty())
-    return refusal(status_code::invalid_argument, texts::value_given);
+    return error_outcome(status_code::invalid_argument, texts::unexpected_value);
   if (request.ignore_lease() && request.lease() != 0)
-    return refusal(status_code::invalid_argument, texts::lease_given);
-  return check_size(request);
+    return error_outcome(status_code::invalid_argument, texts::unexpected_lease);
+  return check_request_size(request);
 }
 
-outcome check(const pb::DeleteRangeRequest& request) {
+outcome validate_request(const pb::DeleteRangeRequest& request) {
   if (request.key().empty())
-    return refusal(status_code::invalid_argument, texts::no_key);
-  return check_size(request);
+    return error_outcome(status_code::invalid_argument, texts::key_not_provided);
+  return check_request_size(request);
 }
 
-outcome check(const pb::TxnRequest& request) {
-  std::deque<pending_txn> waiting{{&request, operations_max}};
+outcome validate_request(const pb::TxnRequest& request) {
+  std::deque<unvalidated_txn> waiting{{&request, txn_operations_max}};
   int operations = 0;
   for (; !waiting.empty(); waiting.pop_front()) {
     const auto next = waiting.front();
     operations += next.request->compare_size() + next.request->success_size()
                   + next.request->failure_size();
     if (operations > nested_operations_max)
-      return refusal(status_code::invalid_argument, texts::too_many_operations);
-    if (auto valid = check_lists(next, waiting); !valid)
+      return error_outcome(status_code::invalid_argument, texts::too_many_operations);
+    if (auto valid = check_compares_and_branches(next, waiting); !valid)
       return valid;
   }
-  return may_write(request) ? check_size(request) : outcome{};
+  return may_contain_writes(request) ? check_request_size(request) : outcome{};
 }
 
 // -- requests -------------------------------------------------------------------------------------
@@ -234,7 +235,7 @@ bool has_put(const pb::TxnRequest& request) {
   }
 }
 
-put_request to_store(const pb::PutRequest& request) {
+put_request to_store_request(const pb::PutRequest& request) {
   return {request.key(),
           request.value(),
           lease_id{static_cast<std::uint64_t>(request.lease())},
@@ -243,11 +244,11 @@ put_request to_store(const pb::PutRequest& request) {
           request.prev_kv()};
 }
 
-erase_request to_store(const pb::DeleteRangeRequest& request) {
-  return {keys_of(request.key(), request.range_end()), request.prev_kv()};
+erase_request to_store_request(const pb::DeleteRangeRequest& request) {
+  return {to_key_range(request.key(), request.range_end()), request.prev_kv()};
 }
 
-txn to_store(const pb::TxnRequest& request) {
+txn to_store_request(const pb::TxnRequest& request) {
   txn out;
   const auto are_local_reads = [](const auto& all) {
     return std::all_of(all.begin(), all.end(),
@@ -260,46 +261,46 @@ txn to_store(const pb::TxnRequest& request) {
   const auto step_of = [&waiting](const pb::RequestOp& from) -> txn_step {
     switch (from.request_case()) {
     case pb::RequestOp::kRequestPut:
-      return to_store(from.request_put());
+      return to_store_request(from.request_put());
     case pb::RequestOp::kRequestDeleteRange:
-      return to_store(from.request_delete_range());
+      return to_store_request(from.request_delete_range());
     case pb::RequestOp::kRequestTxn: {
       auto inner = std::make_shared<txn>();
       waiting.emplace_back(&from.request_txn(), inner.get());
       return std::shared_ptr<const txn>{std::move(inner)};
     }
     default:
-      return to_store(from.request_range());
+      return to_store_request(from.request_range());
     }
   };
   for (; !waiting.empty(); waiting.pop_front()) {
-    const auto [from, to] = waiting.front();
+    const auto [from, converted] = waiting.front();
     for (const auto& each : from->compare())
-      to->when.push_back(to_store(each));
+      converted->when.push_back(to_store_request(each));
     for (const auto& each : from->success())
-      to->then.push_back(step_of(each));
+      converted->then.push_back(step_of(each));
     for (const auto& each : from->failure())
-      to->otherwise.push_back(step_of(each));
+      converted->otherwise.push_back(step_of(each));
   }
   return out;
 }
 
 // -- responses ------------------------------------------------------------------------------------
 
-void fill(pb::PutResponse& to, put_result from) {
+void fill_proto(pb::PutResponse& to, put_result from) {
   if (from.previous)
-    fill(*to.mutable_prev_kv(), std::move(*from.previous));
+    fill_proto(*to.mutable_prev_kv(), std::move(*from.previous));
 }
 
-void fill(pb::DeleteRangeResponse& to, erase_result from) {
+void fill_proto(pb::DeleteRangeResponse& to, erase_result from) {
   to.set_deleted(static_cast<std::int64_t>(from.count));
   for (auto& each : from.previous)
-    fill(*to.add_prev_kvs(), std::move(each));
+    fill_proto(*to.add_prev_kvs(), std::move(each));
 }
 
-void fill(pb::TxnResponse& out, const pb::TxnRequest& request, txn_result from) {
+void fill_proto(pb::TxnResponse& out, const pb::TxnRequest& request, txn_result from) {
   const auto txn_revision = from.at;
-  inner_headers headers;
+  nested_response_headers headers;
   std::vector<response_cursor> entered;
   const auto enter = [&](const pb::TxnRequest& inner, pb::TxnResponse& response,
                          std::shared_ptr<const txn_result> found) {
@@ -309,29 +310,29 @@ void fill(pb::TxnResponse& out, const pb::TxnRequest& request, txn_result from) 
   enter(request, out, std::make_shared<const txn_result>(std::move(from)));
   while (!entered.empty()) {
     auto& now = entered.back();
-    if (now.next == now.results->steps.size()) {
+    if (now.next_step_index == now.results->steps.size()) {
       entered.pop_back();
       continue;
     }
-    const auto& operation = now.request_at(now.next);
-    const auto& step = now.results->steps[now.next++];
+    const auto& operation = now.request_at(now.next_step_index);
+    const auto& step = now.results->steps[now.next_step_index++];
     auto& response = *now.response->add_responses();
     if (const auto* put = std::get_if<put_result>(&step)) {
       headers.add(*response.mutable_response_put()->mutable_header(), true);
-      fill(*response.mutable_response_put(), *put);
+      fill_proto(*response.mutable_response_put(), *put);
     } else if (const auto* erased = std::get_if<erase_result>(&step)) {
       headers.add(*response.mutable_response_delete_range()->mutable_header(), erased->count > 0);
-      fill(*response.mutable_response_delete_range(), *erased);
+      fill_proto(*response.mutable_response_delete_range(), *erased);
     } else if (const auto* found = std::get_if<range_result>(&step)) {
       headers.add(*response.mutable_response_range()->mutable_header(), false);
-      fill(*response.mutable_response_range(), operation.request_range(), *found);
+      fill_proto(*response.mutable_response_range(), operation.request_range(), *found);
     } else {
       response.mutable_response_txn()->mutable_header(); // etcd also sends an empty header.
       enter(operation.request_txn(), *response.mutable_response_txn(),
             std::get<std::shared_ptr<const txn_result>>(step));
     }
   }
-  headers.finish(txn_revision);
+  headers.assign_revisions(txn_revision);
 }
 
 } // namespace quorate::etcd

@@ -13,10 +13,10 @@ namespace quorate::etcd {
 
 // -- request validation, as in etcd ---------------------------------------------------------------
 
-outcome check(const pb::PutRequest& request);
-outcome check(const pb::DeleteRangeRequest& request);
+outcome validate_request(const pb::PutRequest& request);
+outcome validate_request(const pb::DeleteRangeRequest& request);
 /// Does not detect duplicate keys; the store does that.
-outcome check(const pb::TxnRequest& request);
+outcome validate_request(const pb::TxnRequest& request);
 
 // -- requests -------------------------------------------------------------------------------------
 
@@ -26,14 +26,14 @@ bool only_sets_value(const pb::PutRequest& request);
 /// Returns whether either branch contains a put, at any nesting depth.
 bool has_put(const pb::TxnRequest& request);
 
-put_request to_store(const pb::PutRequest& request);
-erase_request to_store(const pb::DeleteRangeRequest& request);
-txn to_store(const pb::TxnRequest& request);
+put_request to_store_request(const pb::PutRequest& request);
+erase_request to_store_request(const pb::DeleteRangeRequest& request);
+txn to_store_request(const pb::TxnRequest& request);
 
 // -- responses, except for their headers ----------------------------------------------------------
 
-void fill(pb::PutResponse& to, put_result from);
-void fill(pb::DeleteRangeResponse& to, erase_result from);
-void fill(pb::TxnResponse& out, const pb::TxnRequest& request, txn_result from);
+void fill_proto(pb::PutResponse& to, put_result from);
+void fill_proto(pb::DeleteRangeResponse& to, erase_result from);
+void fill_proto(pb::TxnResponse& out, const pb::TxnRequest& request, txn_result from);
 
 } // namespace quorate::etcd

@@ -8,28 +8,28 @@
 
 namespace quorate::etcd {
 
-void rpc_service::admit(const credentials& presented, admission needed,
+void rpc_service::admit(const credentials& presented, access_check needed,
                         admitted_callback on_admitted) {
-  if (needed == admission::login) {
+  if (needed == access_check::login) {
     rpc_service anonymous{state_, {proof::none}};
     return on_admitted({}, anonymous);
   }
   if (presented.needs_leader && !state_->context->has_leader)
-    return on_admitted(refusal(status_code::unavailable, texts::no_leader), *this);
-  if (needed == admission::keep_alive && !presented.token.empty())
+    return on_admitted(error_outcome(status_code::unavailable, texts::no_leader), *this);
+  if (needed == access_check::keep_alive && !presented.token.empty())
     return admit_keep_alive(presented, std::move(on_admitted));
-  auto requester = web::principal_of(presented.from);
-  if (needed == admission::member_list)
-    return admit_to_member_list(requester, std::move(on_admitted));
-  const bool is_operator = web::has_operator_access(presented.from);
+  auto requester = web::principal_of(presented.sender);
+  if (needed == access_check::member_list)
+    return admit_member_list_rpc(requester, std::move(on_admitted));
+  const bool is_operator = web::has_operator_access(presented.sender);
   auto& tokens = *state_->context->tokens;
   if (presented.token.empty())
     return authorize(std::move(requester), needed, is_operator, std::move(on_admitted));
-  if (auto holder = tokens.holder_of(presented.token)) {
+  if (auto holder = tokens.find_cached_principal(presented.token)) {
     holder->needs_rights = requester.needs_rights;
     return authorize(std::move(*holder), needed, is_operator, std::move(on_admitted));
   }
-  tokens.look_up(
+  tokens.fetch_principal(
     presented.token, [shared = state_, needs_rights = requester.needs_rights, needed, is_operator,
                       on_admitted = std::move(on_admitted)](result<principal> holder) mutable {
       rpc_service anonymous{std::move(shared), {proof::none, {}, 0, true}};
@@ -40,7 +40,7 @@ void rpc_service::admit(const credentials& presented, admission needed,
     });
 }
 
-void rpc_service::authorize(principal requester, admission needed, bool is_operator,
+void rpc_service::authorize(principal requester, access_check needed, bool is_operator,
                             admitted_callback on_admitted) {
   // Refuse here: a leader of an older release would run the request with this node's privileges.
   if (requester.needs_rights && (requester.by == proof::none || requester.by == proof::invalid)) {
@@ -49,30 +49,31 @@ void rpc_service::authorize(principal requester, admission needed, bool is_opera
       outcome_of(make_error(requester.by == proof::none ? errc::no_user : errc::invalid_token)),
       anonymous);
   }
-  const bool is_refused_while_off = needed == admission::root_or_operator && !is_operator;
-  if (needed == admission::watch || needed == admission::stream)
+  const bool is_refused_while_off = needed == access_check::root_or_operator && !is_operator;
+  if (needed == access_check::token_checked_per_watch || needed == access_check::token_checked_once)
     return admit_stream(std::move(requester), needed, std::move(on_admitted));
-  if (needed == admission::checked_by_store || needed == admission::keep_alive
+  if (needed == access_check::checked_by_store || needed == access_check::keep_alive
       || requester.by == proof::trusted) {
     rpc_service authorized{state_, std::move(requester)};
-    return on_admitted(
-      is_refused_while_off ? refusal(status_code::permission_denied, texts::forbidden) : outcome{},
-      authorized);
+    return on_admitted(is_refused_while_off
+                         ? error_outcome(status_code::permission_denied, texts::forbidden)
+                         : outcome{},
+                       authorized);
   }
   // While auth is disabled, the store lets no client certificate change users. A client of an
   // external CA may, as in etcd, so it acts anonymously then.
-  const bool is_external_change = needed == admission::root_or_operator && is_operator
+  const bool is_external_change = needed == access_check::root_or_operator && is_operator
                                   && requester.by == proof::certificate;
-  const bool is_for_root = needed == admission::root || needed == admission::root_or_operator;
-  const auto level = needed == admission::root_or_operator ? read_level::linearizable
-                                                           : read_level::local;
+  const bool is_for_root = needed == access_check::root || needed == access_check::root_or_operator;
+  const auto level = needed == access_check::root_or_operator ? read_level::linearizable
+                                                              : read_level::local;
   state_->context->auth.admit(
     requester, is_for_root ? clearance::root : clearance::any_user, level,
     [shared = state_, requester, is_refused_while_off, is_external_change,
      on_admitted = std::move(on_admitted)](const result<access_status>& found) mutable {
       auto decision = !found ? outcome_of(found.error())
                       : is_refused_while_off && !found->enabled
-                        ? refusal(status_code::permission_denied, texts::forbidden)
+                        ? error_outcome(status_code::permission_denied, texts::forbidden)
                         : outcome{};
       if (is_external_change && found && !found->enabled)
         requester = {proof::none};
@@ -81,10 +82,11 @@ void rpc_service::authorize(principal requester, admission needed, bool is_opera
     });
 }
 
-void rpc_service::admit_stream(principal requester, admission needed,
+void rpc_service::admit_stream(principal requester, access_check needed,
                                admitted_callback on_admitted) {
-  const bool is_decided = needed == admission::watch ? requester.by != proof::jwt
-                                                     : is_permanent(requester);
+  const bool is_decided = needed == access_check::token_checked_per_watch
+                            ? requester.by != proof::jwt
+                            : survives_auth_changes(requester);
   if (is_decided) {
     rpc_service authorized{state_, std::move(requester)};
     return on_admitted({}, authorized);
@@ -94,14 +96,17 @@ void rpc_service::admit_stream(principal requester, admission needed,
     [shared = state_, requester, needed,
      on_admitted = std::move(on_admitted)](const result<principal>& user) mutable {
       const bool is_refused = !user && kind_of(user.error().code) == error_kind::unauthorised;
-      if (needed == admission::stream && user)
+      if (needed == access_check::token_checked_once && user)
         requester = *user;
-      else if (needed == admission::watch && user && is_permanent(*user))
+      else if (needed == access_check::token_checked_per_watch && user
+               && survives_auth_changes(*user))
         requester.by = proof::password; // New watches then need the password only, not the same
                                         // roles.
       rpc_service authorized{std::move(shared), std::move(requester)};
       // A watch stream reports a refusal for each watch.
-      on_admitted(is_refused && needed == admission::stream ? outcome_of(user.error()) : outcome{},
+      on_admitted(is_refused && needed == access_check::token_checked_once
+                    ? outcome_of(user.error())
+                    : outcome{},
                   authorized);
     });
 }
@@ -110,7 +115,7 @@ void rpc_service::admit_stream(principal requester, admission needed,
 /// a keep-alive still needs a user who may write the lease's keys.
 void rpc_service::admit_keep_alive(const credentials& presented, admitted_callback on_admitted) {
   const auto admit_as = [shared = state_, token = presented.token,
-                         needs_rights = web::principal_of(presented.from).needs_rights,
+                         needs_rights = web::principal_of(presented.sender).needs_rights,
                          on_admitted = std::move(on_admitted)](result<principal> holder) {
     if (holder && holder->by == proof::invalid && needs_rights)
       holder = make_error(errc::invalid_token);
@@ -118,19 +123,19 @@ void rpc_service::admit_keep_alive(const credentials& presented, admitted_callba
     requester = requester.user.empty() ? requester : name_only_principal(requester);
     requester.needs_rights = needs_rights;
     rpc_service authorized{shared, std::move(requester)};
-    authorized.token_ = token;
+    authorized.keep_alive_token_ = token;
     on_admitted(holder ? outcome{} : outcome_of(holder.error()), authorized);
   };
   auto& tokens = *state_->context->tokens;
-  if (auto user = tokens.use_for_keep_alive(presented.token))
+  if (auto user = tokens.authenticate_keep_alive(presented.token))
     return admit_as(principal{proof::password, std::move(*user)});
-  if (auto holder = tokens.holder_of(presented.token))
+  if (auto holder = tokens.find_cached_principal(presented.token))
     return admit_as(std::move(*holder));
-  tokens.look_up(presented.token, admit_as);
+  tokens.fetch_principal(presented.token, admit_as);
 }
 
 /// If the port expects a certificate, a client without one is admitted only while auth is enabled.
-void rpc_service::admit_to_member_list(const principal& requester, admitted_callback on_admitted) {
+void rpc_service::admit_member_list_rpc(const principal& requester, admitted_callback on_admitted) {
   if (!requester.needs_rights) {
     rpc_service authorized{state_, requester};
     return on_admitted({}, authorized);

@@ -15,13 +15,13 @@ namespace quorate::etcd {
 /// status.
 template <class Response, class Ask>
 void rpc_service::handle_auth_rpc(Response& response, done_callback on_done, Ask action) {
-  state_->context->blocking_tasks.run([self = state_, &response, rights = access_control{store()},
-                                       on_done = std::move(on_done),
-                                       run_action = std::move(action)] {
-    auto result = run_action(rights);
-    self->context->headers.fill(*response.mutable_header());
-    on_done(std::move(result));
-  });
+  state_->context->blocking_tasks.run(
+    [self = state_, &response, rights = access_control{requester_client()},
+     on_done = std::move(on_done), run_action = std::move(action)] {
+      auto result = run_action(rights);
+      self->context->headers.fill(*response.mutable_header());
+      on_done(std::move(result));
+    });
 }
 
 /// Maps a result to a status. `not_granted` is this RPC's message for `errc::not_granted`.
@@ -29,12 +29,12 @@ inline outcome outcome_of(const result<void>& done, std::string_view not_granted
   if (done)
     return {};
   return done.error().code == errc::not_granted
-           ? refusal(status_code::failed_precondition, not_granted)
+           ? error_outcome(status_code::failed_precondition, not_granted)
            : outcome_of(done.error());
 }
 
-inline outcome list_names(const result<std::vector<std::string>>& found,
-                          google::protobuf::RepeatedPtrField<std::string>& into) {
+inline outcome copy_names_to_response(const result<std::vector<std::string>>& found,
+                                      google::protobuf::RepeatedPtrField<std::string>& into) {
   if (!found)
     return outcome_of(found.error());
   into.Add(found->begin(), found->end());

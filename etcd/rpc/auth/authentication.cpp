@@ -9,15 +9,15 @@ namespace quorate::etcd {
 namespace {
 
 /// Limits queued password checks to about 15 seconds of work, after which clients have timed out.
-constexpr std::size_t logins_waiting_max = 256;
+constexpr std::size_t queued_logins_max = 256;
 
 /// etcd's Go client logs in before it opens a stream, and gives up the stream unless a failure is
 /// `unavailable`. It loses the code of any text that etcd itself uses.
-outcome retry_login(const std::string& reason) {
+outcome retryable_login_error(const std::string& reason) {
   return {status_code::unavailable, "etcdserver: login failed, try again: " + reason};
 }
 
-bool is_abandoned(const std::optional<call_limits>& client) {
+bool has_client_given_up(const std::optional<call_limits>& client) {
   return client
          && ((client->abandoned != nullptr && *client->abandoned)
              || client->until <= std::chrono::steady_clock::now());
@@ -30,7 +30,7 @@ outcome log_in(rpc_context& context, const pb::AuthenticateRequest& request,
   if (!token) {
     const auto kind = kind_of(token.error().code);
     return kind == error_kind::unreachable || kind == error_kind::undecided
-             ? retry_login(std::string{to_string(token.error().code)})
+             ? retryable_login_error(std::string{to_string(token.error().code)})
              : outcome_of(token.error());
   }
   context.headers.fill(*response.mutable_header());
@@ -43,15 +43,16 @@ outcome log_in(rpc_context& context, const pb::AuthenticateRequest& request,
 void rpc_service::handle(const pb::AuthenticateRequest& request, pb::AuthenticateResponse& response,
                          done_callback on_done) {
   auto& context = *state_->context;
-  if (++context.logins_waiting > logins_waiting_max) {
-    --context.logins_waiting;
-    return on_done(retry_login("too many logins are waiting"));
+  if (++context.queued_login_count > queued_logins_max) {
+    --context.queued_login_count;
+    return on_done(retryable_login_error("too many logins are waiting"));
   }
-  context.logins.run(
-    [self = state_, client = limits_, &request, &response, on_done = std::move(on_done)] {
-      auto result = is_abandoned(client) ? retry_login("the client has stopped waiting")
-                                         : log_in(*self->context, request, response);
-      --self->context->logins_waiting;
+  context.login_thread.run(
+    [self = state_, client = call_limits_, &request, &response, on_done = std::move(on_done)] {
+      auto result = has_client_given_up(client)
+                      ? retryable_login_error("the client has stopped waiting")
+                      : log_in(*self->context, request, response);
+      --self->context->queued_login_count;
       on_done(std::move(result));
     });
 }
@@ -63,7 +64,7 @@ void rpc_service::handle(const pb::AuthStatusRequest&, pb::AuthStatusResponse& r
     if (!found)
       return outcome_of(found.error());
     response.set_enabled(found->enabled);
-    response.set_authrevision(etcd_revision(found->revision));
+    response.set_authrevision(to_etcd_auth_revision(found->revision));
     return outcome{};
   });
 }
@@ -73,7 +74,7 @@ void rpc_service::handle(const pb::AuthEnableRequest&, pb::AuthEnableResponse& r
   handle_auth_rpc(response, std::move(on_done), [](const access_control& access) {
     const auto done = access.enable();
     return !done && done.error().code == errc::unknown_user
-             ? refusal(status_code::failed_precondition, texts::no_root_user)
+             ? error_outcome(status_code::failed_precondition, texts::no_root_user)
              : outcome_of(done, texts::no_root_role);
   });
 }

@@ -16,8 +16,8 @@ void fill_permission(authpb::Permission& message, const permission& from) {
 }
 
 /// Like `keys_of`, but always preserves the start key, even a zero byte.
-key_range permitted_keys(const std::string& key, const std::string& end) {
-  return {key, keys_of(key, end).to};
+key_range to_permission_range(const std::string& key, const std::string& end) {
+  return {key, to_key_range(key, end).to};
 }
 
 } // namespace
@@ -25,7 +25,7 @@ key_range permitted_keys(const std::string& key, const std::string& end) {
 void rpc_service::handle(const pb::AuthRoleAddRequest& request, pb::AuthRoleAddResponse& response,
                          done_callback on_done) {
   if (request.name().empty())
-    return on_done(refusal(status_code::invalid_argument, texts::no_role));
+    return on_done(error_outcome(status_code::invalid_argument, texts::role_name_empty));
   handle_auth_rpc(response, std::move(on_done), [&request](const access_control& access) {
     return outcome_of(access.add_role(request.name()));
   });
@@ -41,7 +41,7 @@ void rpc_service::handle(const pb::AuthRoleDeleteRequest& request,
 void rpc_service::handle(const pb::AuthRoleListRequest&, pb::AuthRoleListResponse& response,
                          done_callback on_done) {
   handle_auth_rpc(response, std::move(on_done), [&response](const access_control& access) {
-    return list_names(access.roles(), *response.mutable_roles());
+    return copy_names_to_response(access.roles(), *response.mutable_roles());
   });
 }
 
@@ -63,16 +63,16 @@ void rpc_service::handle(const pb::AuthRoleGetRequest& request, pb::AuthRoleGetR
 void rpc_service::handle(const pb::AuthRoleGrantPermissionRequest& request,
                          pb::AuthRoleGrantPermissionResponse& response, done_callback on_done) {
   if (!request.has_perm() || !authpb::Permission::Type_IsValid(request.perm().permtype()))
-    return on_done(refusal(status_code::invalid_argument, texts::no_permission));
+    return on_done(error_outcome(status_code::invalid_argument, texts::permission_not_given));
   if (request.perm().key().empty() && request.perm().range_end().empty())
-    return on_done(refusal(status_code::invalid_argument, texts::invalid_auth_management));
+    return on_done(error_outcome(status_code::invalid_argument, texts::invalid_auth_management));
   handle_auth_rpc(response, std::move(on_done), [&request](const access_control& access) {
     const auto& requested = request.perm();
     const auto allows = static_cast<access_mode>(requested.permtype() + 1);
     const auto done = access.grant(
-      request.name(), {allows, permitted_keys(requested.key(), requested.range_end())});
+      request.name(), {allows, to_permission_range(requested.key(), requested.range_end())});
     return !done && done.error().code == errc::invalid_argument
-             ? refusal(status_code::invalid_argument, texts::invalid_auth_management)
+             ? error_outcome(status_code::invalid_argument, texts::invalid_auth_management)
              : outcome_of(done);
   });
 }
@@ -81,7 +81,7 @@ void rpc_service::handle(const pb::AuthRoleRevokePermissionRequest& request,
                          pb::AuthRoleRevokePermissionResponse& response, done_callback on_done) {
   handle_auth_rpc(response, std::move(on_done), [&request](const access_control& access) {
     return outcome_of(
-      access.revoke(request.role(), permitted_keys(request.key(), request.range_end())),
+      access.revoke(request.role(), to_permission_range(request.key(), request.range_end())),
       texts::permission_not_granted);
   });
 }

@@ -17,7 +17,7 @@ using jwt_ptr = std::unique_ptr<jwt_t, decltype(&jwt_free)>;
 /// An RSA key of 16,384 bits has 13 KiB.
 constexpr std::size_t jwt_key_bytes_max = std::size_t{64} << 10;
 
-error unusable_keys(const std::string& why) {
+error unusable_keys_error(const std::string& why) {
   return make_error(errc::invalid_argument, "The keys for JWTs can't be used: " + why);
 }
 
@@ -29,7 +29,7 @@ result<std::string> read_jwt_key(const std::string& path) {
   out.resize(static_cast<std::size_t>(
     in.read(out.data(), static_cast<std::streamsize>(out.size())).gcount()));
   if (out.empty() || out.size() > jwt_key_bytes_max)
-    return unusable_keys("'" + path + "' can't be read, is empty, or is too long for a key.");
+    return unusable_keys_error("'" + path + "' can't be read, is empty, or is too long for a key.");
   return out;
 }
 
@@ -44,7 +44,7 @@ result<std::string> public_key_of(const std::string& private_key, const std::str
   const bio_ptr out{BIO_new(BIO_s_mem()), BIO_free};
   if (key == nullptr || PEM_write_bio_PUBKEY(out.get(), key.get()) != 1) {
     ERR_clear_error();
-    return unusable_keys("'" + path + "' contains no unencrypted PEM private key.");
+    return unusable_keys_error("'" + path + "' contains no unencrypted PEM private key.");
   }
   std::string text(BIO_ctrl_pending(out.get()), '\0');
   BIO_read(out.get(), text.data(), static_cast<int>(text.size()));
@@ -55,7 +55,7 @@ const unsigned char* key_bytes(const std::string& key) {
   return reinterpret_cast<const unsigned char*>(key.data());
 }
 
-long seconds_since_epoch(std::chrono::milliseconds from_now) {
+long unix_seconds_after(std::chrono::milliseconds from_now) {
   const auto then = (std::chrono::system_clock::now() + from_now).time_since_epoch();
   return static_cast<long>(std::chrono::duration_cast<std::chrono::seconds>(then).count());
 }
@@ -67,11 +67,11 @@ result<std::shared_ptr<const signed_tokens>> signed_tokens::open(const token_opt
     return std::shared_ptr<const signed_tokens>{};
   const auto method = jwt_str_alg(options.jwt_method.c_str());
   if (method == JWT_ALG_NONE || method == JWT_ALG_INVAL)
-    return unusable_keys("there is no method '" + options.jwt_method + "'.");
+    return unusable_keys_error("there is no method '" + options.jwt_method + "'.");
   const bool has_secret = method == JWT_ALG_HS256 || method == JWT_ALG_HS384
                           || method == JWT_ALG_HS512;
   if (has_secret && !options.jwt_public_key_file.empty())
-    return unusable_keys(options.jwt_method + " uses a shared secret, not a public key.");
+    return unusable_keys_error(options.jwt_method + " uses a shared secret, not a public key.");
   auto signing = read_jwt_key(options.jwt_key_file);
   auto checking = !options.jwt_public_key_file.empty() ? read_jwt_key(options.jwt_public_key_file)
                   : has_secret || !signing             ? signing
@@ -79,15 +79,15 @@ result<std::shared_ptr<const signed_tokens>> signed_tokens::open(const token_opt
   if (!signing || !checking)
     return signing ? checking.error() : signing.error();
   if (!has_secret && checking->find("PUBLIC KEY-----") == std::string::npos)
-    return unusable_keys("'" + options.jwt_public_key_file + "' contains no PEM public key.");
+    return unusable_keys_error("'" + options.jwt_public_key_file + "' contains no PEM public key.");
   auto out = std::make_shared<signed_tokens>();
-  out->method_ = method;
+  out->jwt_algorithm_ = method;
   out->signing_key_ = std::move(*signing);
   out->verification_key_ = std::move(*checking);
   if (!out->signing_key_.empty()) {
     const auto sample = out->sign({proof::jwt, "sample", 0, false}, std::chrono::minutes{1});
     if (!sample || out->verify(*sample).holder.by != proof::jwt)
-      return unusable_keys("they aren't a PEM key pair for " + options.jwt_method + '.');
+      return unusable_keys_error("they aren't a PEM key pair for " + options.jwt_method + '.');
   }
   return std::shared_ptr<const signed_tokens>{std::move(out)};
 }
@@ -99,11 +99,12 @@ result<std::string> signed_tokens::sign(const principal& holder,
     return make_error(errc::invalid_argument, "This endpoint has no key to sign tokens with.");
   const jwt_ptr token{made, jwt_free};
   const bool is_complete = jwt_add_grant(made, "username", holder.user.c_str()) == 0
-                           && jwt_add_grant_int(made, "revision",
-                                                static_cast<long>(etcd_revision(holder.revision)))
+                           && jwt_add_grant_int(
+                                made, "revision",
+                                static_cast<long>(to_etcd_auth_revision(holder.revision)))
                                 == 0
-                           && jwt_add_grant_int(made, "exp", seconds_since_epoch(ttl)) == 0
-                           && jwt_set_alg(made, static_cast<jwt_alg_t>(method_),
+                           && jwt_add_grant_int(made, "exp", unix_seconds_after(ttl)) == 0
+                           && jwt_set_alg(made, static_cast<jwt_alg_t>(jwt_algorithm_),
                                           key_bytes(signing_key_),
                                           static_cast<int>(signing_key_.size()))
                                 == 0;
@@ -126,14 +127,15 @@ token_state signed_tokens::verify(const std::string& token, bool may_be_expired)
   const char* user = jwt_get_grant(read, "username");
   const auto revision = jwt_get_grant_int(read, "revision");
   const auto expires_s = jwt_get_grant_int(read, "exp");
-  const auto now_s = seconds_since_epoch({});
+  const auto now_s = unix_seconds_after({});
   // libjwt trusts the token's algorithm, and would use a public key as an HMAC secret.
-  if (jwt_get_alg(read) != method_ || user == nullptr || revision < 1
+  if (jwt_get_alg(read) != jwt_algorithm_ || user == nullptr || revision < 1
       || (expires_s <= now_s && !may_be_expired))
     return {};
   constexpr long day_s = 86'400; // Cached tokens are verified again after a day.
-  return {{proof::jwt, user, static_cast<std::uint64_t>(revision) - etcd_revision(0), false},
-          std::chrono::seconds{std::min(expires_s - now_s, day_s)}};
+  return {
+    {proof::jwt, user, static_cast<std::uint64_t>(revision) - to_etcd_auth_revision(0), false},
+    std::chrono::seconds{std::min(expires_s - now_s, day_s)}};
 }
 
 } // namespace quorate::etcd

@@ -14,7 +14,7 @@
 namespace quorate::etcd {
 
 /// etcd's auth revisions start at 1.
-constexpr std::uint64_t etcd_revision(std::uint64_t auth_revision) noexcept {
+constexpr std::uint64_t to_etcd_auth_revision(std::uint64_t auth_revision) noexcept {
   return auth_revision + 1;
 }
 
@@ -32,7 +32,7 @@ public:
   token_state verify(const std::string& token, bool may_be_expired = false) const;
 
 private:
-  int method_ = 0;
+  int jwt_algorithm_ = 0;
   std::string signing_key_;
   std::string verification_key_;
 };

@@ -10,7 +10,7 @@ principal name_only_principal(principal requester) {
   return {proof::certificate, std::move(requester.user), 0, requester.needs_rights};
 }
 
-bool is_permanent(const principal& requester) noexcept {
+bool survives_auth_changes(const principal& requester) noexcept {
   return requester.by == proof::trusted || requester.by == proof::certificate;
 }
 
@@ -35,7 +35,7 @@ bool needs_login(const error& failure) noexcept {
          || failure.code == errc::outdated_token;
 }
 
-outcome outcome_of_open_stream(const error& failure) {
+outcome stream_failure_outcome(const error& failure) {
   if (!needs_login(failure))
     return outcome_of(failure);
   return {status_code::unavailable,

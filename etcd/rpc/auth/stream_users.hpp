@@ -15,7 +15,7 @@ namespace quorate::etcd {
 principal name_only_principal(principal requester);
 
 /// Returns whether the principal stays valid when passwords or other users change.
-bool is_permanent(const principal& requester) noexcept;
+bool survives_auth_changes(const principal& requester) noexcept;
 
 /// Checks the credentials now, and yields the principal to use for the rest of the stream. While
 /// auth is disabled, that is `requester` unchanged.
@@ -27,6 +27,6 @@ bool needs_login(const error& failure) noexcept;
 
 /// Maps a failure on an admitted stream. If auth was enabled meanwhile, returns a status that makes
 /// clients log in and reopen the stream.
-outcome outcome_of_open_stream(const error& failure);
+outcome stream_failure_outcome(const error& failure);
 
 } // namespace quorate::etcd

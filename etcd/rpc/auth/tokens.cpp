@@ -13,11 +13,11 @@ constexpr std::size_t cached_tokens_max = 65'536;
 
 } // namespace
 
-tokens::tokens(access_control rights, const cluster& backend)
-  : auth_(std::move(rights)),
+tokens::tokens(access_control access, const cluster& backend)
+  : auth_(std::move(access)),
     ttl_(backend.token_ttl),
-    granted_ttl_(ttl_ + ttl_ / 10),
-    signer_(backend.signer) {
+    ttl_with_margin_(ttl_ + ttl_ / 10),
+    signer_(backend.jwt_signer) {
   // nop
 }
 
@@ -25,13 +25,13 @@ result<std::string> tokens::issue(const principal& holder) {
   if (signer_ != nullptr)
     return signer_->sign(holder, ttl_);
   const auto requested_at = clock::now();
-  auto token = auth_.issue_token(holder, granted_ttl_);
+  auto token = auth_.issue_token(holder, ttl_with_margin_);
   if (token)
-    add_to_cache(*token, {holder, granted_ttl_}, requested_at);
+    add_to_cache(*token, {holder, ttl_with_margin_}, requested_at);
   return token;
 }
 
-std::optional<principal> tokens::holder_of(const std::string& token) {
+std::optional<principal> tokens::find_cached_principal(const std::string& token) {
   const auto now = clock::now();
   std::unique_lock guard{mutex_};
   const auto found = cache_.find(token);
@@ -53,25 +53,25 @@ std::optional<principal> tokens::holder_of(const std::string& token) {
   return std::move(verified.holder);
 }
 
-std::optional<std::string> tokens::use_for_keep_alive(const std::string& token) {
-  auto holder = holder_of(token);
+std::optional<std::string> tokens::authenticate_keep_alive(const std::string& token) {
+  auto holder = find_cached_principal(token);
   if (holder && holder->by == proof::invalid && signer_ != nullptr)
     holder = signer_->verify(token, true).holder;
   if (!holder || holder->by == proof::invalid)
     return std::nullopt;
   const std::lock_guard guard{mutex_};
   if (const auto found = cache_.find(token); found != cache_.end() && found->second.is_revoked)
-    found->second.expires_at = clock::now() + granted_ttl_;
+    found->second.expires_at = clock::now() + ttl_with_margin_;
   return std::move(holder->user);
 }
 
-void tokens::look_up(const std::string& token, client::callback<principal> done) {
+void tokens::fetch_principal(const std::string& token, client::callback<principal> done) {
   auth_.find_token(token, [self = shared_from_this(), token, requested_at = clock::now(),
                            done = std::move(done)](const result<token_state>& found) {
     if (!found)
       return done(found.error());
     self->add_to_cache(token, *found, requested_at);
-    done(self->holder_of(token).value_or(found->holder));
+    done(self->find_cached_principal(token).value_or(found->holder));
   });
 }
 
@@ -89,11 +89,11 @@ void tokens::add_to_cache(const std::string& token, const token_state& state,
 /// Without a leader, the token keeps its current expiry, and its next use retries.
 void tokens::renew(const std::string& token, const principal& holder) {
   auth_.prolong_token(
-    token, holder, granted_ttl_,
+    token, holder, ttl_with_margin_,
     [self = shared_from_this(), token, holder,
      requested_at = clock::now()](const result<void>& done) {
       if (done)
-        return self->add_to_cache(token, {holder, self->granted_ttl_}, requested_at);
+        return self->add_to_cache(token, {holder, self->ttl_with_margin_}, requested_at);
       const std::lock_guard guard{self->mutex_};
       const auto found = self->cache_.find(token);
       if (found == self->cache_.end())

@@ -21,19 +21,19 @@ namespace quorate::etcd {
 /// Thread safety: all methods may be called from any thread.
 class tokens : public std::enable_shared_from_this<tokens> {
 public:
-  tokens(access_control rights, const cluster& backend);
+  tokens(access_control access, const cluster& backend);
 
   /// Issues a token for `holder`. May block on the cluster.
   result<std::string> issue(const principal& holder);
 
   /// Returns the token's user, or `nullopt` on a cache miss; then call `look_up`.
-  std::optional<principal> holder_of(const std::string& token);
-  void look_up(const std::string& token, client::callback<principal> done);
+  std::optional<principal> find_cached_principal(const std::string& token);
+  void fetch_principal(const std::string& token, client::callback<principal> done);
 
   /// Returns the token's user for a keep-alive. Also accepts an expired JWT, or a cached simple
   /// token that a password change revoked. Counts as a use of a simple token. Returns `nullopt` for
   /// an uncached or invalid token.
-  std::optional<std::string> use_for_keep_alive(const std::string& token);
+  std::optional<std::string> authenticate_keep_alive(const std::string& token);
 
 private:
   using clock = std::chrono::steady_clock;
@@ -50,7 +50,7 @@ private:
 
   const access_control auth_;
   const std::chrono::milliseconds ttl_;
-  const std::chrono::milliseconds granted_ttl_;
+  const std::chrono::milliseconds ttl_with_margin_;
   const std::shared_ptr<const signed_tokens> signer_;
   std::mutex mutex_; ///< Guards `cache_`.
   std::unordered_map<std::string, cached_token> cache_;

@@ -19,7 +19,7 @@ result<password_hash> password_hash_of(const Request& request) {
 void rpc_service::handle(const pb::AuthUserAddRequest& request, pb::AuthUserAddResponse& response,
                          done_callback on_done) {
   if (request.name().empty())
-    return on_done(refusal(status_code::invalid_argument, texts::no_user));
+    return on_done(error_outcome(status_code::invalid_argument, texts::user_name_empty));
   handle_auth_rpc(response, std::move(on_done), [&request](const access_control& access) {
     const auto password = request.options().no_password() ? password_hash{}
                                                           : password_hash_of(request);
@@ -60,16 +60,16 @@ void rpc_service::handle(const pb::AuthUserRevokeRoleRequest& request,
 
 void rpc_service::handle(const pb::AuthUserGetRequest& request, pb::AuthUserGetResponse& response,
                          done_callback on_done) {
-  handle_auth_rpc(response, std::move(on_done),
-                  [&request, &response](const access_control& access) {
-                    return list_names(access.roles_of(request.name()), *response.mutable_roles());
-                  });
+  handle_auth_rpc(
+    response, std::move(on_done), [&request, &response](const access_control& access) {
+      return copy_names_to_response(access.roles_of(request.name()), *response.mutable_roles());
+    });
 }
 
 void rpc_service::handle(const pb::AuthUserListRequest&, pb::AuthUserListResponse& response,
                          done_callback on_done) {
   handle_auth_rpc(response, std::move(on_done), [&response](const access_control& access) {
-    return list_names(access.users(), *response.mutable_users());
+    return copy_names_to_response(access.users(), *response.mutable_users());
   });
 }
 

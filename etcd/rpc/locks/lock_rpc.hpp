@@ -17,7 +17,7 @@ namespace quorate::etcd {
 /// Thread safety: as `stream`.
 template <class Request, class Response>
 class lock_rpc : public stream<Request, Response>,
-                 public closable,
+                 public closable_stream,
                  public std::enable_shared_from_this<lock_rpc<Request, Response>> {
 public:
   using request_translator = lock_request (*)(const Request&);
@@ -27,31 +27,32 @@ public:
            request_translator to_lock, response_maker to_response)
     : context_(std::move(context)),
       store_(std::move(store)),
-      to_lock_(to_lock),
-      to_response_(to_response),
+      to_lock_request_(to_lock),
+      make_response_(to_response),
       responses_(std::move(on_ready)) {
     // nop
   }
 
   void on_request(const Request& request) override {
-    std::shared_ptr<queued_lock> begun;
+    std::shared_ptr<queued_lock> pending_lock;
     {
       const std::lock_guard guard{mutex_};
       if (std::exchange(started_, true))
         return;
-      begun = lock_ = std::make_shared<queued_lock>(
-        store_, to_lock_(request),
+      pending_lock = lock_ = std::make_shared<queued_lock>(
+        store_, to_lock_request_(request),
         [self = this->weak_from_this(), request](const outcome& result, const lock_grant& grant) {
           if (const auto alive = self.lock())
             alive->respond(request, result, grant);
         });
     }
     if (context_->alarms->are_clear())
-      return begun->start();
+      return pending_lock->start();
     context_->alarms->check_space(
-      context_->next_client(), [self = this->weak_from_this(), begun](const outcome& space_check) {
+      context_->next_client(),
+      [self = this->weak_from_this(), pending_lock](const outcome& space_check) {
         if (space_check)
-          begun->start();
+          pending_lock->start();
         else if (const auto alive = self.lock())
           alive->close(space_check);
       });
@@ -63,7 +64,7 @@ public:
   std::optional<Response> take() override {
     auto out = responses_.take();
     if (out)
-      if (const auto granted = take_lock())
+      if (const auto granted = extract_lock_handle())
         granted->detach();
     return out;
   }
@@ -72,32 +73,32 @@ public:
   }
 
   void on_disconnect() override {
-    if (const auto unwanted = take_lock())
+    if (const auto unwanted = extract_lock_handle())
       unwanted->release();
     responses_.close();
   }
 
   void close(const outcome& reason) override {
     responses_.finish(reason);
-    responses_.notify();
+    responses_.notify_sender();
   }
 
 private:
   void respond(const Request& request, const outcome& result, const lock_grant& grant) {
     if (result)
-      responses_.add(to_response_(*context_, request, grant));
+      responses_.add(make_response_(*context_, request, grant));
     close(result);
   }
 
-  std::shared_ptr<queued_lock> take_lock() {
+  std::shared_ptr<queued_lock> extract_lock_handle() {
     const std::lock_guard guard{mutex_};
     return std::exchange(lock_, nullptr);
   }
 
   const std::shared_ptr<rpc_context> context_;
   const client store_;
-  const request_translator to_lock_;
-  const response_maker to_response_;
+  const request_translator to_lock_request_;
+  const response_maker make_response_;
   response_queue<Response> responses_;
   std::mutex mutex_;     ///< Guards the members below.
   bool started_ = false; ///< Requests after the first are ignored.

@@ -6,12 +6,12 @@ namespace quorate::etcd {
 
 namespace {
 
-lock_request to_lock(const locks::LockRequest& request) {
+lock_request to_lock_request(const locks::LockRequest& request) {
   return {request.name(), {}, lease_id{static_cast<std::uint64_t>(request.lease())}};
 }
 
-locks::LockResponse lock_response(rpc_context& context, const locks::LockRequest&,
-                                  const lock_grant& grant) {
+locks::LockResponse make_lock_response(rpc_context& context, const locks::LockRequest&,
+                                       const lock_grant& grant) {
   locks::LockResponse out;
   context.headers.fill_and_record_revision(*out.mutable_header(), grant.store_revision);
   out.set_key(grant.key);
@@ -22,8 +22,8 @@ locks::LockResponse lock_response(rpc_context& context, const locks::LockRequest
 
 std::shared_ptr<lock_stream> rpc_service::lock(ready_callback on_ready, bool needs_leader) {
   using call = lock_rpc<locks::LockRequest, locks::LockResponse>;
-  const auto out = std::make_shared<call>(state_->context, store(), std::move(on_ready), to_lock,
-                                          lock_response);
+  const auto out = std::make_shared<call>(state_->context, requester_client(), std::move(on_ready),
+                                          to_lock_request, make_lock_response);
   state_->context->add_stream(out, needs_leader);
   return out;
 }
@@ -31,12 +31,13 @@ std::shared_ptr<lock_stream> rpc_service::lock(ready_callback on_ready, bool nee
 void rpc_service::handle(const locks::UnlockRequest& request, locks::UnlockResponse& response,
                          done_callback on_done) {
   if (request.key().empty())
-    return on_done(refusal(status_code::invalid_argument, texts::no_key));
-  store().erase(
-    erase_request{only(request.key())},
-    respond<erase_result>(state_, std::move(on_done), [&response](auto& context, const auto& x) {
-      context.headers.fill_and_record_revision(*response.mutable_header(), x.at);
-    }));
+    return on_done(error_outcome(status_code::invalid_argument, texts::key_not_provided));
+  requester_client().erase(erase_request{only(request.key())},
+                           make_response_callback<erase_result>(
+                             state_, std::move(on_done), [&response](auto& context, const auto& x) {
+                               context.headers.fill_and_record_revision(*response.mutable_header(),
+                                                                        x.at);
+                             }));
 }
 
 } // namespace quorate::etcd

@@ -13,7 +13,7 @@ namespace {
 constexpr std::chrono::seconds default_lease_ttl{60};
 
 /// etcd reports this error with the status code UNKNOWN.
-outcome session_expired() {
+outcome session_expired_error() {
   return {status_code::unknown, "mutex: session is expired"};
 }
 
@@ -28,17 +28,17 @@ queued_lock::queued_lock(client store, lock_request request, granted_callback on
 
 void queued_lock::start() {
   if (request_.lease)
-    return enqueue(request_.lease);
+    return join_lock_queue(request_.lease);
   client_.grant(default_lease_ttl, {},
                 [self = shared_from_this()](const result<lease_state>& granted) {
                   if (granted)
-                    self->enqueue(granted->id);
+                    self->join_lock_queue(granted->id);
                   else
-                    self->on_granted_(outcome_of_open_stream(granted.error()), {});
+                    self->on_granted_(stream_failure_outcome(granted.error()), {});
                 });
 }
 
-void queued_lock::enqueue(lease_id lease) {
+void queued_lock::join_lock_queue(lease_id lease) {
   lock_options options;
   options.value = request_.value;
   options.lease = lease;
@@ -57,8 +57,9 @@ void queued_lock::enqueue(lease_id lease) {
 void queued_lock::on_acquired(const result<fencing_token>& held) {
   if (!held) {
     const auto& failure = held.error();
-    return on_granted_(
-      failure.code == errc::key_absent ? session_expired() : outcome_of_open_stream(failure), {});
+    return on_granted_(failure.code == errc::key_absent ? session_expired_error()
+                                                        : stream_failure_outcome(failure),
+                       {});
   }
   std::string key;
   {
@@ -66,16 +67,17 @@ void queued_lock::on_acquired(const result<fencing_token>& held) {
     if (released_)
       return;
     key = grant_.key = lock_->still_held().keys.from;
-    grant_.created = revision{held->value};
+    grant_.create_revision = revision{held->value};
   }
   range_options options;
   options.keys_only = true;
-  client_.range(
-    only(std::move(key)), options,
-    [self = shared_from_this()](const result<range_result>& found) { self->on_key_found(found); });
+  client_.range(only(std::move(key)), options,
+                [self = shared_from_this()](const result<range_result>& found) {
+                  self->on_lock_key_read(found);
+                });
 }
 
-void queued_lock::on_key_found(const result<range_result>& found) {
+void queued_lock::on_lock_key_read(const result<range_result>& found) {
   lock_grant grant;
   {
     const std::lock_guard guard{mutex_};
@@ -86,25 +88,26 @@ void queued_lock::on_key_found(const result<range_result>& found) {
     grant = grant_;
   }
   if (!found)
-    return on_granted_(outcome_of_open_stream(found.error()), {});
-  const bool is_held = !found->entries.empty() && found->entries.front().created == grant.created;
-  on_granted_(is_held ? outcome{} : session_expired(), grant);
+    return on_granted_(stream_failure_outcome(found.error()), {});
+  const bool is_held = !found->entries.empty()
+                       && found->entries.front().created == grant.create_revision;
+  on_granted_(is_held ? outcome{} : session_expired_error(), grant);
 }
 
-std::optional<quorate::lock> queued_lock::take_lock() {
+std::optional<quorate::lock> queued_lock::extract_lock_handle() {
   const std::lock_guard guard{mutex_};
   released_ = true;
   return std::exchange(lock_, std::nullopt);
 }
 
 void queued_lock::detach() {
-  if (auto held = take_lock())
+  if (auto held = extract_lock_handle())
     held->detach();
 }
 
 /// The lock's destructor erases the key.
 void queued_lock::release() {
-  static_cast<void>(take_lock());
+  static_cast<void>(extract_lock_handle());
 }
 
 } // namespace quorate::etcd

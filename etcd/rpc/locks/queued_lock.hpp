@@ -24,7 +24,7 @@ struct lock_request {
 
 struct lock_grant {
   std::string key;
-  revision created{}; ///< The key's create revision.
+  revision create_revision{}; ///< The key's create revision.
   lease_id lease{};
   revision store_revision{}; ///< The revision at which ownership was confirmed.
 };
@@ -44,10 +44,10 @@ public:
   void release();
 
 private:
-  void enqueue(lease_id lease);
+  void join_lock_queue(lease_id lease);
   void on_acquired(const result<fencing_token>& held);
-  void on_key_found(const result<range_result>& found);
-  std::optional<quorate::lock> take_lock();
+  void on_lock_key_read(const result<range_result>& found);
+  std::optional<quorate::lock> extract_lock_handle();
 
   client client_;
   const lock_request request_;

@@ -14,18 +14,18 @@ namespace {
 
 void fill_event(mvccpb::Event& to, key_event from) {
   to.set_type(from.erased ? mvccpb::Event::DELETE : mvccpb::Event::PUT);
-  fill(*to.mutable_kv(), std::move(from.now));
+  fill_proto(*to.mutable_kv(), std::move(from.now));
   if (from.before)
-    fill(*to.mutable_prev_kv(), std::move(*from.before));
+    fill_proto(*to.mutable_prev_kv(), std::move(*from.before));
 }
 
-void refuse_watch(pb::WatchResponse& to, std::string_view reason) {
+void fill_refusal_response(pb::WatchResponse& to, std::string_view reason) {
   to.set_created(true);
   to.set_canceled(true);
   to.set_cancel_reason(std::string{reason});
 }
 
-void cancel_watch(pb::WatchResponse& message, const error& reason) {
+void fill_cancel_response(pb::WatchResponse& message, const error& reason) {
   message.set_canceled(true);
   if (reason.code == errc::compacted) {
     message.set_compact_revision(static_cast<std::int64_t>(reason.at.value));
@@ -37,11 +37,11 @@ void cancel_watch(pb::WatchResponse& message, const error& reason) {
 
 } // namespace
 
-watch_creation to_store(const pb::WatchCreateRequest& request) {
-  watch_creation out;
+watch_create_request to_create_request(const pb::WatchCreateRequest& request) {
+  watch_create_request out;
   out.id = request.watch_id();
-  out.keys = keys_of(request.key().empty() ? std::string(1, '\0') : request.key(),
-                     request.range_end());
+  out.keys = to_key_range(request.key().empty() ? std::string(1, '\0') : request.key(),
+                          request.range_end());
   out.options.from = revision{
     static_cast<std::uint64_t>(std::max<std::int64_t>(request.start_revision(), 0))};
   out.options.previous = request.prev_kv();
@@ -50,16 +50,16 @@ watch_creation to_store(const pb::WatchCreateRequest& request) {
     out.options.erasures &= filter != pb::WatchCreateRequest::NODELETE;
   }
   out.allows_fragments = request.fragment();
-  out.reports_progress = request.progress_notify();
+  out.wants_progress_notify = request.progress_notify();
   return out;
 }
 
-std::optional<watch_request> request_of(const pb::WatchRequest& request) {
+std::optional<watch_request> to_watch_request(const pb::WatchRequest& request) {
   switch (request.request_union_case()) {
   case pb::WatchRequest::kCreateRequest:
-    return to_store(request.create_request());
+    return to_create_request(request.create_request());
   case pb::WatchRequest::kCancelRequest:
-    return watch_cancellation{request.cancel_request().watch_id()};
+    return watch_cancel_request{request.cancel_request().watch_id()};
   case pb::WatchRequest::kProgressRequest:
     return progress_request{};
   case pb::WatchRequest::REQUEST_UNION_NOT_SET:
@@ -68,23 +68,23 @@ std::optional<watch_request> request_of(const pb::WatchRequest& request) {
   return std::nullopt;
 }
 
-pb::WatchResponse to_message(watch_response response, headers& known) {
+pb::WatchResponse to_proto_response(watch_response response, headers& header_source) {
   pb::WatchResponse out;
   out.set_watch_id(response.id);
-  known.fill_and_record_revision(*out.mutable_header(),
-                                 response.resume_revision.value_or(known.newest()));
+  header_source.fill_and_record_revision(
+    *out.mutable_header(), response.resume_revision.value_or(header_source.newest_revision()));
   switch (response.kind) {
   case response_kind::created:
     out.set_created(true);
     break;
   case response_kind::range_empty:
-    refuse_watch(out, texts::watch_range_empty);
+    fill_refusal_response(out, texts::watch_range_empty);
     break;
   case response_kind::id_taken:
-    refuse_watch(out, texts::watch_id_taken);
+    fill_refusal_response(out, texts::watch_id_taken);
     break;
   case response_kind::refused:
-    refuse_watch(out, cancel_reason_of(response.reason));
+    fill_refusal_response(out, cancel_reason_of(response.reason));
     break;
   case response_kind::events:
     out.set_fragment(response.is_fragment);
@@ -95,7 +95,7 @@ pb::WatchResponse to_message(watch_response response, headers& known) {
   case response_kind::progress:
     break;
   case response_kind::canceled:
-    cancel_watch(out, response.reason);
+    fill_cancel_response(out, response.reason);
     break;
   }
   return out;

@@ -11,11 +11,11 @@
 
 namespace quorate::etcd {
 
-watch_creation to_store(const pb::WatchCreateRequest& request);
+watch_create_request to_create_request(const pb::WatchCreateRequest& request);
 /// Returns `nullopt` for an empty request.
-std::optional<watch_request> request_of(const pb::WatchRequest& request);
+std::optional<watch_request> to_watch_request(const pb::WatchRequest& request);
 
 /// Converts a response, and records its revision in `known`.
-pb::WatchResponse to_message(watch_response response, headers& known);
+pb::WatchResponse to_proto_response(watch_response response, headers& header_source);
 
 } // namespace quorate::etcd

@@ -71,7 +71,7 @@ bool grpc_client::call(const std::string& path, const google::protobuf::MessageL
     return static_cast<ssize_t>(length);
   };
   stream_id_ = nghttp2_submit_request(session_, nullptr, head.data(), head.size(), &body, nullptr);
-  message_reader reader{std::make_shared<incomplete_messages>()};
+  message_reader reader{std::make_shared<reassembly_budget>()};
   bool is_answered = false;
   while (!is_closed_ && !(is_stream && is_answered) && exchange_bytes()) {
     const auto read = reader.read(received_, [&](std::string_view x) {

@@ -125,7 +125,7 @@ public:
         EXPECT_TRUE(
           server.receive({reinterpret_cast<const char*>(some), static_cast<std::size_t>(length)}));
       }
-      const auto bytes = server.output(16'384);
+      const auto bytes = server.take_output(16'384);
       if (!bytes.empty()) {
         EXPECT_EQ(nghttp2_session_mem_recv(
                     client_, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size()),
@@ -209,7 +209,7 @@ TEST_F(grpc_sessions, wait_for_a_client_that_does_not_read) {
   server.send(call, std::string(50'000, 'a'), [&](bool there) { taken.push_back(there ? 1 : 0); });
   server.send(call, std::string(50'000, 'b'), [&](bool there) { taken.push_back(there ? 2 : -2); });
   for (int i = 0; i < 100; ++i)
-    server.output(16'384);
+    server.take_output(16'384);
   EXPECT_THAT(taken, ElementsAre(1));
   server.close();
   EXPECT_THAT(taken, ElementsAre(1, -2));
@@ -283,8 +283,8 @@ TEST(a_grpc_connection, is_evicted_for_a_new_connection_once_idle) {
   EXPECT_TRUE(wait_until([&] { return web::get(server.address(), "/").has_value(); }));
 }
 
-std::shared_ptr<incomplete_messages> make_message_budget() {
-  return std::make_shared<incomplete_messages>();
+std::shared_ptr<reassembly_budget> make_message_budget() {
+  return std::make_shared<reassembly_budget>();
 }
 
 TEST(grpc_messages, are_reassembled_from_chunks_of_any_size) {
@@ -324,9 +324,9 @@ TEST(grpc_messages, share_a_memory_budget_while_incomplete) {
   const auto status = take(second, 600);
   EXPECT_EQ(status.code, status_code::resource_exhausted);
   first.reset();
-  EXPECT_EQ(budget->bytes, 600U);
+  EXPECT_EQ(budget->used_bytes, 600U);
   EXPECT_TRUE(second.read(std::string(405, 'x'), [](std::string_view) {})) << "it is whole";
-  EXPECT_EQ(budget->bytes, 0U);
+  EXPECT_EQ(budget->used_bytes, 0U);
 }
 
 } // namespace

@@ -42,12 +42,12 @@ TEST_F(etcd_alarms, refuse_puts_until_the_last_one_is_disarmed) {
   EXPECT_EQ(alarm(pb::AlarmRequest::GET, 0, pb::NONE), "0;7;");
   EXPECT_EQ(alarm(pb::AlarmRequest::DEACTIVATE, 0), "0;");
   EXPECT_EQ(put_error(subject), no_space);
-  EXPECT_TRUE(subject.cached_state().is_full);
+  EXPECT_TRUE(subject.cached_cluster_state().is_out_of_space);
   EXPECT_EQ(call<pb::StatusResponse>(pb::StatusRequest{})->errors_size(), 1);
   EXPECT_EQ(alarm(pb::AlarmRequest::DEACTIVATE, 7), "7;");
   EXPECT_EQ(get(std::string(1, '\0'), std::string(1, '\0'))->count(), 0);
   EXPECT_EQ(put_error(subject), "");
-  EXPECT_FALSE(subject.cached_state().is_full);
+  EXPECT_FALSE(subject.cached_cluster_state().is_out_of_space);
 }
 
 TEST_F(etcd_alarms, refuse_only_requests_that_add_data) {

@@ -21,7 +21,7 @@ inline cluster cluster_of(local_cluster& nodes, const std::string& name, std::si
   out.membership = nodes.membership();
   out.status = [&nodes, name] { return nodes.status(name); };
   out.url = "http://127.0.0.1:2379";
-  out.url_of = [](const node_record& other) -> result<std::string> {
+  out.query_client_url = [](const node_record& other) -> result<std::string> {
     return other.name == "n2" ? "http://n2:2379" : std::string{};
   };
   return out;

@@ -136,7 +136,7 @@ TEST_F(etcd_cluster, lists_an_added_member_everywhere_until_it_is_removed) {
   x.set_id(added->member().id());
   EXPECT_EQ(call_at<pb::MemberRemoveResponse>(other, x)->members_size(), 3);
   EXPECT_EQ(target(), 3U);
-  EXPECT_EQ(get(announcements_key)->count(), 0);
+  EXPECT_EQ(get(member_announcements_key)->count(), 0);
 }
 
 TEST_F(etcd_cluster, has_every_acknowledged_change_in_a_linearizable_list) {
@@ -173,7 +173,8 @@ TEST_F(etcd_cluster, keeps_both_of_two_concurrently_added_members) {
   std::thread beside{add, "http://n8:2380"};
   add("http://n9:2380");
   beside.join();
-  EXPECT_THAT(get(announcements_key)->kvs(0).value(), AllOf(HasSubstr("n8:"), HasSubstr("n9:")));
+  EXPECT_THAT(get(member_announcements_key)->kvs(0).value(),
+              AllOf(HasSubstr("n8:"), HasSubstr("n9:")));
   EXPECT_EQ(nodes.membership().nodes()->policy.target_members, 5U);
 }
 
@@ -186,7 +187,7 @@ TEST_F(etcd_cluster, adds_no_member_beyond_the_highest_target) {
   }
   add.set_peerurls(0, "http://n10:2380");
   EXPECT_THAT(call<pb::MemberAddResponse>(add).status.message, HasSubstr("target_out_of_range"));
-  EXPECT_THAT(get(announcements_key)->kvs(0).value(), Not(HasSubstr("n10")));
+  EXPECT_THAT(get(member_announcements_key)->kvs(0).value(), Not(HasSubstr("n10")));
 }
 
 TEST_F(etcd_cluster, promotes_a_warm_spare_but_no_member) {
@@ -270,7 +271,7 @@ TEST_F(etcd_cluster, writes_exactly_once_across_failovers) {
   }};
   for (int i = 0; i < 3; ++i) {
     const std::string dies = i % 2 == 0 ? "n2" : "n3";
-    EXPECT_TRUE(nodes.membership().transfer_leadership(node_of(id_of(dies))));
+    EXPECT_TRUE(nodes.membership().transfer_leadership(node_id_of_member(id_of(dies))));
     EXPECT_TRUE(nodes.kill(dies));
     std::this_thread::sleep_for(std::chrono::milliseconds{500});
     EXPECT_TRUE(nodes.restart(dies));

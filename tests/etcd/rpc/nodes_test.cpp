@@ -34,8 +34,8 @@ std::vector<std::string> list_members(rpc_service& service) {
 
 TEST(etcd_endpoints, learn_of_each_other_from_the_nodes) {
   auto all = network::joined_nodes(3);
-  rpc_service first{cluster_of(all[0], "http://one:2379")};
-  rpc_service second{cluster_of(all[1], "http://two:2379")};
+  rpc_service first{make_node_backend(all[0], "http://one:2379")};
+  rpc_service second{make_node_backend(all[1], "http://two:2379")};
   EXPECT_TRUE(wait_until([&] { return list_members(first).size() == 3; }));
   EXPECT_THAT(list_members(first),
               UnorderedElementsAre("n1 http://one:2379", "n2 http://two:2379", "n3 -"))
@@ -45,7 +45,7 @@ TEST(etcd_endpoints, learn_of_each_other_from_the_nodes) {
 
 TEST(etcd_endpoints, report_the_current_term_of_their_node) {
   auto nodes = network::joined_nodes(1);
-  auto backend = cluster_of(nodes[0], "http://one:2379");
+  auto backend = make_node_backend(nodes[0], "http://one:2379");
   backend.status = [] { return node_status{}; }; // Simulates a stale status.
   pb::PutRequest put;
   put.set_key("k");

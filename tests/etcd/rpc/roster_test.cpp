@@ -34,7 +34,8 @@ struct a_roster : testing::Test {
   void change_nodes(Change change) {
     auto nodes = members.nodes();
     change(nodes.rows);
-    members = roster{nodes, parse_announcements(to_text(members.announced(), 1), 1)};
+    members = roster{nodes,
+                     parse_announcements(format_announcements(members.announcements(), 1), 1)};
   }
   void set_node(std::uint32_t id, node_role role, const std::string& address = {}) {
     node_row row{{node_id{id}, "n" + std::to_string(id)}, role};
@@ -51,7 +52,7 @@ struct a_roster : testing::Test {
   /// Lists the members, omitting the first two.
   std::vector<std::string> listed() const {
     std::vector<std::string> out;
-    for (const auto& each : members_of(members, {}))
+    for (const auto& each : to_etcd_members(members, {}))
       out.push_back((each.name().empty() ? "unstarted" : each.name()) + ' ' + each.peerurls(0)
                     + (each.islearner() ? " learner" : ""));
     out.erase(out.begin(), out.begin() + 2);
@@ -63,7 +64,7 @@ struct a_roster : testing::Test {
 };
 
 TEST_F(a_roster, lists_an_added_member_before_and_after_it_starts) {
-  ASSERT_TRUE(members.add(added, {"http://other:1", "https://n4:2380"}, false));
+  ASSERT_TRUE(members.add_member(added, {"http://other:1", "https://n4:2380"}, false));
   EXPECT_THAT(listed(), ElementsAre(third, "unstarted http://other:1"));
   set_node(4, node_role::outsider);
   EXPECT_THAT(listed(), ElementsAre(third, "n4 http://n4:2380 learner"));
@@ -71,82 +72,82 @@ TEST_F(a_roster, lists_an_added_member_before_and_after_it_starts) {
   EXPECT_THAT(listed(), ElementsAre(third, "n4 http://n4:2380"));
   EXPECT_EQ(members.find_node(added), members.find_node(etcd_member_id(node_id{4})));
   remove_last_node();
-  EXPECT_THAT(members.announced(), IsEmpty());
+  EXPECT_THAT(members.announcements(), IsEmpty());
 }
 
 TEST_F(a_roster, grows_by_one_for_each_member_that_is_added) {
-  ASSERT_TRUE(members.add(added, {"http://n4:2380"}, false));
-  EXPECT_EQ(members.target(), 4U);
+  ASSERT_TRUE(members.add_member(added, {"http://n4:2380"}, false));
+  EXPECT_EQ(members.target_size(), 4U);
   set_node(4, node_role::learner);
-  ASSERT_TRUE(members.add(next_added, {"http://n5:2380"}, false));
-  EXPECT_EQ(members.target(), 5U);
-  ASSERT_TRUE(members.withdraw(next_added));
-  EXPECT_EQ(members.target(), 4U);
-  EXPECT_EQ(members.withdraw(next_added).message, texts::member_unknown);
+  ASSERT_TRUE(members.add_member(next_added, {"http://n5:2380"}, false));
+  EXPECT_EQ(members.target_size(), 5U);
+  ASSERT_TRUE(members.cancel_member_add(next_added));
+  EXPECT_EQ(members.target_size(), 4U);
+  EXPECT_EQ(members.cancel_member_add(next_added).message, texts::member_unknown);
 }
 
 TEST_F(a_roster, keeps_its_target_while_a_member_is_replaced) {
   remove_last_node();
-  ASSERT_TRUE(members.add(added, {"http://n3:2380"}, false));
-  EXPECT_EQ(members.target(), 3U);
-  ASSERT_TRUE(members.withdraw(added));
-  EXPECT_EQ(members.target(), 3U);
+  ASSERT_TRUE(members.add_member(added, {"http://n3:2380"}, false));
+  EXPECT_EQ(members.target_size(), 3U);
+  ASSERT_TRUE(members.cancel_member_add(added));
+  EXPECT_EQ(members.target_size(), 3U);
 }
 
 TEST_F(a_roster, keeps_its_live_voters_until_an_added_member_votes) {
-  ASSERT_TRUE(members.add(added, {"http://n4:2380"}, false));
+  ASSERT_TRUE(members.add_member(added, {"http://n4:2380"}, false));
   for (const auto role : {node_role::outsider, node_role::learner, node_role::voter}) {
-    EXPECT_FALSE(members.check_removal_of_live(node_id{1}));
+    EXPECT_FALSE(members.check_live_voter_removal(node_id{1}));
     set_node(4, role);
-    EXPECT_TRUE(members.check_removal_of_live(node_id{4}));
-    EXPECT_EQ(members.target_without(node_id{4}), 3U);
+    EXPECT_TRUE(members.check_live_voter_removal(node_id{4}));
+    EXPECT_EQ(members.target_size_after_removal(node_id{4}), 3U);
   }
-  EXPECT_TRUE(members.check_removal_of_live(node_id{1}));
+  EXPECT_TRUE(members.check_live_voter_removal(node_id{1}));
 }
 
 TEST_F(a_roster, undoes_one_raise_of_the_target_with_each_removal) {
-  ASSERT_TRUE(members.add(added, {"http://n4:2380"}, false));
+  ASSERT_TRUE(members.add_member(added, {"http://n4:2380"}, false));
   set_node(4, node_role::voter);
-  ASSERT_TRUE(members.add(next_added, {"http://n5:2380"}, true));
+  ASSERT_TRUE(members.add_member(next_added, {"http://n5:2380"}, true));
   set_node(5, node_role::learner);
-  EXPECT_EQ(members.target_without(node_id{5}), 4U) << "a learner has no place";
+  EXPECT_EQ(members.target_size_after_removal(node_id{5}), 4U) << "a learner has no place";
   ASSERT_TRUE(members.promote(next_added));
   set_node(5, node_role::voter);
   for (const std::uint32_t id : {1, 2}) {
-    members.lower_target(node_id{id}, members.target_without(node_id{id}));
+    members.lower_target_size(node_id{id}, members.target_size_after_removal(node_id{id}));
     change_nodes([](auto& rows) { rows.erase(rows.begin()); });
-    EXPECT_EQ(members.target(), 5 - id);
+    EXPECT_EQ(members.target_size(), 5 - id);
   }
-  EXPECT_EQ(members.target_without(node_id{3}), 3U);
+  EXPECT_EQ(members.target_size_after_removal(node_id{3}), 3U);
 }
 
 TEST_F(a_roster, completes_a_replacement_in_which_a_spare_took_the_new_place) {
-  ASSERT_TRUE(members.add(added, {"http://n5:2380"}, false));
+  ASSERT_TRUE(members.add_member(added, {"http://n5:2380"}, false));
   set_node(4, node_role::voter);
   set_node(5, node_role::learner);
-  EXPECT_TRUE(members.check_removal_of_live(node_id{1}));
-  EXPECT_EQ(members.target_without(node_id{1}), 3U);
+  EXPECT_TRUE(members.check_live_voter_removal(node_id{1}));
+  EXPECT_EQ(members.target_size_after_removal(node_id{1}), 3U);
 }
 
 TEST_F(a_roster, keeps_the_target_on_withdrawal_if_a_spare_filled_the_vacancy) {
   set_node(4, node_role::learner);
-  ASSERT_TRUE(members.add(added, {"http://n5:2380"}, false));
+  ASSERT_TRUE(members.add_member(added, {"http://n5:2380"}, false));
   set_node(4, node_role::voter);
-  ASSERT_TRUE(members.withdraw(added));
-  EXPECT_EQ(members.target(), 4U);
+  ASSERT_TRUE(members.cancel_member_add(added));
+  EXPECT_EQ(members.target_size(), 4U);
 }
 
 TEST_F(a_roster, grows_for_a_learner_when_that_is_promoted) {
-  ASSERT_TRUE(members.add(added, {"http://n4:2380"}, true));
+  ASSERT_TRUE(members.add_member(added, {"http://n4:2380"}, true));
   EXPECT_THAT(listed(), ElementsAre(third, "unstarted http://n4:2380 learner"));
   EXPECT_EQ(members.promote(added).message, texts::learner_not_ready);
   set_node(4, node_role::outsider);
   EXPECT_EQ(members.promote(added).message, texts::learner_not_ready);
   set_node(4, node_role::learner);
-  EXPECT_EQ(members.target(), 3U);
+  EXPECT_EQ(members.target_size(), 3U);
   for (int times = 0; times < 2; ++times) {
     EXPECT_TRUE(members.promote(added));
-    EXPECT_EQ(members.target(), 4U);
+    EXPECT_EQ(members.target_size(), 4U);
   }
   set_node(4, node_role::voter);
   EXPECT_EQ(members.promote(added).message, texts::not_a_learner);
@@ -154,48 +155,51 @@ TEST_F(a_roster, grows_for_a_learner_when_that_is_promoted) {
 
 TEST_F(a_roster, accepts_one_promote_for_a_learner_that_already_votes) {
   remove_last_node();
-  ASSERT_TRUE(members.add(added, {"http://n3:2380"}, true));
+  ASSERT_TRUE(members.add_member(added, {"http://n3:2380"}, true));
   set_node(3, node_role::voter);
   EXPECT_TRUE(members.promote(etcd_member_id(node_id{3})));
   EXPECT_EQ(members.promote(added).message, texts::not_a_learner);
-  EXPECT_EQ(members.target(), 3U);
+  EXPECT_EQ(members.target_size(), 3U);
 }
 
 TEST_F(a_roster, has_as_many_learners_as_warm_spares) {
-  ASSERT_TRUE(members.add(added, {"http://n4:2380"}, true));
+  ASSERT_TRUE(members.add_member(added, {"http://n4:2380"}, true));
   for (const auto role : {node_role::outsider, node_role::learner}) {
-    EXPECT_EQ(members.add(next_added, {"http://n5:2380"}, true).message, texts::too_many_learners);
+    EXPECT_EQ(members.add_member(next_added, {"http://n5:2380"}, true).message,
+              texts::too_many_learners);
     set_node(4, role);
   }
-  EXPECT_EQ(members.add(next_added, {"http://n5:2380"}, true).message, texts::too_many_learners);
+  EXPECT_EQ(members.add_member(next_added, {"http://n5:2380"}, true).message,
+            texts::too_many_learners);
   set_node(5, node_role::outsider);
   EXPECT_THAT(members.promote(etcd_member_id(node_id{5})).message, HasSubstr("quorate target"));
 }
 
 TEST_F(a_roster, lists_updated_urls_until_the_address_changes) {
-  ASSERT_TRUE(members.update(etcd_member_id(node_id{3}), {"http://new:1"}));
+  ASSERT_TRUE(members.update_peer_urls(etcd_member_id(node_id{3}), {"http://new:1"}));
   set_node(3, node_role::voter);
   EXPECT_THAT(listed(), ElementsAre("n3 http://new:1"));
   set_node(3, node_role::voter, "elsewhere:1");
   EXPECT_THAT(listed(), ElementsAre("n3 http://elsewhere:1"));
-  EXPECT_THAT(members.announced(), IsEmpty());
+  EXPECT_THAT(members.announcements(), IsEmpty());
 }
 
 TEST_F(a_roster, matches_an_unstarted_member_by_its_updated_url) {
-  ASSERT_TRUE(members.add(added, {"http://typo:2380"}, false));
-  ASSERT_TRUE(members.update(added, {"http://n4:2380"}));
+  ASSERT_TRUE(members.add_member(added, {"http://typo:2380"}, false));
+  ASSERT_TRUE(members.update_peer_urls(added, {"http://n4:2380"}));
   set_node(4, node_role::voter);
   EXPECT_THAT(listed(), ElementsAre(third, "n4 http://n4:2380"));
 }
 
 TEST_F(a_roster, rejects_duplicate_addresses) {
-  ASSERT_TRUE(members.add(added, {"http://n4:2380"}, false));
+  ASSERT_TRUE(members.add_member(added, {"http://n4:2380"}, false));
   for (const auto* url : {"http://n1:2380", "https://n4:2380"}) {
-    EXPECT_EQ(members.add(next_added, {url}, false).message, texts::peer_urls_exist);
-    EXPECT_EQ(members.update(etcd_member_id(node_id{2}), {url}).message, texts::peer_urls_exist);
+    EXPECT_EQ(members.add_member(next_added, {url}, false).message, texts::peer_urls_exist);
+    EXPECT_EQ(members.update_peer_urls(etcd_member_id(node_id{2}), {url}).message,
+              texts::peer_urls_exist);
   }
-  EXPECT_EQ(members.announced().size(), 1U);
-  EXPECT_EQ(members.target(), 4U);
+  EXPECT_EQ(members.announcements().size(), 1U);
+  EXPECT_EQ(members.target_size(), 4U);
 }
 
 TEST_F(a_roster, rejects_invalid_peer_urls) {
@@ -206,11 +210,12 @@ TEST_F(a_roster, rejects_invalid_peer_urls) {
                           "http://a b:1", "http://a\n:1", "http://\xff:1"})
     refused.push_back({url});
   for (const auto& urls : refused) {
-    EXPECT_EQ(members.add(added, urls, false).message, texts::peer_urls_invalid);
-    EXPECT_EQ(members.update(etcd_member_id(node_id{1}), urls).message, texts::peer_urls_invalid);
+    EXPECT_EQ(members.add_member(added, urls, false).message, texts::peer_urls_invalid);
+    EXPECT_EQ(members.update_peer_urls(etcd_member_id(node_id{1}), urls).message,
+              texts::peer_urls_invalid);
   }
-  EXPECT_EQ(members.target(), 3U);
-  EXPECT_TRUE(members.add(added, {"https://[::1]:2380"}, false));
+  EXPECT_EQ(members.target_size(), 3U);
+  EXPECT_TRUE(members.add_member(added, {"https://[::1]:2380"}, false));
 }
 
 constexpr auto announcements_of_format_1 = "1 77\n"
@@ -219,12 +224,16 @@ constexpr auto announcements_of_format_1 = "1 77\n"
                                            "0 2 member old:1 http://new:1\n";
 
 TEST(announcements, keep_their_storage_format) {
-  const std::vector<announcement> all{
-    {provisional_member_id(7), {}, added_as::extra_member, {}, {"http://a:1", "https://b:2"}},
-    {provisional_member_id(8), node_id{4}, added_as::learner, {}, {}},
-    {0, node_id{2}, added_as::member, "old:1", {"http://new:1"}}};
-  EXPECT_EQ(to_text(all, 77), announcements_of_format_1);
-  EXPECT_EQ(to_text(parse_announcements(announcements_of_format_1, 77), 77),
+  const std::vector<member_announcement> all{
+    {provisional_member_id(7),
+     {},
+     member_addition_kind::extra_member,
+     {},
+     {"http://a:1", "https://b:2"}},
+    {provisional_member_id(8), node_id{4}, member_addition_kind::learner, {}, {}},
+    {0, node_id{2}, member_addition_kind::member, "old:1", {"http://new:1"}}};
+  EXPECT_EQ(format_announcements(all, 77), announcements_of_format_1);
+  EXPECT_EQ(format_announcements(parse_announcements(announcements_of_format_1, 77), 77),
             announcements_of_format_1);
 }
 

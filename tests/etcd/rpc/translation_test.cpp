@@ -35,9 +35,9 @@ std::vector<std::string> keys_in(const pb::RangeResponse& x) {
 }
 
 TEST(etcd_ranges, end_where_the_request_says) {
-  EXPECT_EQ(keys_of("a", "").to, only("a").to);
-  EXPECT_EQ(keys_of("a", std::string(1, '\0')).to, "") << "there is no end";
-  EXPECT_EQ(keys_of("a", "c").to, "c");
+  EXPECT_EQ(to_key_range("a", "").to, only("a").to);
+  EXPECT_EQ(to_key_range("a", std::string(1, '\0')).to, "") << "there is no end";
+  EXPECT_EQ(to_key_range("a", "c").to, "c");
 }
 
 TEST(etcd_ranges, sort_only_the_first_keys_if_the_order_is_none) {
@@ -46,14 +46,14 @@ TEST(etcd_ranges, sort_only_the_first_keys_if_the_order_is_none) {
   request.set_range_end("z");
   request.set_sort_target(pb::RangeRequest::CREATE);
   request.set_limit(2);
-  const auto converted = to_store(request);
+  const auto converted = to_store_request(request);
   EXPECT_EQ(converted.how.limit, 3u);
   EXPECT_EQ(converted.how.order, sort_by::key);
   range_result found;
   found.entries = {entry("a", 9), entry("b", 5), entry("c", 7)};
   found.more = true;
   pb::RangeResponse to;
-  fill(to, request, found);
+  fill_proto(to, request, found);
   EXPECT_THAT(keys_in(to), ElementsAre("b", "c"));
   EXPECT_TRUE(to.more());
 }
@@ -65,7 +65,7 @@ TEST(etcd_ranges, are_sorted_by_the_store_given_a_limit_and_an_order) {
   request.set_sort_target(pb::RangeRequest::VERSION);
   request.set_sort_order(pb::RangeRequest::DESCEND);
   request.set_limit(2);
-  const auto converted = to_store(request);
+  const auto converted = to_store_request(request);
   EXPECT_EQ(converted.how.limit, 2u);
   EXPECT_EQ(converted.how.order, sort_by::version);
   EXPECT_TRUE(converted.how.descending);
@@ -76,7 +76,7 @@ TEST(etcd_ranges, reject_an_invalid_sort_target) {
   pb::RangeRequest x;
   x.set_key("a");
   x.set_sort_target(static_cast<pb::RangeRequest::SortTarget>(9));
-  EXPECT_EQ(check(x).message, "etcdserver: invalid sort option");
+  EXPECT_EQ(validate_request(x).message, "etcdserver: invalid sort option");
 }
 
 void add_put(pb::TxnRequest& to, const std::string& key) {
@@ -90,15 +90,15 @@ TEST(etcd_transactions, share_the_operation_limit_with_nested_transactions) {
   auto& inner = *request.add_success()->mutable_request_txn();
   for (int i = 0; i < 27; ++i)
     add_put(inner, "i" + std::to_string(i));
-  EXPECT_TRUE(check(request));
+  EXPECT_TRUE(validate_request(request));
   add_put(inner, "one more");
-  EXPECT_EQ(check(request).message, "etcdserver: too many operations in txn request");
+  EXPECT_EQ(validate_request(request).message, "etcdserver: too many operations in txn request");
 }
 
 TEST(etcd_transactions, reject_an_empty_operation) {
   pb::TxnRequest x;
   x.add_failure();
-  EXPECT_EQ(check(x).message, "etcdserver: key not found");
+  EXPECT_EQ(validate_request(x).message, "etcdserver: key not found");
 }
 
 TEST(etcd_transactions, tell_the_revision_that_each_operation_saw) {
@@ -116,7 +116,7 @@ TEST(etcd_transactions, tell_the_revision_that_each_operation_saw) {
   found.steps = {range_result{}, std::make_shared<const txn_result>(within), put_result{},
                  range_result{}};
   pb::TxnResponse response;
-  fill(response, request, found);
+  fill_proto(response, request, found);
   ASSERT_EQ(response.responses_size(), 4);
   EXPECT_EQ(response.responses(0).response_range().header().revision(), 6);
   EXPECT_EQ(response.responses(1).response_txn().responses(0).response_range().header().revision(),
@@ -133,25 +133,26 @@ TEST(etcd_transactions, compare_with_numbers_below_zero) {
     each.set_result(op);
     each.set_version(-1);
   }
-  const auto change = to_store(request);
+  const auto change = to_store_request(request);
   EXPECT_EQ(change.when[0].how, relation::unequal) << "which all versions are";
   EXPECT_EQ(change.when[1].how, relation::equal) << "which none is";
 }
 
 TEST(etcd_watches, convert_key_ranges_and_filters) {
   pb::WatchCreateRequest request;
-  EXPECT_EQ(to_store(request).keys.from, std::string(1, '\0')) << "without a key";
+  EXPECT_EQ(to_create_request(request).keys.from, std::string(1, '\0')) << "without a key";
   request.set_key("b");
   request.set_range_end("a");
-  EXPECT_EQ(to_store(request).keys.to, "a");
+  EXPECT_EQ(to_create_request(request).keys.to, "a");
   request.add_filters(pb::WatchCreateRequest::NOPUT);
-  EXPECT_FALSE(to_store(request).options.puts);
-  EXPECT_TRUE(to_store(request).options.erasures);
+  EXPECT_FALSE(to_create_request(request).options.puts);
+  EXPECT_TRUE(to_create_request(request).options.erasures);
 }
 
 TEST(etcd_watches, say_that_a_fragment_follows) {
   headers known;
-  const auto part = to_message({response_kind::events, 3, revision{8}, {}, {{}, {}}, true}, known);
+  const auto part = to_proto_response({response_kind::events, 3, revision{8}, {}, {{}, {}}, true},
+                                      known);
   EXPECT_TRUE(part.fragment());
   EXPECT_EQ(part.events_size(), 2);
   EXPECT_EQ(part.watch_id(), 3);
@@ -172,7 +173,7 @@ TEST(etcd_members, are_listed_with_their_own_url_or_none) {
                row_of(3, node_role::learner), row_of(4, node_role::outsider),
                row_of(5, node_role::outsider)};
   view.labels = {{node_id{2}, "", "http://b"}};
-  const auto all = members_of(
+  const auto all = to_etcd_members(
     roster{view, {}},
     {node_id{1}, "http://a", {{node_id{2}, "http://outdated"}, {node_id{5}, "http://e"}}});
   std::vector<std::string> shown;
@@ -190,11 +191,11 @@ TEST(etcd_headers, are_complete_once_the_node_knows_its_term) {
   of_node.cluster = fingerprint{1, 2};
   of_node.id = node_id{3};
   known.update(of_node);
-  EXPECT_FALSE(known.is_complete());
+  EXPECT_FALSE(known.has_ids_and_term());
   of_node.has_log = true;
   of_node.current_term = term{2};
   known.update(of_node);
-  EXPECT_TRUE(known.is_complete());
+  EXPECT_TRUE(known.has_ids_and_term());
 }
 
 TEST(etcd_refusals, map_unreachable_errors_to_unavailable) {

@@ -24,40 +24,41 @@ std::string revision_suffix(revision x) {
 
 /// Formats an action as text. Records opened sources in `opened`, and the last timer in `timer`.
 struct describe_action {
-  std::map<std::int64_t, watch_source>& opened;
+  std::map<std::int64_t, store_watch_ref>& opened;
   watch_timer& timer;
 
   std::string operator()(const open_watch& x) const {
-    opened[x.source.id] = x.source;
-    return "open " + std::to_string(x.source.id) + revision_suffix(x.options.from);
+    opened[x.store_watch.id] = x.store_watch;
+    return "open " + std::to_string(x.store_watch.id) + revision_suffix(x.options.from);
   }
   std::string operator()(const start_timer& x) const {
     timer = x.timer;
-    return std::holds_alternative<reopening_due>(timer)  ? "reopen later"
-           : std::holds_alternative<hold_expired>(timer) ? "hold"
-                                                         : "report later";
+    return std::holds_alternative<reopen_watch_timer>(timer) ? "reopen later"
+           : std::holds_alternative<event_hold_timer>(timer) ? "hold"
+                                                             : "report later";
   }
   std::string operator()(const close_watch& x) const {
-    return "close " + std::to_string(x.source.id);
+    return "close " + std::to_string(x.store_watch.id);
   }
   std::string operator()(const acknowledge_batch& x) const {
-    return "acknowledge " + std::to_string(x.source.id);
+    return "acknowledge " + std::to_string(x.store_watch.id);
   }
   std::string operator()(const request_progress& x) const {
-    return "progress " + std::to_string(x.source.id) + revision_suffix(x.target);
+    return "progress " + std::to_string(x.store_watch.id) + revision_suffix(x.target);
   }
   std::string operator()(const query_newest_revision& x) const {
-    return x.purpose == progress_purpose::request ? "newest" : "newest for reports";
+    return x.purpose == revision_query_purpose::client_progress_request ? "newest"
+                                                                        : "newest for reports";
   }
 };
 
 class watches_of_one_client : public testing::Test {
 protected:
   void create(std::int64_t id, std::uint64_t from = 0, bool reports = false) {
-    subject.on_request(watch_creation{id, {"k", "l"}, {revision{from}}, false, reports});
+    subject.on_request(watch_create_request{id, {"k", "l"}, {revision{from}}, false, reports});
   }
   void cancel(std::int64_t id) {
-    subject.on_request(watch_cancellation{id});
+    subject.on_request(watch_cancel_request{id});
   }
   void send_progress_request() {
     subject.on_request(progress_request{});
@@ -65,10 +66,10 @@ protected:
   /// Requests progress, and supplies the store's newest revision.
   void send_progress_request(std::uint64_t newest) {
     send_progress_request();
-    subject.on_newest_revision(progress_purpose::request, revision{newest});
+    subject.on_newest_revision(revision_query_purpose::client_progress_request, revision{newest});
   }
   void report(std::uint64_t newest) {
-    subject.on_newest_revision(progress_purpose::reports, revision{newest});
+    subject.on_newest_revision(revision_query_purpose::periodic_notification, revision{newest});
   }
 
   std::vector<std::string> actions() {
@@ -89,7 +90,7 @@ protected:
                     + kinds[static_cast<std::size_t>(response.kind)]
                     + (response.resume_revision ? revision_suffix(*response.resume_revision) : "")
                     + (response.is_fragment ? " and" : ""));
-      subject.on_taken(response.bytes);
+      subject.on_response_taken(response.estimated_bytes);
     }
     return out;
   }
@@ -127,7 +128,7 @@ protected:
   }
 
   watch_multiplexer subject;
-  std::map<std::int64_t, watch_source> sources; ///< The current source of each watch.
+  std::map<std::int64_t, store_watch_ref> sources; ///< The current source of each watch.
   watch_timer timer;
 };
 
@@ -193,7 +194,7 @@ TEST_F(watches_of_one_client, send_the_events_of_a_large_write_together) {
 }
 
 TEST_F(watches_of_one_client, fragment_large_responses_on_request) {
-  subject.on_request(watch_creation{1, {"k", "l"}, {}, true});
+  subject.on_request(watch_create_request{1, {"k", "l"}, {}, true});
   actions();
   subject.on_opened(sources.at(1), revision{8});
   auto large = events(8, 5);
@@ -276,7 +277,7 @@ TEST_F(watches_of_one_client, report_progress_once_all_have_caught_up) {
   send_progress_request();
   send_progress_request();
   EXPECT_THAT(actions(), ElementsAre("newest"));
-  subject.on_newest_revision(progress_purpose::request, revision{7});
+  subject.on_newest_revision(revision_query_purpose::client_progress_request, revision{7});
   EXPECT_THAT(actions(), ElementsAre("progress 1 at 7"));
   update(1, {events(5, 1)});
   EXPECT_THAT(responses(), ElementsAre("1 1 events at 5"));
@@ -284,14 +285,14 @@ TEST_F(watches_of_one_client, report_progress_once_all_have_caught_up) {
   update(1, {progress(7)});
   EXPECT_THAT(responses(), ElementsAre("-1 progress at 7"));
   EXPECT_THAT(actions(), ElementsAre("acknowledge 1", "newest")) << "it was asked for twice";
-  subject.on_newest_revision(progress_purpose::request, revision{7});
+  subject.on_newest_revision(revision_query_purpose::client_progress_request, revision{7});
   EXPECT_THAT(responses(), ElementsAre("-1 progress at 7"));
 }
 
 TEST_F(watches_of_one_client, do_not_wait_for_the_progress_of_a_canceled_one) {
   open(1, 3);
   send_progress_request();
-  subject.on_newest_revision(progress_purpose::request, revision{7});
+  subject.on_newest_revision(revision_query_purpose::client_progress_request, revision{7});
   EXPECT_THAT(responses(), IsEmpty());
   cancel(1);
   EXPECT_THAT(responses(), ElementsAre("1 canceled", "-1 progress at 7"));

@@ -24,7 +24,7 @@ kv::record stored_record(const key_value& entry) {
   return out;
 }
 
-kv::watch_begin to_store_watch(const etcd::watch_creation& x) {
+kv::watch_begin to_store_watch(const etcd::watch_create_request& x) {
   return {{},
           {x.keys.from, x.keys.to},
           x.options.from,
@@ -50,9 +50,9 @@ std::size_t size_lower_bound(const std::vector<key_event>& all) {
 // -- requests -----------------------------------------------------------------------------------------------------
 
 void stream_checks::on_request(const etcd::watch_request& message, revision acknowledged) {
-  if (const auto* wanted = std::get_if<etcd::watch_creation>(&message))
+  if (const auto* wanted = std::get_if<etcd::watch_create_request>(&message))
     return create(*wanted, acknowledged);
-  if (const auto* unwanted = std::get_if<etcd::watch_cancellation>(&message)) {
+  if (const auto* unwanted = std::get_if<etcd::watch_cancel_request>(&message)) {
     if (const auto found = watches_.find(unwanted->id); found != watches_.end())
       found->second.is_canceled = true;
     for (auto& each : requested_)
@@ -64,7 +64,7 @@ void stream_checks::on_request(const etcd::watch_request& message, revision ackn
     progress_due_ = acknowledged;
 }
 
-void stream_checks::create(const etcd::watch_creation& message, revision acknowledged) {
+void stream_checks::create(const etcd::watch_create_request& message, revision acknowledged) {
   const auto found = watches_.find(message.id);
   const bool may_be_taken = (found != watches_.end() && !found->second.is_canceled)
                             || std::any_of(requested_.begin(), requested_.end(), [&](auto& x) {
@@ -86,7 +86,7 @@ void stream_checks::on_response(const etcd::watch_response& response) {
   require(!fragmented_watch_
             || (response.id == *fragmented_watch_ && response.kind == response_kind::events),
           "nothing comes between fragments", response.id);
-  if (response.kind == response_kind::progress && response.id == etcd::no_watch)
+  if (response.kind == response_kind::progress && response.id == etcd::no_watch_id)
     return check_stream_progress(response.resume_revision.value());
   if (response.kind < response_kind::events)
     return check_create_response(response);
@@ -96,7 +96,7 @@ void stream_checks::on_response(const etcd::watch_response& response) {
   if (response.kind == response_kind::events) {
     check_events(watched, response);
   } else if (response.kind == response_kind::progress) {
-    require(watched.creation.reports_progress, "reports are for who wants them", response.id);
+    require(watched.creation.wants_progress_notify, "reports are for who wants them", response.id);
     world_.situations().hit(situation::stream_watch_reported);
     check_progress(watched, response.resume_revision.value());
   } else {
@@ -152,7 +152,7 @@ void stream_checks::check_events(watch& watched, const etcd::watch_response& res
   const auto bytes = size_lower_bound(response.events);
   require((bytes <= settings_.response_bytes_max || first == last)
             && (watched.creation.allows_fragments
-                  ? bytes <= settings_.fragment_bytes || response.events.size() == 1
+                  ? bytes <= settings_.fragment_bytes_max || response.events.size() == 1
                   : !response.is_fragment),
           "a response is cut as its client wants it", response.id, "bytes", bytes);
   fragmented_watch_ = response.is_fragment ? std::optional{response.id} : std::nullopt;
@@ -210,7 +210,7 @@ bool stream_checks::is_complete() const {
               const auto& x = each.second;
               return !x.is_canceled
                      && (x.position >= store().current()
-                         || (!x.creation.reports_progress && x.events.all_received(store())));
+                         || (!x.creation.wants_progress_notify && x.events.all_received(store())));
             });
 }
 

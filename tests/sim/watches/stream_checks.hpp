@@ -41,20 +41,20 @@ public:
 
 private:
   struct request {
-    etcd::watch_creation creation;
+    etcd::watch_create_request creation;
     revision acknowledged{};
     bool may_be_taken = false;            ///< The requested id may already be in use.
     std::vector<std::int64_t> canceled{}; ///< Ids canceled while this request was pending.
   };
   struct watch {
-    etcd::watch_creation creation;
+    etcd::watch_create_request creation;
     expected_events events;
     /// The revision after which the watch would resume, if known.
     std::optional<revision> position;
     bool is_canceled = false; ///< The client requested cancellation.
   };
 
-  void create(const etcd::watch_creation& message, revision acknowledged);
+  void create(const etcd::watch_create_request& message, revision acknowledged);
   void check_create_response(const etcd::watch_response& response);
   void check_events(watch& watched, const etcd::watch_response& response);
   void check_progress(watch& watched, revision at);

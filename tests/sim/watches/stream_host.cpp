@@ -84,7 +84,7 @@ stream_host::stream_host(world& sim_world, base::random rng, const etcd::stream_
 
 void stream_host::request(const etcd::watch_request& message) {
   handle([&] { watches_.on_request(message); });
-  if (const auto* canceled = std::get_if<etcd::watch_cancellation>(&message))
+  if (const auto* canceled = std::get_if<etcd::watch_cancel_request>(&message))
     closed_at_.erase(canceled->id); // The id may be reused by a new watch.
 }
 
@@ -93,8 +93,8 @@ std::optional<etcd::watch_response> stream_host::take() {
     return std::nullopt;
   auto out = std::move(queue_.front());
   queue_.pop_front();
-  queued_bytes_ -= out.bytes;
-  handle([&] { watches_.on_taken(out.bytes); });
+  queued_bytes_ -= out.estimated_bytes;
+  handle([&] { watches_.on_response_taken(out.estimated_bytes); });
   return out;
 }
 
@@ -125,7 +125,7 @@ void stream_host::handle(const std::function<void()>& event) {
   for (auto& each : watches_.take_responses()) {
     require(!was_full || each.events.empty(), "no events are queued for a client that is behind",
             "bytes", queued_bytes_);
-    queued_bytes_ += each.bytes;
+    queued_bytes_ += each.estimated_bytes;
     queue_.push_back(std::move(each));
   }
   for (const auto& each : watches_.take_actions())
@@ -145,13 +145,13 @@ void stream_host::run_soon(std::function<void()> task) {
 
 void stream_host::perform(const etcd::open_watch& action) {
   const auto& options = action.options;
-  if (const auto paused = closed_at_.extract(action.source.id)) {
+  if (const auto paused = closed_at_.extract(action.store_watch.id)) {
     world_.situations().hit(situation::stream_watch_resumed);
     require(options.from >= paused.mapped(), "a paused watch needs no history before what it lacks",
             "from", options.from.value, "lacks", paused.mapped().value);
   }
-  const kv::watch_id id{action.source.generation};
-  store_watches_.emplace(id, store_watch{action.source});
+  const kv::watch_id id{action.store_watch.generation};
+  store_watches_.emplace(id, store_watch{action.store_watch});
   const kv::watch_begin message{id,           {action.keys.from, action.keys.to},
                                 options.from, options.previous,
                                 options.puts, options.erasures};
@@ -162,31 +162,31 @@ void stream_host::perform(const etcd::open_watch& action) {
 }
 
 void stream_host::perform(const etcd::close_watch& action) {
-  const auto closed = store_watches_.extract(kv::watch_id{action.source.generation});
-  require(closed && closed.mapped().begun, "a stream closes what is open", action.source.id);
+  const auto closed = store_watches_.extract(kv::watch_id{action.store_watch.generation});
+  require(closed && closed.mapped().begun, "a stream closes what is open", action.store_watch.id);
   if (const auto& x = closed.mapped();
       !x.is_awaited && x.delivered_from && x.failure.code == errc::none)
-    closed_at_[action.source.id] = x.delivered_from;
+    closed_at_[action.store_watch.id] = x.delivered_from;
   run_soon([this, id = closed.key()] { connections_.client().cancel(id); });
 }
 
 void stream_host::perform(const etcd::acknowledge_batch& action) {
-  const auto found = store_watches_.find(kv::watch_id{action.source.generation});
+  const auto found = store_watches_.find(kv::watch_id{action.store_watch.generation});
   require(found != store_watches_.end() && found->second.begun && !found->second.is_awaited,
-          "a stream waits for one batch of an open watch", action.source.id);
+          "a stream waits for one batch of an open watch", action.store_watch.id);
   found->second.is_awaited = true;
   run_soon([this, id = found->first] { deliver_batch(id); });
 }
 
 void stream_host::perform(const etcd::request_progress& action) {
-  const kv::watch_id id{action.source.generation};
-  require(store_watches_.count(id) != 0, "a stream asks an open watch", action.source.id);
+  const kv::watch_id id{action.store_watch.generation};
+  require(store_watches_.count(id) != 0, "a stream asks an open watch", action.store_watch.id);
   run_soon([this, id, at = action.target] { connections_.client().request_progress(id, at); });
 }
 
 void stream_host::perform(const etcd::query_newest_revision& action) {
   constexpr int attempts = 4;
-  const bool is_request = action.purpose == etcd::progress_purpose::request;
+  const bool is_request = action.purpose == etcd::revision_query_purpose::client_progress_request;
   in_flight_ += is_request ? 1 : 0;
   (is_request ? request_reader_ : report_reader_).query(attempts, [=](revision newest) {
     in_flight_ -= is_request ? 1 : 0;
@@ -197,11 +197,12 @@ void stream_host::perform(const etcd::query_newest_revision& action) {
 }
 
 void stream_host::perform(const etcd::start_timer& action) {
-  if (std::holds_alternative<etcd::hold_expired>(action.timer))
+  if (std::holds_alternative<etcd::event_hold_timer>(action.timer))
     world_.situations().hit(situation::stream_held_for_progress);
-  if (std::holds_alternative<etcd::reopening_due>(action.timer))
+  if (std::holds_alternative<etcd::reopen_watch_timer>(action.timer))
     world_.situations().hit(situation::stream_found_no_node);
-  const std::size_t counts = std::holds_alternative<etcd::reports_due>(action.timer) ? 0 : 1;
+  const std::size_t counts = std::holds_alternative<etcd::progress_notify_timer>(action.timer) ? 0
+                                                                                               : 1;
   in_flight_ += counts;
   world_.time().after(ms(static_cast<std::uint64_t>(action.delay.count())), [=] {
     in_flight_ -= counts;

@@ -45,7 +45,7 @@ public:
 
 private:
   struct store_watch {
-    etcd::watch_source source;
+    etcd::store_watch_ref source;
     bool begun = false;
     bool is_awaited = false; ///< The multiplexer has requested the next batch.
     bool needs_acknowledgement = false;

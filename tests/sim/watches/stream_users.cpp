@@ -20,17 +20,17 @@ etcd::stream_settings random_stream_settings(base::random rng) {
   etcd::stream_settings out;
   out.queued_bytes_max = rng.between(100, rng.chance(50) ? 1'000 : 10'000);
   out.response_bytes_max = rng.between(100, 2'000);
-  out.fragment_bytes = rng.between(100, 500);
-  out.report_interval = std::chrono::milliseconds{rng.between(100, 800)};
-  out.hold_timeout = std::chrono::milliseconds{rng.between(1, 200)};
+  out.fragment_bytes_max = rng.between(100, 500);
+  out.progress_notify_interval = std::chrono::milliseconds{rng.between(100, 800)};
+  out.event_hold_timeout = std::chrono::milliseconds{rng.between(1, 200)};
   return out;
 }
 
 std::string describe_request(const etcd::watch_request& request) {
-  if (const auto* x = std::get_if<etcd::watch_creation>(&request))
+  if (const auto* x = std::get_if<etcd::watch_create_request>(&request))
     return "create " + std::to_string(x->id) + " [" + x->keys.from.c_str() + ", "
            + x->keys.to.c_str() + ") from " + std::to_string(x->options.from.value);
-  if (const auto* x = std::get_if<etcd::watch_cancellation>(&request))
+  if (const auto* x = std::get_if<etcd::watch_cancel_request>(&request))
     return "cancel " + std::to_string(x->id);
   return "progress";
 }
@@ -90,13 +90,13 @@ etcd::watch_request stream_user::random_request() {
     return random_creation();
   const auto known = checks_.ids();
   if (known.empty() || rng_.chance(50))
-    return etcd::watch_cancellation{static_cast<std::int64_t>(rng_.between(0, explicit_id_max))};
-  return etcd::watch_cancellation{known[rng_.below(known.size())]};
+    return etcd::watch_cancel_request{static_cast<std::int64_t>(rng_.between(0, explicit_id_max))};
+  return etcd::watch_cancel_request{known[rng_.below(known.size())]};
 }
 
-etcd::watch_creation stream_user::random_creation() {
+etcd::watch_create_request stream_user::random_creation() {
   const auto drawn = random_watch(rng_, shared_);
-  etcd::watch_creation out;
+  etcd::watch_create_request out;
   out.id = rng_.chance(30) ? 0 : static_cast<std::int64_t>(rng_.between(1, explicit_id_max));
   out.keys = rng_.chance(3) ? key_range{"k", "a"} : key_range{drawn.keys.from, drawn.keys.to};
   out.options = {drawn.from, drawn.previous, drawn.puts, drawn.erasures};
@@ -106,7 +106,7 @@ etcd::watch_creation stream_user::random_creation() {
   else if (rng_.chance(4))
     out.options.from = revision{known + rng_.between(2, 40)};
   out.allows_fragments = rng_.chance(30);
-  out.reports_progress = rng_.chance(50);
+  out.wants_progress_notify = rng_.chance(50);
   return out;
 }
 

@@ -34,7 +34,7 @@ public:
 private:
   void schedule_random_request();
   etcd::watch_request random_request();
-  etcd::watch_creation random_creation();
+  etcd::watch_create_request random_creation();
   void read_soon();
   void read();
 

@@ -15,22 +15,22 @@
 namespace quorate::etcd {
 
 /// The watch id in responses that concern all watches or a refused watch.
-inline constexpr std::int64_t no_watch = -1;
+inline constexpr std::int64_t no_watch_id = -1;
 
-struct watch_creation {
+struct watch_create_request {
   std::int64_t id = 0; ///< Zero lets the server choose an id.
   key_range keys;
   watch_options options;
-  bool allows_fragments = false; ///< The client can reassemble fragmented responses.
-  bool reports_progress = false; ///< Send periodic progress notifications while idle.
+  bool allows_fragments = false;      ///< The client can reassemble fragmented responses.
+  bool wants_progress_notify = false; ///< Send periodic progress notifications while idle.
 };
-struct watch_cancellation {
+struct watch_cancel_request {
   std::int64_t id = 0;
 };
 /// Requests the revision that all watches of the stream have reached.
 struct progress_request {};
 
-using watch_request = std::variant<watch_creation, watch_cancellation, progress_request>;
+using watch_request = std::variant<watch_create_request, watch_cancel_request, progress_request>;
 
 enum class response_kind : std::uint8_t {
   created,
@@ -44,14 +44,14 @@ enum class response_kind : std::uint8_t {
 
 struct watch_response {
   response_kind kind = response_kind::progress;
-  std::int64_t id = no_watch;
+  std::int64_t id = no_watch_id;
   /// The revision after which a reconnecting client resumes. Empty if this response sets no resume
   /// point.
   std::optional<revision> resume_revision{};
   error reason{}; ///< Set for `refused`, and for `canceled` unless the client cancelled.
   std::vector<key_event> events{};
-  bool is_fragment = false; ///< More fragments follow.
-  std::size_t bytes = 0;    ///< Upper bound of the size, excluding the header.
+  bool is_fragment = false;        ///< More fragments follow.
+  std::size_t estimated_bytes = 0; ///< Upper bound of the size, excluding the header.
 };
 
 } // namespace quorate::etcd

@@ -20,73 +20,74 @@ std::vector<watch_action> watch_multiplexer::take_actions() {
 
 void watch_multiplexer::send(watch_response response) {
   constexpr std::size_t bytes_without_events = 64;
-  response.bytes += bytes_without_events + response.reason.message.size();
-  queued_bytes_ += response.bytes;
-  reported_revision_ = std::max(reported_revision_, response.resume_revision.value_or(revision{}));
+  response.estimated_bytes += bytes_without_events + response.reason.message.size();
+  queued_bytes_ += response.estimated_bytes;
+  highest_sent_revision_ = std::max(highest_sent_revision_,
+                                    response.resume_revision.value_or(revision{}));
   responses_.push_back(std::move(response));
 }
 
 void watch_multiplexer::on_timer(const watch_timer& timer) {
-  if (const auto* reopening = std::get_if<reopening_due>(&timer)) {
-    if (auto* closed = find(reopening->source))
-      open(*closed);
-  } else if (const auto* hold = std::get_if<hold_expired>(&timer)) {
-    on_hold_expired(hold->number);
+  if (const auto* reopening = std::get_if<reopen_watch_timer>(&timer)) {
+    if (auto* closed = find(reopening->store_watch))
+      open_store_watch(*closed);
+  } else if (const auto* hold = std::get_if<event_hold_timer>(&timer)) {
+    on_event_hold_timeout(hold->hold_id);
   } else {
-    actions_.emplace_back(query_newest_revision{progress_purpose::reports});
+    actions_.emplace_back(query_newest_revision{revision_query_purpose::periodic_notification});
   }
 }
 
 // -- requests -------------------------------------------------------------------------------------
 
 void watch_multiplexer::on_request(watch_request request) {
-  if (auto* wanted = std::get_if<watch_creation>(&request))
-    create(std::move(*wanted));
-  else if (const auto* unwanted = std::get_if<watch_cancellation>(&request))
+  if (auto* wanted = std::get_if<watch_create_request>(&request))
+    create_watch(std::move(*wanted));
+  else if (const auto* unwanted = std::get_if<watch_cancel_request>(&request))
     cancel(unwanted->id);
   else
-    query_progress();
+    start_progress_query();
   advance_progress_query();
 }
 
-void watch_multiplexer::create(watch_creation wanted) {
+void watch_multiplexer::create_watch(watch_create_request wanted) {
   if (!wanted.keys.to.empty() && wanted.keys.to <= wanted.keys.from)
-    return refuse(response_kind::range_empty);
+    return refuse_create_request(response_kind::range_empty);
   wanted.id = allocate_id(wanted.id);
-  if (wanted.id == no_watch)
-    return refuse(response_kind::id_taken);
-  auto& created = entries_[wanted.id];
+  if (wanted.id == no_watch_id)
+    return refuse_create_request(response_kind::id_taken);
+  auto& created = watches_by_id_[wanted.id];
   created.request = std::move(wanted);
-  created.sequence = ++last_sequence_;
-  creations_[created.sequence].id = created.request.id;
-  if (created.request.reports_progress)
-    schedule_reports();
-  await_progress(created);
-  open(created);
+  created.create_sequence = ++last_sequence_;
+  pending_creations_[created.create_sequence].id = created.request.id;
+  if (created.request.wants_progress_notify)
+    schedule_progress_notify();
+  add_to_progress_query(created);
+  open_store_watch(created);
 }
 
-void watch_multiplexer::refuse(response_kind kind) {
-  creations_[++last_sequence_].responses.push_back({kind});
+void watch_multiplexer::refuse_create_request(response_kind kind) {
+  pending_creations_[++last_sequence_].responses.push_back({kind});
   send_create_responses();
 }
 
 /// Returns the requested id, or an unused id for 0. Returns `no_watch` if the id is taken.
 std::int64_t watch_multiplexer::allocate_id(std::int64_t wanted) {
   if (wanted != 0)
-    return entries_.count(wanted) == 0 ? wanted : no_watch;
-  while (entries_.count(next_id_) != 0)
-    ++next_id_;
-  return next_id_++;
+    return watches_by_id_.count(wanted) == 0 ? wanted : no_watch_id;
+  while (watches_by_id_.count(next_watch_id_) != 0)
+    ++next_watch_id_;
+  return next_watch_id_++;
 }
 
 void watch_multiplexer::cancel(std::int64_t id) {
-  const auto found = entries_.find(id);
-  if (found == entries_.end())
+  const auto found = watches_by_id_.find(id);
+  if (found == watches_by_id_.end())
     return;
-  if (found->second.created_sent) {
+  if (found->second.is_create_response_sent) {
     send({response_kind::canceled, id});
   } else {
-    auto& responses = creations_.at(found->second.sequence).responses;
+    auto& responses = pending_creations_.at(found->second.create_sequence).responses;
     if (responses.empty())
       responses.push_back({response_kind::created, id});
     responses.push_back({response_kind::canceled, id});
@@ -98,94 +99,98 @@ void watch_multiplexer::cancel(std::int64_t id) {
 /// Sends create responses in request order, up to the first request that is still pending. Their
 /// watches may then send events.
 void watch_multiplexer::send_create_responses() {
-  while (!creations_.empty() && !creations_.begin()->second.responses.empty()) {
-    const auto first = creations_.extract(creations_.begin());
+  while (!pending_creations_.empty() && !pending_creations_.begin()->second.responses.empty()) {
+    const auto first = pending_creations_.extract(pending_creations_.begin());
     for (auto& each : first.mapped().responses)
       send(std::move(each));
-    const auto found = entries_.find(first.mapped().id);
-    if (found == entries_.end() || found->second.sequence != first.key())
+    const auto found = watches_by_id_.find(first.mapped().id);
+    if (found == watches_by_id_.end() || found->second.create_sequence != first.key())
       continue; // The watch was removed, and its id may have been reused.
-    found->second.created_sent = true;
+    found->second.is_create_response_sent = true;
     if (!mutated(mutant::stream_progress_awaits_a_batch))
-      note_progress(found->second);
-    acknowledge(found->second);
+      on_watch_advanced(found->second);
+    request_next_batch(found->second);
   }
 }
 
 // -- store watches --------------------------------------------------------------------------------
 
-watch_source watch_multiplexer::source_of(const entry& x) {
+store_watch_ref watch_multiplexer::store_watch_of(const watch_state& x) {
   return {x.request.id, x.generation};
 }
 
-watch_multiplexer::entry* watch_multiplexer::find(const watch_source& source) {
-  const auto found = entries_.find(source.id);
-  const bool is_current = found != entries_.end() && found->second.generation == source.generation;
+watch_multiplexer::watch_state* watch_multiplexer::find(const store_watch_ref& source) {
+  const auto found = watches_by_id_.find(source.id);
+  const bool is_current = found != watches_by_id_.end()
+                          && found->second.generation == source.generation;
   return is_current ? &found->second : nullptr;
 }
 
-void watch_multiplexer::open(entry& opened) {
+void watch_multiplexer::open_store_watch(watch_state& opened) {
   opened.generation = ++last_sequence_;
   auto options = opened.request.options;
-  if (opened.sent_up_to)
-    options.from = revision{opened.sent_up_to->value + 1};
-  actions_.emplace_back(
-    open_watch{source_of(opened), opened.request.keys, options, opened.sent_up_to.has_value()});
+  if (opened.sent_revision)
+    options.from = revision{opened.sent_revision->value + 1};
+  actions_.emplace_back(open_watch{store_watch_of(opened), opened.request.keys, options,
+                                   opened.sent_revision.has_value()});
 }
 
-void watch_multiplexer::close(entry& closed) {
+void watch_multiplexer::close_store_watch(watch_state& closed) {
   closed.awaits_batch = false;
   if (std::exchange(closed.is_open, false))
-    actions_.emplace_back(close_watch{source_of(closed)});
+    actions_.emplace_back(close_watch{store_watch_of(closed)});
 }
 
-void watch_multiplexer::erase(entry& erased) {
+void watch_multiplexer::erase(watch_state& erased) {
   const auto id = erased.request.id;
-  close(erased);
-  paused_.erase(id);
-  held_.erase(id);
-  if (query_)
-    query_->lagging.erase(id);
-  entries_.erase(id);
+  close_store_watch(erased);
+  paused_watch_ids_.erase(id);
+  held_back_watch_ids_.erase(id);
+  if (progress_query_)
+    progress_query_->lagging_watch_ids.erase(id);
+  watches_by_id_.erase(id);
 }
 
-void watch_multiplexer::on_opened(const watch_source& source, const result<revision>& from) {
+void watch_multiplexer::on_opened(const store_watch_ref& source, const result<revision>& from) {
   auto* found = find(source); // Null if the watch was canceled meanwhile.
   if (found != nullptr && from)
-    open_succeeded(*found, *from);
+    on_open_succeeded(*found, *from);
   else if (found != nullptr)
-    open_failed(*found, from.error());
+    on_open_failed(*found, from.error());
   else if (from)
     actions_.emplace_back(close_watch{source});
   advance_progress_query();
 }
 
-void watch_multiplexer::open_succeeded(entry& watcher, revision from) {
+void watch_multiplexer::on_open_succeeded(watch_state& watcher, revision from) {
   watcher.is_open = true;
-  if (watcher.created_sent)
-    return acknowledge(watcher);
-  watcher.sent_up_to = revision{from.value - 1};
+  if (watcher.is_create_response_sent)
+    return request_next_batch(watcher);
+  watcher.sent_revision = revision{from.value - 1};
   // Without a start revision, clients assume that events begin right after the header's revision.
-  const auto at = watcher.request.options.from ? std::nullopt : watcher.sent_up_to;
-  creations_.at(watcher.sequence)
+  const auto at = watcher.request.options.from ? std::nullopt : watcher.sent_revision;
+  pending_creations_.at(watcher.create_sequence)
     .responses.push_back({response_kind::created, watcher.request.id, at});
   send_create_responses();
 }
 
 /// Retries while the cluster is unreachable; other errors cancel or refuse the watch.
-void watch_multiplexer::open_failed(entry& watcher, const error& reason) {
+void watch_multiplexer::on_open_failed(watch_state& watcher, const error& reason) {
   if (kind_of(reason.code) == error_kind::unreachable && reason.code != errc::shutting_down) {
-    actions_.emplace_back(start_timer{settings_.retry_delay, reopening_due{source_of(watcher)}});
+    actions_.emplace_back(
+      start_timer{settings_.retry_delay, reopen_watch_timer{store_watch_of(watcher)}});
     return;
   }
   const auto id = watcher.request.id;
   watch_response last{response_kind::canceled, id, {}, reason};
-  if (watcher.created_sent)
+  if (watcher.is_create_response_sent)
     send(std::move(last));
   else if (reason.code == errc::compacted)
-    creations_.at(watcher.sequence).responses = {{response_kind::created, id}, std::move(last)};
+    pending_creations_.at(watcher.create_sequence).responses = {{response_kind::created, id},
+                                                                std::move(last)};
   else
-    creations_.at(watcher.sequence).responses = {{response_kind::refused, no_watch, {}, reason}};
+    pending_creations_.at(watcher.create_sequence).responses = {
+      {response_kind::refused, no_watch_id, {}, reason}};
   erase(watcher);
   send_create_responses();
 }

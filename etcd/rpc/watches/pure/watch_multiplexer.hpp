@@ -26,61 +26,61 @@ struct stream_settings {
   /// this limit.
   std::size_t response_bytes_max = (std::size_t{4} << 20) - 256;
   /// Equals etcd's request size limit, which every client can receive.
-  std::size_t fragment_bytes = std::size_t{1536} << 10;
-  std::chrono::milliseconds report_interval{5'000};
+  std::size_t fragment_bytes_max = std::size_t{1536} << 10;
+  std::chrono::milliseconds progress_notify_interval{5'000};
   /// Backoff before reopening a watch that could not reach any node.
   std::chrono::milliseconds retry_delay{100};
   /// Maximum time to hold back events so that all watches reach the same revision for a progress
   /// response.
-  std::chrono::milliseconds hold_timeout{100};
+  std::chrono::milliseconds event_hold_timeout{100};
 };
 
 /// Identifies one generation of a store watch. A watch is reopened after a pause or a failed open;
 /// results from earlier generations are ignored.
-struct watch_source {
+struct store_watch_ref {
   std::int64_t id = 0; ///< The client's watch id.
   std::uint64_t generation = 0;
 };
 
 /// The reason for querying the store's newest revision.
-enum class progress_purpose {
-  request, ///< The client sent a progress request.
-  reports  ///< Periodic progress notifications are due.
+enum class revision_query_purpose {
+  client_progress_request, ///< The client sent a progress request.
+  periodic_notification    ///< Periodic progress notifications are due.
 };
 
-struct reopening_due {
-  watch_source source;
+struct reopen_watch_timer {
+  store_watch_ref store_watch;
 };
-struct reports_due {};
-struct hold_expired {
-  std::uint64_t number = 0;
+struct progress_notify_timer {};
+struct event_hold_timer {
+  std::uint64_t hold_id = 0;
 };
-using watch_timer = std::variant<reopening_due, reports_due, hold_expired>;
+using watch_timer = std::variant<reopen_watch_timer, progress_notify_timer, event_hold_timer>;
 
 // -- actions for the owner to perform -------------------------------------------------------------
 
 /// Opens a store watch. Pass the result to `on_opened`.
 struct open_watch {
-  watch_source source;
+  store_watch_ref store_watch;
   key_range keys;
   watch_options options;
   bool is_resumed = false; ///< The watch has been open before.
 };
 struct close_watch {
-  watch_source source;
+  store_watch_ref store_watch;
 };
 /// Acknowledges the last batch. Pass the next batch to `on_batch`.
 struct acknowledge_batch {
-  watch_source source;
+  store_watch_ref store_watch;
 };
 /// Requests an empty update once the watch reaches the given revision.
 struct request_progress {
-  watch_source source;
+  store_watch_ref store_watch;
   revision target;
 };
 /// Reads the newest revision linearizably. Pass the result to `on_newest_revision`.
 struct query_newest_revision {
-  progress_purpose purpose;
+  revision_query_purpose purpose;
 };
 /// Starts a timer. Call `on_timer` when it fires.
 struct start_timer {
@@ -105,12 +105,12 @@ public:
   // -- inputs
   void on_request(watch_request request);
   /// Reports that the client consumed a response; `bytes` is its `watch_response::bytes`.
-  void on_taken(std::size_t bytes);
+  void on_response_taken(std::size_t bytes);
   /// Reports the result of `open_watch`; `from` is the watch's start revision.
-  void on_opened(const watch_source& source, const result<revision>& from);
-  void on_batch(const watch_source& source, result<std::vector<watch_update>> batch);
+  void on_opened(const store_watch_ref& source, const result<revision>& from);
+  void on_batch(const store_watch_ref& source, result<std::vector<watch_update>> batch);
   /// A zero `newest` means that the query failed.
-  void on_newest_revision(progress_purpose purpose, revision newest);
+  void on_newest_revision(revision_query_purpose purpose, revision newest);
   void on_timer(const watch_timer& timer);
 
   // -- outputs since the last call, in order
@@ -118,88 +118,90 @@ public:
   std::vector<watch_action> take_actions();
 
 private:
-  struct entry {
-    watch_creation request;       ///< The create request, with the assigned id.
-    std::uint64_t sequence = 0;   ///< Unique per create request, unlike the id.
-    bool created_sent = false;    ///< The `created` response has been queued.
-    std::uint64_t generation = 0; ///< Identifies the current store watch.
+  struct watch_state {
+    watch_create_request request;         ///< The create request, with the assigned id.
+    std::uint64_t create_sequence = 0;    ///< Unique per create request, unlike the id.
+    bool is_create_response_sent = false; ///< The `created` response has been queued.
+    std::uint64_t generation = 0;         ///< Identifies the current store watch.
     bool is_open = false;
     bool awaits_batch = false;
-    std::vector<watch_update> updates; ///< Updates of the last batch that are held back.
-    std::vector<key_event> pending;    ///< Events of the next response.
+    std::vector<watch_update> held_updates; ///< Updates of the last batch that are held back.
+    std::vector<key_event> pending_events;  ///< Events of the next response.
     std::size_t pending_bytes = 0;
-    bool is_partial = false; ///< More events of the last pending revision will follow.
+    bool has_partial_revision = false; ///< More events of the last pending revision will follow.
     /// All events up to this revision are queued. Empty until the watch first opens.
-    std::optional<revision> sent_up_to;
-    bool had_events = false;  ///< Events were sent since the last progress notification.
-    revision report_due_at{}; ///< Progress is reported when `sent_up_to` reaches this revision.
+    std::optional<revision> sent_revision;
+    bool sent_events_in_interval = false; ///< Events were sent since the last progress
+                                          ///< notification.
+    revision notify_at_revision{};        ///< Progress is reported when `sent_up_to` reaches this
+                                          ///< revision.
   };
 
   /// Holds the responses to a create request, so that they are sent in request order.
   struct pending_creation {
-    std::int64_t id = no_watch;
+    std::int64_t id = no_watch_id;
     std::vector<watch_response> responses; ///< Empty until the store has opened the watch.
   };
 
   /// A pending progress request, which completes when every watch has reached `target`.
   struct progress_query {
     revision target{};
-    std::set<std::int64_t> lagging;
+    std::set<std::int64_t> lagging_watch_ids;
     std::uint64_t hold_id = 0; ///< While nonzero, events after `target` are held back.
   };
 
   // -- requests and store watches: watch_multiplexer.cpp
-  void create(watch_creation wanted);
-  void refuse(response_kind kind);
+  void create_watch(watch_create_request wanted);
+  void refuse_create_request(response_kind kind);
   void cancel(std::int64_t id);
   std::int64_t allocate_id(std::int64_t wanted);
-  entry* find(const watch_source& source);
-  void open(entry& opened);
-  void open_succeeded(entry& watcher, revision from);
-  void open_failed(entry& watcher, const error& reason);
-  void close(entry& closed);
-  void erase(entry& erased);
+  watch_state* find(const store_watch_ref& source);
+  void open_store_watch(watch_state& opened);
+  void on_open_succeeded(watch_state& watcher, revision from);
+  void on_open_failed(watch_state& watcher, const error& reason);
+  void close_store_watch(watch_state& closed);
+  void erase(watch_state& erased);
   void send_create_responses();
   void send(watch_response response);
-  static watch_source source_of(const entry& x);
+  static store_watch_ref store_watch_of(const watch_state& x);
 
   // -- events: watch_events.cpp
-  void forward(entry& watcher);
-  void add_events(entry& watcher, watch_update update);
-  void send_pending(entry& watcher);
-  void acknowledge(entry& watcher);
-  void pause(entry& watcher, revision next);
-  bool is_full() const noexcept;
+  void forward_updates(watch_state& watcher);
+  void add_events(watch_state& watcher, watch_update update);
+  void send_pending_events(watch_state& watcher);
+  void request_next_batch(watch_state& watcher);
+  void pause(watch_state& watcher, revision next);
+  bool is_response_queue_full() const noexcept;
 
   // -- progress: watch_progress.cpp
-  void query_progress();
-  void await_progress(entry& watcher);
+  void start_progress_query();
+  void add_to_progress_query(watch_state& watcher);
   void set_progress_target(revision target);
-  void note_progress(entry& watcher);
+  void on_watch_advanced(watch_state& watcher);
   void advance_progress_query();
   void send_progress_response();
   void finish_progress_query(bool again);
-  void on_hold_expired(std::uint64_t number);
-  void release_held();
-  bool is_held(revision at) const noexcept;
-  void schedule_reports();
-  void report_progress(revision newest);
-  static bool has_reached(const entry& x, revision at);
-  static bool starts_after(const entry& x, revision at);
+  void on_event_hold_timeout(std::uint64_t number);
+  void release_held_updates();
+  bool is_revision_held_back(revision at) const noexcept;
+  void schedule_progress_notify();
+  void notify_idle_watches(revision newest);
+  static bool has_reached_revision(const watch_state& x, revision at);
+  static bool starts_after_revision(const watch_state& x, revision at);
 
   stream_settings settings_;
-  std::map<std::int64_t, entry> entries_;
-  std::map<std::uint64_t, pending_creation> creations_; ///< Keyed by sequence number.
-  std::set<std::int64_t> paused_;                       ///< Watches paused by backpressure.
-  std::set<std::int64_t> held_;                         ///< Watches with held-back updates.
+  std::map<std::int64_t, watch_state> watches_by_id_;
+  std::map<std::uint64_t, pending_creation> pending_creations_; ///< Keyed by sequence number.
+  std::set<std::int64_t> paused_watch_ids_;                     ///< Watches paused by backpressure.
+  std::set<std::int64_t> held_back_watch_ids_;                  ///< Watches with held-back updates.
   std::size_t queued_bytes_ = 0;
-  revision reported_revision_{}; ///< The highest resume revision sent so far.
-  std::optional<progress_query> query_;
+  revision highest_sent_revision_{}; ///< The highest resume revision sent so far.
+  std::optional<progress_query> progress_query_;
   bool progress_requested_ = false;             ///< A progress request is pending.
   bool progress_requested_again_ = false;       ///< Another request arrived meanwhile.
   std::uint64_t progress_request_sequence_ = 0; ///< `last_sequence_` when progress was requested.
-  bool reports_scheduled_ = false;
-  std::int64_t next_id_ = 0;
+  bool is_notify_timer_running_ = false;
+  std::int64_t next_watch_id_ = 0;
   std::uint64_t last_sequence_ = 0; ///< Numbers requests, generations and holds.
   std::vector<watch_response> responses_;
   std::vector<watch_action> actions_;

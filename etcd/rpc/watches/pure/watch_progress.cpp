@@ -9,20 +9,21 @@
 namespace quorate::etcd {
 
 /// Returns whether the watch's `created` response and all its events up to `at` have been queued.
-bool watch_multiplexer::has_reached(const entry& x, revision at) {
-  return (x.created_sent || mutated(mutant::stream_reports_before_created)) && x.sent_up_to >= at;
+bool watch_multiplexer::has_reached_revision(const watch_state& x, revision at) {
+  return (x.is_create_response_sent || mutated(mutant::stream_reports_before_created))
+         && x.sent_revision >= at;
 }
 
 /// As in etcd, a watch on a future revision reports no progress until the store reaches it.
-bool watch_multiplexer::starts_after(const entry& x, revision at) {
+bool watch_multiplexer::starts_after_revision(const watch_state& x, revision at) {
   return x.request.options.from.value > at.value + 1;
 }
 
-void watch_multiplexer::on_newest_revision(progress_purpose purpose, revision newest) {
-  if (purpose == progress_purpose::reports) {
-    report_progress(newest);
+void watch_multiplexer::on_newest_revision(revision_query_purpose purpose, revision newest) {
+  if (purpose == revision_query_purpose::periodic_notification) {
+    notify_idle_watches(newest);
   } else if (newest) {
-    query_ = progress_query{};
+    progress_query_ = progress_query{};
     set_progress_target(newest);
   } else {
     finish_progress_query(false); // The client repeats its request.
@@ -31,58 +32,60 @@ void watch_multiplexer::on_newest_revision(progress_purpose purpose, revision ne
 }
 
 /// Call whenever the watch's position may have advanced.
-void watch_multiplexer::note_progress(entry& watcher) {
-  if (watcher.report_due_at && has_reached(watcher, watcher.report_due_at)) {
-    watcher.report_due_at = revision{};
-    send({response_kind::progress, watcher.request.id, watcher.sent_up_to});
+void watch_multiplexer::on_watch_advanced(watch_state& watcher) {
+  if (watcher.notify_at_revision && has_reached_revision(watcher, watcher.notify_at_revision)) {
+    watcher.notify_at_revision = revision{};
+    send({response_kind::progress, watcher.request.id, watcher.sent_revision});
   }
-  if (query_ && has_reached(watcher, query_->target))
-    query_->lagging.erase(watcher.request.id);
+  if (progress_query_ && has_reached_revision(watcher, progress_query_->target))
+    progress_query_->lagging_watch_ids.erase(watcher.request.id);
 }
 
 // -- progress requests ----------------------------------------------------------------------------
 
 /// Starts a progress query; all events committed so far must precede its response. Requests that
 /// arrive meanwhile are coalesced into one further response.
-void watch_multiplexer::query_progress() {
+void watch_multiplexer::start_progress_query() {
   if (std::exchange(progress_requested_, true)) {
     progress_requested_again_ = true;
     return;
   }
   progress_request_sequence_ = last_sequence_;
-  actions_.emplace_back(query_newest_revision{progress_purpose::request});
+  actions_.emplace_back(query_newest_revision{revision_query_purpose::client_progress_request});
 }
 
 void watch_multiplexer::set_progress_target(revision target) {
-  query_->target = target;
-  for (const auto& [id, each] : entries_)
-    if (!has_reached(each, target)) {
-      query_->lagging.insert(id);
+  progress_query_->target = target;
+  for (const auto& [id, each] : watches_by_id_)
+    if (!has_reached_revision(each, target)) {
+      progress_query_->lagging_watch_ids.insert(id);
       if (each.awaits_batch)
-        actions_.emplace_back(request_progress{source_of(each), target});
+        actions_.emplace_back(request_progress{store_watch_of(each), target});
     }
 }
 
 /// Adds a new watch to the pending query, whose response covers all watches.
-void watch_multiplexer::await_progress(entry& watcher) {
-  if (query_ && !mutated(mutant::stream_progress_overlooks_newcomer))
-    query_->lagging.insert(watcher.request.id);
+void watch_multiplexer::add_to_progress_query(watch_state& watcher) {
+  if (progress_query_ && !mutated(mutant::stream_progress_overlooks_newcomer))
+    progress_query_->lagging_watch_ids.insert(watcher.request.id);
 }
 
 /// Runs after each input. If some watches sent later events while others caught up, raises the
 /// target to the latest reported revision. Newer events are briefly held back, or the watches might
 /// never converge.
 void watch_multiplexer::advance_progress_query() {
-  while (query_ && query_->lagging.empty()) {
-    if (reported_revision_ > query_->target && !mutated(mutant::stream_progress_steps_back))
-      set_progress_target(reported_revision_);
-    if (query_->lagging.empty()) {
+  while (progress_query_ && progress_query_->lagging_watch_ids.empty()) {
+    if (highest_sent_revision_ > progress_query_->target
+        && !mutated(mutant::stream_progress_steps_back))
+      set_progress_target(highest_sent_revision_);
+    if (progress_query_->lagging_watch_ids.empty()) {
       send_progress_response();
-    } else if (query_->hold_id == 0) {
-      query_->hold_id = ++last_sequence_;
-      actions_.emplace_back(start_timer{settings_.hold_timeout, hold_expired{query_->hold_id}});
+    } else if (progress_query_->hold_id == 0) {
+      progress_query_->hold_id = ++last_sequence_;
+      actions_.emplace_back(
+        start_timer{settings_.event_hold_timeout, event_hold_timer{progress_query_->hold_id}});
     }
-    release_held();
+    release_held_updates();
   }
 }
 
@@ -90,61 +93,62 @@ void watch_multiplexer::advance_progress_query() {
 /// queries again, because the store may have reached their start.
 void watch_multiplexer::send_progress_response() {
   std::optional<std::uint64_t> oldest;
-  for (const auto& [id, each] : entries_)
-    if (starts_after(each, query_->target))
-      oldest = std::min(oldest.value_or(each.sequence), each.sequence);
+  for (const auto& [id, each] : watches_by_id_)
+    if (starts_after_revision(each, progress_query_->target))
+      oldest = std::min(oldest.value_or(each.create_sequence), each.create_sequence);
   if (!oldest)
-    send({response_kind::progress, no_watch, query_->target});
+    send({response_kind::progress, no_watch_id, progress_query_->target});
   finish_progress_query(oldest > progress_request_sequence_);
 }
 
 void watch_multiplexer::finish_progress_query(bool again) {
-  query_.reset();
+  progress_query_.reset();
   progress_requested_ = false;
   if (std::exchange(progress_requested_again_, false) || again)
-    query_progress();
+    start_progress_query();
 }
 
-bool watch_multiplexer::is_held(revision at) const noexcept {
-  return query_ && query_->hold_id != 0 && at > query_->target;
+bool watch_multiplexer::is_revision_held_back(revision at) const noexcept {
+  return progress_query_ && progress_query_->hold_id != 0 && at > progress_query_->target;
 }
 
 /// Releases held events, so that one slow watch does not block the others.
-void watch_multiplexer::on_hold_expired(std::uint64_t number) {
-  if (!query_ || query_->hold_id != number)
+void watch_multiplexer::on_event_hold_timeout(std::uint64_t number) {
+  if (!progress_query_ || progress_query_->hold_id != number)
     return;
-  query_->hold_id = 0;
-  release_held();
+  progress_query_->hold_id = 0;
+  release_held_updates();
   advance_progress_query();
 }
 
-void watch_multiplexer::release_held() {
-  for (const auto id : std::exchange(held_, {}))
-    forward(entries_.at(id));
+void watch_multiplexer::release_held_updates() {
+  for (const auto id : std::exchange(held_back_watch_ids_, {}))
+    forward_updates(watches_by_id_.at(id));
 }
 
 // -- periodic progress notifications --------------------------------------------------------------
 
-void watch_multiplexer::schedule_reports() {
-  if (!std::exchange(reports_scheduled_, true))
-    actions_.emplace_back(start_timer{settings_.report_interval, reports_due{}});
+void watch_multiplexer::schedule_progress_notify() {
+  if (!std::exchange(is_notify_timer_running_, true))
+    actions_.emplace_back(start_timer{settings_.progress_notify_interval, progress_notify_timer{}});
 }
 
 /// Notifies the watches that requested periodic progress and had no events in this interval.
-void watch_multiplexer::report_progress(revision newest) {
-  reports_scheduled_ = false;
-  const bool skips = !newest || is_full(); // Decided once, so that later watches don't starve.
-  for (auto& [id, watcher] : entries_) {
-    if (!watcher.request.reports_progress)
+void watch_multiplexer::notify_idle_watches(revision newest) {
+  is_notify_timer_running_ = false;
+  const bool skips = !newest || is_response_queue_full(); // Decided once, so that later watches
+                                                          // don't starve.
+  for (auto& [id, watcher] : watches_by_id_) {
+    if (!watcher.request.wants_progress_notify)
       continue;
-    schedule_reports();
-    if (std::exchange(watcher.had_events, false) || skips
-        || (starts_after(watcher, newest) && !mutated(mutant::stream_reports_the_future)))
+    schedule_progress_notify();
+    if (std::exchange(watcher.sent_events_in_interval, false) || skips
+        || (starts_after_revision(watcher, newest) && !mutated(mutant::stream_reports_the_future)))
       continue;
-    watcher.report_due_at = newest;
-    if (watcher.awaits_batch && !has_reached(watcher, newest))
-      actions_.emplace_back(request_progress{source_of(watcher), newest});
-    note_progress(watcher);
+    watcher.notify_at_revision = newest;
+    if (watcher.awaits_batch && !has_reached_revision(watcher, newest))
+      actions_.emplace_back(request_progress{store_watch_of(watcher), newest});
+    on_watch_advanced(watcher);
   }
 }
 
