@@ -68,25 +68,25 @@ process_connection_budget& global_connection_budget() {
 } // namespace
 
 port_places::port_places(port_use use)
-  : port_(global_connection_budget().register_port(use)),
-    own_(global_connection_budget().reserved_slots(port_)) {
+  : port_id_(global_connection_budget().register_port(use)),
+    reserved_slots_(global_connection_budget().reserved_slots(port_id_)) {
   // nop
 }
 
 port_places::~port_places() {
-  global_connection_budget().unregister_port(port_);
+  global_connection_budget().unregister_port(port_id_);
 }
 
 std::size_t port_places::own() const noexcept {
-  return own_;
+  return reserved_slots_;
 }
 
 bool port_places::take_shared(std::size_t count) {
-  return global_connection_budget().take_shared_slots(port_, count);
+  return global_connection_budget().take_shared_slots(port_id_, count);
 }
 
 surplus_connections port_places::surplus() {
-  return global_connection_budget().connections_over_budget(port_);
+  return global_connection_budget().connections_over_budget(port_id_);
 }
 
 } // namespace quorate

@@ -194,7 +194,7 @@ private:
 
 watched_map::watched_map(std::shared_ptr<state> from, bool owns)
   : state_(std::move(from)),
-    owns_(owns) {
+    owns_state_(owns) {
   // nop
 }
 
@@ -212,14 +212,14 @@ watched_map::watched_map(watched_map&&) noexcept = default;
 watched_map& watched_map::operator=(watched_map&& other) noexcept {
   if (this != &other) {
     const auto before = std::exchange(state_, std::move(other.state_));
-    if (std::exchange(owns_, other.owns_) && before)
+    if (std::exchange(owns_state_, other.owns_state_) && before)
       before->stop();
   }
   return *this;
 }
 
 watched_map::~watched_map() {
-  if (state_ && owns_)
+  if (state_ && owns_state_)
     state_->stop();
 }
 

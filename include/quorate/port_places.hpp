@@ -49,8 +49,8 @@ public:
   surplus_connections surplus();
 
 private:
-  const std::uint64_t port_;
-  const std::size_t own_;
+  const std::uint64_t port_id_;
+  const std::size_t reserved_slots_;
 };
 
 } // namespace quorate

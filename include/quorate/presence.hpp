@@ -30,7 +30,7 @@ struct present_process {
 class QUORATE_EXPORT presence {
 public:
   /// Called after each change. May block.
-  using on_change = std::function<void(const std::vector<present_process>& others)>;
+  using on_change = std::function<void(const std::vector<present_process>& other_processes)>;
 
   /// Returns when this process is visible and knows the others. If another process still has the
   /// same name, returns earlier and waits for the name in the background. Errors: `value_too_large`

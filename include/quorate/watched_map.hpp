@@ -67,7 +67,7 @@ private:
   watched_map(std::shared_ptr<state> implementation, bool owns);
 
   std::shared_ptr<state> state_;
-  bool owns_ = true; ///< False for the view that a callback receives.
+  bool owns_state_ = true; ///< False for the view that a callback receives.
 };
 
 } // namespace quorate
