@@ -20,7 +20,7 @@ std::string describe_write(const client_side::client_request& request) {
     return "put of " + put->key;
   if (const auto* erase = std::get_if<kv::erase>(&request))
     return "erase of " + erase->key;
-  if (const auto* procedure = std::get_if<kv::invocation>(&request))
+  if (const auto* procedure = std::get_if<kv::procedure_invocation>(&request))
     return "call of procedure " + procedure->name;
   const auto* transaction = std::get_if<kv::txn>(std::get_if<kv::change>(&request));
   if (transaction == nullptr)

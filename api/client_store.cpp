@@ -38,7 +38,7 @@ result<revision> extract_store_revision(client_side::client_reply reply) {
 result<txn_result> to_txn_result(client_side::client_reply reply) {
   if (auto* store = std::get_if<kv::store_reply>(&reply))
     if (auto* read = std::get_if<kv::txn_read_reply>(store))
-      return api::to_public(std::move(read->found), read->store_revision);
+      return api::to_public(std::move(read->results), read->store_revision);
   auto done = extract_change_result(std::move(reply));
   return done ? result<txn_result>{api::to_public(std::move(done->results), done->at_revision)}
               : done.error();
@@ -58,15 +58,11 @@ result<store_status> to_store_status(client_side::client_reply reply) {
   const auto state = api::extract_reply<kv::store_state>(std::move(reply));
   if (!state)
     return state.error();
-  return store_status{state->current,
-                      state->first_readable,
-                      state->keys,
-                      state->bytes,
-                      state->history_events,
-                      state->history_bytes,
-                      state->history_bytes_max,
-                      state->leases,
-                      state->watches};
+  return store_status{state->current_revision,    state->first_readable_revision,
+                      state->key_count,           state->key_value_bytes,
+                      state->history_event_count, state->history_bytes,
+                      state->history_bytes_max,   state->lease_count,
+                      state->watch_count};
 }
 
 template <class Step>
@@ -108,14 +104,14 @@ private:
       result_.at = query_.at_revision ? query_.at_revision : page->store_revision;
       result_.newest = page->store_revision;
     }
-    if (first && (needs_count_ || !page->found.more))
-      result_.count = page->found.count;
-    auto found = api::to_public(std::move(page->found), result_.at);
+    if (first && (needs_count_ || !page->range.has_more))
+      result_.count = page->range.count;
+    auto found = api::to_public(std::move(page->range), result_.at);
     const auto received = found.entries.size();
     std::move(found.entries.begin(), found.entries.end(), std::back_inserter(result_.entries));
     result_.more = found.more;
     const bool enough = query_.limit != 0 && received >= query_.limit;
-    if (!found.more || enough || received == 0 || query_.sort_by != kv::ordering::key) {
+    if (!found.more || enough || received == 0 || query_.sort_by != kv::sort_target::key) {
       if (!found.more && !first && !needs_count_)
         result_.count = result_.entries.size();
       return finish(std::move(result_));

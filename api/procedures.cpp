@@ -167,7 +167,7 @@ std::set<std::string> api::non_retryable_procedure_names(const procedure_table& 
 // -- calling a procedure --------------------------------------------------------------------------
 
 void client::call(std::string name, std::string input, callback<procedure_result> done) {
-  state_->handle().submit(kv::invocation{std::move(name), std::move(input)},
+  state_->handle().submit(kv::procedure_invocation{std::move(name), std::move(input)},
                           api::make_reply_callback(std::move(done), to_procedure_result));
 }
 

@@ -77,15 +77,15 @@ kv::range_query to_message(const range_request& request) {
   out.keys = to_message(request.keys);
   out.at_revision = request.how.at;
   out.limit = request.how.limit;
-  out.sort_by = to_wire_enum<kv::ordering>(request.how.order);
+  out.sort_by = to_wire_enum<kv::sort_target>(request.how.order);
   out.descending = request.how.descending;
   out.keys_only = request.how.keys_only;
   out.count_only = request.how.count_only;
   out.with_count = request.how.counted;
-  out.created_min = request.how.created_min;
-  out.created_max = request.how.created_max;
-  out.modified_min = request.how.modified_min;
-  out.modified_max = request.how.modified_max;
+  out.min_create_revision = request.how.created_min;
+  out.max_create_revision = request.how.created_max;
+  out.min_mod_revision = request.how.modified_min;
+  out.max_mod_revision = request.how.modified_max;
   return out;
 }
 
@@ -130,11 +130,13 @@ kv::txn to_message(const txn& transaction) {
 }
 
 key_value to_public(kv::record x) {
-  return {std::move(x.key), std::string{x.value.view()}, x.created, x.modified, x.version, x.lease};
+  return {std::move(x.key),  std::string{x.value.view()},
+          x.create_revision, x.mod_revision,
+          x.version,         x.lease};
 }
 
 range_result to_public(kv::range_result x, revision at) {
-  return {to_key_values(std::move(x.records)), x.more, x.count, at, at};
+  return {to_key_values(std::move(x.records)), x.has_more, x.count, at, at};
 }
 
 /// Converts the blocks in reverse order, because a nested block comes after its parent.
@@ -157,7 +159,7 @@ txn_result to_public(kv::txn_result result, revision store_revision) {
         steps.emplace_back(to_public(std::move(*found), store_revision));
       else
         steps.emplace_back(std::make_shared<const txn_result>(
-          std::move(results.at(std::get<kv::block_step>(step).block))));
+          std::move(results.at(std::get<kv::block_step>(step).block_index))));
     }
   }
   return results.empty() ? txn_result{} : std::move(results.front());

@@ -19,19 +19,20 @@ namespace quorate::kv {
 /// A position between two events, identical on all replicas.
 struct history_position {
   revision at_revision{};
-  std::uint64_t skip = 0; ///< The number of events of that revision that precede the position.
+  std::uint64_t event_offset = 0; ///< The number of events of that revision that precede the
+                                  ///< position.
 
   friend bool operator<(const history_position& a, const history_position& b) {
-    return std::tie(a.at_revision, a.skip) < std::tie(b.at_revision, b.skip);
+    return std::tie(a.at_revision, a.event_offset) < std::tie(b.at_revision, b.event_offset);
   }
   friend bool operator==(const history_position& a, const history_position& b) {
-    return a.at_revision == b.at_revision && a.skip == b.skip;
+    return a.at_revision == b.at_revision && a.event_offset == b.event_offset;
   }
 };
 
 /// Identifies a chunk, which holds all events between two positions. Chunk boundaries differ
 /// between nodes.
-struct chunk_name {
+struct chunk_descriptor {
   fingerprint cluster{};
   history_position from;
   history_position to;
@@ -46,8 +47,8 @@ struct chunk_name {
 // -- a node and its disk --------------------------------------------------------------------------
 
 struct stored_chunk {
-  chunk_name name;
-  std::uint64_t bytes = 0;
+  chunk_descriptor descriptor;
+  std::uint64_t size_bytes = 0;
 };
 
 /// The chunks that a node finds on disk at startup.
@@ -60,15 +61,15 @@ struct archive_contents {
 /// A request to the archive storage. Requests execute in order; only `read` has a reply,
 /// `chunk_read`.
 struct archive_io_request {
-  enum class operation : std::uint8_t { write, read, drop };
+  enum class operation : std::uint8_t { write_chunk, read_chunk, drop_chunk };
 
-  operation op = operation::read;
-  chunk_name name;
+  operation op = operation::read_chunk;
+  chunk_descriptor chunk;
   shared_bytes content; ///< Only for `write`.
 };
 
-struct chunk_read {
-  chunk_name name;
+struct chunk_read_result {
+  chunk_descriptor chunk;
   shared_bytes content; ///< The unverified bytes from disk; empty if the chunk is missing.
 };
 
@@ -97,11 +98,11 @@ struct archive_message {
 
 template <class Inspector>
 inspected<Inspector, history_position> inspect(Inspector& f, history_position& x) {
-  return f.object(x).fields(f.field("at", x.at_revision), f.field("skip", x.skip));
+  return f.object(x).fields(f.field("at", x.at_revision), f.field("skip", x.event_offset));
 }
 
 template <class Inspector>
-inspected<Inspector, chunk_name> inspect(Inspector& f, chunk_name& x) {
+inspected<Inspector, chunk_descriptor> inspect(Inspector& f, chunk_descriptor& x) {
   return f.object(x).fields(f.field("cluster", x.cluster), f.field("from", x.from),
                             f.field("to", x.to), f.field("log_time_ms", x.log_time_ms));
 }

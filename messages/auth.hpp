@@ -16,13 +16,13 @@ namespace quorate::auth {
 
 inline constexpr std::uint16_t feature_level = 4;
 /// Builds from this level on also enforce auth without TLS, and report an exposed port.
-inline constexpr std::uint16_t without_tls_feature_level = 5;
+inline constexpr std::uint16_t plaintext_auth_feature_level = 5;
 
 /// A bit mask.
 enum class mode : std::uint8_t { read = 1, write = 2, read_write = 3 };
 
-struct grant {
-  mode allows = mode::read;
+struct key_grant {
+  mode allowed_access = mode::read;
   kv::key_range keys;
 };
 
@@ -48,7 +48,7 @@ struct change {
   std::string user{};
   std::string role{};
   std::string hash{};
-  grant permission{};
+  key_grant permission{};
   std::uint64_t revision = 0;
   std::uint64_t ttl_ms = 0;
 };
@@ -63,19 +63,19 @@ struct session_change {
 
 /// The subject of a query. Each enumerator's comment lists the fields of `report` that hold the
 /// result.
-enum class topic : std::uint8_t {
-  any_user = 1, ///< No fields; refused unless the caller is an authenticated user.
-  root,         ///< No fields; refused unless the caller has the role `root`.
-  users,        ///< `names`.
-  roles,        ///< `names`.
-  user,         ///< `names` of the user's roles.
-  role,         ///< `permissions`.
-  password,     ///< `hash` of the user's password; empty if there is no such password.
-  token,        ///< `holder` and `remaining_ms` of the token with the given hash.
+enum class query_kind : std::uint8_t {
+  check_authenticated = 1, ///< No fields; refused unless the caller is an authenticated user.
+  check_root,              ///< No fields; refused unless the caller has the role `root`.
+  users,                   ///< `names`.
+  roles,                   ///< `names`.
+  user,                    ///< `names` of the user's roles.
+  role,                    ///< `permissions`.
+  password,                ///< `hash` of the user's password; empty if there is no such password.
+  token,                   ///< `holder` and `remaining_ms` of the token with the given hash.
 };
 
 struct question {
-  topic subject = topic::any_user;
+  query_kind subject = query_kind::check_authenticated;
   std::string name{};
   kv::consistency level = kv::consistency::linearizable;
 };
@@ -85,17 +85,17 @@ struct report {
   /// The auth revision; increases with every change except token changes.
   std::uint64_t revision = 0;
   std::vector<std::string> names{};
-  std::vector<grant> permissions{};
+  std::vector<key_grant> permissions{};
   std::string hash{};
-  principal holder{proof::invalid, {}, 0};
+  principal token_owner{proof::invalid, {}, 0};
   std::uint64_t remaining_ms = 0;
 };
 
 // -- fields ---------------------------------------------------------------------------------------
 
 template <class Inspector>
-inspected<Inspector, grant> inspect(Inspector& f, grant& x) {
-  return f.object(x).fields(f.field("allows", x.allows), f.field("keys", x.keys));
+inspected<Inspector, key_grant> inspect(Inspector& f, key_grant& x) {
+  return f.object(x).fields(f.field("allows", x.allowed_access), f.field("keys", x.keys));
 }
 
 template <class Inspector>
@@ -121,7 +121,7 @@ template <class Inspector>
 inspected<Inspector, report> inspect(Inspector& f, report& x) {
   return f.object(x).fields(f.field("enabled", x.enabled), f.field("revision", x.revision),
                             f.field("names", x.names), f.field("permissions", x.permissions),
-                            f.field("hash", x.hash), f.field("holder", x.holder),
+                            f.field("hash", x.hash), f.field("holder", x.token_owner),
                             f.field("left_ms", x.remaining_ms));
 }
 
@@ -131,14 +131,16 @@ namespace quorate::base {
 
 template <>
 struct enum_bounds<auth::mode>
-  : enum_between<auth::mode, auth::mode::read, auth::mode::read_write> {};
+  : contiguous_enum_range<auth::mode, auth::mode::read, auth::mode::read_write> {};
 
 template <>
 struct enum_bounds<auth::operation>
-  : enum_between<auth::operation, auth::operation::enable, auth::operation::store_token> {};
+  : contiguous_enum_range<auth::operation, auth::operation::enable, auth::operation::store_token> {
+};
 
 template <>
-struct enum_bounds<auth::topic>
-  : enum_between<auth::topic, auth::topic::any_user, auth::topic::token> {};
+struct enum_bounds<auth::query_kind>
+  : contiguous_enum_range<auth::query_kind, auth::query_kind::check_authenticated,
+                          auth::query_kind::token> {};
 
 } // namespace quorate::base

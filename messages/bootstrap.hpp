@@ -42,17 +42,17 @@ struct founder_word {
   initial_member self;
   bool wants_reply = false; ///< The sender requests the receiver's status in return.
   /// Identifies the first entry that the sender has stored but that is not yet decided.
-  fingerprint accepted;
-  quorate::term attempt{}; ///< The term of the accepted entry.
-  fingerprint cluster;     ///< The cluster that the sender already belongs to, if any.
+  fingerprint accepted_fingerprint;
+  quorate::term attempt_term{}; ///< The term of the accepted entry.
+  fingerprint cluster;          ///< The cluster that the sender already belongs to, if any.
 };
 
 /// The proposed first log entry of a new cluster.
 struct first_entry {
   founder_word sender;
-  quorate::term attempt{}; ///< The entry's term. A later attempt supersedes an earlier one.
-  shared_bytes change;     ///< An encoded `delta`, byte-identical on all nodes.
-  bool decided = false;    ///< All initial nodes have accepted the entry, so it now starts the log.
+  quorate::term attempt_term{}; ///< The entry's term. A later attempt supersedes an earlier one.
+  shared_bytes encoded_delta;   ///< An encoded `delta`, byte-identical on all nodes.
+  bool is_decided = false; ///< All initial nodes have accepted the entry, so it now starts the log.
 };
 
 // -- fields ---------------------------------------------------------------------------------------
@@ -78,14 +78,15 @@ inspected<Inspector, initial_member> inspect(Inspector& f, initial_member& x) {
 template <class Inspector>
 inspected<Inspector, founder_word> inspect(Inspector& f, founder_word& x) {
   return f.object(x).fields(f.field("wants", x.config), f.field("self", x.self),
-                            f.field("asks", x.wants_reply), f.field("accepted", x.accepted),
-                            f.field("attempt", x.attempt), f.field("cluster", x.cluster));
+                            f.field("asks", x.wants_reply),
+                            f.field("accepted", x.accepted_fingerprint),
+                            f.field("attempt", x.attempt_term), f.field("cluster", x.cluster));
 }
 
 template <class Inspector>
 inspected<Inspector, first_entry> inspect(Inspector& f, first_entry& x) {
-  return f.object(x).fields(f.field("by", x.sender), f.field("attempt", x.attempt),
-                            f.field("change", x.change), f.field("decided", x.decided));
+  return f.object(x).fields(f.field("by", x.sender), f.field("attempt", x.attempt_term),
+                            f.field("change", x.encoded_delta), f.field("decided", x.is_decided));
 }
 
 } // namespace quorate::membership

@@ -15,22 +15,23 @@ namespace quorate::calls {
 struct open_channel {
   /// A random id of the calling process. A new connection with the same id closes the previous one,
   /// so that old calls still in flight can't arrive after newer calls.
-  std::uint64_t caller = 0;
+  std::uint64_t caller_process_id = 0;
 };
 
 /// A call to the owner of a shard. The reply is `reply` or `wire::call_refused`. A refused call has
 /// not reached a handler, so the caller may retry it at the next owner.
 struct request {
-  std::string shards; ///< The name of the shard set.
-  std::uint32_t number = 0;
-  revision token{}; ///< The fencing token of the intended owner.
+  std::string shard_set_name; ///< The name of the shard set.
+  std::uint32_t shard_number = 0;
+  revision fencing_token{}; ///< The fencing token of the intended owner.
   /// The caller increments the round when one of its calls to this shard is refused. The owner
   /// refuses the remaining calls of the old round, which preserves their order.
-  std::uint64_t round = 0;
+  std::uint64_t retry_round = 0;
   std::uint64_t timeout_ms = 0; ///< The time remaining until the caller's deadline.
   std::string key;
   shared_bytes input;
-  std::uint32_t count = 0; ///< The caller's shard count; zero: unknown, as from release 0.3.0.
+  std::uint32_t shard_count = 0; ///< The caller's shard count; zero: unknown, as from release
+                                 ///< 0.3.0.
 };
 
 /// The shard owner's reply.
@@ -42,13 +43,13 @@ struct reply {
 
 template <class Inspector>
 inspected<Inspector, open_channel> inspect(Inspector& f, open_channel& x) {
-  return f.object(x).fields(f.field("caller", x.caller));
+  return f.object(x).fields(f.field("caller", x.caller_process_id));
 }
 
 template <class Inspector>
 inspected<Inspector, request> inspect(Inspector& f, request& x) {
-  return f.object(x).fields(f.field("shards", x.shards), f.field("number", x.number),
-                            f.field("token", x.token), f.field("round", x.round),
+  return f.object(x).fields(f.field("shards", x.shard_set_name), f.field("number", x.shard_number),
+                            f.field("token", x.fencing_token), f.field("round", x.retry_round),
                             f.field("at_most_ms", x.timeout_ms), f.field("key", x.key),
                             f.field("input", x.input));
 }
@@ -56,7 +57,7 @@ inspected<Inspector, request> inspect(Inspector& f, request& x) {
 /// Since feature level 5 (runtime/wire/late_fields.hpp).
 template <class Visitor>
 void late_fields(Visitor& f, request& x) {
-  f(1, x.count);
+  f(1, x.shard_count);
 }
 
 template <class Inspector>

@@ -13,7 +13,7 @@ struct enum_bounds;
 
 /// Every value from `First` to `Last` is an enumerator.
 template <class Enum, Enum First, Enum Last>
-struct enum_between {
+struct contiguous_enum_range {
   static constexpr Enum first = First;
   static constexpr Enum last = Last;
 };

@@ -74,15 +74,19 @@ inspected<Inspector, node_labels> inspect(Inspector& f, node_labels& x) {
 template <class Inspector>
 inspected<Inspector, membership_policy> inspect(Inspector& f, membership_policy& x) {
   return std::apply(
-    [&](const auto&... row) { return f.object(x).fields(f.field(row.member, x.*row.value)...); },
-    policy_rows);
+    [&](const auto&... row) {
+      return f.object(x).fields(f.field(row.field_name, x.*row.policy_field)...);
+    },
+    policy_table);
 }
 
 template <class Inspector>
 inspected<Inspector, policy_change> inspect(Inspector& f, policy_change& x) {
   return std::apply(
-    [&](const auto&... row) { return f.object(x).fields(f.field(row.member, x.*row.change)...); },
-    policy_rows);
+    [&](const auto&... row) {
+      return f.object(x).fields(f.field(row.field_name, x.*row.change_field)...);
+    },
+    policy_table);
 }
 
 template <class Inspector>

@@ -166,10 +166,11 @@ namespace quorate::base {
 
 template <>
 struct enum_bounds<kv::condition>
-  : enum_between<kv::condition, kv::condition::none, kv::condition::matches> {};
+  : contiguous_enum_range<kv::condition, kv::condition::none, kv::condition::matches> {};
 
 template <>
 struct enum_bounds<kv::consistency>
-  : enum_between<kv::consistency, kv::consistency::linearizable, kv::consistency::local> {};
+  : contiguous_enum_range<kv::consistency, kv::consistency::linearizable, kv::consistency::local> {
+};
 
 } // namespace quorate::base

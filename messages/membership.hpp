@@ -411,7 +411,7 @@ namespace quorate::base {
 
 template <>
 struct enum_bounds<membership::replaced_fate>
-  : enum_between<membership::replaced_fate, membership::replaced_fate::standby,
-                 membership::replaced_fate::removed> {};
+  : contiguous_enum_range<membership::replaced_fate, membership::replaced_fate::standby,
+                          membership::replaced_fate::removed> {};
 
 } // namespace quorate::base

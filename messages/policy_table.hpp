@@ -15,13 +15,13 @@ namespace quorate {
 template <class T>
 struct policy_row {
   /// The member's name in both structs and in JSON. Durations end with `_ms`.
-  std::string_view member;
-  T membership_policy::*value;
-  std::optional<T> policy_change::*change;
+  std::string_view field_name;
+  T membership_policy::*policy_field;
+  std::optional<T> policy_change::*change_field;
   std::uint64_t min_value = 0;
   std::uint64_t max_value = 0;
-  std::string_view option; ///< The command-line option, without leading dashes.
-  std::string_view help;   ///< One sentence.
+  std::string_view option_name; ///< The command-line option, without leading dashes.
+  std::string_view help;        ///< One sentence.
 };
 
 template <class T>
@@ -29,7 +29,7 @@ policy_row(std::string_view, T membership_policy::*, std::optional<T> policy_cha
            std::uint64_t, std::string_view, std::string_view) -> policy_row<T>;
 
 /// Returns the rows in the order in which they are encoded on the wire and on disk.
-constexpr auto all_policy_rows() {
+constexpr auto make_policy_table() {
   using p = membership_policy;
   using c = policy_change;
   // A longer duration probably has the wrong unit; "never" has a dedicated value.
@@ -69,12 +69,12 @@ constexpr auto all_policy_rows() {
   };
 }
 
-inline constexpr auto policy_rows = all_policy_rows();
+inline constexpr auto policy_table = make_policy_table();
 
 /// Calls `f` with each row.
 template <class F>
-void for_each_setting(F f) {
-  std::apply([&f](const auto&... row) { (f(row), ...); }, policy_rows);
+void for_each_policy_setting(F f) {
+  std::apply([&f](const auto&... row) { (f(row), ...); }, policy_table);
 }
 
 } // namespace quorate

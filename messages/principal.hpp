@@ -19,6 +19,7 @@ inspected<Inspector, principal> inspect(Inspector& f, principal& x) {
 }
 
 template <>
-struct base::enum_bounds<proof> : base::enum_between<proof, proof::trusted, proof::connection> {};
+struct base::enum_bounds<proof>
+  : base::contiguous_enum_range<proof, proof::trusted, proof::connection> {};
 
 } // namespace quorate

@@ -13,10 +13,10 @@ namespace quorate::kv {
 
 inline constexpr std::uint16_t procedures_feature_level = 4;
 /// For procedures that are not retried after a failover (`session_procedure::replaces_reply`).
-inline constexpr std::uint16_t without_retry_feature_level = 5;
+inline constexpr std::uint16_t at_most_once_feature_level = 5;
 
 /// The name of the procedure to run, and its input.
-struct invocation {
+struct procedure_invocation {
   std::string name;
   std::string input;
 };
@@ -26,7 +26,7 @@ struct procedure_request {
   session_id session{};
   std::uint64_t sequence = 0;
   std::uint64_t ack_below = 0;
-  invocation content;
+  procedure_invocation content;
 };
 
 /// The return value of a procedure.
@@ -42,12 +42,12 @@ struct session_procedure {
   std::uint64_t ack_below = 0;
   /// The leader's applied index at the time of the run. The run also saw the writes of later
   /// procedure entries, so this entry is invalid if any of them is refused.
-  log_index computed_at{};
+  log_index computed_at_index{};
   txn writes; ///< Puts and deletions of single keys. Has no blocks if the run wrote nothing.
   procedure_output output;
   /// The session holds a provisional failure for this call, which the leader committed before the
   /// run. Encoded as the command's format, not as a field.
-  bool replaces_reply = false;
+  bool replaces_provisional_reply = false;
 };
 
 /// Stored with the session, so that a retry gets the same reply.
@@ -60,7 +60,7 @@ struct procedure_reply {
 // -- fields ---------------------------------------------------------------------------------------
 
 template <class Inspector>
-inspected<Inspector, invocation> inspect(Inspector& f, invocation& x) {
+inspected<Inspector, procedure_invocation> inspect(Inspector& f, procedure_invocation& x) {
   return f.object(x).fields(f.field("name", x.name), f.field("input", x.input));
 }
 
@@ -79,8 +79,8 @@ template <class Inspector>
 inspected<Inspector, session_procedure> inspect(Inspector& f, session_procedure& x) {
   return f.object(x).fields(f.field("session", x.session), f.field("sequence", x.sequence),
                             f.field("ack_below", x.ack_below),
-                            f.field("computed_at", x.computed_at), f.field("writes", x.writes),
-                            f.field("answer", x.output));
+                            f.field("computed_at", x.computed_at_index),
+                            f.field("writes", x.writes), f.field("answer", x.output));
 }
 
 template <class Inspector>

@@ -197,7 +197,7 @@ struct refusals_reply {
 /// stored it. A repeated request that names the entry doesn't write another.
 struct health_request {
   quorate::term leader_term{}; ///< The term of the probe entry. Zero: write a new entry.
-  log_index entry{};
+  log_index probe_index{};
 };
 
 struct health_reply {
@@ -292,7 +292,7 @@ inspected<Inspector, refusals_reply> inspect(Inspector& f, refusals_reply& x) {
 
 template <class Inspector>
 inspected<Inspector, health_request> inspect(Inspector& f, health_request& x) {
-  return f.object(x).fields(f.field("leader_term", x.leader_term), f.field("entry", x.entry));
+  return f.object(x).fields(f.field("leader_term", x.leader_term), f.field("entry", x.probe_index));
 }
 
 template <class Inspector>

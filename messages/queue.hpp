@@ -12,12 +12,12 @@
 
 namespace quorate::kv {
 
-inline constexpr std::uint16_t dispatch_feature_level = 5;
+inline constexpr std::uint16_t job_dispatch_feature_level = 5;
 
 /// Identifies one attempt of a job.
 struct job_claim {
   std::string name;
-  revision token{}; ///< The revision that created the claim key: the fencing token.
+  revision claim_token{}; ///< The revision that created the claim key: the fencing token.
 };
 
 enum class attempt_outcome : std::uint8_t {
@@ -30,7 +30,7 @@ enum class attempt_outcome : std::uint8_t {
 struct attempt_result {
   job_claim claim;
   attempt_outcome outcome = attempt_outcome::done;
-  shared_bytes text; ///< The handler's result, or the cause of the failure.
+  shared_bytes output_or_error; ///< The handler's result, or the cause of the failure.
 };
 
 /// The worker decides the policy, as in 0.3.0, so every poll carries the policy.
@@ -51,9 +51,9 @@ struct poll_request {
   std::uint64_t sequence = 0; ///< Increases with each poll of the lease.
   /// The worker has received all claims up to this token. The leader sends newer claims again, so a
   /// lost response loses no job.
-  revision received{};
+  revision last_received_token{};
   /// The number of those claims that the worker still holds, not counting `results`.
-  std::uint32_t held = 0;
+  std::uint32_t held_claim_count = 0;
   std::uint32_t free_slots = 0;
   std::uint32_t wait_ms = 0; ///< How long the leader may hold the poll if it has nothing to report.
   bool is_draining = false;
@@ -68,58 +68,58 @@ struct assigned_job {
   std::uint64_t timeout_ms = 0; ///< Zero: the job has no timeout of its own.
 };
 
-enum class result_status : std::uint8_t {
+enum class job_result_status : std::uint8_t {
   recorded = 1,
   output_dropped, ///< The job is done, but the full store had no room for its result.
-  stale,          ///< The claim no longer exists.
-  postponed,      ///< Nothing was recorded: the worker must send the result again.
+  stale_claim,    ///< The claim no longer exists.
+  resend_later,   ///< Nothing was recorded: the worker must send the result again.
 };
 
 struct poll_reply {
   std::vector<assigned_job> jobs;
-  revision received{};                ///< For the next poll. Zero: unchanged.
-  std::vector<result_status> results; ///< One for each result of the request.
+  revision last_received_token{};         ///< For the next poll. Zero: unchanged.
+  std::vector<job_result_status> results; ///< One for each result of the request.
   /// The request's `held` is wrong, for example after a cancellation. `claims` then lists all
   /// claims up to the request's `received`.
-  bool lists_claims = false;
+  bool has_claim_list = false;
   std::vector<job_claim> claims;
-  std::string problem; ///< See `queue_summary::problem`.
+  std::string schedule_problem; ///< See `queue_summary::problem`.
 };
 
 /// Asks for one page of the queues that the caller may read, in the order of their names.
 struct queue_list_request {
-  std::string from;
+  std::string start_name;
 };
 
 struct queue_summary {
   std::string name;
-  std::uint64_t ready = 0;
-  std::uint64_t delayed = 0;
-  std::uint64_t running = 0;
-  std::uint64_t failed = 0;
-  std::uint64_t schedules = 0;
-  std::uint64_t workers = 0;
+  std::uint64_t ready_jobs = 0;
+  std::uint64_t delayed_jobs = 0;
+  std::uint64_t running_jobs = 0;
+  std::uint64_t failed_jobs = 0;
+  std::uint64_t schedule_count = 0;
+  std::uint64_t worker_count = 0;
   std::uint64_t oldest_ready_ms = 0; ///< How long the oldest ready job has waited.
   bool is_paused = false;
-  std::string problem; ///< Why a schedule of the queue doesn't fire as declared.
+  std::string schedule_problem; ///< Why a schedule of the queue doesn't fire as declared.
 };
 
 struct queue_list_reply {
   std::vector<queue_summary> queues;
-  std::string next; ///< `from` of the next page; empty: this is the last page.
+  std::string next_start_name; ///< `from` of the next page; empty: this is the last page.
 };
 
 // -- fields ---------------------------------------------------------------------------------------
 
 template <class Inspector>
 inspected<Inspector, job_claim> inspect(Inspector& f, job_claim& x) {
-  return f.object(x).fields(f.field("name", x.name), f.field("token", x.token));
+  return f.object(x).fields(f.field("name", x.name), f.field("token", x.claim_token));
 }
 
 template <class Inspector>
 inspected<Inspector, attempt_result> inspect(Inspector& f, attempt_result& x) {
   return f.object(x).fields(f.field("claim", x.claim), f.field("outcome", x.outcome),
-                            f.field("text", x.text));
+                            f.field("text", x.output_or_error));
 }
 
 template <class Inspector>
@@ -133,12 +133,12 @@ inspected<Inspector, retry_policy> inspect(Inspector& f, retry_policy& x) {
 
 template <class Inspector>
 inspected<Inspector, poll_request> inspect(Inspector& f, poll_request& x) {
-  return f.object(x).fields(f.field("queue", x.queue), f.field("worker", x.worker),
-                            f.field("lease", x.lease), f.field("sequence", x.sequence),
-                            f.field("received", x.received), f.field("held", x.held),
-                            f.field("free_slots", x.free_slots), f.field("wait_ms", x.wait_ms),
-                            f.field("is_draining", x.is_draining), f.field("policy", x.policy),
-                            f.field("results", x.results));
+  return f.object(x).fields(
+    f.field("queue", x.queue), f.field("worker", x.worker), f.field("lease", x.lease),
+    f.field("sequence", x.sequence), f.field("received", x.last_received_token),
+    f.field("held", x.held_claim_count), f.field("free_slots", x.free_slots),
+    f.field("wait_ms", x.wait_ms), f.field("is_draining", x.is_draining),
+    f.field("policy", x.policy), f.field("results", x.results));
 }
 
 template <class Inspector>
@@ -150,28 +150,30 @@ inspected<Inspector, assigned_job> inspect(Inspector& f, assigned_job& x) {
 
 template <class Inspector>
 inspected<Inspector, poll_reply> inspect(Inspector& f, poll_reply& x) {
-  return f.object(x).fields(f.field("jobs", x.jobs), f.field("received", x.received),
-                            f.field("results", x.results), f.field("lists_claims", x.lists_claims),
-                            f.field("claims", x.claims), f.field("problem", x.problem));
+  return f.object(x).fields(f.field("jobs", x.jobs), f.field("received", x.last_received_token),
+                            f.field("results", x.results),
+                            f.field("lists_claims", x.has_claim_list), f.field("claims", x.claims),
+                            f.field("problem", x.schedule_problem));
 }
 
 template <class Inspector>
 inspected<Inspector, queue_list_request> inspect(Inspector& f, queue_list_request& x) {
-  return f.object(x).fields(f.field("from", x.from));
+  return f.object(x).fields(f.field("from", x.start_name));
 }
 
 template <class Inspector>
 inspected<Inspector, queue_summary> inspect(Inspector& f, queue_summary& x) {
   return f.object(x).fields(
-    f.field("name", x.name), f.field("ready", x.ready), f.field("delayed", x.delayed),
-    f.field("running", x.running), f.field("failed", x.failed), f.field("schedules", x.schedules),
-    f.field("workers", x.workers), f.field("oldest_ready_ms", x.oldest_ready_ms),
-    f.field("is_paused", x.is_paused), f.field("problem", x.problem));
+    f.field("name", x.name), f.field("ready", x.ready_jobs), f.field("delayed", x.delayed_jobs),
+    f.field("running", x.running_jobs), f.field("failed", x.failed_jobs),
+    f.field("schedules", x.schedule_count), f.field("workers", x.worker_count),
+    f.field("oldest_ready_ms", x.oldest_ready_ms), f.field("is_paused", x.is_paused),
+    f.field("problem", x.schedule_problem));
 }
 
 template <class Inspector>
 inspected<Inspector, queue_list_reply> inspect(Inspector& f, queue_list_reply& x) {
-  return f.object(x).fields(f.field("queues", x.queues), f.field("next", x.next));
+  return f.object(x).fields(f.field("queues", x.queues), f.field("next", x.next_start_name));
 }
 
 } // namespace quorate::kv
@@ -180,10 +182,12 @@ namespace quorate::base {
 
 template <>
 struct enum_bounds<kv::attempt_outcome>
-  : enum_between<kv::attempt_outcome, kv::attempt_outcome::done, kv::attempt_outcome::released> {};
+  : contiguous_enum_range<kv::attempt_outcome, kv::attempt_outcome::done,
+                          kv::attempt_outcome::released> {};
 
 template <>
-struct enum_bounds<kv::result_status>
-  : enum_between<kv::result_status, kv::result_status::recorded, kv::result_status::postponed> {};
+struct enum_bounds<kv::job_result_status>
+  : contiguous_enum_range<kv::job_result_status, kv::job_result_status::recorded,
+                          kv::job_result_status::resend_later> {};
 
 } // namespace quorate::base

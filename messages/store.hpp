@@ -23,7 +23,7 @@ namespace quorate::kv {
 
 /// Discards the history before the given revision.
 struct compaction {
-  revision up_to{};
+  revision up_to_revision{};
 };
 
 /// Sets how much history automatic compaction retains.
@@ -80,7 +80,8 @@ struct archiving {
 /// The leader's job dispatcher proposes this, from feature level 5 on. The transactions are
 /// executed in order, and a refused transaction doesn't affect the others.
 struct dispatch {
-  lease_grant done_lease; ///< For the names of completed jobs. Without an id: no lease is granted.
+  lease_grant completed_jobs_lease; ///< For the names of completed jobs. Without an id: no lease is
+                                    ///< granted.
   std::vector<txn> transactions;
 };
 
@@ -119,7 +120,7 @@ struct keep_alive_request {
 
 struct lease_request {
   lease_id lease{}; ///< Zero: lists all leases, without their keys.
-  bool keys = false;
+  bool include_keys = false;
 };
 
 struct store_status_request {
@@ -135,7 +136,7 @@ using store_request = std::variant<range_request, txn_read_request, change_reque
 constexpr std::uint16_t feature_level_of(const store_request& x) noexcept {
   constexpr std::size_t level_3_end = 7;
   constexpr std::size_t level_4_end = 10;
-  return x.index() < level_3_end ? 3 : x.index() < level_4_end ? 4 : dispatch_feature_level;
+  return x.index() < level_3_end ? 3 : x.index() < level_4_end ? 4 : job_dispatch_feature_level;
 }
 
 /// The reply to a request that was refused and had no effect.
@@ -145,12 +146,12 @@ struct refusal {
 };
 
 struct range_reply {
-  range_result found;
+  range_result range;
   revision store_revision{}; ///< The store's revision at the time of the read.
 };
 
 struct txn_read_reply {
-  txn_result found;
+  txn_result results;
   revision store_revision{};
 };
 
@@ -167,15 +168,15 @@ struct lease_reply {
 
 /// The status of one node's store.
 struct store_state {
-  revision current{};
-  revision first_readable{}; ///< The first revision that can be read.
-  std::uint64_t keys = 0;
-  std::uint64_t bytes = 0; ///< Total size of keys and values.
-  std::uint64_t history_events = 0;
+  revision current_revision{};
+  revision first_readable_revision{}; ///< The first revision that can be read.
+  std::uint64_t key_count = 0;
+  std::uint64_t key_value_bytes = 0; ///< Total size of keys and values.
+  std::uint64_t history_event_count = 0;
   std::uint64_t history_bytes = 0;
   std::uint64_t history_bytes_max = 0; ///< The limit beyond which the leader compacts.
-  std::uint64_t leases = 0;
-  std::uint64_t watches = 0; ///< Watches served by the replying node.
+  std::uint64_t lease_count = 0;
+  std::uint64_t watch_count = 0; ///< Watches served by the replying node.
 };
 
 using store_reply = std::variant<refusal, range_reply, txn_read_reply, change_result, lease_reply,
@@ -186,7 +187,7 @@ using store_reply = std::variant<refusal, range_reply, txn_read_reply, change_re
 
 template <class Inspector>
 inspected<Inspector, compaction> inspect(Inspector& f, compaction& x) {
-  return f.object(x).fields(f.field("to", x.up_to));
+  return f.object(x).fields(f.field("to", x.up_to_revision));
 }
 
 template <class Inspector>
@@ -230,7 +231,7 @@ inspected<Inspector, archiving> inspect(Inspector& f, archiving& x) {
 
 template <class Inspector>
 inspected<Inspector, dispatch> inspect(Inspector& f, dispatch& x) {
-  return f.object(x).fields(f.field("done_lease", x.done_lease),
+  return f.object(x).fields(f.field("done_lease", x.completed_jobs_lease),
                             f.field("transactions", x.transactions));
 }
 
@@ -261,7 +262,7 @@ inspected<Inspector, keep_alive_request> inspect(Inspector& f, keep_alive_reques
 
 template <class Inspector>
 inspected<Inspector, lease_request> inspect(Inspector& f, lease_request& x) {
-  return f.object(x).fields(f.field("lease", x.lease), f.field("keys", x.keys));
+  return f.object(x).fields(f.field("lease", x.lease), f.field("keys", x.include_keys));
 }
 
 template <class Inspector>
@@ -276,12 +277,12 @@ inspected<Inspector, refusal> inspect(Inspector& f, refusal& x) {
 
 template <class Inspector>
 inspected<Inspector, range_reply> inspect(Inspector& f, range_reply& x) {
-  return f.object(x).fields(f.field("found", x.found), f.field("store", x.store_revision));
+  return f.object(x).fields(f.field("found", x.range), f.field("store", x.store_revision));
 }
 
 template <class Inspector>
 inspected<Inspector, txn_read_reply> inspect(Inspector& f, txn_read_reply& x) {
-  return f.object(x).fields(f.field("found", x.found), f.field("store", x.store_revision));
+  return f.object(x).fields(f.field("found", x.results), f.field("store", x.store_revision));
 }
 
 template <class Inspector>
@@ -298,10 +299,11 @@ inspected<Inspector, lease_reply> inspect(Inspector& f, lease_reply& x) {
 template <class Inspector>
 inspected<Inspector, store_state> inspect(Inspector& f, store_state& x) {
   return f.object(x).fields(
-    f.field("current", x.current), f.field("readable", x.first_readable), f.field("keys", x.keys),
-    f.field("bytes", x.bytes), f.field("history_events", x.history_events),
-    f.field("history_bytes", x.history_bytes), f.field("history_bytes_kept", x.history_bytes_max),
-    f.field("leases", x.leases), f.field("watches", x.watches));
+    f.field("current", x.current_revision), f.field("readable", x.first_readable_revision),
+    f.field("keys", x.key_count), f.field("bytes", x.key_value_bytes),
+    f.field("history_events", x.history_event_count), f.field("history_bytes", x.history_bytes),
+    f.field("history_bytes_kept", x.history_bytes_max), f.field("leases", x.lease_count),
+    f.field("watches", x.watch_count));
 }
 
 } // namespace quorate::kv

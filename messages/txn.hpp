@@ -25,32 +25,33 @@ struct key_range {
 struct record {
   std::string key;
   shared_bytes value;
-  revision created{};  ///< Revision of the write that created the key after its last deletion.
-  revision modified{}; ///< Revision of the last write.
-  std::uint64_t version = 0; ///< Number of writes since the key was created.
-  lease_id lease{};          ///< Zero: the key is not attached to a lease.
+  revision create_revision{}; ///< Revision of the write that created the key after its last
+                              ///< deletion.
+  revision mod_revision{};    ///< Revision of the last write.
+  std::uint64_t version = 0;  ///< Number of writes since the key was created.
+  lease_id lease{};           ///< Zero: the key is not attached to a lease.
 };
 
-enum class ordering : std::uint8_t { key = 1, version, created, modified, value };
+enum class sort_target : std::uint8_t { key = 1, version, created, modified, value };
 
 struct range_query {
   key_range keys;
   revision at_revision{};  ///< Zero: the current revision.
   std::uint64_t limit = 0; ///< Maximum number of records; zero: unlimited.
-  ordering sort_by = ordering::key;
+  sort_target sort_by = sort_target::key;
   bool descending = false;
   bool keys_only = false;
   bool count_only = false;
   bool with_count = false; ///< Also count all keys in the range: O(keys).
-  revision created_min{};
-  revision created_max{}; ///< Zero: no bound, here and below.
-  revision modified_min{};
-  revision modified_max{};
+  revision min_create_revision{};
+  revision max_create_revision{}; ///< Zero: no bound, here and below.
+  revision min_mod_revision{};
+  revision max_mod_revision{};
 };
 
 struct range_result {
   std::vector<record> records;
-  bool more = false; ///< The range has more keys after the last record.
+  bool has_more = false; ///< The range has more keys after the last record.
   /// Number of keys in the range. Set if it was requested or no record was omitted.
   std::uint64_t count = 0;
 };
@@ -66,7 +67,7 @@ struct comparison {
   key_range keys;
   compare_target target = compare_target::version;
   relation op = relation::equal;
-  std::uint64_t number = 0; ///< The operand, unless the value is compared.
+  std::uint64_t numeric_operand = 0; ///< The operand, unless the value is compared.
   shared_bytes value;
 };
 
@@ -74,19 +75,19 @@ struct put_step {
   std::string key;
   shared_bytes value;
   lease_id lease{};
-  bool keep_value = false; ///< Keep the current value; the key must exist.
-  bool keep_lease = false; ///< Keep the current lease; the key must exist.
-  bool previous = false;   ///< Return the key's previous record.
+  bool keep_value = false;      ///< Keep the current value; the key must exist.
+  bool keep_lease = false;      ///< Keep the current lease; the key must exist.
+  bool return_previous = false; ///< Return the key's previous record.
 };
 
 struct erase_step {
   key_range keys;
-  bool previous = false;
+  bool return_previous = false;
 };
 
 /// A nested transaction: refers to a later block, to which no other step may refer.
 struct block_step {
-  std::uint32_t block = 0;
+  std::uint32_t block_index = 0;
 };
 
 using txn_step = std::variant<put_step, erase_step, range_query, block_step>;
@@ -135,9 +136,9 @@ inspected<Inspector, key_range> inspect(Inspector& f, key_range& x) {
 
 template <class Inspector>
 inspected<Inspector, record> inspect(Inspector& f, record& x) {
-  return f.object(x).fields(f.field("key", x.key), f.field("value", x.value),
-                            f.field("created", x.created), f.field("modified", x.modified),
-                            f.field("version", x.version), f.field("lease", x.lease));
+  return f.object(x).fields(
+    f.field("key", x.key), f.field("value", x.value), f.field("created", x.create_revision),
+    f.field("modified", x.mod_revision), f.field("version", x.version), f.field("lease", x.lease));
 }
 
 template <class Inspector>
@@ -146,21 +147,21 @@ inspected<Inspector, range_query> inspect(Inspector& f, range_query& x) {
     f.field("keys", x.keys), f.field("at", x.at_revision), f.field("limit", x.limit),
     f.field("by", x.sort_by), f.field("descending", x.descending),
     f.field("keys_only", x.keys_only), f.field("count_only", x.count_only),
-    f.field("counted", x.with_count), f.field("created_min", x.created_min),
-    f.field("created_max", x.created_max), f.field("modified_min", x.modified_min),
-    f.field("modified_max", x.modified_max));
+    f.field("counted", x.with_count), f.field("created_min", x.min_create_revision),
+    f.field("created_max", x.max_create_revision), f.field("modified_min", x.min_mod_revision),
+    f.field("modified_max", x.max_mod_revision));
 }
 
 template <class Inspector>
 inspected<Inspector, range_result> inspect(Inspector& f, range_result& x) {
-  return f.object(x).fields(f.field("records", x.records), f.field("more", x.more),
+  return f.object(x).fields(f.field("records", x.records), f.field("more", x.has_more),
                             f.field("count", x.count));
 }
 
 template <class Inspector>
 inspected<Inspector, comparison> inspect(Inspector& f, comparison& x) {
   return f.object(x).fields(f.field("keys", x.keys), f.field("what", x.target),
-                            f.field("how", x.op), f.field("number", x.number),
+                            f.field("how", x.op), f.field("number", x.numeric_operand),
                             f.field("value", x.value));
 }
 
@@ -168,17 +169,18 @@ template <class Inspector>
 inspected<Inspector, put_step> inspect(Inspector& f, put_step& x) {
   return f.object(x).fields(f.field("key", x.key), f.field("value", x.value),
                             f.field("lease", x.lease), f.field("keep_value", x.keep_value),
-                            f.field("keep_lease", x.keep_lease), f.field("previous", x.previous));
+                            f.field("keep_lease", x.keep_lease),
+                            f.field("previous", x.return_previous));
 }
 
 template <class Inspector>
 inspected<Inspector, erase_step> inspect(Inspector& f, erase_step& x) {
-  return f.object(x).fields(f.field("keys", x.keys), f.field("previous", x.previous));
+  return f.object(x).fields(f.field("keys", x.keys), f.field("previous", x.return_previous));
 }
 
 template <class Inspector>
 inspected<Inspector, block_step> inspect(Inspector& f, block_step& x) {
-  return f.object(x).fields(f.field("block", x.block));
+  return f.object(x).fields(f.field("block", x.block_index));
 }
 
 template <class Inspector>
@@ -217,15 +219,16 @@ inspected<Inspector, txn_result> inspect(Inspector& f, txn_result& x) {
 namespace quorate::base {
 
 template <>
-struct enum_bounds<kv::ordering>
-  : enum_between<kv::ordering, kv::ordering::key, kv::ordering::value> {};
+struct enum_bounds<kv::sort_target>
+  : contiguous_enum_range<kv::sort_target, kv::sort_target::key, kv::sort_target::value> {};
 
 template <>
 struct enum_bounds<kv::compare_target>
-  : enum_between<kv::compare_target, kv::compare_target::value, kv::compare_target::lease> {};
+  : contiguous_enum_range<kv::compare_target, kv::compare_target::value,
+                          kv::compare_target::lease> {};
 
 template <>
 struct enum_bounds<kv::relation>
-  : enum_between<kv::relation, kv::relation::equal, kv::relation::greater> {};
+  : contiguous_enum_range<kv::relation, kv::relation::equal, kv::relation::greater> {};
 
 } // namespace quorate::base

@@ -23,10 +23,10 @@ using watch_id = strong<struct watch_id_tag, std::uint64_t>;
 struct watch_begin {
   watch_id id{};
   key_range keys;
-  revision from{};       ///< Zero: from the first write after the watch has begun.
-  bool previous = false; ///< Events include the key's previous record.
-  bool puts = true;
-  bool erasures = true;
+  revision start_revision{};     ///< Zero: from the first write after the watch has begun.
+  bool include_previous = false; ///< Events include the key's previous record.
+  bool include_puts = true;
+  bool include_deletions = true;
   principal caller{}; ///< On the wire, sent in `watch_calls::principals` instead.
 };
 
@@ -42,13 +42,13 @@ struct watch_end {
 /// Requests a batch, possibly empty, as soon as all events up to revision `reached` have been sent.
 struct watch_request_progress {
   watch_id id{};
-  revision reached{};
+  revision target_revision{};
 };
 
 using watch_request = std::variant<watch_begin, watch_acknowledge, watch_end,
                                    watch_request_progress>;
 
-struct watch_calls {
+struct watch_request_batch {
   std::vector<watch_request> requests;
   /// On the wire: the principal of each `watch_begin`, in order. Empty: all are trusted.
   std::vector<principal> principals{};
@@ -58,7 +58,7 @@ struct watch_calls {
 
 struct watch_begun {
   watch_id id{};
-  revision next{}; ///< The first revision that the watch reports.
+  revision next_revision{}; ///< The first revision that the watch reports.
 };
 
 struct watch_event {
@@ -70,15 +70,16 @@ struct watch_event {
 struct watch_batch {
   watch_id id{};
   std::vector<watch_event> events;
-  revision next{};         ///< All events before this revision have been sent.
-  bool is_complete = true; ///< False: the last event's revision continues in the next batch.
+  revision next_revision{};         ///< All events before this revision have been sent.
+  bool is_revision_complete = true; ///< False: the last event's revision continues in the next
+                                    ///< batch.
 };
 
 /// Progress notification: all events before `next` have been sent to every watch on this
 /// connection, except those in `lagging`.
 struct watch_mark {
-  revision next{};
-  std::vector<watch_id> lagging;
+  revision next_revision{};
+  std::vector<watch_id> lagging_watches;
 };
 
 /// The node has cancelled the watch.
@@ -90,7 +91,7 @@ struct watch_ended {
 
 using watch_notification = std::variant<watch_begun, watch_batch, watch_mark, watch_ended>;
 
-struct watch_report {
+struct watch_update_batch {
   std::vector<watch_notification> updates;
 };
 
@@ -98,9 +99,10 @@ struct watch_report {
 
 template <class Inspector>
 inspected<Inspector, watch_begin> inspect(Inspector& f, watch_begin& x) {
-  return f.object(x).fields(f.field("id", x.id), f.field("keys", x.keys), f.field("from", x.from),
-                            f.field("previous", x.previous), f.field("puts", x.puts),
-                            f.field("erasures", x.erasures));
+  return f.object(x).fields(
+    f.field("id", x.id), f.field("keys", x.keys), f.field("from", x.start_revision),
+    f.field("previous", x.include_previous), f.field("puts", x.include_puts),
+    f.field("erasures", x.include_deletions));
 }
 
 template <class Inspector>
@@ -115,23 +117,23 @@ inspected<Inspector, watch_end> inspect(Inspector& f, watch_end& x) {
 
 template <class Inspector>
 inspected<Inspector, watch_request_progress> inspect(Inspector& f, watch_request_progress& x) {
-  return f.object(x).fields(f.field("id", x.id), f.field("reached", x.reached));
+  return f.object(x).fields(f.field("id", x.id), f.field("reached", x.target_revision));
 }
 
 template <class Inspector>
-inspected<Inspector, watch_calls> inspect(Inspector& f, watch_calls& x) {
+inspected<Inspector, watch_request_batch> inspect(Inspector& f, watch_request_batch& x) {
   return f.object(x).fields(f.field("all", x.requests));
 }
 
 /// Since feature level 4 (runtime/wire/late_fields.hpp).
 template <class Visitor>
-void late_fields(Visitor& f, watch_calls& x) {
+void late_fields(Visitor& f, watch_request_batch& x) {
   f(1, x.principals);
 }
 
 template <class Inspector>
 inspected<Inspector, watch_begun> inspect(Inspector& f, watch_begun& x) {
-  return f.object(x).fields(f.field("id", x.id), f.field("next", x.next));
+  return f.object(x).fields(f.field("id", x.id), f.field("next", x.next_revision));
 }
 
 template <class Inspector>
@@ -143,12 +145,13 @@ inspected<Inspector, watch_event> inspect(Inspector& f, watch_event& x) {
 template <class Inspector>
 inspected<Inspector, watch_batch> inspect(Inspector& f, watch_batch& x) {
   return f.object(x).fields(f.field("id", x.id), f.field("events", x.events),
-                            f.field("next", x.next), f.field("whole", x.is_complete));
+                            f.field("next", x.next_revision),
+                            f.field("whole", x.is_revision_complete));
 }
 
 template <class Inspector>
 inspected<Inspector, watch_mark> inspect(Inspector& f, watch_mark& x) {
-  return f.object(x).fields(f.field("next", x.next), f.field("behind", x.lagging));
+  return f.object(x).fields(f.field("next", x.next_revision), f.field("behind", x.lagging_watches));
 }
 
 template <class Inspector>
@@ -158,7 +161,7 @@ inspected<Inspector, watch_ended> inspect(Inspector& f, watch_ended& x) {
 }
 
 template <class Inspector>
-inspected<Inspector, watch_report> inspect(Inspector& f, watch_report& x) {
+inspected<Inspector, watch_update_batch> inspect(Inspector& f, watch_update_batch& x) {
   return f.object(x).fields(f.field("all", x.updates));
 }
 

@@ -173,6 +173,6 @@ namespace quorate::base {
 
 template <>
 struct enum_bounds<wire::peer_role>
-  : enum_between<wire::peer_role, wire::peer_role::node, wire::peer_role::operator_> {};
+  : contiguous_enum_range<wire::peer_role, wire::peer_role::node, wire::peer_role::operator_> {};
 
 } // namespace quorate::base

@@ -49,9 +49,9 @@ std::size_t bytes_of(const kv::txn_result& x) {
 
 std::size_t bytes_of(const kv::store_reply& reply) {
   if (const auto* range = std::get_if<kv::range_reply>(&reply))
-    return bytes_of(range->found.records);
+    return bytes_of(range->range.records);
   if (const auto* read = std::get_if<kv::txn_read_reply>(&reply))
-    return bytes_of(read->found);
+    return bytes_of(read->results);
   if (const auto* image = std::get_if<kv::image_part>(&reply))
     return image->content.size();
   if (const auto* polled = std::get_if<kv::poll_reply>(&reply))
@@ -173,7 +173,8 @@ void inbound_connection_actor::on_message(wire::message& received) {
       using type = std::decay_t<decltype(message)>;
       if constexpr (
         std::is_same_v<
-          type, node_mail> || std::is_same_v<type, kv::watch_calls> || is_client_request<type>)
+          type,
+          node_mail> || std::is_same_v<type, kv::watch_request_batch> || is_client_request<type>)
         pass_to_node(message);
       else if constexpr (std::is_same_v<type, wire::call<ops::status_request>>)
         request_from_node<node_status>(message);
@@ -196,7 +197,7 @@ bool inbound_connection_actor::intercept_shard_call(wire::message& received) {
   const auto* opening = std::get_if<calls::open_channel>(&received);
   if (opening == nullptr)
     return false;
-  shard_caller_ = opening->caller;
+  shard_caller_ = opening->caller_process_id;
   flush_soon();
   return true;
 }
@@ -251,7 +252,7 @@ bool inbound_connection_actor::may_use_store(std::optional<wire::call_id> id) {
   return false;
 }
 
-void inbound_connection_actor::pass_to_node(kv::watch_calls& batch) {
+void inbound_connection_actor::pass_to_node(kv::watch_request_batch& batch) {
   if (!may_use_store({}))
     return;
   forward_watches(forwarded_watches_.extract_forwarded_requests(batch));
@@ -343,7 +344,7 @@ void inbound_connection_actor::send_watch_updates() {
   if (!watch_updates_.empty() && has_send_capacity())
     flush_soon();
   while (!watch_updates_.empty() && has_send_capacity()) {
-    kv::watch_report out;
+    kv::watch_update_batch out;
     for (std::size_t bytes = 0; !watch_updates_.empty() && bytes < send_buffer_bytes_max;) {
       bytes += bytes_of(watch_updates_.front());
       out.updates.push_back(std::move(watch_updates_.front()));

@@ -81,7 +81,7 @@ private:
   void handle(actors::watch_replies& x);
   void forward_watches(wire::forwarded_watches::requests_by_address calls);
   void cancel_forwarded_watches();
-  void pass_to_node(kv::watch_calls& batch);
+  void pass_to_node(kv::watch_request_batch& batch);
   void send_watch_updates();
 
   // -- shard calls

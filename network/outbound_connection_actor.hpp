@@ -22,7 +22,7 @@
 namespace quorate::network {
 
 /// Returns replies from the node `from` that refuse every watch that `batch` starts.
-actors::watch_replies make_watch_refusals(std::string from, const kv::watch_calls& batch,
+actors::watch_replies make_watch_refusals(std::string from, const kv::watch_request_batch& batch,
                                           const error& reason);
 
 /// A proxy for the node at one address: accepts the same messages and requests as a local node.
@@ -107,7 +107,7 @@ private:
   };
   struct waiting_watches {
     caf::strong_actor_ptr reply_to;
-    kv::watch_calls calls;
+    kv::watch_request_batch calls;
   };
   using queued_item = std::variant<node_mail, waiting_requests, waiting_call, waiting_watches>;
 
@@ -131,11 +131,12 @@ private:
 
   // -- watches (outbound_replies.cpp)
   void handle(actors::watch_requests& x);
-  void send_watch_calls(const caf::strong_actor_ptr& reply_to, const kv::watch_calls& batch);
+  void send_watch_calls(const caf::strong_actor_ptr& reply_to,
+                        const kv::watch_request_batch& batch);
   void cancel_watches();
-  void refuse(const caf::strong_actor_ptr& reply_to, const kv::watch_calls& batch,
+  void refuse(const caf::strong_actor_ptr& reply_to, const kv::watch_request_batch& batch,
               const error& reason);
-  void handle(kv::watch_report& report);
+  void handle(kv::watch_update_batch& report);
 
   void dial();
   void on_resolved(resolved_address& found);

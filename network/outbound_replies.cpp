@@ -31,7 +31,7 @@ void outbound_connection_actor::on_message(wire::message& received) {
                                            wire::call<ops::provision_reply>,
                                            wire::call<ops::joined_reply>>) {
         deliver_reply(message.id, actors::node_call_reply{std::move(message.content)});
-      } else if constexpr (std::is_same_v<type, kv::watch_report>) {
+      } else if constexpr (std::is_same_v<type, kv::watch_update_batch>) {
         handle(message);
       }
     },
@@ -81,7 +81,7 @@ void outbound_connection_actor::on_batch_end() {
 
 // -- watches --------------------------------------------------------------------------------------
 
-actors::watch_replies make_watch_refusals(std::string from, const kv::watch_calls& batch,
+actors::watch_replies make_watch_refusals(std::string from, const kv::watch_request_batch& batch,
                                           const error& reason) {
   actors::watch_replies out{std::move(from), {}};
   for (const auto& each : batch.requests)
@@ -101,7 +101,7 @@ void outbound_connection_actor::handle(actors::watch_requests& x) {
 }
 
 void outbound_connection_actor::send_watch_calls(const caf::strong_actor_ptr& reply_to,
-                                                 const kv::watch_calls& calls) {
+                                                 const kv::watch_request_batch& calls) {
   if (!is_open())
     return refuse(reply_to, calls, last_failure_);
   last_used_ms_ = now_ms();
@@ -119,7 +119,7 @@ void outbound_connection_actor::send_watch_calls(const caf::strong_actor_ptr& re
 }
 
 void outbound_connection_actor::refuse(const caf::strong_actor_ptr& reply_to,
-                                       const kv::watch_calls& batch, const error& reason) {
+                                       const kv::watch_request_batch& batch, const error& reason) {
   auto out = make_watch_refusals(address_, batch, reason);
   if (!out.report.updates.empty())
     send(caf::actor_cast<caf::actor>(reply_to), std::move(out));
@@ -142,9 +142,9 @@ void outbound_connection_actor::cancel_watches() {
 /// Routes each event to the owner of its watch, and progress marks to all owners. An event for a
 /// cancelled watch triggers another `watch_end`, because 0.2.0 nodes start a watch even if it was
 /// cancelled while they queried their leader.
-void outbound_connection_actor::handle(kv::watch_report& report) {
+void outbound_connection_actor::handle(kv::watch_update_batch& report) {
   std::map<caf::strong_actor_ptr, actors::watch_replies> out;
-  kv::watch_calls ended;
+  kv::watch_request_batch ended;
   const auto route = [&](kv::watch_id id, kv::watch_notification& update) {
     const auto found = watches_.find(id);
     if (found == watches_.end()) {

@@ -15,7 +15,7 @@ namespace quorate {
 namespace {
 
 using auth::operation;
-using auth::topic;
+using auth::query_kind;
 
 result<void> to_auth_change_result(client_side::client_reply from) {
   const auto done = api::extract_reply<kv::change_result>(std::move(from));
@@ -67,7 +67,7 @@ public:
       [&](auto done) { submit_auth_change(std::move(request), std::move(done)); });
   }
 
-  result<auth::report> query_auth_state(topic about, std::string name = {},
+  result<auth::report> query_auth_state(query_kind about, std::string name = {},
                                         read_level level = read_level::linearizable) const {
     return api::call_and_wait<auth::report>([&](callback<auth::report> done) {
       client::state::handle_of(store_client)
@@ -115,7 +115,7 @@ access_control::access_control(client store) : state_(std::make_shared<state>(st
 }
 
 result<access_status> access_control::status(read_level level) const {
-  const auto found = state_->query_auth_state(topic::any_user, {}, level);
+  const auto found = state_->query_auth_state(query_kind::check_authenticated, {}, level);
   return found ? result<access_status>{access_status{found->enabled, found->revision}}
                : found.error();
 }
@@ -179,24 +179,24 @@ result<void> access_control::revoke(std::string role, key_range keys) const {
 }
 
 result<std::vector<std::string>> access_control::users() const {
-  return extract_names(state_->query_auth_state(topic::users));
+  return extract_names(state_->query_auth_state(query_kind::users));
 }
 
 result<std::vector<std::string>> access_control::roles_of(std::string user) const {
-  return extract_names(state_->query_auth_state(topic::user, std::move(user)));
+  return extract_names(state_->query_auth_state(query_kind::user, std::move(user)));
 }
 
 result<std::vector<std::string>> access_control::roles() const {
-  return extract_names(state_->query_auth_state(topic::roles));
+  return extract_names(state_->query_auth_state(query_kind::roles));
 }
 
 result<std::vector<permission>> access_control::permissions_of(std::string role) const {
-  const auto found = state_->query_auth_state(topic::role, std::move(role));
+  const auto found = state_->query_auth_state(query_kind::role, std::move(role));
   if (!found)
     return found.error();
   std::vector<permission> out;
-  for (const auto& [allows, keys] : found->permissions)
-    out.push_back({static_cast<access_mode>(allows), {keys.from, keys.to}});
+  for (const auto& [allowed_access, keys] : found->permissions)
+    out.push_back({static_cast<access_mode>(allowed_access), {keys.from, keys.to}});
   return out;
 }
 
@@ -204,7 +204,7 @@ result<std::vector<permission>> access_control::permissions_of(std::string role)
 
 result<principal> access_control::check_password(std::string user,
                                                  std::string_view password) const {
-  const auto found = state_->query_auth_state(topic::password, user);
+  const auto found = state_->query_auth_state(query_kind::password, user);
   if (!found)
     return found.error();
   if (!found->enabled)
@@ -235,10 +235,11 @@ void access_control::find_token(std::string_view token, callback<token_state> do
     auto found = extract_auth_report(std::move(from));
     if (!found)
       return found.error();
-    return token_state{std::move(found->holder), std::chrono::milliseconds{found->remaining_ms}};
+    return token_state{std::move(found->token_owner),
+                       std::chrono::milliseconds{found->remaining_ms}};
   };
   client::state::handle_of(state_->store_client)
-    .submit(kv::store_request{auth::question{topic::token, api::hash_of_token(token),
+    .submit(kv::store_request{auth::question{query_kind::token, api::hash_of_token(token),
                                              kv::consistency::linearizable}},
             api::make_reply_callback(std::move(done), to_state));
 }
@@ -246,8 +247,10 @@ void access_control::find_token(std::string_view token, callback<token_state> do
 void access_control::admit(principal requester, clearance needed, read_level level,
                            callback<access_status> done) const {
   constexpr std::uint64_t local_ms_max = 1'000;
-  const auth::question query{
-    needed == clearance::root ? topic::root : topic::any_user, {}, api::to_message(level)};
+  const auth::question query{needed == clearance::root ? query_kind::check_root
+                                                       : query_kind::check_authenticated,
+                             {},
+                             api::to_message(level)};
   api::client_handle handle{client::state::handle_of(state_->store_client), requester, {}};
   const auto to_verdict = [self = state_, identity = std::move(requester),
                            level](client_side::client_reply from) {

@@ -45,11 +45,11 @@ contents describe_header(const file_header& from) {
   out.cluster = from.source_metadata.cluster;
   out.feature_level = from.source_metadata.feature_level;
   out.store = from.source_metadata.store_revision;
-  out.readable = from.source_metadata.first_readable;
-  out.keys = from.source_metadata.keys;
-  out.bytes = from.source_metadata.bytes;
-  out.history_events = from.source_metadata.history_events;
-  out.leases = from.source_metadata.leases;
+  out.readable = from.source_metadata.first_readable_revision;
+  out.keys = from.source_metadata.key_count;
+  out.bytes = from.source_metadata.key_value_bytes;
+  out.history_events = from.source_metadata.history_event_count;
+  out.leases = from.source_metadata.lease_count;
   out.data_bytes = from.image_bytes;
   return out;
 }

@@ -199,7 +199,7 @@ result<std::uint64_t> write_etcd_snapshot(std::string_view image, const file_hea
   const auto outline = machine::view_snapshot(image);
   if (!outline)
     return outline.error();
-  const auto buckets = etcd::buckets_of(*outline, header.source_metadata.applied,
+  const auto buckets = etcd::buckets_of(*outline, header.source_metadata.applied_index,
                                         header.created_ms);
   const auto layout = bolt::compute_layout(buckets);
   const auto total_bytes = layout.file_bytes() + sha256::digest_bytes;

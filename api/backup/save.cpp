@@ -56,7 +56,7 @@ public:
       options_(options),
       deadline_(deadline) {
     next_request_.id = kv::image_id{api::draw_seed() | 1};
-    next_request_.node = options.node;
+    next_request_.node_address = options.node;
   }
   snapshot_downloader(const snapshot_downloader&) = delete;
   snapshot_downloader& operator=(const snapshot_downloader&) = delete;
@@ -74,7 +74,7 @@ public:
       if (!first)
         return first;
       got_reply_ = true;
-      next_request_.node = first->node;
+      next_request_.node_address = first->node_address;
       if (first->image_bytes == 0) {
         std::this_thread::sleep_for(pause);
         continue;

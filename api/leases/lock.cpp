@@ -113,7 +113,7 @@ void lock::state::on_store_reply(client_side::client_reply answer) {
     const std::lock_guard guard{mutex_};
     is_unwanted = entered != nullptr && is_closed_;
     next = entered != nullptr ? queue_entry_->on_reply(entered->results, entered->at_revision)
-                              : queue_entry_->on_reply(found->found, found->store_revision);
+                              : queue_entry_->on_reply(found->range, found->store_revision);
   }
   if (is_unwanted) // The lock was closed while its key was being created.
     return erase_lock_key({});

@@ -20,13 +20,13 @@ namespace quorate::api {
 namespace {
 
 /// Returns the fields that form a chunk's file name, in hexadecimal and separated by `-`.
-std::array<std::uint64_t*, 7> file_name_fields_of(kv::chunk_name& x) {
-  return {&x.cluster.high, &x.cluster.low,          &x.from.at_revision.value,
-          &x.from.skip,    &x.to.at_revision.value, &x.to.skip,
+std::array<std::uint64_t*, 7> file_name_fields_of(kv::chunk_descriptor& x) {
+  return {&x.cluster.high,      &x.cluster.low,          &x.from.at_revision.value,
+          &x.from.event_offset, &x.to.at_revision.value, &x.to.event_offset,
           &x.log_time_ms};
 }
 
-std::string file_name_of(kv::chunk_name name) {
+std::string file_name_of(kv::chunk_descriptor name) {
   std::string out;
   for (const auto* number : file_name_fields_of(name)) {
     std::array<char, 16> digits{};
@@ -37,8 +37,8 @@ std::string file_name_of(kv::chunk_name name) {
 }
 
 /// Returns nullopt if `file` isn't the name of a chunk.
-std::optional<kv::chunk_name> parse_chunk_name(const std::string& file) {
-  kv::chunk_name out;
+std::optional<kv::chunk_descriptor> parse_chunk_name(const std::string& file) {
+  kv::chunk_descriptor out;
   const auto* next = file.data();
   const auto* const end = next + file.size();
   for (auto* number : file_name_fields_of(out)) {
@@ -64,7 +64,7 @@ archive_files::archive_files(std::string directory)
   // nop
 }
 
-std::string archive_files::path_of(const kv::chunk_name& name) const {
+std::string archive_files::path_of(const kv::chunk_descriptor& name) const {
   return history_directory_ + '/' + file_name_of(name);
 }
 
@@ -84,7 +84,7 @@ kv::archive_contents archive_files::list() {
   return out;
 }
 
-void archive_files::write(const kv::chunk_name& name, const shared_bytes& content) {
+void archive_files::write(const kv::chunk_descriptor& name, const shared_bytes& content) {
   if (::mkdir(history_directory_.c_str(), S_IRWXU) == 0)
     chown_to_data_owner(data_directory_, history_directory_);
   const auto path = path_of(name);
@@ -98,7 +98,7 @@ void archive_files::write(const kv::chunk_name& name, const shared_bytes& conten
     drop(name); // The disk is full.
 }
 
-shared_bytes archive_files::read(const kv::chunk_name& name) {
+shared_bytes archive_files::read(const kv::chunk_descriptor& name) {
   const platform::descriptor file{::open(path_of(name).c_str(), O_RDONLY | O_CLOEXEC)};
   struct stat facts {};
   if (!file.is_open() || ::fstat(file.get(), &facts) != 0
@@ -110,7 +110,7 @@ shared_bytes archive_files::read(const kv::chunk_name& name) {
   return out;
 }
 
-void archive_files::drop(const kv::chunk_name& name) {
+void archive_files::drop(const kv::chunk_descriptor& name) {
   ::unlink(path_of(name).c_str());
 }
 

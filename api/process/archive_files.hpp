@@ -14,12 +14,12 @@ public:
   explicit archive_files(std::string directory);
 
   kv::archive_contents list() override;
-  void write(const kv::chunk_name& name, const shared_bytes& content) override;
-  shared_bytes read(const kv::chunk_name& name) override;
-  void drop(const kv::chunk_name& name) override;
+  void write(const kv::chunk_descriptor& name, const shared_bytes& content) override;
+  shared_bytes read(const kv::chunk_descriptor& name) override;
+  void drop(const kv::chunk_descriptor& name) override;
 
 private:
-  std::string path_of(const kv::chunk_name& name) const;
+  std::string path_of(const kv::chunk_descriptor& name) const;
 
   std::string data_directory_;
   std::string history_directory_;

@@ -108,11 +108,12 @@ result<std::vector<queue_info>> list_queues(const client& cluster) {
     if (!page)
       return page.error();
     for (auto& each : page->queues)
-      out.push_back({std::move(each.name), each.ready, each.delayed, each.running, each.failed,
-                     each.schedules, each.workers, std::chrono::milliseconds{each.oldest_ready_ms},
-                     each.is_paused, std::move(each.problem)});
-    request.from = std::move(page->next);
-  } while (!request.from.empty());
+      out.push_back({std::move(each.name), each.ready_jobs, each.delayed_jobs, each.running_jobs,
+                     each.failed_jobs, each.schedule_count, each.worker_count,
+                     std::chrono::milliseconds{each.oldest_ready_ms}, each.is_paused,
+                     std::move(each.schedule_problem)});
+    request.start_name = std::move(page->next_start_name);
+  } while (!request.start_name.empty());
   return out;
 }
 

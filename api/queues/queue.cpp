@@ -38,16 +38,16 @@ result<std::uint64_t> sum_over_job_pages(const client& store, kv::key_range keys
     if (!reply)
       return reply.error();
     std::vector<std::string> names;
-    for (const auto& record : reply->found.records)
+    for (const auto& record : reply->range.records)
       if (auto key = queues::parse_key(record.key); key && key->kind != queues::key_kind::schedule)
         names.push_back(std::move(key->name));
     const auto count = names.empty() ? result<std::uint64_t>{0} : visit(names);
     if (!count)
       return count.error();
     sum += *count;
-    if (!reply->found.more || reply->found.records.empty())
+    if (!reply->range.has_more || reply->range.records.empty())
       return sum;
-    page.query.keys.from = reply->found.records.back().key + '\0';
+    page.query.keys.from = reply->range.records.back().key + '\0';
   }
 }
 

@@ -43,8 +43,9 @@ job to_public(kv::assigned_job assigned, const queues::queue_keys& keys) {
   job out;
   out.value = assigned.value.view();
   out.attempt = assigned.failed_attempts + 1;
-  out.token = fencing_token{assigned.claim.token.value};
-  out.still_claimed = is_there_since(keys.claim_key(assigned.claim.name), assigned.claim.token);
+  out.token = fencing_token{assigned.claim.claim_token.value};
+  out.still_claimed = is_there_since(keys.claim_key(assigned.claim.name),
+                                     assigned.claim.claim_token);
   out.name = std::move(assigned.claim.name);
   out.timeout = std::chrono::milliseconds{
     std::min(assigned.timeout_ms, limits::job_duration_ms_max)};

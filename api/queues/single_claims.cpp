@@ -30,7 +30,7 @@ kv::poll_request make_claim_poll(const std::string& queue, const claim_handle& c
   out.queue = queue;
   out.worker = claim.worker;
   out.lease = claim.lease;
-  out.received = revision{claim.token.value};
+  out.last_received_token = revision{claim.token.value};
   out.policy = api::retry_policy_of(options);
   return out;
 }
@@ -98,7 +98,7 @@ result<std::optional<claimed_job>> queue::claim(const claim_options& options) {
   if (options.keep_waiting && !options.keep_waiting()) { // The caller has cancelled.
     poll = make_claim_poll(name_, handle, policy);
     poll.sequence = result_poll_sequence;
-    poll.results = {{{handle.name, poll.received}, kv::attempt_outcome::released, {}}};
+    poll.results = {{{handle.name, poll.last_received_token}, kv::attempt_outcome::released, {}}};
     static_cast<void>(send_poll(client_, poll)); // After an error, the revocation frees the job.
     client_.revoke(handle.lease, {});
     return std::optional<claimed_job>{};
@@ -114,11 +114,11 @@ result<bool> queue::heartbeat(const claim_handle& claim, const work_options& opt
     return is_alive;
   auto poll = make_claim_poll(name_, claim, options);
   poll.sequence = heartbeat_poll_sequence;
-  poll.held = 1;
+  poll.held_claim_count = 1;
   const auto reply = send_poll(client_, poll);
   if (!reply)
     return reply.error().code == errc::lease_unknown ? result<bool>{false} : reply.error();
-  return !reply->lists_claims;
+  return !reply->has_claim_list;
 }
 
 result<bool> queue::complete(const claim_handle& claim, result<std::string> outcome,
@@ -128,13 +128,14 @@ result<bool> queue::complete(const claim_handle& claim, result<std::string> outc
     outcome = make_error(errc::deadline_exceeded, "The job timed out.");
   auto poll = make_claim_poll(name_, claim, options);
   poll.sequence = result_poll_sequence;
-  poll.results = {queues::to_attempt_result({claim.name, poll.received}, std::move(outcome))};
+  poll.results = {
+    queues::to_attempt_result({claim.name, poll.last_received_token}, std::move(outcome))};
   const auto reply = send_poll(client_, poll);
   if (!reply)
     return reply.error().code == errc::lease_unknown ? result<bool>{false} : reply.error();
-  if (reply->results.empty() || reply->results.front() == kv::result_status::postponed)
+  if (reply->results.empty() || reply->results.front() == kv::job_result_status::resend_later)
     return make_error(errc::overloaded, "The result wasn't recorded; send it again.");
-  if (reply->results.front() == kv::result_status::stale)
+  if (reply->results.front() == kv::job_result_status::stale_claim)
     return false;
   client_.revoke(claim.lease, {});
   return !is_late;

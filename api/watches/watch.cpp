@@ -28,10 +28,10 @@ void watch::state::start(key_range keys, const watch_options& options,
   kv::watch_begin request;
   request.id = id_;
   request.keys = {std::move(keys.from), std::move(keys.to)};
-  request.from = options.from;
-  request.previous = options.previous;
-  request.puts = options.puts;
-  request.erasures = options.erasures;
+  request.start_revision = options.from;
+  request.include_previous = options.previous;
+  request.include_puts = options.puts;
+  request.include_deletions = options.erasures;
   // Only the user keeps this object alive.
   client_->handle().open_watch(std::move(request), options.progress,
                                [self = weak_from_this()](client_side::watch_notification event) {
@@ -103,11 +103,11 @@ void watch::state::on_notification(client_side::watch_notification event) {
 void watch::state::on_batch(kv::watch_batch batch) {
   std::vector<watch_update> updates;
   for (auto& each : batch.events) {
-    if (updates.empty() || each.current.modified != updates.back().at)
-      updates.push_back({each.current.modified, {}, true});
+    if (updates.empty() || each.current.mod_revision != updates.back().at)
+      updates.push_back({each.current.mod_revision, {}, true});
     updates.back().events.push_back(api::to_public(std::move(each)));
   }
-  updates.back().complete = batch.is_complete;
+  updates.back().complete = batch.is_revision_complete;
   enqueue_updates(std::move(updates), true);
 }
 

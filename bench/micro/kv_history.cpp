@@ -76,7 +76,7 @@ void kv_range_all(benchmark::State& state) {
       const auto page = store.content().range(request);
       QUORATE_CHECK(page && !page->records.empty());
       request.keys.from = kv::single_key(page->records.back().key).to;
-      more = page->more;
+      more = page->has_more;
     }
   }
   state.SetItemsProcessed(state.iterations() * static_cast<std::int64_t>(store_key_count));

@@ -20,7 +20,7 @@ void start_watch(kv::watches& watches, std::uint64_t number, const std::string& 
   kv::watch_begin request;
   request.id = kv::watch_id{number};
   request.keys = kv::single_key(key);
-  request.from = revision{store.current_revision().value + 1};
+  request.start_revision = revision{store.current_revision().value + 1};
   watches.start(kv::watcher_id{number % watcher_count + 1}, std::move(request), store);
 }
 

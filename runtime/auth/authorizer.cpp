@@ -242,7 +242,7 @@ result<void> authorizer::check(const kv::txn_step& step) const {
   if (const auto* put = std::get_if<kv::put_step>(&step)) {
     auto allowed = may_put_presence_entry(*put) ? result<void>{}
                                                 : check_key_access(mode::write, put->key);
-    if (allowed && put->previous)
+    if (allowed && put->return_previous)
       allowed = check_key_access(mode::read, put->key);
     return allowed && put->lease ? check_lease_keys_access(mode::write, put->lease) : allowed;
   }
@@ -250,7 +250,8 @@ result<void> authorizer::check(const kv::txn_step& step) const {
     const bool is_own_process = kv::is_single_key(erase->keys)
                                 && owns_presence_entry(erase->keys.from);
     auto allowed = is_own_process ? result<void>{} : check_range_access(mode::write, erase->keys);
-    return allowed && erase->previous ? check_range_access(mode::read, erase->keys) : allowed;
+    return allowed && erase->return_previous ? check_range_access(mode::read, erase->keys)
+                                             : allowed;
   }
   const auto* range = std::get_if<kv::range_query>(&step);
   return range != nullptr ? check_range_access(mode::read, range->keys) : result<void>{};
@@ -296,8 +297,8 @@ result<void> authorizer::check_request(const kv::store_request& request) const {
 
 result<void> authorizer::check(const kv::lease_request& request) const {
   if (request.lease)
-    return request.keys ? check_lease_keys_access(mode::read, request.lease)
-                        : require_authenticated_user();
+    return request.include_keys ? check_lease_keys_access(mode::read, request.lease)
+                                : require_authenticated_user();
   for (const auto& each : leases_.by_id())
     if (auto allowed = check_lease_keys_access(mode::read, each.first); !allowed)
       return allowed;
@@ -305,18 +306,19 @@ result<void> authorizer::check(const kv::lease_request& request) const {
 }
 
 result<void> authorizer::check(const question& query) const {
-  if (query.subject == topic::password || query.subject == topic::token)
+  if (query.subject == query_kind::password || query.subject == query_kind::token)
     return is_trusted(caller_) ? result<void>{}
                                : make_error(errc::not_authorised,
                                             "Only nodes and operators may read password hashes.");
   const bool is_about_caller = user_ != nullptr
-                               && (query.subject == topic::user
+                               && (query.subject == query_kind::user
                                      ? query.name == caller_.user
-                                     : query.subject == topic::role
+                                     : query.subject == query_kind::role
                                          && std::binary_search(user_->roles.begin(),
                                                                user_->roles.end(), query.name));
-  return is_about_caller || query.subject == topic::any_user ? require_authenticated_user()
-                                                             : require_root();
+  return is_about_caller || query.subject == query_kind::check_authenticated
+           ? require_authenticated_user()
+           : require_root();
 }
 
 } // namespace quorate::auth

@@ -11,11 +11,11 @@ namespace quorate::auth {
 inline constexpr auto failed_login_query_name = "failed_login";
 
 inline question make_failed_login_query() {
-  return {topic::any_user, failed_login_query_name, kv::consistency::local};
+  return {query_kind::check_authenticated, failed_login_query_name, kv::consistency::local};
 }
 
 inline bool is_failed_login_query(const question& query) {
-  return query.subject == topic::any_user && query.name == failed_login_query_name;
+  return query.subject == query_kind::check_authenticated && query.name == failed_login_query_name;
 }
 
 } // namespace quorate::auth

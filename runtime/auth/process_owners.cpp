@@ -33,7 +33,7 @@ void process_owners::record_owner(const kv::store& store, const std::string& key
   constexpr std::size_t cleanup_interval = 64;
   if (owners_.size() % cleanup_interval == cleanup_interval - 1)
     remove_owners_of_deleted_keys(store);
-  set_owner(key, {user, store.find_content(key)->created});
+  set_owner(key, {user, store.find_content(key)->create_revision});
 }
 
 bool process_owners::is_owner(const kv::store& store, const std::string& key,
@@ -41,7 +41,7 @@ bool process_owners::is_owner(const kv::store& store, const std::string& key,
   const auto known = owners_.find(key);
   const auto* entry = store.find_content(key);
   return known != owners_.end() && entry != nullptr && known->second.user == user
-         && known->second.create_revision == entry->created;
+         && known->second.create_revision == entry->create_revision;
 }
 
 void process_owners::set_owner(const std::string& key, owner entry) {

@@ -19,10 +19,10 @@ bool has_role(const user& x, const std::string& name) {
 }
 
 /// Merges the sorted permissions that allow `access` into disjoint ranges.
-std::vector<kv::key_range> merge_permissions(const std::vector<grant>& grants, mode access) {
+std::vector<kv::key_range> merge_permissions(const std::vector<key_grant>& grants, mode access) {
   std::vector<kv::key_range> out;
-  for (const auto& [allows, keys] : grants) {
-    if (allows != access && allows != mode::read_write)
+  for (const auto& [allowed_access, keys] : grants) {
+    if (allowed_access != access && allowed_access != mode::read_write)
       continue;
     if (out.empty() || (!out.back().to.empty() && out.back().to < keys.from))
       out.push_back(keys);
@@ -166,7 +166,7 @@ errc registry::change_permissions(const change& request) {
   if (known == nullptr)
     return errc::unknown_role;
   auto grants = known->permissions;
-  const auto is_before = [](const grant& a, const grant& b) {
+  const auto is_before = [](const key_grant& a, const key_grant& b) {
     return std::tie(a.keys.from, a.keys.to) < std::tie(b.keys.from, b.keys.to);
   };
   auto position = std::lower_bound(grants.begin(), grants.end(), request.permission, is_before);
@@ -182,17 +182,17 @@ errc registry::change_permissions(const change& request) {
            : errc::too_many_rights;
 }
 
-role registry::make_role(std::vector<grant> permissions) {
+role registry::make_role(std::vector<key_grant> permissions) {
   role out{std::move(permissions), {}, {}};
   out.readable = merge_permissions(out.permissions, mode::read);
   out.writable = merge_permissions(out.permissions, mode::write);
   const auto is_for = [](const kv::key_range& keys) {
-    return [keys](const grant& x) { return x.keys.from == keys.from && x.keys.to == keys.to; };
+    return [keys](const key_grant& x) { return x.keys.from == keys.from && x.keys.to == keys.to; };
   };
   const auto& grants = out.permissions;
   const auto shared = std::find_if(grants.begin(), grants.end(),
                                    is_for(kv::prefix_range(std::string{kv::process_key_prefix})));
-  if (shared != grants.end() && shared->allows != mode::read
+  if (shared != grants.end() && shared->allowed_access != mode::read
       && std::any_of(grants.begin(), grants.end(),
                      is_for(kv::single_key(std::string{kv::confined_role_marker_key})))) {
     auto remaining = grants;
@@ -299,24 +299,24 @@ result<report> registry::evaluate(const question& query, std::uint64_t log_time_
   out.enabled = enabled_;
   out.revision = revision_;
   const auto* named_user = find_user(query.name);
-  if (query.subject == topic::users || query.subject == topic::roles) {
-    out.names = query.subject == topic::users ? keys_of(users_) : keys_of(roles_);
-  } else if (query.subject == topic::user) {
+  if (query.subject == query_kind::users || query.subject == query_kind::roles) {
+    out.names = query.subject == query_kind::users ? keys_of(users_) : keys_of(roles_);
+  } else if (query.subject == query_kind::user) {
     if (named_user == nullptr)
       return make_error(errc::unknown_user);
     out.names = named_user->roles;
-  } else if (query.subject == topic::role) {
+  } else if (query.subject == query_kind::role) {
     const auto* named_role = find_role(query.name);
     if (named_role == nullptr)
       return make_error(errc::unknown_role);
     out.permissions = named_role->permissions;
-  } else if (query.subject == topic::password && named_user != nullptr) {
+  } else if (query.subject == query_kind::password && named_user != nullptr) {
     out.hash = named_user->password_hash;
   } else if (const auto found = tokens_.find(query.name);
-             query.subject == topic::token && found != tokens_.end()) {
+             query.subject == query_kind::token && found != tokens_.end()) {
     const auto& [name, since, expires_ms] = found->second;
     if (expires_ms > log_time_ms && is_login_valid(name, since)) {
-      out.holder = {proof::password, name, since};
+      out.token_owner = {proof::password, name, since};
       out.remaining_ms = expires_ms - log_time_ms;
     }
   }

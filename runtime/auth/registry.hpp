@@ -25,7 +25,7 @@ namespace quorate::auth {
 inline constexpr const char* root = "root";
 
 struct role {
-  std::vector<grant> permissions; ///< Sorted by key range.
+  std::vector<key_grant> permissions; ///< Sorted by key range.
   /// The permissions merged into sorted ranges that neither overlap nor touch.
   std::vector<kv::key_range> readable;
   std::vector<kv::key_range> writable;
@@ -112,7 +112,7 @@ private:
                       std::optional<Record> replacement);
   void resolve_roles(user& account) const;
   void set_token(const std::string& hash, std::optional<token> replacement);
-  static role make_role(std::vector<grant> permissions);
+  static role make_role(std::vector<key_grant> permissions);
 
   bool enabled_ = false;
   std::uint64_t revision_ = 0;

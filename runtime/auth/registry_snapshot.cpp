@@ -41,13 +41,13 @@ bool load_records(base::decoder& in, std::size_t count_max, Take take) {
   return true;
 }
 
-bool are_sorted_and_nonempty(const std::vector<grant>& grants) {
-  const auto is_out_of_order = [](const grant& a, const grant& b) {
+bool are_sorted_and_nonempty(const std::vector<key_grant>& grants) {
+  const auto is_out_of_order = [](const key_grant& a, const key_grant& b) {
     return std::tie(a.keys.from, a.keys.to) >= std::tie(b.keys.from, b.keys.to);
   };
   return std::adjacent_find(grants.begin(), grants.end(), is_out_of_order) == grants.end()
          && std::none_of(grants.begin(), grants.end(),
-                         [](const grant& x) { return kv::is_empty(x.keys); });
+                         [](const key_grant& x) { return kv::is_empty(x.keys); });
 }
 
 } // namespace

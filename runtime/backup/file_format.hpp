@@ -30,7 +30,7 @@ struct file_header {
   std::uint16_t format = 1;
   std::uint64_t created_ms = 0; ///< Unix time, by the writer's clock.
   std::uint64_t image_bytes = 0;
-  kv::image_metadata source_metadata;
+  kv::snapshot_image_metadata source_metadata;
   bool is_etcd_snapshot = false; ///< The source is an etcd snapshot. Not serialized.
 };
 

@@ -34,9 +34,9 @@ std::uint64_t undated_revision_jump(std::uint64_t now_ms) noexcept {
 /// Returns a hash that identifies the backup.
 std::uint64_t hash_of(const file_header& header) {
   base::hasher sum;
-  for (const auto x :
-       {header.source_metadata.cluster.high, header.source_metadata.cluster.low,
-        header.source_metadata.applied.value, header.source_metadata.state_hash, header.created_ms})
+  for (const auto x : {header.source_metadata.cluster.high, header.source_metadata.cluster.low,
+                       header.source_metadata.applied_index.value,
+                       header.source_metadata.state_hash, header.created_ms})
     sum.add(x);
   return sum.value();
 }
@@ -47,7 +47,7 @@ result<machine::machine> load_state_machine(const file_header& header, std::stri
                       "the backup is from a cluster at feature level "
                         + std::to_string(header.source_metadata.feature_level)
                         + ": use a newer build.");
-  auto out = machine::machine::load(image, {header.source_metadata.applied, term{1}});
+  auto out = machine::machine::load(image, {header.source_metadata.applied_index, term{1}});
   if (out && out->state_hash() != header.source_metadata.state_hash)
     return make_error(errc::malformed,
                       "the backup's content doesn't match the state of the node that produced it.");
@@ -126,7 +126,7 @@ result<storage::write_batch> make_restore_batch(const file_header& header, machi
   nodes->check_invariants();
   const auto jump = restore_revision_jump(header, node.now_ms);
   auto snapshot = std::make_shared<raft::snapshot>();
-  snapshot->last = {log_index{header.source_metadata.applied.value + jump}, term{1}};
+  snapshot->last = {log_index{header.source_metadata.applied_index.value + jump}, term{1}};
   snapshot->config = nodes->configuration();
   state.reset_for_new_cluster(std::move(*nodes), snapshot->last,
                               revision_after_restore(header, node).value

@@ -14,30 +14,35 @@ namespace quorate::base {
 
 /// Accepts any number: a newer node may reply with a code that this build doesn't know.
 template <>
-struct enum_bounds<errc> : enum_between<errc, errc::none, errc{UINT16_MAX}> {};
+struct enum_bounds<errc> : contiguous_enum_range<errc, errc::none, errc{UINT16_MAX}> {};
 
 template <>
 struct enum_bounds<node_state>
-  : enum_between<node_state, node_state::auto_join, node_state::standby> {};
+  : contiguous_enum_range<node_state, node_state::auto_join, node_state::standby> {};
 
 template <>
-struct enum_bounds<node_role> : enum_between<node_role, node_role::outsider, node_role::leaving> {};
+struct enum_bounds<node_role>
+  : contiguous_enum_range<node_role, node_role::outsider, node_role::leaving> {};
 
 template <>
 struct enum_bounds<lifecycle_event>
-  : enum_between<lifecycle_event, lifecycle_event::provision, lifecycle_event::resume> {};
+  : contiguous_enum_range<lifecycle_event, lifecycle_event::provision, lifecycle_event::resume> {};
 
 template <>
-struct enum_bounds<initiator> : enum_between<initiator, initiator::operator_, initiator::node> {};
+struct enum_bounds<initiator>
+  : contiguous_enum_range<initiator, initiator::operator_, initiator::node> {};
 
 template <>
-struct enum_bounds<disk_room> : enum_between<disk_room, disk_room::enough, disk_room::none> {};
+struct enum_bounds<disk_room>
+  : contiguous_enum_range<disk_room, disk_room::enough, disk_room::none> {};
 
 template <>
-struct enum_bounds<op_state> : enum_between<op_state, op_state::unknown, op_state::refused> {};
+struct enum_bounds<op_state>
+  : contiguous_enum_range<op_state, op_state::unknown, op_state::refused> {};
 
 template <>
 struct enum_bounds<raft::entry_kind>
-  : enum_between<raft::entry_kind, raft::entry_kind::noop, raft::entry_kind::membership> {};
+  : contiguous_enum_range<raft::entry_kind, raft::entry_kind::noop, raft::entry_kind::membership> {
+};
 
 } // namespace quorate::base

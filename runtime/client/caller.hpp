@@ -45,7 +45,7 @@ using call_id = strong<struct client_call_tag, std::uint64_t>;
 
 /// A request as the user submitted it.
 using client_request = std::variant<kv::put, kv::erase, kv::read_request, kv::change,
-                                    kv::invocation, kv::store_request,
+                                    kv::procedure_invocation, kv::store_request,
                                     membership::reconfigure_request, ops::question,
                                     ops::nodes_request, ops::transfer_request, auth::change>;
 

@@ -67,11 +67,11 @@ kv::txn lock_queue_entry::make_enqueue_txn(shared_bytes value) const {
 kv::range_query lock_queue_entry::predecessor_query() const {
   kv::range_query out;
   out.keys = kv::prefix_range(prefix_);
-  out.sort_by = kv::ordering::created;
+  out.sort_by = kv::sort_target::created;
   out.descending = true;
   out.limit = keys_per_query;
   out.keys_only = true;
-  out.created_max = page_cursor_ ? revision{page_cursor_.value - 1} : create_revision_;
+  out.max_create_revision = page_cursor_ ? revision{page_cursor_.value - 1} : create_revision_;
   return out;
 }
 
@@ -87,7 +87,8 @@ lock_queue_entry::next_step lock_queue_entry::on_reply(const kv::txn_result& rep
     return on_reply(*found, store_revision);
   if (found->records.empty())
     return entry_lost{};
-  create_revision_ = found->records.front().created; // An earlier attempt has created the key.
+  create_revision_ = found->records.front().create_revision; // An earlier attempt has created the
+                                                             // key.
   return query_again{};
 }
 
@@ -100,7 +101,7 @@ lock_queue_entry::next_step lock_queue_entry::on_reply(const kv::range_result& r
                          [&](const kv::record& x) { return x.key == key_; });
     if (entry == records.end())
       return entry_lost{};
-    create_revision_ = entry->created;
+    create_revision_ = entry->create_revision;
     last_seen_revision_ = store_revision;
     ++entry;
   }
@@ -110,7 +111,7 @@ lock_queue_entry::next_step lock_queue_entry::on_reply(const kv::range_result& r
     page_cursor_ = {};
     return predecessor{entry->key, revision{store_revision.value + 1}};
   }
-  page_cursor_ = reply.more && !records.empty() ? records.back().created : revision{};
+  page_cursor_ = reply.has_more && !records.empty() ? records.back().create_revision : revision{};
   return page_cursor_
            ? lock_queue_entry::next_step{query_again{}}
            : lock_queue_entry::next_step{lock_grant{revision{last_seen_revision_.value + 1}}};

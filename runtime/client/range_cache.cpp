@@ -31,11 +31,11 @@ std::vector<range_cache::change> range_cache::on_read_reply(result<kv::store_rep
   }
   if (partial_read_records_.empty())
     read_revision_ = reply->store_revision;
-  auto& records = reply->found.records;
+  auto& records = reply->range.records;
   partial_read_records_.insert(partial_read_records_.end(),
                                std::make_move_iterator(records.begin()),
                                std::make_move_iterator(records.end()));
-  if (reply->found.more && !records.empty())
+  if (reply->range.has_more && !records.empty())
     return {};
   state_ = state::watching;
   failure_ = {};
@@ -50,7 +50,7 @@ std::vector<range_cache::change> range_cache::replace_records(std::vector<kv::re
   auto before = std::exchange(records_, {});
   for (auto& record : fresh) {
     const auto old = before.find(record.key);
-    if (old == before.end() || old->second.modified != record.modified)
+    if (old == before.end() || old->second.mod_revision != record.mod_revision)
       out.push_back({record.key, record});
     if (old != before.end())
       before.erase(old);
@@ -64,7 +64,7 @@ std::vector<range_cache::change> range_cache::replace_records(std::vector<kv::re
 kv::watch_begin range_cache::watch_request() const {
   kv::watch_begin out;
   out.keys = keys_;
-  out.from = revision{revision_.value + 1};
+  out.start_revision = revision{revision_.value + 1};
   return out;
 }
 
@@ -92,7 +92,7 @@ std::vector<range_cache::change> range_cache::apply(kv::watch_batch batch) {
   std::vector<change> out;
   partial_events_.insert(partial_events_.end(), std::make_move_iterator(batch.events.begin()),
                          std::make_move_iterator(batch.events.end()));
-  if (!batch.is_complete)
+  if (!batch.is_revision_complete)
     return out;
   for (auto& event : std::exchange(partial_events_, {})) {
     if (event.erased) {
@@ -103,7 +103,7 @@ std::vector<range_cache::change> range_cache::apply(kv::watch_batch batch) {
     out.push_back({event.current.key, event.current});
     records_.insert_or_assign(event.current.key, std::move(event.current));
   }
-  revision_ = revision{batch.next.value - 1};
+  revision_ = revision{batch.next_revision.value - 1};
   return out;
 }
 
@@ -113,12 +113,12 @@ std::vector<watch_notification> split_by_revision(watch_notification update) {
     return {std::move(update)};
   std::vector<watch_notification> out;
   for (auto& event : batch->events) {
-    const revision next{event.current.modified.value + 1};
-    if (out.empty() || std::get<kv::watch_batch>(out.back()).next != next)
+    const revision next{event.current.mod_revision.value + 1};
+    if (out.empty() || std::get<kv::watch_batch>(out.back()).next_revision != next)
       out.emplace_back(kv::watch_batch{batch->id, {}, next, true});
     std::get<kv::watch_batch>(out.back()).events.push_back(std::move(event));
   }
-  std::get<kv::watch_batch>(out.back()).is_complete = batch->is_complete;
+  std::get<kv::watch_batch>(out.back()).is_revision_complete = batch->is_revision_complete;
   return out;
 }
 

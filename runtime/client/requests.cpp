@@ -17,7 +17,7 @@ result<void> validate_client_request(const client_request& request) {
     return kv::check_request(kv::request{*read});
   if (const auto* change = std::get_if<kv::change>(&request))
     return kv::check_change(*change);
-  if (const auto* run = std::get_if<kv::invocation>(&request))
+  if (const auto* run = std::get_if<kv::procedure_invocation>(&request))
     return kv::check_procedure_invocation(*run);
   if (const auto* auth_change = std::get_if<auth::change>(&request))
     return kv::check_auth_change(*auth_change);
@@ -29,7 +29,7 @@ result<void> validate_client_request(const client_request& request) {
 bool is_write(const client_request& request) {
   return std::holds_alternative<kv::put>(request) || std::holds_alternative<kv::erase>(request)
          || std::holds_alternative<kv::change>(request)
-         || std::holds_alternative<kv::invocation>(request)
+         || std::holds_alternative<kv::procedure_invocation>(request)
          || std::holds_alternative<auth::change>(request);
 }
 
@@ -48,7 +48,7 @@ const std::string& required_node_of(const client_request& request) {
   static const std::string none;
   const auto* asked = std::get_if<kv::store_request>(&request);
   const auto* image = asked != nullptr ? std::get_if<kv::image_request>(asked) : nullptr;
-  return image != nullptr ? image->node : none;
+  return image != nullptr ? image->node_address : none;
 }
 
 request_content to_wire_write_request(const client_request& request,
@@ -56,7 +56,7 @@ request_content to_wire_write_request(const client_request& request,
   if (const auto* change = std::get_if<kv::change>(&request))
     return kv::store_request{kv::make_change_request(kv::session_change{
       position.session, position.sequence, position.first_unacked_sequence, *change})};
-  if (const auto* run = std::get_if<kv::invocation>(&request))
+  if (const auto* run = std::get_if<kv::procedure_invocation>(&request))
     return kv::store_request{kv::procedure_request{position.session, position.sequence,
                                                    position.first_unacked_sequence, *run}};
   if (const auto* auth_change = std::get_if<auth::change>(&request))

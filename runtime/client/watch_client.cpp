@@ -103,10 +103,11 @@ void watch_client::request_progress(kv::watch_id id, revision reached) {
 bool watch_client::report_progress_if_reached(watch& watched) {
   if (!watched.progress_target)
     return true;
-  if (watched.buffered_batch || watched.request.from <= watched.progress_target)
+  if (watched.buffered_batch || watched.request.start_revision <= watched.progress_target)
     return false;
   watched.progress_target = revision{};
-  effects_.notifications.emplace_back(watched.request.id, watch_progress{watched.request.from});
+  effects_.notifications.emplace_back(watched.request.id,
+                                      watch_progress{watched.request.start_revision});
   return true;
 }
 
@@ -162,7 +163,7 @@ void watch_client::schedule_retry(watch& watched, std::uint64_t now_ms) {
   watched.node_awaits_ack = false;
   if (!std::exchange(watched.interrupted, true))
     effects_.notifications.emplace_back(watched.request.id,
-                                        watch_availability{false, watched.request.from});
+                                        watch_availability{false, watched.request.start_revision});
   set_timer(watched, now_ms + watched.backoff_ms / 2 + rng_.below(watched.backoff_ms / 2 + 1));
   watched.backoff_ms = base::backoff{options_.backoff_ms_min, options_.backoff_ms_max}
                          .next_delay_ms(watched.backoff_ms);
@@ -262,13 +263,14 @@ void watch_client::on_watch_started(const std::string& from, const kv::watch_beg
   watched->start_deadline_ms = 0;
   watched->backoff_ms = options_.backoff_ms_min;
   set_timer(*watched, 0);
-  if (!watched->request.from)
-    watched->request.from = begun.next;
+  if (!watched->request.start_revision)
+    watched->request.start_revision = begun.next_revision;
   if (!std::exchange(watched->start_reported, true))
-    effects_.notifications.emplace_back(watched->request.id, watch_started{watched->request.from});
+    effects_.notifications.emplace_back(watched->request.id,
+                                        watch_started{watched->request.start_revision});
   if (std::exchange(watched->interrupted, false))
     effects_.notifications.emplace_back(watched->request.id,
-                                        watch_availability{true, watched->request.from});
+                                        watch_availability{true, watched->request.start_revision});
   if (!report_progress_if_reached(*watched)) // Repeat the pending progress request at the new node.
     send(from, kv::watch_request_progress{begun.id, watched->progress_target});
 }
@@ -277,25 +279,27 @@ void watch_client::on_batch(const std::string& from, kv::watch_batch batch) {
   auto* watched = find_or_cancel_attempt(from, batch.id);
   if (watched == nullptr)
     return;
-  const auto resumed = watched->request.from;
+  const auto resumed = watched->request.start_revision;
   const auto repeated = std::min<std::size_t>(
     watched->events_to_skip,
     static_cast<std::size_t>(
       std::count_if(batch.events.begin(), batch.events.end(),
-                    [&](const kv::watch_event& e) { return e.current.modified == resumed; })));
+                    [&](const kv::watch_event& e) { return e.current.mod_revision == resumed; })));
   batch.events.erase(batch.events.begin(),
                      batch.events.begin() + static_cast<std::ptrdiff_t>(repeated));
   watched->events_to_skip -= repeated;
   // Count the events of an incomplete revision, so that they can be skipped after a failover.
   const auto of_next = static_cast<std::size_t>(
-    std::count_if(batch.events.begin(), batch.events.end(),
-                  [&](const kv::watch_event& e) { return e.current.modified == batch.next; }));
-  watched->partial_revision_events = batch.is_complete ? 0
-                                                       : of_next
-                                                           + (batch.next == resumed
-                                                                ? watched->partial_revision_events
-                                                                : 0);
-  watched->request.from = batch.next;
+    std::count_if(batch.events.begin(), batch.events.end(), [&](const kv::watch_event& e) {
+      return e.current.mod_revision == batch.next_revision;
+    }));
+  watched->partial_revision_events = batch.is_revision_complete
+                                       ? 0
+                                       : of_next
+                                           + (batch.next_revision == resumed
+                                                ? watched->partial_revision_events
+                                                : 0);
+  watched->request.start_revision = batch.next_revision;
   watched->node_awaits_ack = true;
   if (watched->awaits_user_ack)
     watched->buffered_batch = std::move(batch);
@@ -318,13 +322,14 @@ void watch_client::on_progress_mark(const std::string& from, const kv::watch_mar
     return;
   for (const auto id : there->second) {
     auto& watched = watches_.at(id);
-    const bool behind = std::find(mark.lagging.begin(), mark.lagging.end(), watched.attempt_id)
-                        != mark.lagging.end();
-    if (watched.is_confirmed && !behind && watched.request.from < mark.next) {
-      watched.request.from = mark.next;
+    const bool behind = std::find(mark.lagging_watches.begin(), mark.lagging_watches.end(),
+                                  watched.attempt_id)
+                        != mark.lagging_watches.end();
+    if (watched.is_confirmed && !behind && watched.request.start_revision < mark.next_revision) {
+      watched.request.start_revision = mark.next_revision;
       watched.partial_revision_events = watched.events_to_skip = 0;
       if (watched.wants_progress && !watched.awaits_user_ack)
-        effects_.notifications.emplace_back(id, watch_progress{mark.next});
+        effects_.notifications.emplace_back(id, watch_progress{mark.next_revision});
       report_progress_if_reached(watched);
     }
   }

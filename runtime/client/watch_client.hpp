@@ -86,7 +86,7 @@ public:
   // -- effects ------------------------------------------------------------------------------------
 
   struct effects {
-    std::map<std::string, kv::watch_calls> requests_by_node; ///< By the node's address.
+    std::map<std::string, kv::watch_request_batch> requests_by_node; ///< By the node's address.
     std::vector<std::pair<kv::watch_id, watch_notification>> notifications; ///< By the ids that
                                                                             ///< users chose.
   };

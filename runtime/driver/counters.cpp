@@ -86,7 +86,7 @@ struct message_size_estimator {
     return sum;
   }
   std::uint64_t operator()(const membership::first_entry& m) const {
-    return (*this)(m.sender) + m.change.size();
+    return (*this)(m.sender) + m.encoded_delta.size();
   }
 };
 

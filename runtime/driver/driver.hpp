@@ -71,7 +71,7 @@ public:
   }
   void receive(node_mail incoming);
   void on_persisted(const storage::persisted& done);
-  void on_chunk_read(kv::chunk_read found);
+  void on_chunk_read(kv::chunk_read_result found);
   /// Sets whether this node has clients that expect minutes of history, such as etcd clients. While
   /// any member does, all members keep history on disk after it is evicted from memory.
   void set_archive_wanted(bool wanted) noexcept {

@@ -166,8 +166,8 @@ result<membership::log_seen> driver::probe_replication(const ops::health_request
   const auto now = node_.replica->core.current_status();
   membership::log_seen out;
   out.leader_term = now.current_term;
-  out.entry = query.entry;
-  if (query.leader_term != now.current_term || !query.entry) {
+  out.entry = query.probe_index;
+  if (query.leader_term != now.current_term || !query.probe_index) {
     out.entry = now.last_log_position.index;
     if (node_.check_disk_space().code == errc::none) {
       const auto at = node_.replica->core.propose_noop();

@@ -143,7 +143,7 @@ void driver::enforce_auth_change() {
     node_.replica->core.persist_commit();
 }
 
-void driver::on_chunk_read(kv::chunk_read found) {
+void driver::on_chunk_read(kv::chunk_read_result found) {
   archive_.on_chunk_read(std::move(found));
 }
 

@@ -62,7 +62,7 @@ void snapshot_download::on_snapshot_started(const machine::machine& state) {
 }
 
 void snapshot_download::on_snapshot_completed(log_index at, const shared_bytes& image) {
-  if (is_waiting_for_snapshot() && metadata_ && metadata_->applied == at)
+  if (is_waiting_for_snapshot() && metadata_ && metadata_->applied_index == at)
     snapshot_data_ = image;
 }
 

@@ -55,7 +55,7 @@ private:
   kv::image_id id_{}; ///< Zero if there is no download.
   /// The last released download, which a late request must not restart.
   kv::image_id last_ended_download_id_{};
-  std::optional<kv::image_metadata> metadata_;
+  std::optional<kv::snapshot_image_metadata> metadata_;
   shared_bytes snapshot_data_;
   std::uint64_t last_request_ms_ = 0;
 };

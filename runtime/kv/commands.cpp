@@ -117,7 +117,7 @@ result<command> read_without_principal(const shared_bytes& from) {
     out = whole.error();
   else if (found.format == reply_replacement_format
            && found.content.index() == session_procedure_tag)
-    std::get<session_procedure>(found.content).replaces_reply = true;
+    std::get<session_procedure>(found.content).replaces_provisional_reply = true;
   else if (found.format != expected_format_of(found))
     out = make_error(errc::malformed, "The command has format " + std::to_string(found.format)
                                         + ", which this build doesn't know.");
@@ -139,7 +139,8 @@ shared_bytes make_housekeeping_entry(housekeeping payload) {
 }
 
 shared_bytes make_procedure_entry(session_procedure payload) {
-  const auto format = payload.replaces_reply ? reply_replacement_format : command_format_v3;
+  const auto format = payload.replaces_provisional_reply ? reply_replacement_format
+                                                         : command_format_v3;
   return encode_command(format, std::move(payload));
 }
 

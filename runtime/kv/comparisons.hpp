@@ -28,13 +28,13 @@ inline bool comparison_holds(const comparison& condition, const key_version& cur
   case compare_target::value:
     return current && relation_holds(condition.op, current.value.view(), condition.value.view());
   case compare_target::version:
-    return relation_holds(condition.op, current.version, condition.number);
+    return relation_holds(condition.op, current.version, condition.numeric_operand);
   case compare_target::created:
-    return relation_holds(condition.op, current.created.value, condition.number);
+    return relation_holds(condition.op, current.create_revision.value, condition.numeric_operand);
   case compare_target::modified:
-    return relation_holds(condition.op, current.modified.value, condition.number);
+    return relation_holds(condition.op, current.mod_revision.value, condition.numeric_operand);
   case compare_target::lease:
-    return relation_holds(condition.op, current.lease.value, condition.number);
+    return relation_holds(condition.op, current.lease.value, condition.numeric_operand);
   }
   return false;
 }

@@ -19,14 +19,14 @@ namespace quorate::kv {
 /// One version of a key: its value and metadata.
 struct key_version {
   stored_value value;
-  revision modified{}; ///< Zero if the key is absent.
-  revision created{};
+  revision mod_revision{}; ///< Zero if the key is absent.
+  revision create_revision{};
   std::uint64_t version = 0;
   lease_id lease{};
   std::uint64_t hash = 0; ///< Cached contribution to the store's hash.
 
   explicit operator bool() const noexcept {
-    return static_cast<bool>(modified);
+    return static_cast<bool>(mod_revision);
   }
 };
 

@@ -17,11 +17,11 @@ enum class record_tag : std::uint8_t { end = 0, value = 1, erased = 2 };
 
 /// Archive chunks use the same encoding.
 inline void write_key_version(base::encoder& out, const key_version& item) {
-  out.value(item.modified);
+  out.value(item.mod_revision);
   if (!item)
     return;
   out.value(item.value.view());
-  out.value(item.created);
+  out.value(item.create_revision);
   out.value(item.version);
   out.value(item.lease);
 }

@@ -16,7 +16,7 @@ watch_event archived_event_for_watch(const store& source, const archived_event& 
   watch_event out;
   out.erased = !event.new_version;
   out.current = record_of(event.key, event.new_version);
-  out.current.modified = event.position.at_revision;
+  out.current.mod_revision = event.position.at_revision;
   if (previous && event.old_version
       && event.position.at_revision > source.oldest_retained_revision())
     out.previous = record_of(event.key, event.old_version);
@@ -31,7 +31,7 @@ void watches::mark_all_lagging(revision unseen) {
   for (auto& [id, holder] : watchers_)
     for (auto& [which, x] : holder.active_watches)
       if (!x.is_lagging) {
-        mark_lagging(x, {std::max(unseen, x.spec.from), 0});
+        mark_lagging(x, {std::max(unseen, x.spec.start_revision), 0});
         schedule_catch_up(x);
       }
 }
@@ -80,7 +80,7 @@ std::vector<event_number> watches::find_events_for_catch_up(const watch& watched
                                                             std::size_t count_max) {
   const auto& events = source.events();
   const auto first = events.first_at_or_after(watched.resume_position.at_revision)
-                     + watched.resume_position.skip;
+                     + watched.resume_position.event_offset;
   const auto end = source.events_end_number();
   std::vector<event_number> out;
   if (is_single_key(watched.spec.keys)) {
@@ -142,7 +142,8 @@ void watches::catch_up_from_archive(watch& watched, const store& source, std::si
       continue;
     if (is_send_limit_reached(watched))
       return suspend_catch_up(watched, archived->position);
-    add_event_to_batch(watched, archived_event_for_watch(source, *archived, watched.spec.previous));
+    add_event_to_batch(watched,
+                       archived_event_for_watch(source, *archived, watched.spec.include_previous));
   }
   yield_catch_up(watched, std::min(from->descriptor().to, memory));
 }
@@ -178,7 +179,7 @@ void watches::on_chunk_found(const std::shared_ptr<const chunk>& found) {
 /// available.
 void watches::on_chunk_missing(const history_position& position, const store& at) {
   for (auto* watched :
-       take_watches_awaiting_chunk(position, {position.at_revision, position.skip + 1}))
+       take_watches_awaiting_chunk(position, {position.at_revision, position.event_offset + 1}))
     fail_watch(*watched, make_error(errc::compacted), at.oldest_event_revision());
 }
 

@@ -38,8 +38,8 @@ void watches::start(const pending_watch& pending, const store& source) {
   auto found = take_pending(pending);
   if (!found)
     return;
-  if (!found->spec.from)
-    found->spec.from = revision{source.current_revision().value + 1};
+  if (!found->spec.start_revision)
+    found->spec.start_revision = revision{source.current_revision().value + 1};
   start(pending.owner, std::move(found->spec), source);
   if (found->progress_target_revision)
     request_progress(pending.owner, pending.id, found->progress_target_revision);

@@ -11,7 +11,11 @@
 namespace quorate::kv {
 
 inline record record_of(const std::string& key, const key_version& x, bool with_value = true) {
-  return {key,    with_value ? x.value.bytes() : shared_bytes{}, x.created, x.modified, x.version,
+  return {key,
+          with_value ? x.value.bytes() : shared_bytes{},
+          x.create_revision,
+          x.mod_revision,
+          x.version,
           x.lease};
 }
 
@@ -30,18 +34,20 @@ bool passes_revision_filters(const range_query& query, const Content& item) {
   const auto within = [](revision at, revision min, revision max) {
     return at >= min && (!max || at <= max);
   };
-  return within(item.created, query.created_min, query.created_max)
-         && within(item.modified, query.modified_min, query.modified_max);
+  return within(item.create_revision, query.min_create_revision, query.max_create_revision)
+         && within(item.mod_revision, query.min_mod_revision, query.max_mod_revision);
 }
 
 /// Returns true if `a` sorts before `b`. Doesn't support ordering by key.
 template <class Content>
-bool sorts_before(ordering order, const Content& a, const Content& b) {
+bool sorts_before(sort_target order, const Content& a, const Content& b) {
   const auto number_of = [order](const Content& x) {
-    return order == ordering::version ? x.version
-                                      : (order == ordering::created ? x.created : x.modified).value;
+    return order == sort_target::version
+             ? x.version
+             : (order == sort_target::created ? x.create_revision : x.mod_revision).value;
   };
-  return order == ordering::value ? a.value.view() < b.value.view() : number_of(a) < number_of(b);
+  return order == sort_target::value ? a.value.view() < b.value.view()
+                                     : number_of(a) < number_of(b);
 }
 
 inline error sorted_range_too_large_error() {

@@ -168,7 +168,7 @@ std::optional<procedure_reply> sessions::execute(session_procedure call, log_ind
                                                  std::uint64_t log_time_ms, store& target,
                                                  const write_authorization& authorization) {
   highest_reply_kind_used_ = reply_kind::procedure;
-  const bool is_outdated = call.computed_at < last_invalidation_index_
+  const bool is_outdated = call.computed_at_index < last_invalidation_index_
                            && !mutated(mutant::procedure_builds_on_refused_writes);
   bool has_unapplied_writes = !call.writes.blocks.empty();
   std::optional<procedure_reply> out;
@@ -187,7 +187,8 @@ std::optional<procedure_reply> sessions::execute(session_procedure call, log_ind
     return to_cached_reply(*out);
   };
   const auto dedup = execute_once({call.session, call.sequence, call.ack_below,
-                                   authorization.required_session_owner, call.replaces_reply},
+                                   authorization.required_session_owner,
+                                   call.replaces_provisional_reply},
                                   log_time_ms, action);
   // An outdated entry needn't invalidate other runs: any run that read its writes is outdated, too.
   if (has_unapplied_writes && !is_outdated)

@@ -23,7 +23,7 @@ write_result store::apply(write request) {
   std::visit(
     [&](auto& content) {
       const auto found = find_live_key(content.key);
-      const auto at = found == live_keys_.end() ? revision{} : found->second.current.modified;
+      const auto at = found == live_keys_.end() ? revision{} : found->second.current.mod_revision;
       if (!precondition_holds(content.pre, at)) {
         if (mutated(mutant::refusal_takes_revision))
           ++current_revision_.value;
@@ -66,7 +66,7 @@ write_result store::make_precondition_failure(key_map::const_iterator found) con
   write_result result;
   result.outcome = errc::precondition_failed;
   if (found != live_keys_.end()) {
-    result.at = found->second.current.modified;
+    result.at = found->second.current.mod_revision;
     result.current = found->second.current.value.bytes();
   }
   return result;
@@ -79,7 +79,7 @@ read_result store::get(std::string_view key) const {
   if (found == live_keys_.end())
     return result;
   result.value = found->second.current.value.bytes();
-  result.at = found->second.current.modified;
+  result.at = found->second.current.mod_revision;
   return result;
 }
 
@@ -109,14 +109,14 @@ void store::put_key(std::string&& key, key_map::iterator found, stored_value&& v
                     lease_id lease) {
   key_version fresh;
   fresh.value = std::move(value);
-  fresh.modified = next_revision();
-  fresh.created = fresh.modified;
+  fresh.mod_revision = next_revision();
+  fresh.create_revision = fresh.mod_revision;
   fresh.version = 1;
   fresh.lease = lease;
   if (found == live_keys_.end()) {
     found = insert_entry(std::move(key));
   } else if (has_history()) { // Release 0.1.0 doesn't track versions.
-    fresh.created = found->second.current.created;
+    fresh.create_revision = found->second.current.create_revision;
     fresh.version = found->second.current.version + 1;
     if (!lease && mutated(mutant::lease_takes_what_left_it))
       fresh.lease = found->second.current.lease;
@@ -184,10 +184,10 @@ std::uint64_t store::hash_of(std::string_view key, const key_version& item) {
   base::hasher result;
   result.add(key);
   result.add(item.value.view());
-  result.add(item.modified.value);
-  if (item.created == item.modified && item.version == 1 && !item.lease)
+  result.add(item.mod_revision.value);
+  if (item.create_revision == item.mod_revision && item.version == 1 && !item.lease)
     return result.value();
-  result.add(item.created.value);
+  result.add(item.create_revision.value);
   result.add(item.version);
   result.add(item.lease.value);
   return result.value();

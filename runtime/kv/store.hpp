@@ -233,7 +233,7 @@ public:
   template <class Visitor>
   void for_each(Visitor visit) const {
     for (auto& [key, state] : live_keys_)
-      visit(key, state.current.value.view(), state.current.modified);
+      visit(key, state.current.value.view(), state.current.mod_revision);
   }
 
   // -- incremental snapshots ----------------------------------------------------------------------

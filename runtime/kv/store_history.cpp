@@ -95,13 +95,13 @@ void store::execute(const archiving& op) {
 }
 
 change_result store::apply_operation(compaction& op) {
-  if (op.up_to > current_revision_)
+  if (op.up_to_revision > current_revision_)
     return make_change_result(errc::future_revision, current_revision_);
-  if (op.up_to <= oldest_retained_revision())
+  if (op.up_to_revision <= oldest_retained_revision())
     return make_change_result(errc::compacted, oldest_retained_revision());
-  if (op.up_to > compacted_revision_)
-    compact(op.up_to);
-  compact_archive(op.up_to);
+  if (op.up_to_revision > compacted_revision_)
+    compact(op.up_to_revision);
+  compact_archive(op.up_to_revision);
   return make_change_result(errc::none, current_revision_);
 }
 
@@ -192,8 +192,8 @@ void store::execute(const housekeeping& op) {
 
 /// The dispatcher reads the effects from the store, so no result is returned.
 void store::execute(dispatch changes) {
-  if (changes.done_lease.lease)
-    execute(change{changes.done_lease});
+  if (changes.completed_jobs_lease.lease)
+    execute(change{changes.completed_jobs_lease});
   for (auto& transaction : changes.transactions)
     execute(change{std::move(transaction)});
 }

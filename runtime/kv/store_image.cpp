@@ -31,10 +31,11 @@ bool read_value(base::decoder& in, stored_value& x) {
 }
 
 bool read_key_version(base::decoder& in, key_version& x) {
-  if (!in.value(x.modified) || !x)
+  if (!in.value(x.mod_revision) || !x)
     return !in.failed();
-  return read_value(in, x.value) && in.value(x.created) && in.value(x.version) && in.value(x.lease)
-         && ((x.created && x.created <= x.modified && x.version != 0)
+  return read_value(in, x.value) && in.value(x.create_revision) && in.value(x.version)
+         && in.value(x.lease)
+         && ((x.create_revision && x.create_revision <= x.mod_revision && x.version != 0)
              || in.fail("a value has revisions that don't fit"));
 }
 
@@ -131,7 +132,7 @@ bool store::write_snapshot_keys(snapshot_cursor& state, std::string& out, std::s
     } else if (item) {
       f.value(key.first);
       f.value(item.value.view());
-      f.value(item.modified);
+      f.value(item.mod_revision);
     }
     ++(is_live ? live : tombstone);
   }
@@ -211,11 +212,11 @@ bool store::load_without_history(base::decoder& in) {
   for (std::uint64_t i = 0; i < count; ++i) {
     std::string key;
     key_version item;
-    if (!in.value(key) || !read_value(in, item.value) || !in.value(item.modified))
+    if (!in.value(key) || !read_value(in, item.value) || !in.value(item.mod_revision))
       return false;
-    if (!item.modified || item.modified > last)
+    if (!item.mod_revision || item.mod_revision > last)
       return in.fail("a value has a revision that the store hasn't reached");
-    item.created = item.modified;
+    item.create_revision = item.mod_revision;
     item.version = 1;
     if (!append_loaded_key(in, std::move(key), std::move(item)))
       return false;
@@ -262,9 +263,9 @@ bool store::load_with_history(base::decoder& in, bool with_archive) {
     return false;
   for (const auto& [key, state] : live_keys_) {
     const bool has_event = state.newest_event != 0;
-    if (has_event ? history_.event_at(state.newest_event).rev != state.current.modified
+    if (has_event ? history_.event_at(state.newest_event).rev != state.current.mod_revision
                       || history_.event_at(state.newest_event).is_deletion
-                  : state.current.modified >= oldest_event_revision_)
+                  : state.current.mod_revision >= oldest_event_revision_)
       return in.fail("a key has what no event gave it");
     if (!state.current.lease)
       continue;
@@ -302,7 +303,7 @@ bool store::load_keys(base::decoder& in) {
     key_version item;
     if (!in.value(key) || !read_key_version(in, item))
       return false;
-    if (!item || item.modified > current_revision_)
+    if (!item || item.mod_revision > current_revision_)
       return in.fail("a value has a revision that the store hasn't reached");
     if (!append_loaded_key(in, std::move(key), std::move(item)))
       return false;
@@ -332,10 +333,10 @@ bool store::load_events(base::decoder& in) {
       tombstone_index_.insert(tombstones_.try_emplace(key).first);
     auto& entry = found != live_keys_.end() ? *found : *tombstones_.find(key);
     const auto last = entry.second.newest_event;
-    const bool fits = last == 0 ? before.modified < oldest_event_revision_
+    const bool fits = last == 0 ? before.mod_revision < oldest_event_revision_
                       : history_.event_at(last).is_deletion
                         ? !before
-                        : before.modified == history_.event_at(last).rev;
+                        : before.mod_revision == history_.event_at(last).rev;
     if (!fits || (erased && !before))
       return in.fail("an event doesn't fit the one before it of its key");
     if (before)

@@ -194,30 +194,30 @@ void store::visit_range(const key_range& keys, revision at, bool descending, Vis
 result<range_result> store::range(const range_query& query, std::size_t bytes_max) const {
   if (auto readable = check_revision_readable(query.at_revision); !readable)
     return readable.error();
-  if (query.sort_by != ordering::key && !query.count_only)
+  if (query.sort_by != sort_target::key && !query.count_only)
     return read_sorted_range(query, bytes_max, over_limit::refuse);
   range_result out;
   record_collector found{!query.keys_only};
   visit_range(query.keys, query.at_revision, query.descending,
               [&](const std::string& key, const key_version& item) {
                 ++out.count;
-                if (query.count_only || out.more || !passes_revision_filters(query, item))
+                if (query.count_only || out.has_more || !passes_revision_filters(query, item))
                   return true;
-                out.more = found.reply_bytes() >= bytes_max
-                           || (query.limit != 0 && found.size() == query.limit);
-                if (out.more)
+                out.has_more = found.reply_bytes() >= bytes_max
+                               || (query.limit != 0 && found.size() == query.limit);
+                if (out.has_more)
                   return query.with_count;
                 found.add(key, item);
                 return true;
               });
   out.records = found.take_records();
-  if (out.more && !query.with_count)
+  if (out.has_more && !query.with_count)
     out.count = 0;
   return out;
 }
 
 result<range_result> store::range_after_writes(const range_query& query) const {
-  if (query.sort_by != ordering::key && !query.count_only)
+  if (query.sort_by != sort_target::key && !query.count_only)
     return read_sorted_range(query, limits::txn_reply_bytes_max, over_limit::truncate);
   return range(query, limits::txn_reply_bytes_max);
 }
@@ -243,8 +243,8 @@ result<range_result> store::read_sorted_range(const range_query& query, std::siz
     return query.descending ? sorts_before(query.sort_by, *b.version, *a.version)
                             : sorts_before(query.sort_by, *a.version, *b.version);
   });
-  out.more = query.limit != 0 && query.limit < matches.size();
-  if (out.more)
+  out.has_more = query.limit != 0 && query.limit < matches.size();
+  if (out.has_more)
     matches.resize(query.limit);
   std::size_t bytes = 0;
   for (const auto& each : matches) {
@@ -255,7 +255,7 @@ result<range_result> store::read_sorted_range(const range_query& query, std::siz
     if (may_refuse)
       return sorted_range_too_large_error();
     out.records.pop_back();
-    out.more = true;
+    out.has_more = true;
     break;
   }
   return out;

@@ -90,7 +90,7 @@ void txn_executor::select_branches() {
     if (selected_branches_[i].steps != nullptr)
       for (const auto& step : *selected_branches_[i].steps)
         if (const auto* inner = std::get_if<block_step>(&step))
-          enter(inner->block);
+          enter(inner->block_index);
 }
 
 const key_version* txn_executor::find_current_version(const std::string& key) const {
@@ -122,7 +122,7 @@ void txn_executor::allow_incremental_erase(std::size_t erase_batch_size) {
     if (each.steps != nullptr)
       for (const auto& step : *each.steps) {
         const auto* erasure = std::get_if<erase_step>(&step);
-        if (erasure != nullptr && !erasure->previous)
+        if (erasure != nullptr && !erasure->return_previous)
           ++erasures;
         else if (!std::holds_alternative<block_step>(step))
           return;
@@ -166,7 +166,7 @@ result<void> txn_executor::check_executable(const put_step& step) {
       return make_error(errc::lease_unknown);
     ++put_counts_by_lease_[step.lease];
   }
-  if (step.previous && existing != nullptr)
+  if (step.return_previous && existing != nullptr)
     reply_bytes_ += size_of(record_of(step.key, *existing));
   return {};
 }
@@ -182,14 +182,14 @@ result<void> txn_executor::check_lease_key_limits() const {
 result<void> txn_executor::check_executable(const erase_step& step) {
   if (erase_batch_size_ != 0)
     return {};
-  if (is_single_key(step.keys) && !step.previous) { // Avoids a cache miss on the next key.
+  if (is_single_key(step.keys) && !step.return_previous) { // Avoids a cache miss on the next key.
     erased_key_count_ += find_current_version(step.keys.from) != nullptr ? 1 : 0;
     return {};
   }
   for (auto [next, end] = find_range(store_.live_keys_, store_.live_key_index_, step.keys);
        next != end && erased_key_count_ <= limits::keys_per_change_max; ++next) {
     ++erased_key_count_;
-    if (step.previous)
+    if (step.return_previous)
       reply_bytes_ += size_of(record_of(next->first, next->second.current));
   }
   return {};
@@ -246,7 +246,7 @@ txn_result txn_executor::run(store* target) {
       [&](const auto& action) {
         if constexpr (std::is_same_v<std::decay_t<decltype(action)>, block_step>) {
           done.emplace_back(block_step{static_cast<std::uint32_t>(out.blocks.size())});
-          enter(action.block);
+          enter(action.block_index);
         } else {
           done.push_back(execute_step(action, target));
         }
@@ -261,7 +261,7 @@ txn_step_result txn_executor::execute_step(const put_step& step, store* target) 
   put_done out;
   const auto found = target->find_live_key(step.key);
   const bool is_there = found != target->live_keys_.end();
-  if (step.previous && is_there)
+  if (step.return_previous && is_there)
     out.previous = record_of(step.key, found->second.current);
   auto value = step.keep_value ? found->second.current.value : stored_value{step.value};
   const auto lease = step.keep_lease ? found->second.current.lease : step.lease;
@@ -272,7 +272,7 @@ txn_step_result txn_executor::execute_step(const put_step& step, store* target) 
 txn_step_result txn_executor::execute_step(const erase_step& step, store* target) {
   QUORATE_CHECK(target != nullptr, "from", step.keys.from);
   erase_done out;
-  if (is_single_key(step.keys) && !step.previous) {
+  if (is_single_key(step.keys) && !step.return_previous) {
     if (const auto found = target->find_live_key(step.keys.from);
         found != target->live_keys_.end()) {
       target->delete_key(found);
@@ -289,7 +289,7 @@ txn_step_result txn_executor::execute_step(const erase_step& step, store* target
       partly_erased_range_ = &step.keys;
       break;
     }
-    if (step.previous)
+    if (step.return_previous)
       out.previous.push_back(record_of(found->first, found->second.current));
     target->delete_key(found);
     ++out.count;

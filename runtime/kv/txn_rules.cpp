@@ -157,13 +157,13 @@ result<void> check_block_structure(const txn& transaction) {
     for (const auto* branch : {&block.then, &block.otherwise})
       for (const auto& step : *branch)
         if (const auto* inner = std::get_if<block_step>(&step)) {
-          if (inner->block <= i || inner->block >= count || named[inner->block])
+          if (inner->block_index <= i || inner->block_index >= count || named[inner->block_index])
             return make_error(
               errc::invalid_argument,
               "A step names a block that doesn't follow its own block, or that another step "
               "names.");
-          named[inner->block] = true;
-          used[inner->block] = used[i];
+          named[inner->block_index] = true;
+          used[inner->block_index] = used[i];
         }
   }
   return {};
@@ -209,7 +209,7 @@ result<write_set> collect_branch_writes(const std::vector<txn_step>& steps,
     else if (const auto* erase = std::get_if<erase_step>(&step))
       out.add(*erase);
     else if (const auto* block = std::get_if<block_step>(&step))
-      out.add(inner[block->block]);
+      out.add(inner[block->block_index]);
     out.next_step();
   }
   return out.finish();

@@ -93,7 +93,7 @@ result<void> check_fields(const txn& x) {
 }
 
 result<void> check_fields(const compaction& x) {
-  if (!x.up_to)
+  if (!x.up_to_revision)
     return make_error(errc::invalid_argument, "A compaction needs a revision.");
   return {};
 }
@@ -196,8 +196,8 @@ result<void> check_fields(const poll_request& input) {
   for (const auto& each : input.results) {
     if (each.claim.name.empty() || each.claim.name.size() > limits::job_name_bytes_max)
       return invalid("A result names no valid job.");
-    if (each.text.size() > limits::job_bytes_max)
-      return too_large_error(errc::value_too_large, "result", each.text.size(),
+    if (each.output_or_error.size() > limits::job_bytes_max)
+      return too_large_error(errc::value_too_large, "result", each.output_or_error.size(),
                              limits::job_bytes_max);
   }
   return {};
@@ -249,7 +249,7 @@ result<void> check_change(const change& input) {
   return std::visit([](const auto& content) { return check_fields(content); }, input);
 }
 
-result<void> check_procedure_invocation(const invocation& input) {
+result<void> check_procedure_invocation(const procedure_invocation& input) {
   if (input.input.size() > limits::value_bytes_max)
     return too_large_error(errc::value_too_large, "input", input.input.size(),
                            limits::value_bytes_max);

@@ -47,7 +47,7 @@ result<void> check_change(const change& input);
 /// `value_too_large` if a transaction of that size doesn't fit into a log entry.
 result<void> check_request_size(std::size_t bytes);
 /// Errors: `invalid_argument` for an invalid procedure name; `value_too_large`. O(1).
-result<void> check_procedure_invocation(const invocation& input);
+result<void> check_procedure_invocation(const procedure_invocation& input);
 /// Errors: `invalid_argument`, `key_too_large`. O(1).
 result<void> check_auth_change(const auth::change& input);
 

@@ -22,7 +22,7 @@ watch_event make_watch_event(const store& source, event_number number, bool prev
   out.erased = event.is_deletion;
   if (event.is_deletion) {
     out.current.key = event.key->first;
-    out.current.modified = event.rev;
+    out.current.mod_revision = event.rev;
   } else {
     out.current = record_of(event.key->first, has);
   }
@@ -40,7 +40,7 @@ std::size_t size_of(const watch_event& x) {
 // -- watch lifecycle ------------------------------------------------------------------------------
 
 void watches::start(watcher_id subscriber, watch_begin request, const store& source) {
-  QUORATE_CHECK(request.from, "watch", request.id.value);
+  QUORATE_CHECK(request.start_revision, "watch", request.id.value);
   scan(source);
   const auto id = request.id;
   auto& owner = find_or_add_watcher(subscriber);
@@ -49,17 +49,17 @@ void watches::start(watcher_id subscriber, watch_begin request, const store& sou
   if (watch_count_ >= limits::watches_max)
     return refuse(subscriber, id,
                   make_error(errc::overloaded, "The node has reached its limit of watches."));
-  if (request.from < source.oldest_watchable_revision())
+  if (request.start_revision < source.oldest_watchable_revision())
     return refuse(subscriber, id, make_error(errc::compacted), source.oldest_watchable_revision());
   auto& watched = owner.active_watches[id];
   watched.owner = &owner;
   watched.spec = std::move(request);
   ++watch_count_;
   index_.add(watched.spec.keys, watched);
-  send_update(watched, watch_begun{id, watched.spec.from});
-  if (watched.spec.from > source.current_revision())
+  send_update(watched, watch_begun{id, watched.spec.start_revision});
+  if (watched.spec.start_revision > source.current_revision())
     return;
-  mark_lagging(watched, {watched.spec.from, 0});
+  mark_lagging(watched, {watched.spec.start_revision, 0});
   schedule_catch_up(watched);
 }
 
@@ -133,7 +133,7 @@ bool watches::try_report_progress(watch& watched) {
   if (watched.awaits_ack || watched.is_lagging || !watched.batch.empty()
       || watched.progress_target_revision > scanned_revision_)
     return false;
-  send_batch(watched, std::max(revision{scanned_revision_.value + 1}, watched.spec.from));
+  send_batch(watched, std::max(revision{scanned_revision_.value + 1}, watched.spec.start_revision));
   return true;
 }
 
@@ -252,7 +252,8 @@ void watches::scan(const store& source) {
 }
 
 bool watches::passes_event_filter(const watch& watched, revision at, bool erased) {
-  return at >= watched.spec.from && (erased ? watched.spec.erasures : watched.spec.puts);
+  return at >= watched.spec.start_revision
+         && (erased ? watched.spec.include_deletions : watched.spec.include_puts);
 }
 
 void watches::dispatch_event(const store& source, event_number number) {
@@ -272,7 +273,7 @@ void watches::dispatch_event(const store& source, event_number number) {
     }
     if (watched.batch.empty())
       watches_with_unsent_batch_.push_back(&watched);
-    auto& first = made[watched.spec.previous ? 1 : 0];
+    auto& first = made[watched.spec.include_previous ? 1 : 0];
     if (first != nullptr)
       return add_event_to_batch(watched, *first);
     add_event_to_batch(watched, source, number);
@@ -281,14 +282,14 @@ void watches::dispatch_event(const store& source, event_number number) {
 }
 
 void watches::add_event_to_batch(watch& watched, const store& at, event_number number) {
-  add_event_to_batch(watched, make_watch_event(at, number, watched.spec.previous));
+  add_event_to_batch(watched, make_watch_event(at, number, watched.spec.include_previous));
 }
 
 void watches::add_event_to_batch(watch& watched, watch_event next) {
   const auto bytes = size_of(next);
   watched.batch_bytes += bytes;
   watched.owner->bytes_in_flight += bytes;
-  watched.last_batched_revision = next.current.modified;
+  watched.last_batched_revision = next.current.mod_revision;
   watched.batch.push_back(std::move(next));
 }
 
@@ -314,8 +315,8 @@ void watches::send_batch(watch& watched, revision next) {
   watch_batch out;
   out.id = watched.spec.id;
   out.events = std::exchange(watched.batch, {});
-  out.next = next;
-  out.is_complete = watched.last_batched_revision != next;
+  out.next_revision = next;
+  out.is_revision_complete = watched.last_batched_revision != next;
   watched.awaits_ack = true;
   if (next > watched.progress_target_revision)
     watched.progress_target_revision = revision{};
@@ -332,7 +333,7 @@ void watches::notify_progress() {
     if (owner.lagging_watch_count > 0) // Skipping the loop keeps idle watches free of cost.
       for (const auto& [own_id, watched] : owner.active_watches)
         if (watched.is_lagging && !mutated(mutant::watch_mark_runs_ahead))
-          out.lagging.push_back(own_id);
+          out.lagging_watches.push_back(own_id);
     outgoing_updates_.push_back({id, std::move(out)});
   }
 }

@@ -334,8 +334,8 @@ void machine::reset_for_new_cluster(membership::nodes_config nodes, raft::log_po
     store_.skip_revisions(revision_jump);
 }
 
-kv::image_metadata machine::snapshot_metadata() const {
-  kv::image_metadata out;
+kv::snapshot_image_metadata machine::snapshot_metadata() const {
+  kv::snapshot_image_metadata out;
   out.cluster_name = nodes_.identity().name;
   out.cluster = nodes_.identity().cluster;
   const bool has_more_than_store = auth_registry_.revision() != 0
@@ -343,14 +343,15 @@ kv::image_metadata machine::snapshot_metadata() const {
                                    || !nodes_.labels().empty();
   out.feature_level = has_more_than_store ? nodes_.feature_level()
                                           : std::min(nodes_.feature_level(), history_feature_level);
-  out.applied = applied_position_.index;
+  out.applied_index = applied_position_.index;
   out.state_hash = state_hash();
   out.store_revision = store_.current_revision();
-  out.first_readable = store_.oldest_revision_in_memory();
-  out.keys = store_.size();
-  out.bytes = store_.key_value_bytes();
-  out.history_events = store_.events().end_event_number() - store_.events().first_event_number();
-  out.leases = store_.leases().size();
+  out.first_readable_revision = store_.oldest_revision_in_memory();
+  out.key_count = store_.size();
+  out.key_value_bytes = store_.key_value_bytes();
+  out.history_event_count = store_.events().end_event_number()
+                            - store_.events().first_event_number();
+  out.lease_count = store_.leases().size();
   return out;
 }
 

@@ -169,7 +169,7 @@ public:
   }
 
   /// Returns the metadata for a snapshot of the current state. O(members + log events).
-  kv::image_metadata snapshot_metadata() const;
+  kv::snapshot_image_metadata snapshot_metadata() const;
 
   /// Equal on all replicas that have applied the same entries. O(1).
   std::uint64_t state_hash() const;

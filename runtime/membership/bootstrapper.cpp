@@ -72,15 +72,15 @@ void bootstrapper::on(const std::string& from, const founder_word& m) {
 void bootstrapper::on(const std::string& from, first_entry& m) {
   if (m.sender.self.storage == self_.storage || !record_peer_status(from, m.sender))
     return;
-  if (cluster_ && !m.decided)
+  if (cluster_ && !m.is_decided)
     send_reply(from, m.sender);
   if (cluster_ || pending_write_)
     return;
-  auto next = decode_bootstrap_entry(m.attempt, std::move(m.change));
+  auto next = decode_bootstrap_entry(m.attempt_term, std::move(m.encoded_delta));
   const auto* local_row = next ? next->find_by_storage_id(self_.storage) : nullptr;
   const bool is_new = !accepted_entry_ || (next && accepted_entry_->cluster() != next->cluster());
   const bool is_named = local_row != nullptr && local_row->name == self_.name;
-  if (is_named && m.decided) {
+  if (is_named && m.is_decided) {
     // A different accepted entry that includes the sender can never be decided, because the sender
     // already has another log.
     if (!accepted_entry_ || !is_new
@@ -186,14 +186,14 @@ std::uint64_t bootstrapper::next_tick_ms() const noexcept {
 
 /// Records a node's status. Returns false if the message is stale or too many nodes are tracked.
 bool bootstrapper::record_peer_status(const std::string& from, const founder_word& m) {
-  highest_seen_attempt_ = std::max(highest_seen_attempt_, m.attempt);
+  highest_seen_attempt_ = std::max(highest_seen_attempt_, m.attempt_term);
   const auto known = peers_.find(m.self.name);
   if (known == peers_.end() && peers_.size() >= tracked_peers_max)
     return false;
   if (known != peers_.end() && known->second.status.self.storage == m.self.storage) {
     const auto& last = known->second.status;
     if (m.self.boot.counter < last.self.boot.counter
-        || (!m.cluster && (last.cluster || m.attempt < last.attempt)))
+        || (!m.cluster && (last.cluster || m.attempt_term < last.attempt_term)))
       return false;
   }
   peers_[m.self.name] = {m, from, now_ms_};
@@ -209,10 +209,10 @@ founder_word bootstrapper::local_status(bool wants_reply) const {
   out.config = config_;
   out.self = self_;
   out.wants_reply = wants_reply;
-  out.attempt = last_accepted_attempt_;
+  out.attempt_term = last_accepted_attempt_;
   out.cluster = cluster_;
   if (!cluster_ && accepted_entry_)
-    out.accepted = accepted_entry_->cluster();
+    out.accepted_fingerprint = accepted_entry_->cluster();
   return out;
 }
 
@@ -338,7 +338,7 @@ bool bootstrapper::peer_has_accepted(const std::string& name) const {
   const auto known = peers_.find(name);
   const auto* member = accepted_entry_->find_by_name(name);
   return known != peers_.end() && known->second.status.self.storage == member->storage
-         && known->second.status.accepted == accepted_entry_->cluster();
+         && known->second.status.accepted_fingerprint == accepted_entry_->cluster();
 }
 
 /// Returns whether the accepted entry can no longer be decided, or an operator has chosen not to
@@ -355,7 +355,8 @@ bool bootstrapper::should_abandon_entry() const {
       return is_bootstrap_forced_;
     const auto& status = known->second.status;
     return status.self.storage != member.storage
-           || (status.accepted != last.cluster() && status.attempt >= last.attempt_term);
+           || (status.accepted_fingerprint != last.cluster()
+               && status.attempt_term >= last.attempt_term);
   };
   return waited || !entry_matches_config(last)
          || std::any_of(last.members().begin(), last.members().end(), cannot_accept);

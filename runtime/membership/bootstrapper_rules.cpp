@@ -64,8 +64,8 @@ bool bootstrapper::proposer_abandoned_entry() const {
   if (known == peers_.end() || known->second.status.self.storage != proposer.storage)
     return false;
   const auto& status = known->second.status;
-  return status.attempt >= accepted_entry_->attempt_term
-         && status.accepted != accepted_entry_->cluster() && !status.cluster;
+  return status.attempt_term >= accepted_entry_->attempt_term
+         && status.accepted_fingerprint != accepted_entry_->cluster() && !status.cluster;
 }
 
 /// Returns whether `next` may replace the accepted entry, which requires that the accepted entry is

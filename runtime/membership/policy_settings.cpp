@@ -7,23 +7,26 @@
 
 namespace quorate {
 
-static_assert(std::get<0>(policy_rows).max_value == limits::members_max);
+static_assert(std::get<0>(policy_table).max_value == limits::members_max);
 
 bool operator==(const membership_policy& a, const membership_policy& b) noexcept {
   bool equal = true;
-  for_each_setting([&](const auto& row) { equal = equal && a.*row.value == b.*row.value; });
+  for_each_policy_setting(
+    [&](const auto& row) { equal = equal && a.*row.policy_field == b.*row.policy_field; });
   return equal;
 }
 
 policy_change policy_change::to(const membership_policy& policy) {
   policy_change out;
-  for_each_setting([&](const auto& row) { out.*row.change = policy.*row.value; });
+  for_each_policy_setting(
+    [&](const auto& row) { out.*row.change_field = policy.*row.policy_field; });
   return out;
 }
 
 membership_policy policy_change::applied_to(membership_policy before) const {
-  for_each_setting(
-    [&](const auto& row) { before.*row.value = (this->*row.change).value_or(before.*row.value); });
+  for_each_policy_setting([&](const auto& row) {
+    before.*row.policy_field = (this->*row.change_field).value_or(before.*row.policy_field);
+  });
   return before;
 }
 
@@ -53,12 +56,12 @@ result<void> validate(const membership_policy& policy) {
 
 result<void> validate_except_target_size(const membership_policy& policy) {
   result<void> valid;
-  for_each_setting([&](const auto& row) {
-    const std::uint64_t value = policy.*row.value;
-    const auto most = row.member == "min_members" ? policy.target_members : row.max_value;
-    if (!valid || row.member == "target_members" || (value >= row.min_value && value <= most))
+  for_each_policy_setting([&](const auto& row) {
+    const std::uint64_t value = policy.*row.policy_field;
+    const auto most = row.field_name == "min_members" ? policy.target_members : row.max_value;
+    if (!valid || row.field_name == "target_members" || (value >= row.min_value && value <= most))
       return;
-    valid = make_error(errc::policy_out_of_range, std::string{row.member} + " must be "
+    valid = make_error(errc::policy_out_of_range, std::string{row.field_name} + " must be "
                                                     + std::to_string(row.min_value) + " to "
                                                     + std::to_string(most) + ", but "
                                                     + std::to_string(value) + " was requested.");

@@ -28,19 +28,19 @@ constexpr std::string_view setting_name(std::string_view member) {
 
 template <std::size_t I>
 option_spec<membership_policy> option_for_setting() {
-  constexpr auto setting = std::get<I>(policy_rows);
-  const option_labels labels{setting.option, setting.member, setting.help};
-  if constexpr (has_ms_suffix(setting.member)) {
-    return milliseconds_option<setting.value>(
+  constexpr auto setting = std::get<I>(policy_table);
+  const option_labels labels{setting.option_name, setting.field_name, setting.help};
+  if constexpr (has_ms_suffix(setting.field_name)) {
+    return milliseconds_option<setting.policy_field>(
       labels,
       duration_range_rule(milliseconds{setting.min_value}, milliseconds{setting.max_value}));
-  } else if constexpr (std::is_same_v<decltype(setting.value), bool membership_policy::*>) {
-    return option<setting.value>(labels, boolean_rule());
+  } else if constexpr (std::is_same_v<decltype(setting.policy_field), bool membership_policy::*>) {
+    return option<setting.policy_field>(labels, boolean_rule());
   } else {
     auto allowed = count_range_rule(setting.min_value, setting.max_value);
-    if (setting.member == "min_members")
+    if (setting.field_name == "min_members")
       allowed.range_description = "0 to the target";
-    return option<setting.value>(labels, allowed);
+    return option<setting.policy_field>(labels, allowed);
   }
 }
 
@@ -64,7 +64,7 @@ std::uint64_t numeric_value_of(const option_value& value) {
 template <>
 const std::vector<option_spec<membership_policy>>& table() {
   static const auto found = options_for_settings(
-    std::make_index_sequence<std::tuple_size_v<decltype(policy_rows)>>{});
+    std::make_index_sequence<std::tuple_size_v<decltype(policy_table)>>{});
   return found;
 }
 
@@ -112,9 +112,9 @@ result<void> turn(policy_change& change, std::string_view setting, std::string_v
       return refusal(options::out_of_range_message(r.validation_rule, *wanted, value));
     membership_policy updated;
     r.write(updated, std::move(*wanted));
-    for_each_setting([&](const auto& row) {
-      if (row.member == r.labels.member_path)
-        change.*row.change = updated.*row.value;
+    for_each_policy_setting([&](const auto& row) {
+      if (row.field_name == r.labels.member_path)
+        change.*row.change_field = updated.*row.policy_field;
     });
     return {};
   }

@@ -33,8 +33,8 @@ key_set write_set_of_job_dispatch(const kv::dispatch& changes) {
     auto keys = write_set_of(transaction).keys;
     std::move(keys.begin(), keys.end(), std::back_inserter(out.keys));
   }
-  if (changes.done_lease.lease)
-    out.leases.push_back(changes.done_lease.lease);
+  if (changes.completed_jobs_lease.lease)
+    out.leases.push_back(changes.completed_jobs_lease.lease);
   return out;
 }
 

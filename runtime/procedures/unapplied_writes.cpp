@@ -35,7 +35,7 @@ void unapplied_writes::add_procedure_writes(log_index index, const kv::txn& writ
       const auto* before = find(key, applied);
       content = {put->value,
                  newest_revision_,
-                 before != nullptr ? before->created : newest_revision_,
+                 before != nullptr ? before->create_revision : newest_revision_,
                  before != nullptr ? before->version + 1 : 1,
                  put->lease,
                  0};

@@ -38,14 +38,14 @@ queue_dispatcher& dispatcher::get_queue_and_mark_changed(const std::string& name
 void dispatcher::handle_poll(membership::request_token token, kv::poll_request request,
                              const leader_state& leader) {
   const auto refuse = [&](error reason) { replies_.push_back({token, std::move(reason)}); };
-  if (leader.store.current_revision() < request.received) // A newer leader has answered this
-                                                          // worker.
+  if (leader.store.current_revision() < request.last_received_token) // A newer leader has answered
+                                                                     // this worker.
     return refuse(make_error(errc::no_leader));
   if (leader.store.leases().find(request.lease) == nullptr)
     return refuse(make_error(errc::lease_unknown));
   if (leader.store.leases().size() >= limits::leases_max && !request.results.empty())
     return refuse(make_error(errc::too_many_leases)); // Completed jobs need a lease.
-  if (worker_count_ >= limits::queue_workers_max && request.received == revision{})
+  if (worker_count_ >= limits::queue_workers_max && request.last_received_token == revision{})
     return refuse(make_error(errc::overloaded, "The leader tracks at most 100,000 workers."));
   auto& polled = get_queue_and_mark_changed(request.queue);
   worker_count_ -= polled.worker_count();
@@ -154,9 +154,9 @@ void dispatcher::step_queue(const std::string& name, const leader_state& leader,
   kv::dispatch changes{{}, entry.take_transactions()};
   const bool grants = entry.completed_job_count() != 0 && !result_lease_.grant_index;
   if (grants)
-    changes.done_lease = {result_lease_.id,
-                          options_.result_retention_ms
-                            + options_.result_retention_ms / result_lease_window_divisor};
+    changes.completed_jobs_lease = {result_lease_.id,
+                                    options_.result_retention_ms
+                                      + options_.result_retention_ms / result_lease_window_divisor};
   const auto index = changes.transactions.empty() ? result<log_index>{log_index{}}
                                                   : propose(std::move(changes));
   if (index && *index) {
@@ -184,10 +184,10 @@ result<kv::queue_list_reply> dispatcher::list_queues(
     if (!may_read(each.state().keys()))
       continue;
     auto summary = each.summary(leader);
-    if (each.state().empty() && summary.workers == 0)
+    if (each.state().empty() && summary.worker_count == 0)
       continue;
     if (out.queues.size() == limits::queues_per_page_max) {
-      out.next = name;
+      out.next_start_name = name;
       break;
     }
     summary.name = name;

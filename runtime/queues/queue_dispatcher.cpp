@@ -61,7 +61,7 @@ void queue_dispatcher::add_poll(membership::request_token token, kv::poll_reques
 
 void queue_dispatcher::send_empty_reply(const open_poll& poll) {
   kv::poll_reply reply;
-  reply.results.assign(poll.request.results.size(), kv::result_status::postponed);
+  reply.results.assign(poll.request.results.size(), kv::job_result_status::resend_later);
   replies_.push_back({poll.token, std::move(reply)});
 }
 
@@ -122,7 +122,7 @@ void queue_dispatcher::record_job_results(const leader_state& leader, base::rand
   const auto& request = poll.request;
   const auto& keys = state_.keys();
   poll.are_results_processed = true;
-  poll.job_result_statuses.assign(request.results.size(), kv::result_status::postponed);
+  poll.job_result_statuses.assign(request.results.size(), kv::job_result_status::resend_later);
   txn_builder batch;
   std::set<std::string_view> changed; // A transaction may change a key only once.
   for (std::size_t i = 0; i < request.results.size() && entry.has_capacity(batch.estimated_bytes());
@@ -132,25 +132,25 @@ void queue_dispatcher::record_job_results(const leader_state& leader, base::rand
     const bool holds_claim = state_.index().has_claim(attempt.claim, request.lease)
                              || mutated(mutant::job_recorded_without_claim);
     if (!holds_claim || !changed.insert(attempt.claim.name).second) {
-      status = kv::result_status::stale;
+      status = kv::job_result_status::stale_claim;
       continue;
     }
     const auto job = state_.find_job(leader.store, attempt.claim.name);
-    status = job ? kv::result_status::recorded : kv::result_status::stale;
+    status = job ? kv::job_result_status::recorded : kv::job_result_status::stale_claim;
     if (!job || attempt.outcome == kv::attempt_outcome::released) {
       batch.add(release_job(keys, attempt.claim));
     } else if (attempt.outcome != kv::attempt_outcome::done) {
       batch.add(fail_job(state_.make_write_context(leader, rng), *job, attempt, request.worker,
                          request.policy));
     } else {
-      const auto growth = attempt.text.size()
-                          - std::min(attempt.text.size(), job->record.value.size());
+      const auto growth = attempt.output_or_error.size()
+                          - std::min(attempt.output_or_error.size(), job->record.value.size());
       const bool keeps_output = entry.reserve_job_result_bytes(growth);
       if (!keeps_output)
-        status = kv::result_status::output_dropped;
-      batch.add(complete_job(keys, attempt.claim, keeps_output ? attempt.text : shared_bytes{},
-                             entry.lease_for_completed_job(),
-                             state_.has_job_details(attempt.claim.name)));
+        status = kv::job_result_status::output_dropped;
+      batch.add(
+        complete_job(keys, attempt.claim, keeps_output ? attempt.output_or_error : shared_bytes{},
+                     entry.lease_for_completed_job(), state_.has_job_details(attempt.claim.name)));
     }
   }
   poll.has_results_in_entry = !batch.empty();
@@ -172,7 +172,7 @@ std::size_t queue_dispatcher::free_slots_of(const open_poll& poll) const {
     return 0;
   const auto taken = workers_.at(request.lease).unapplied_claims
                      + count_unacknowledged_claims(state_.index().claims_of(request.lease),
-                                                   request.received);
+                                                   request.last_received_token);
   return request.free_slots - std::min<std::size_t>(request.free_slots, taken);
 }
 
@@ -184,7 +184,8 @@ std::deque<queue_dispatcher::available_worker> queue_dispatcher::available_worke
       next = open_polls_.begin();
     if (const auto slots = free_slots_of(next->second); slots != 0)
       out.push_back({&next->second.request, slots, 0, 0, make_txn_unless_paused(state_.keys())});
-    else if (mutated(mutant::busy_worker_blocks_queue) && next->second.request.held != 0)
+    else if (mutated(mutant::busy_worker_blocks_queue)
+             && next->second.request.held_claim_count != 0)
       return {};
   }
   return out;
@@ -295,28 +296,28 @@ std::optional<kv::poll_reply> queue_dispatcher::try_make_reply(const open_poll& 
                                                                const leader_state& leader) const {
   const auto& request = poll.request;
   const auto& claims = state_.index().claims_of(request.lease);
-  const auto unacknowledged = count_unacknowledged_claims(claims, request.received);
+  const auto unacknowledged = count_unacknowledged_claims(claims, request.last_received_token);
   kv::poll_reply reply;
   reply.results = poll.job_result_statuses;
-  std::size_t held = request.held;
+  std::size_t held = request.held_claim_count;
   for (std::size_t i = 0; i < reply.results.size(); ++i)
     if (state_.index().has_claim(request.results[i].claim, request.lease)) {
-      reply.results[i] = kv::result_status::postponed;
+      reply.results[i] = kv::job_result_status::resend_later;
       ++held;
     }
-  reply.lists_claims = claims.size() - unacknowledged != held;
+  reply.has_claim_list = claims.size() - unacknowledged != held;
   // A timed-out poll still waits for its unapplied claims, because an HTTP worker doesn't poll
   // again.
   const bool has_waited = leader.now_ms >= poll.deadline_ms
                           && workers_.at(request.lease).unapplied_claims == 0;
-  if (unacknowledged == 0 && reply.results.empty() && !reply.lists_claims && !has_waited)
+  if (unacknowledged == 0 && reply.results.empty() && !reply.has_claim_list && !has_waited)
     return std::nullopt;
-  if (reply.lists_claims)
+  if (reply.has_claim_list)
     for (const auto& [token, name] : claims)
-      if (token <= request.received)
+      if (token <= request.last_received_token)
         reply.claims.push_back({std::string{name}, token});
   add_new_claims_to_reply(request, leader.store, reply);
-  reply.problem = state_.schedule_problem();
+  reply.schedule_problem = state_.schedule_problem();
   return reply;
 }
 
@@ -326,10 +327,11 @@ void queue_dispatcher::add_new_claims_to_reply(const kv::poll_request& request,
                                                kv::poll_reply& reply) const {
   const auto& claims = state_.index().claims_of(request.lease);
   std::size_t bytes = 0;
-  for (auto next = claims.lower_bound({revision{request.received.value + 1}, {}});
-       next != claims.end() && (bytes < limits::job_batch_bytes || next->first == reply.received);
+  for (auto next = claims.lower_bound({revision{request.last_received_token.value + 1}, {}});
+       next != claims.end()
+       && (bytes < limits::job_batch_bytes || next->first == reply.last_received_token);
        ++next) {
-    reply.received = next->first;
+    reply.last_received_token = next->first;
     std::string name{next->second};
     const auto job = state_.find_job(store, name);
     if (!job) // The next reply lists the claim, and the worker releases it.
@@ -367,7 +369,7 @@ kv::queue_summary queue_dispatcher::summary(const leader_state& leader) const {
   state_.summarize(out, leader.wall_ms);
   for (const auto& [lease, known] : workers_)
     if (leader.now_ms < known.active_until_ms && leader.store.leases().find(lease) != nullptr)
-      ++out.workers;
+      ++out.worker_count;
   return out;
 }
 

@@ -81,7 +81,7 @@ private:
     bool has_results_in_entry = false;  ///< The entry that is being planned contains its results.
     /// The poll isn't answered before this entry is applied. Empty until the first step.
     std::optional<log_index> reply_after_index;
-    std::vector<kv::result_status> job_result_statuses;
+    std::vector<kv::job_result_status> job_result_statuses;
   };
   /// The reservations of an unapplied entry.
   struct entry_reservation {

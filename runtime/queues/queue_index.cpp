@@ -38,7 +38,7 @@ void queue_index::on_job_changed(const std::string& name, const kv::key_version&
     found = jobs_.emplace_hint(found, name, job{});
   }
   auto& changed = found->second;
-  changed.create_revision = now.created;
+  changed.create_revision = now.create_revision;
   changed.priority = record->priority;
   changed.has_delay = record->due_ms != 0;
   changed.due_ms = changed.has_delay ? record->due_ms : wall_ms;
@@ -55,8 +55,8 @@ void queue_index::on_claim_changed(const std::string& name, const kv::key_versio
     claims_.erase(old);
   }
   if (now) {
-    const auto added = claims_.emplace(name, claim{now.lease, now.created}).first;
-    claims_by_lease_[now.lease].emplace(now.created, added->first);
+    const auto added = claims_.emplace(name, claim{now.lease, now.create_revision}).first;
+    claims_by_lease_[now.lease].emplace(now.create_revision, added->first);
   }
   if (const auto found = jobs_.find(name); found != jobs_.end()) {
     dequeue_job(*found);
@@ -136,7 +136,7 @@ const queue_index::claim_set& queue_index::claims_of(lease_id lease) const {
 
 bool queue_index::has_claim(const kv::job_claim& reported_claim, lease_id lease) const {
   const auto found = claims_.find(reported_claim.name);
-  return found != claims_.end() && found->second.token == reported_claim.token
+  return found != claims_.end() && found->second.token == reported_claim.claim_token
          && found->second.lease == lease;
 }
 
@@ -147,10 +147,10 @@ bool queue_index::has_job_from_schedule(const std::string& schedule) const {
 }
 
 void queue_index::summarize(kv::queue_summary& summary, std::uint64_t wall_ms) const {
-  summary.ready = ready_jobs_.size();
-  summary.delayed = delayed_jobs_.size();
-  summary.running = jobs_.size() - ready_jobs_.size() - delayed_jobs_.size();
-  summary.failed = failed_job_names_.size();
+  summary.ready_jobs = ready_jobs_.size();
+  summary.delayed_jobs = delayed_jobs_.size();
+  summary.running_jobs = jobs_.size() - ready_jobs_.size() - delayed_jobs_.size();
+  summary.failed_jobs = failed_job_names_.size();
   if (!ready_count_by_second_.empty()) {
     const auto wall_s = wall_ms / 1'000;
     summary.oldest_ready_ms = (wall_s - std::min(wall_s, ready_count_by_second_.begin()->first))

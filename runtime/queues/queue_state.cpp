@@ -104,7 +104,7 @@ void queue_state::fire_schedule(const leader_state& leader, txn_builder& batch) 
   const auto* stored = leader.store.find_content(keys_.schedule_key(name));
   if (stored == nullptr)
     return schedule_check_times_.erase(name);
-  const schedule_state schedule{name, stored->value.view(), stored->modified,
+  const schedule_state schedule{name, stored->value.view(), stored->mod_revision,
                                 index_.has_job_from_schedule(name), leader.is_store_full};
   schedule_check_times_.set_due_time(
     name, schedule_firing_.fire_if_due(keys_, schedule, leader.wall_ms, batch));
@@ -120,14 +120,14 @@ void queue_state::clean_up_job_details(const leader_state& leader, txn_builder& 
   const auto* waiting = leader.store.find_content(keys_.waiting_key(name));
   const auto* failed = leader.store.find_content(keys_.failed_key(name));
   const auto* job = waiting != nullptr ? waiting : failed;
-  kv::txn_block removal{{mod_revision_equals(key, details->modified)}, {erase(key)}, {}};
-  if (job != nullptr && job->created <= details->modified) {
+  kv::txn_block removal{{mod_revision_equals(key, details->mod_revision)}, {erase(key)}, {}};
+  if (job != nullptr && job->create_revision <= details->mod_revision) {
     const auto expires_ms = job == failed ? parse_job_details(details->value.view()).expires_ms : 0;
     if (expires_ms == 0)
       return details_check_times_.set_due_time(name, std::numeric_limits<std::uint64_t>::max());
     if (expires_ms > leader.wall_ms)
       return details_check_times_.set_due_time(name, expires_ms);
-    removal.conditions.push_back(mod_revision_equals(keys_.failed_key(name), job->modified));
+    removal.conditions.push_back(mod_revision_equals(keys_.failed_key(name), job->mod_revision));
     removal.then.push_back(erase(keys_.failed_key(name)));
   }
   batch.add(std::move(removal));
@@ -142,10 +142,10 @@ std::optional<stored_job> queue_state::find_job(const kv::store& store,
   const auto record = waiting != nullptr ? parse_job_record(waiting->value.view()) : std::nullopt;
   if (!record)
     return std::nullopt;
-  stored_job out{name, *record, waiting->modified, {}};
+  stored_job out{name, *record, waiting->mod_revision, {}};
   const auto* details = has_job_details(name) ? store.find_content(keys_.details_key(name))
                                               : nullptr;
-  if (details != nullptr && details->modified >= waiting->created)
+  if (details != nullptr && details->mod_revision >= waiting->create_revision)
     out.details = parse_job_details(details->value.view());
   return out;
 }
@@ -165,9 +165,9 @@ bool queue_state::empty() const noexcept {
 
 void queue_state::summarize(kv::queue_summary& summary, std::uint64_t wall_ms) const {
   index_.summarize(summary, wall_ms);
-  summary.schedules = schedule_check_times_.size();
+  summary.schedule_count = schedule_check_times_.size();
   summary.is_paused = is_paused_;
-  summary.problem = schedule_problem();
+  summary.schedule_problem = schedule_problem();
 }
 
 } // namespace quorate::queues

@@ -80,7 +80,7 @@ kv::txn_block release_job(const queue_keys& keys, const kv::job_claim& claim) {
   const auto key = keys.claim_key(claim.name);
   kv::txn_block out;
   if (!mutated(mutant::job_recorded_without_claim))
-    out.conditions.push_back(txns::create_revision_equals(key, claim.token));
+    out.conditions.push_back(txns::create_revision_equals(key, claim.claim_token));
   out.then.reserve(steps_max);
   out.then.push_back(erase(key));
   return out;
@@ -104,7 +104,7 @@ kv::txn_block fail_job(const job_write_context& context, const stored_job& job,
   failed.record.failed_attempts = std::max(job.record.failed_attempts,
                                            job.record.failed_attempts + 1); // Saturates.
   failed.details.worker = worker;
-  failed.details.failure_cause = result.text.view();
+  failed.details.failure_cause = result.output_or_error.view();
   if (result.outcome == kv::attempt_outcome::rejected
       || failed.record.failed_attempts >= policy.attempts_max) {
     add_dead_letter_steps(out, context, failed, policy);

@@ -20,18 +20,18 @@ public:
   virtual ~archive_disk() = default;
 
   virtual kv::archive_contents list() = 0;
-  virtual void write(const kv::chunk_name& name, const shared_bytes& content) = 0;
+  virtual void write(const kv::chunk_descriptor& name, const shared_bytes& content) = 0;
   /// Returns empty bytes if the chunk is missing or unreadable.
-  virtual shared_bytes read(const kv::chunk_name& name) = 0;
-  virtual void drop(const kv::chunk_name& name) = 0;
+  virtual shared_bytes read(const kv::chunk_descriptor& name) = 0;
+  virtual void drop(const kv::chunk_descriptor& name) = 0;
 
-  std::optional<kv::chunk_read> execute(const kv::archive_io_request& order) {
-    if (order.op == kv::archive_io_request::operation::read)
-      return kv::chunk_read{order.name, read(order.name)};
-    if (order.op == kv::archive_io_request::operation::write)
-      write(order.name, order.content);
+  std::optional<kv::chunk_read_result> execute(const kv::archive_io_request& order) {
+    if (order.op == kv::archive_io_request::operation::read_chunk)
+      return kv::chunk_read_result{order.chunk, read(order.chunk)};
+    if (order.op == kv::archive_io_request::operation::write_chunk)
+      write(order.chunk, order.content);
     else
-      drop(order.name);
+      drop(order.chunk);
     return std::nullopt;
   }
 };

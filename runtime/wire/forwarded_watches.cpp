@@ -8,7 +8,7 @@
 namespace quorate::wire {
 
 forwarded_watches::requests_by_address forwarded_watches::extract_forwarded_requests(
-  kv::watch_calls& batch) {
+  kv::watch_request_batch& batch) {
   requests_by_address out;
   const auto forward = [&](kv::watch_request& request) {
     return std::visit(
@@ -55,7 +55,7 @@ std::optional<forwarded_watches::forwarded_watch_request> forwarded_watches::for
 
 void forwarded_watches::exclude_from(kv::watch_mark& mark) const {
   for (const auto& entry : remote_watches_)
-    mark.lagging.push_back(entry.first);
+    mark.lagging_watches.push_back(entry.first);
 }
 
 /// Drops progress marks, which apply to a whole connection and are optional.

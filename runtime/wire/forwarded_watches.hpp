@@ -23,10 +23,10 @@ constexpr bool is_forwarded(kv::watch_id id) noexcept {
 class forwarded_watches {
 public:
   /// Watch requests, grouped by destination address.
-  using requests_by_address = std::map<std::string, kv::watch_calls>;
+  using requests_by_address = std::map<std::string, kv::watch_request_batch>;
 
   /// Removes the requests for forwarded watches from `batch`, and returns them with translated ids.
-  requests_by_address extract_forwarded_requests(kv::watch_calls& batch);
+  requests_by_address extract_forwarded_requests(kv::watch_request_batch& batch);
 
   struct forwarded_watch_request {
     std::string address;

@@ -65,8 +65,8 @@ inline constexpr version_introduced since_v1_2{2, 4};
   row(48, transfer_reply, call<ops::transfer_reply>, reply, node, since_v1_0)                          \
   row(49, store_request, call<kv::store_request>, routed_request, client, since_v1_1)                  \
   row(50, store_reply, call<kv::store_reply>, reply, node, since_v1_1)                                 \
-  row(51, watch_calls, kv::watch_calls, message, client, since_v1_1)                                   \
-  row(52, watch_report, kv::watch_report, reply, node, since_v1_1)                                     \
+  row(51, watch_calls, kv::watch_request_batch, message, client, since_v1_1)                                   \
+  row(52, watch_report, kv::watch_update_batch, reply, node, since_v1_1)                                     \
   row(53, forced_provision_request, call<membership::forced_provision_request>, direct_request,    \
       operator_, since_v1_1)                                                                           \
   row(54, forward_request, call<forward_request>, direct_request, client, since_v1_2)                  \

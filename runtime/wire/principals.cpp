@@ -6,7 +6,7 @@
 
 namespace quorate::wire {
 
-void collect_watch_principals(kv::watch_calls& batch) {
+void collect_watch_principals(kv::watch_request_batch& batch) {
   batch.principals.clear();
   for (const auto& each : batch.requests)
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))
@@ -19,7 +19,7 @@ bool is_anonymous(const request_sender& sender) noexcept {
   if (sender.role != peer_role::node)
     return !sender.over_tls;
   return sender.feature_level
-         < (sender.over_tls ? auth::feature_level : auth::without_tls_feature_level);
+         < (sender.over_tls ? auth::feature_level : auth::plaintext_auth_feature_level);
 }
 
 void resolve_principals(message& request, const request_sender& sender) {
@@ -41,7 +41,7 @@ void resolve_principals(message& request, const request_sender& sender) {
     return resolve(one_key->by);
   if (auto* of_store = std::get_if<call<kv::store_request>>(&request))
     return resolve(of_store->by);
-  auto* watches = std::get_if<kv::watch_calls>(&request);
+  auto* watches = std::get_if<kv::watch_request_batch>(&request);
   if (watches == nullptr)
     return;
   auto claimed = std::exchange(watches->principals, {});

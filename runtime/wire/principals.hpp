@@ -15,7 +15,7 @@
 namespace quorate::wire {
 
 /// Copies each watch's principal to the batch's serialized list. Call before sending.
-void collect_watch_principals(kv::watch_calls& batch);
+void collect_watch_principals(kv::watch_request_batch& batch);
 
 struct request_sender {
   peer_role role = peer_role::client;

@@ -7,9 +7,9 @@
 
 namespace quorate::wire {
 
-std::vector<kv::watch_calls> split_into_frames(kv::watch_calls calls) {
+std::vector<kv::watch_request_batch> split_into_frames(kv::watch_request_batch calls) {
   constexpr std::size_t numbers_bytes = 64;
-  std::vector<kv::watch_calls> out;
+  std::vector<kv::watch_request_batch> out;
   std::size_t batch_bytes = 0;
   for (auto& request : calls.requests) {
     auto bytes = numbers_bytes;

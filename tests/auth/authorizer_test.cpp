@@ -24,7 +24,7 @@ protected:
     execute(single_step_txn(put_of("secret", foreign_lease)));
   }
 
-  report query_auth(topic about, const std::string& name, std::uint64_t now_ms = 1'000) const {
+  report query_auth(query_kind about, const std::string& name, std::uint64_t now_ms = 1'000) const {
     return state.auth_registry().evaluate({about, name}, now_ms).value();
   }
 };
@@ -102,15 +102,15 @@ TEST_F(the_authorizer, invalidates_tokens_on_expiry_and_when_auth_is_disabled) {
   ASSERT_EQ(
     apply({operation::store_token, "ann", {}, "t", {}, state.auth_registry().revision(), 500}),
     errc::none);
-  const auto holder = query_auth(topic::token, "t", 1'499).holder;
+  const auto holder = query_auth(query_kind::token, "t", 1'499).token_owner;
   EXPECT_EQ(holder.user, "ann");
-  EXPECT_EQ(query_auth(topic::token, "t", 1'500).holder.by, proof::invalid);
+  EXPECT_EQ(query_auth(query_kind::token, "t", 1'500).token_owner.by, proof::invalid);
   EXPECT_EQ(apply({operation::disable}, ann), errc::not_authorised);
   apply({operation::disable});
   EXPECT_EQ(authorize(kv::store_status_request{}, {proof::password, "ann", holder.revision, true}),
             errc::invalid_token);
   apply({operation::enable});
-  EXPECT_EQ(query_auth(topic::token, "t").holder.by, proof::invalid);
+  EXPECT_EQ(query_auth(query_kind::token, "t").token_owner.by, proof::invalid);
   EXPECT_EQ(authorize(kv::store_status_request{}, holder), errc::invalid_token);
 }
 

@@ -43,7 +43,7 @@ TEST(a_backup, round_trips_with_any_read_size) {
     ASSERT_TRUE(got.status) << to_string(got.status.error());
     EXPECT_EQ(got.image, from.image());
     EXPECT_EQ(got.header->created_ms, saved_ms);
-    EXPECT_EQ(got.header->source_metadata.keys, 3U);
+    EXPECT_EQ(got.header->source_metadata.key_count, 3U);
     EXPECT_EQ(got.header->source_metadata.state_hash, from.state.state_hash());
   }
 }
@@ -147,7 +147,7 @@ TEST(format_1, matches_the_golden_file) {
   const auto got = read(file);
   ASSERT_TRUE(got.status) << to_string(got.status.error());
   EXPECT_EQ(got.image, "image, more");
-  EXPECT_EQ(got.header->source_metadata.leases, 1U);
+  EXPECT_EQ(got.header->source_metadata.lease_count, 1U);
 }
 
 } // namespace

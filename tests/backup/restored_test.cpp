@@ -59,8 +59,8 @@ TEST(a_restored_cluster, has_the_same_keys_revisions_versions_and_leases) {
     const auto was = record_of(from.state, key);
     const auto is = record_of(state, key);
     EXPECT_EQ(is.value, was.value);
-    EXPECT_EQ(is.created, was.created);
-    EXPECT_EQ(is.modified, was.modified);
+    EXPECT_EQ(is.create_revision, was.create_revision);
+    EXPECT_EQ(is.mod_revision, was.mod_revision);
     EXPECT_EQ(is.version, was.version);
     EXPECT_EQ(is.lease, was.lease);
   }

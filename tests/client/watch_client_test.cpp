@@ -17,7 +17,7 @@ constexpr kv::watch_id first{1};
 kv::watch_event event_at(std::uint64_t revision, std::string key) {
   kv::watch_event out;
   out.current.key = std::move(key);
-  out.current.modified = quorate::revision{revision};
+  out.current.mod_revision = quorate::revision{revision};
   return out;
 }
 
@@ -31,7 +31,7 @@ public:
     kv::watch_begin request;
     request.id = first;
     request.keys = kv::prefix_range("k");
-    request.from = revision{from};
+    request.start_revision = revision{from};
     subject.start(request, progress, now);
     expect_attempt();
   }
@@ -83,7 +83,7 @@ public:
     subject.take_effects();
     now = *subject.next_due_ms();
     subject.tick(now);
-    const auto from = expect_attempt().from;
+    const auto from = expect_attempt().start_revision;
     on(kv::watch_begun{attempt, from});
     subject.take_effects();
     return from.value;
@@ -148,7 +148,7 @@ TEST_F(a_watching_client, reports_progress_on_request) {
   subject.request_progress(first, revision{9});
   EXPECT_EQ(subject.take_effects().requests_by_node.size(), 0u) << "it hasn't begun";
   on(kv::watch_begun{attempt, revision{5}});
-  EXPECT_EQ(only_call<kv::watch_request_progress>().second.reached, revision{9});
+  EXPECT_EQ(only_call<kv::watch_request_progress>().second.target_revision, revision{9});
   receive_batch({event_at(7, "k1")}, 10);
   const auto all = subject.take_effects().notifications;
   ASSERT_EQ(all.size(), 2u) << "the batch, and what it means";
@@ -165,7 +165,7 @@ TEST_F(a_watching_client, repeats_a_progress_request_after_failover) {
   subject.tick(now);
   expect_attempt();
   on(kv::watch_begun{attempt, revision{5}});
-  EXPECT_EQ(only_call<kv::watch_request_progress>().second.reached, revision{9});
+  EXPECT_EQ(only_call<kv::watch_request_progress>().second.target_revision, revision{9});
 }
 
 TEST_F(a_watching_client, skips_duplicates_of_a_partially_delivered_write) {

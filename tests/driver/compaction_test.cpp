@@ -114,7 +114,7 @@ TEST_F(compaction, cancels_a_follower_watch_from_a_compacted_revision) {
     [&received](const kv::watch_notification& update) { received = update; }, [] {});
   kv::watch_begin all;
   all.id = kv::watch_id{1};
-  all.from = revision{1};
+  all.start_revision = revision{1};
   c_.world.watch(watcher, {all});
   ASSERT_TRUE(c_.comes_true([&] { return received.has_value(); }));
   const auto* cancelled = std::get_if<kv::watch_ended>(&*received);

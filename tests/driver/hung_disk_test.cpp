@@ -246,7 +246,7 @@ TEST_F(a_hung_disk, at_startup_makes_the_node_refuse_watches) {
     [] {});
   kv::watch_begin all;
   all.id = kv::watch_id{1};
-  all.from = revision{1};
+  all.start_revision = revision{1};
   c.world.watch(id, {all});
   EXPECT_TRUE(c.comes_true([&] { return received == errc::no_leader; }, sim::ms(100)))
     << to_string(received);

@@ -55,7 +55,7 @@ protected:
     const auto response = c_.ask<kv::store_reply>(node, kv::store_request{asked}).value();
     if (const auto* refused = std::get_if<kv::refusal>(&response))
       return std::string{to_string(refused->reason.code)};
-    return std::string{std::get<kv::range_reply>(response).found.records.at(0).value.view()};
+    return std::string{std::get<kv::range_reply>(response).range.records.at(0).value.view()};
   }
 
   /// Returns the value of the first event after the revision, or the name of the error.
@@ -195,7 +195,7 @@ TEST_F(a_large_deletion, is_applied_incrementally_but_appears_atomic) {
   kv::range_request count{{kv::prefix_range("key")}, kv::consistency::local};
   const auto seen = std::get<kv::range_reply>(
     c_.ask<kv::store_reply>(leader, kv::store_request{count}).value());
-  EXPECT_EQ(seen.found.count, 0U);
+  EXPECT_EQ(seen.range.count, 0U);
   EXPECT_EQ(seen.store_revision.value, filled.value + 1);
   const auto again = execute(erasure);
   EXPECT_EQ(again.at_revision, seen.store_revision);

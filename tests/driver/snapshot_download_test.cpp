@@ -43,7 +43,7 @@ kv::image_part download_first_part(cluster& c, std::size_t node, kv::image_id id
 
 machine::machine load_state(const kv::image_part& x) {
   EXPECT_EQ(x.content.size(), x.image_bytes);
-  auto out = machine::machine::load(x.content.view(), {x.metadata->applied, term{1}});
+  auto out = machine::machine::load(x.content.view(), {x.metadata->applied_index, term{1}});
   EXPECT_TRUE(out) << to_string(out.error());
   return out ? std::move(*out) : machine::machine{};
 }
@@ -61,9 +61,9 @@ TEST(a_snapshot_download, from_any_replica_includes_all_acknowledged_writes) {
       const auto state = load_state(part);
       EXPECT_EQ(state.store().get("k").value, shared_bytes{value});
       EXPECT_EQ(state.state_hash(), part.metadata->state_hash);
-      EXPECT_EQ(part.metadata->keys, state.store().size());
+      EXPECT_EQ(part.metadata->key_count, state.store().size());
       EXPECT_EQ(part.metadata->store_revision, state.store().current_revision());
-      EXPECT_FALSE(part.node.empty());
+      EXPECT_FALSE(part.node_address.empty());
       // A request at the end offset releases the snapshot for the next download.
       EXPECT_EQ(
         refusal_code_of(request_part(

@@ -95,7 +95,7 @@ protected:
     for (const auto& watch : watches) {
       const auto watched = store.range({watch.keys});
       for (const auto& record : watched->records)
-        if (record.modified > before)
+        if (record.mod_revision > before)
           subject->on_watch(watch.id, kv::watch_batch{watch.id, {{false, record, {}}}});
     }
     return out;

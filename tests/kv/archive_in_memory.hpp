@@ -12,7 +12,7 @@ namespace quorate::kv {
 class archive_in_memory final : public storage::archive_disk {
 public:
   struct file {
-    chunk_name name;
+    chunk_descriptor name;
     shared_bytes content;
   };
   using key = std::tuple<history_position, history_position, std::uint64_t, std::uint64_t>;
@@ -23,15 +23,15 @@ public:
       out.chunks.push_back({each.name, each.content.size()});
     return out;
   }
-  void write(const chunk_name& name, const shared_bytes& content) override {
+  void write(const chunk_descriptor& name, const shared_bytes& content) override {
     files[key_of(name)] = {name, content};
     ++write_count;
   }
-  shared_bytes read(const chunk_name& name) override {
+  shared_bytes read(const chunk_descriptor& name) override {
     const auto found = files.find(key_of(name));
     return found != files.end() ? found->second.content : shared_bytes{};
   }
-  void drop(const chunk_name& name) override {
+  void drop(const chunk_descriptor& name) override {
     files.erase(key_of(name));
   }
 
@@ -47,7 +47,7 @@ public:
   std::uint64_t write_count = 0;
 
 private:
-  static key key_of(const chunk_name& x) {
+  static key key_of(const chunk_descriptor& x) {
     return {x.from, x.to, x.log_time_ms, x.cluster.low};
   }
 };

@@ -81,12 +81,12 @@ struct archived_store {
     out.keys = random_range();
     out.at_revision = revision{rng.between(1, compacted.oldest_revision_in_memory().value - 1)};
     out.limit = rng.chance(50) ? 0 : rng.between(1, 8);
-    out.sort_by = static_cast<ordering>(rng.chance(60) ? 1 : rng.between(1, 5));
+    out.sort_by = static_cast<sort_target>(rng.chance(60) ? 1 : rng.between(1, 5));
     out.descending = rng.chance(40);
     out.keys_only = rng.chance(20);
     out.count_only = rng.chance(10);
     out.with_count = rng.chance(50);
-    for (auto* bound : {&out.modified_min, &out.modified_max, &out.created_max})
+    for (auto* bound : {&out.min_mod_revision, &out.max_mod_revision, &out.max_create_revision})
       *bound = revision{rng.chance(15) ? rng.below(reference.current_revision().value) : 0};
     return out;
   }
@@ -103,8 +103,8 @@ struct archived_store {
         registry.on_chunk_found(std::make_shared<const chunk>(chunk_at(each).value()));
       for (const auto& news : registry.take_updates())
         if (const auto* batch = std::get_if<watch_batch>(&news.update)) {
-          EXPECT_TRUE(!promised || batch->events.at(0).current.modified == promised);
-          promised = batch->is_complete ? revision{} : batch->next;
+          EXPECT_TRUE(!promised || batch->events.at(0).current.mod_revision == promised);
+          promised = batch->is_revision_complete ? revision{} : batch->next_revision;
           for (const auto& each : batch->events)
             out.push_back(base::encode(each));
           registry.acknowledge_batch(watcher_id{1}, spec.id);
@@ -151,7 +151,7 @@ TEST(archive, watch_events_match_in_memory_history) {
     for (int i = 0; i < 10; ++i) {
       watch_begin spec{watch_id{1}, node.random_range(), revision{node.rng.between(1, 40)},
                        node.rng.chance(50)};
-      spec.puts = node.rng.chance(80);
+      spec.include_puts = node.rng.chance(80);
       ASSERT_EQ(node.collect_events(node.compacted, spec, node.rng.between(1, 9)),
                 node.collect_events(node.reference, spec, 10'000))
         << "seed " << seed << ", watch " << i;
@@ -223,7 +223,7 @@ TEST(chunk_search, tries_each_peer_for_a_locally_corrupt_chunk) {
   };
   search.fetch(first);
   EXPECT_EQ(peer_queried_at(0), node_id{});
-  search.on(chunk_read{name, "damaged"});
+  search.on(chunk_read_result{name, "damaged"});
   EXPECT_EQ(peer_queried_at(0), node_id{2});
   EXPECT_EQ(peer_queried_at(999), node_id{});
   EXPECT_EQ(peer_queried_at(1'000), node_id{3}) << "the first is silent";

@@ -58,11 +58,11 @@ TEST(history, starts_at_the_current_revision_in_a_non_empty_store) {
   const auto found = s.range(query_of(all_keys));
   ASSERT_TRUE(found);
   ASSERT_EQ(found->records.size(), 2u);
-  EXPECT_EQ(found->records[0].created, revision{2});
+  EXPECT_EQ(found->records[0].create_revision, revision{2});
   EXPECT_EQ(found->records[0].version, 1u) << "writes weren't counted before";
   s.apply(put{"a", "3", {}});
   const auto now = s.range(query_of(single_key("a")))->records.at(0);
-  EXPECT_EQ(now.created, revision{2});
+  EXPECT_EQ(now.create_revision, revision{2});
   EXPECT_EQ(now.version, 2u);
   EXPECT_EQ(s.range(query_of(all_keys, 3))->records.at(0).value, "2");
   EXPECT_EQ(s.range(query_of(all_keys, 2)).error().code, errc::compacted);
@@ -86,7 +86,7 @@ TEST(history, skipping_revisions_compacts_all_history) {
   s.skip_revisions(1'000);
   EXPECT_EQ(s.current_revision(), revision{1'002});
   EXPECT_EQ(s.range(query_of(all_keys, 2)).error().at, revision{1'002});
-  EXPECT_EQ(s.range(query_of(all_keys, 1'002))->records.at(0).modified, revision{2});
+  EXPECT_EQ(s.range(query_of(all_keys, 1'002))->records.at(0).mod_revision, revision{2});
   const auto loaded = store::load(base::encode(s));
   ASSERT_TRUE(loaded) << to_string(loaded.error());
   EXPECT_EQ(loaded->state_hash(), s.state_hash());
@@ -162,7 +162,7 @@ TEST(a_txn, reads_its_own_writes_and_uses_one_revision) {
   EXPECT_EQ(done.at_revision, revision{3});
   const auto& all = done.results.blocks.at(0).steps;
   EXPECT_EQ(std::get<range_result>(all.at(1)).records.size(), 2u);
-  EXPECT_EQ(std::get<range_result>(all.at(1)).records.at(0).modified, revision{3});
+  EXPECT_EQ(std::get<range_result>(all.at(1)).records.at(0).mod_revision, revision{3});
   EXPECT_EQ(std::get<erase_done>(all.at(2)).previous.at(0).value, "old");
   EXPECT_EQ(std::get<range_result>(all.at(3)).records.size(), 1u);
 }
@@ -201,7 +201,7 @@ TEST(a_txn, evaluates_all_comparisons_before_its_first_step) {
   ASSERT_TRUE(check_txn(transaction));
   const auto done = s.execute(transaction);
   ASSERT_EQ(done.results.blocks.size(), 2u);
-  EXPECT_EQ(std::get<block_step>(done.results.blocks[0].steps.at(1)).block, 1u);
+  EXPECT_EQ(std::get<block_step>(done.results.blocks[0].steps.at(1)).block_index, 1u);
   EXPECT_TRUE(done.results.blocks[1].succeeded);
   EXPECT_EQ(s.get("b").at, s.get("a").at);
 }
@@ -341,7 +341,7 @@ TEST(a_sorted_range_in_a_transaction, includes_puts_that_exceed_the_key_limit) {
   for (std::size_t i = 0; i < limits::keys_per_change_max; ++i)
     s.apply(put{std::to_string(i), {}, {}});
   auto query = query_of(all_keys);
-  query.sort_by = ordering::version;
+  query.sort_by = sort_target::version;
   query.limit = 1;
   const auto done = s.execute(txn_of({step_of("one more", "v"), query}));
   ASSERT_EQ(done.outcome, errc::none);
@@ -358,13 +358,13 @@ TEST(a_sorted_range_in_a_transaction, is_truncated_if_a_deletion_uncovers_large_
     s.apply(put{"b/" + std::to_string(i), std::string{large}, {}});
   }
   auto query = query_of(all_keys);
-  query.sort_by = ordering::version;
+  query.sort_by = sort_target::version;
   query.limit = 20;
   const auto done = s.execute(txn_of({erase_step{{"a", "b"}, false}, query}));
   ASSERT_EQ(done.outcome, errc::none);
   const auto& range = std::get<range_result>(done.results.blocks[0].steps[1]);
   EXPECT_EQ(range.records.size(), 15U);
-  EXPECT_TRUE(range.more);
+  EXPECT_TRUE(range.has_more);
 }
 
 } // namespace

@@ -15,8 +15,8 @@
 namespace quorate::kv {
 
 inline bool operator==(const record& a, const record& b) {
-  return a.key == b.key && a.value == b.value && a.created == b.created && a.modified == b.modified
-         && a.version == b.version && a.lease == b.lease;
+  return a.key == b.key && a.value == b.value && a.create_revision == b.create_revision
+         && a.mod_revision == b.mod_revision && a.version == b.version && a.lease == b.lease;
 }
 
 class naive_store {
@@ -43,10 +43,10 @@ public:
     void put(const std::string& key, const std::string& value, std::uint64_t lease = 0) {
       auto& item = content_[key];
       const revision next{store_.current() + 1};
-      item.created = item.version == 0 ? next : item.created;
+      item.create_revision = item.version == 0 ? next : item.create_revision;
       item.key = key;
       item.value = value;
-      item.modified = next;
+      item.mod_revision = next;
       ++item.version;
       item.lease = lease_id{lease};
       changed_ = true;
@@ -83,21 +83,22 @@ inline std::vector<record> expected_records(const naive_store::table& in_table,
                                             const range_query& query) {
   std::vector<record> out;
   for (const auto& [key, x] : in_table)
-    if (in_range(query.keys, key) && x.modified >= query.modified_min
-        && (!query.modified_max || x.modified <= query.modified_max)
-        && x.created >= query.created_min && (!query.created_max || x.created <= query.created_max))
+    if (in_range(query.keys, key) && x.mod_revision >= query.min_mod_revision
+        && (!query.max_mod_revision || x.mod_revision <= query.max_mod_revision)
+        && x.create_revision >= query.min_create_revision
+        && (!query.max_create_revision || x.create_revision <= query.max_create_revision))
       out.push_back(x);
   const auto before = [&](const record& a, const record& b) {
     switch (query.sort_by) {
-    case ordering::version:
+    case sort_target::version:
       return a.version < b.version;
-    case ordering::created:
-      return a.created < b.created;
-    case ordering::modified:
-      return a.modified < b.modified;
-    case ordering::value:
+    case sort_target::created:
+      return a.create_revision < b.create_revision;
+    case sort_target::modified:
+      return a.mod_revision < b.mod_revision;
+    case sort_target::value:
       return a.value.view() < b.value.view();
-    case ordering::key:
+    case sort_target::key:
       break;
     }
     return a.key < b.key;

@@ -55,7 +55,7 @@ public:
       ASSERT_EQ(found->records, expected_records(then, query)) << "at " << query.at_revision.value;
       auto all = query;
       all.limit = 0;
-      ASSERT_EQ(found->more, found->records.size() < expected_records(then, all).size());
+      ASSERT_EQ(found->has_more, found->records.size() < expected_records(then, all).size());
       if (query.with_count) {
         range_query bare;
         bare.keys = query.keys;
@@ -84,14 +84,14 @@ private:
     out.keys = random_range();
     out.at_revision = revision{rng_.chance(50) ? 0 : rng_.below(model_.current() + 3)};
     out.limit = rng_.chance(50) ? 0 : rng_.below(5);
-    out.sort_by = static_cast<ordering>(rng_.chance(60) ? 1 : rng_.between(1, 5));
+    out.sort_by = static_cast<sort_target>(rng_.chance(60) ? 1 : rng_.between(1, 5));
     out.descending = rng_.chance(40);
     out.keys_only = rng_.chance(20);
     out.with_count = rng_.chance(50);
     if (rng_.chance(20))
-      out.modified_min = revision{rng_.below(model_.current() + 1)};
+      out.min_mod_revision = revision{rng_.below(model_.current() + 1)};
     if (rng_.chance(20))
-      out.created_max = revision{rng_.below(model_.current() + 1)};
+      out.max_create_revision = revision{rng_.below(model_.current() + 1)};
     return out;
   }
 
@@ -135,7 +135,7 @@ private:
   txn_step random_step() {
     if (rng_.chance(20))
       return range_query{
-        random_range(), {}, 0, ordering::key, false, false, false, false, {}, {}, {}, {}};
+        random_range(), {}, 0, sort_target::key, false, false, false, false, {}, {}, {}, {}};
     if (rng_.chance(30))
       return erase_step{random_range(), true};
     const auto lease = leases_.empty() || rng_.chance(50) ? 0 : leases_[rng_.below(leases_.size())];
@@ -225,7 +225,8 @@ private:
         const auto& key = events.event_at(next).key->first;
         ASSERT_EQ(!has, events.event_at(next).is_deletion);
         if (has) {
-          then[key] = {key, has.value.bytes(), has.created, has.modified, has.version, has.lease};
+          then[key] = {key,         has.value.bytes(), has.create_revision, has.mod_revision,
+                       has.version, has.lease};
         } else {
           ASSERT_EQ(then.erase(key), 1u);
         }

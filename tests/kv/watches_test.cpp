@@ -23,7 +23,7 @@ watch_begin watch_of(std::uint64_t id, key_range keys, std::uint64_t from) {
   watch_begin out;
   out.id = watch_id{id};
   out.keys = std::move(keys);
-  out.from = revision{from};
+  out.start_revision = revision{from};
   return out;
 }
 
@@ -62,9 +62,10 @@ public:
   void receive_batch(const watch_batch& batch) {
     EXPECT_FALSE(in_flight[batch.id.value]) << "one batch at a time";
     in_flight[batch.id.value] = true;
-    reported_next[batch.id.value] = std::max(reported_next[batch.id.value], batch.next.value);
+    reported_next[batch.id.value] = std::max(reported_next[batch.id.value],
+                                             batch.next_revision.value);
     for (const auto& each : batch.events)
-      received[batch.id.value].emplace_back(each.current.modified.value, each.current.key,
+      received[batch.id.value].emplace_back(each.current.mod_revision.value, each.current.key,
                                             each.erased ? "-"
                                                         : std::string{each.current.value.view()});
   }
@@ -201,8 +202,8 @@ TEST_F(watched_store, excludes_lagging_watches_from_progress_notifications) {
   const auto updates = registry.take_updates();
   ASSERT_EQ(updates.size(), 1u);
   const auto& mark = std::get<watch_mark>(updates[0].update);
-  EXPECT_EQ(mark.next.value, kv_store.current_revision().value + 1);
-  EXPECT_EQ(mark.lagging, std::vector<watch_id>{watch_id{1}});
+  EXPECT_EQ(mark.next_revision.value, kv_store.current_revision().value + 1);
+  EXPECT_EQ(mark.lagging_watches, std::vector<watch_id>{watch_id{1}});
   registry.notify_progress();
   EXPECT_TRUE(registry.take_updates().empty()) << "nothing is new";
 }

@@ -41,7 +41,7 @@ kv::txn sample_txn() {
   kv::put_step to_a;
   to_a.key = "a";
   to_a.value = std::string{"2"};
-  to_a.previous = true;
+  to_a.return_previous = true;
   kv::put_step to_b;
   to_b.key = "b";
   to_b.value = std::string{"3"};

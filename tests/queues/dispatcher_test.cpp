@@ -6,7 +6,7 @@ namespace quorate::queues {
 namespace {
 
 using kv::attempt_outcome;
-using kv::result_status;
+using kv::job_result_status;
 
 TEST(the_dispatcher, assigns_the_highest_priority_first_and_then_the_oldest) {
   fake_leader leader;
@@ -34,7 +34,7 @@ TEST(the_dispatcher, records_results_and_claims_the_next_jobs_in_one_entry) {
     report(worker, job, attempt_outcome::done, "ok");
   const auto reply = leader.poll_and_wait(worker);
   EXPECT_EQ(reply.jobs.size(), 200U);
-  EXPECT_EQ(reply.results, std::vector(200, result_status::recorded));
+  EXPECT_EQ(reply.results, std::vector(200, job_result_status::recorded));
   EXPECT_EQ(leader.entries, 2U);
   const auto* done = leader.store.find_content(leader.keys.done_key("job0"));
   ASSERT_NE(done, nullptr);
@@ -51,7 +51,7 @@ TEST(the_dispatcher, delivers_claims_again_after_a_lost_reply_and_an_election) {
   leader.elect();
   const auto again = leader.poll_and_wait(unaware);
   ASSERT_EQ(names_in(again), "first");
-  EXPECT_EQ(again.jobs[0].claim.token, lost.jobs.at(0).claim.token);
+  EXPECT_EQ(again.jobs[0].claim.claim_token, lost.jobs.at(0).claim.claim_token);
   EXPECT_FALSE(leader.has(leader.keys.claim_key("second")));
 }
 
@@ -80,7 +80,7 @@ TEST(the_dispatcher, builds_its_index_in_steps_while_the_store_changes) {
     leader.step();
   }
   EXPECT_GE(steps, 10);
-  EXPECT_EQ(leader.summary().ready, 100U);
+  EXPECT_EQ(leader.summary().ready_jobs, 100U);
 }
 
 TEST(the_dispatcher, rebuilds_its_index_if_the_store_drops_unseen_events) {
@@ -131,7 +131,7 @@ TEST(the_dispatcher, tells_a_waiting_worker_of_a_cancellation) {
      {}});
   leader.run_for(0);
   const auto& reply = leader.replies.at(poll).value();
-  ASSERT_TRUE(reply.lists_claims);
+  ASSERT_TRUE(reply.has_claim_list);
   ASSERT_EQ(reply.claims.size(), 1U);
   EXPECT_EQ(reply.claims[0].name, "kept");
 }
@@ -167,9 +167,9 @@ TEST(the_dispatcher, removes_a_failed_job_after_its_retention_but_not_those_of_0
   EXPECT_EQ(parse_job_details(details).last_failure_ms, leader.wall_ms);
   leader.elect();
   leader.run_for(59'000);
-  EXPECT_EQ(leader.summary().failed, 2U);
+  EXPECT_EQ(leader.summary().failed_jobs, 2U);
   leader.run_for(1'000);
-  EXPECT_EQ(leader.summary().failed, 1U);
+  EXPECT_EQ(leader.summary().failed_jobs, 1U);
   EXPECT_TRUE(leader.has(leader.keys.failed_key("old")));
   EXPECT_FALSE(leader.has(leader.keys.details_key("new")));
 }
@@ -193,7 +193,7 @@ TEST(the_dispatcher, completes_jobs_in_a_full_store_and_says_when_it_drops_a_res
   for (const auto& job : leader.poll_and_wait(worker).jobs)
     report(worker, job, attempt_outcome::done, "result");
   EXPECT_EQ(leader.poll_and_wait(worker).results,
-            (std::vector{result_status::output_dropped, result_status::recorded}));
+            (std::vector{job_result_status::output_dropped, job_result_status::recorded}));
   EXPECT_EQ(leader.value_of(leader.keys.done_key("large")), "");
   EXPECT_EQ(leader.value_of(leader.keys.done_key("small")), "result");
 }
@@ -218,7 +218,7 @@ TEST(the_dispatcher, records_only_the_first_of_two_results_for_one_claim) {
   report(worker, job, attempt_outcome::done);
   worker.results.push_back({job.claim, attempt_outcome::failed, {}});
   EXPECT_EQ(leader.poll_and_wait(worker).results,
-            (std::vector{result_status::recorded, result_status::stale}));
+            (std::vector{job_result_status::recorded, job_result_status::stale_claim}));
   EXPECT_FALSE(leader.has(leader.keys.waiting_key("job")));
 }
 
@@ -235,9 +235,10 @@ TEST(the_dispatcher, splits_failures_of_the_largest_jobs_over_several_entries) {
   for (const auto& job : jobs)
     report(worker, job, attempt_outcome::rejected, "no");
   const auto reply = leader.poll_and_wait(worker);
-  EXPECT_EQ(std::count(reply.results.begin(), reply.results.end(), result_status::postponed), 16);
-  EXPECT_FALSE(reply.lists_claims);
-  EXPECT_EQ(leader.summary().failed, 4U);
+  EXPECT_EQ(std::count(reply.results.begin(), reply.results.end(), job_result_status::resend_later),
+            16);
+  EXPECT_FALSE(reply.has_claim_list);
+  EXPECT_EQ(leader.summary().failed_jobs, 4U);
 }
 
 TEST(the_dispatcher, assigns_nothing_while_the_queue_is_paused) {

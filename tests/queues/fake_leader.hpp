@@ -66,8 +66,8 @@ public:
       run_for(20);
     auto reply = replies.at(number).value();
     poll.results.clear();
-    poll.received = std::max(poll.received, reply.received);
-    poll.held += static_cast<std::uint32_t>(reply.jobs.size());
+    poll.last_received_token = std::max(poll.last_received_token, reply.last_received_token);
+    poll.held_claim_count += static_cast<std::uint32_t>(reply.jobs.size());
     return reply;
   }
 
@@ -127,7 +127,7 @@ private:
 inline void report(kv::poll_request& poll, const kv::assigned_job& job, kv::attempt_outcome outcome,
                    const std::string& text = {}) {
   poll.results.push_back({job.claim, outcome, text});
-  --poll.held;
+  --poll.held_claim_count;
 }
 
 /// Returns the names of the assigned jobs, separated by spaces.

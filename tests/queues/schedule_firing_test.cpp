@@ -15,7 +15,7 @@ protected:
   std::uint64_t jobs_after(std::uint64_t ms) {
     for (const auto until = leader.now_ms + ms; leader.now_ms < until;)
       leader.poll_and_wait(worker);
-    return leader.summary().ready + leader.summary().delayed;
+    return leader.summary().ready_jobs + leader.summary().delayed_jobs;
   }
 
   fake_leader leader;
@@ -27,7 +27,7 @@ TEST_F(a_schedule, waits_for_a_worker_and_then_catches_up_on_the_last_or_all_occ
   declare({10'000, "every 10s", true, false, 0, "x"}, "all");
   const auto third_ms = leader.wall_ms + 30'000;
   leader.run_for(35'000);
-  EXPECT_EQ(leader.summary().ready, 0U);
+  EXPECT_EQ(leader.summary().ready_jobs, 0U);
   EXPECT_EQ(jobs_after(1), 4U);
   EXPECT_TRUE(leader.has(leader.keys.waiting_key(scheduled_job_name("last", third_ms))));
 }
@@ -55,7 +55,7 @@ TEST_F(a_schedule, keeps_firing_after_a_clock_was_a_year_ahead) {
   ASSERT_EQ(early, 1U);
   leader.wall_ms -= year_ms;
   EXPECT_EQ(jobs_after(180'000), early + 3);
-  EXPECT_NE(leader.summary().problem.find("clock"), std::string::npos);
+  EXPECT_NE(leader.summary().schedule_problem.find("clock"), std::string::npos);
 }
 
 TEST_F(a_schedule, is_not_rewound_by_a_clock_that_is_behind) {
@@ -68,15 +68,15 @@ TEST_F(a_schedule, is_not_rewound_by_a_clock_that_is_behind) {
 
 TEST_F(a_schedule, reports_a_missing_time_zone_and_a_full_store) {
   declare({0, "cron * * * * * Europe/Berlin", false, false, 0, "x"}, "berlin");
-  EXPECT_NE(leader.poll_and_wait(worker).problem.find("Europe/Berlin"), std::string::npos);
+  EXPECT_NE(leader.poll_and_wait(worker).schedule_problem.find("Europe/Berlin"), std::string::npos);
   leader.write({{}, {erase(leader.keys.schedule_key("berlin"))}, {}});
   leader.is_full = true;
   declare({0, "every 1h", false, false, 0, "x"});
   EXPECT_EQ(jobs_after(2'000), 0U);
-  EXPECT_NE(leader.summary().problem.find("full"), std::string::npos);
+  EXPECT_NE(leader.summary().schedule_problem.find("full"), std::string::npos);
   leader.is_full = false;
   EXPECT_EQ(jobs_after(2'000), 1U);
-  EXPECT_EQ(leader.summary().problem, "");
+  EXPECT_EQ(leader.summary().schedule_problem, "");
 }
 
 TEST_F(a_schedule, fires_beside_many_others_with_the_largest_values) {

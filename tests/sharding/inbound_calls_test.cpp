@@ -29,10 +29,10 @@ protected:
   /// Returns a call to the only shard, with a timeout of one second.
   static request call_for(std::string key, std::uint64_t round = 1) {
     request out;
-    out.shards = "carts";
-    out.number = 0;
-    out.token = revision{70};
-    out.round = round;
+    out.shard_set_name = "carts";
+    out.shard_number = 0;
+    out.fencing_token = revision{70};
+    out.retry_round = round;
     out.timeout_ms = 1'000;
     out.key = std::move(key);
     return out;
@@ -126,9 +126,9 @@ TEST_F(a_call_receiver, starts_the_next_call_early_when_the_key_is_unblocked) {
 
 TEST_F(a_call_receiver, refuses_calls_for_shards_it_does_not_own) {
   auto other_shard = call_for("a");
-  other_shard.number = 8;
+  other_shard.shard_number = 8;
   auto other_token = call_for("a", 2);
-  other_token.token = revision{69};
+  other_token.fencing_token = revision{69};
   receive(ann, 1, other_shard);
   receive(ann, 2, other_token);
   receive(bob, 3, call_for("a"), lease_end_ms);
@@ -148,8 +148,8 @@ TEST_F(a_call_receiver, refuses_calls_for_a_shard_lost_during_on_begin) {
   calls_.activate_shard(9, revision{90});
   for (const std::uint32_t number : {8U, 9U}) {
     auto late = call_for("a");
-    late.number = number;
-    late.token = revision{10 * std::uint64_t{number}};
+    late.shard_number = number;
+    late.fencing_token = revision{10 * std::uint64_t{number}};
     receive(ann, number, late, 6);
   }
   step();
@@ -286,14 +286,14 @@ TEST_F(a_call_receiver, bounds_each_mailbox_and_still_serves_other_keys) {
 
 TEST_F(a_call_receiver, rejects_a_call_with_another_count_or_in_the_wrong_shard) {
   auto other_count = call_for("a");
-  other_count.count = 12;
+  other_count.shard_count = 12;
   receive(ann, 1, other_count);
   step();
   EXPECT_EQ(reply_code(), errc::invalid_argument);
   calls_.prepare_shard(1, revision{70});
   calls_.activate_shard(1, revision{70});
   auto without_count = call_for("a");
-  without_count.number = 1;
+  without_count.shard_number = 1;
   receive(ann, 2, without_count);
   step();
   EXPECT_EQ(reply_code(), errc::invalid_argument);

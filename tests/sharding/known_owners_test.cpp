@@ -21,7 +21,7 @@ protected:
     kv::record now;
     now.key = key;
     now.value = std::move(value);
-    now.created = now.modified = revision{created};
+    now.create_revision = now.mod_revision = revision{created};
     return {std::move(key), std::move(now)};
   }
   change member(const std::string& process, std::string address) const {

@@ -66,7 +66,7 @@ TEST_F(a_caller, connects_to_the_owner_and_sends_queued_calls_in_order) {
   calls_.on_connection_opened(n2_.address, 2);
   collect_effects();
   EXPECT_EQ(sent(), (ids{first, second}));
-  EXPECT_EQ(last_.calls_to_send.front().message.content.token, n2_.token);
+  EXPECT_EQ(last_.calls_to_send.front().message.content.fencing_token, n2_.token);
   EXPECT_EQ(last_.calls_to_send.front().message.content.timeout_ms, 998U);
 }
 
@@ -132,7 +132,7 @@ TEST_F(a_caller, sends_a_refused_round_again_in_order) {
   collect_effects();
   EXPECT_EQ(sent(), (ids{first, second, third}));
   for (const auto& each : last_.calls_to_send)
-    EXPECT_EQ(each.message.content.round, 2U);
+    EXPECT_EQ(each.message.content.retry_round, 2U);
 }
 
 /// Order must be preserved even if the first refused call expires while later calls are in flight.

@@ -49,7 +49,7 @@ protected:
     store_.apply(kv::put{key, {}, {}});
     kv::record added;
     added.key = key;
-    added.created = added.modified = store_.current_revision();
+    added.create_revision = added.mod_revision = store_.current_revision();
     owner_.on_assignments_changed({{key, added}}, store_.current_revision(), now_ms);
   }
   bool is_held(std::uint32_t number) const {

@@ -183,7 +183,7 @@ TEST(a_plan, is_not_recomputed_when_a_shard_is_claimed) {
     kv::record out;
     out.key = key;
     out.value = shared_bytes{std::string{value}};
-    out.created = out.modified = at;
+    out.create_revision = out.mod_revision = at;
     return change{key, out};
   };
   shard_coordinator coordinator{"jobs", 1, "p1", revision{1}};

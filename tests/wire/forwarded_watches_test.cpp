@@ -18,10 +18,10 @@ kv::watch_ended not_leader_reply(const std::string& leader) {
   return {id_at_client, reason, {}};
 }
 
-kv::watch_calls start_request() {
+kv::watch_request_batch start_request() {
   kv::watch_begin begun;
   begun.id = id_at_client;
-  begun.from = revision{5};
+  begun.start_revision = revision{5};
   return {{begun}};
 }
 
@@ -34,7 +34,7 @@ forwarded_watches one_forwarded_watch() {
   EXPECT_EQ(batch.requests.size(), 1U);
   const auto next = out.forward_if_refused(not_leader_reply("db1:7400"), id_at_leader);
   EXPECT_TRUE(next && next->address == "db1:7400" && next->request.id == id_at_leader
-              && next->request.from == revision{5});
+              && next->request.start_revision == revision{5});
   return out;
 }
 
@@ -43,7 +43,7 @@ TEST(a_watch, at_a_node_without_a_log_is_forwarded_to_the_leader) {
   kv::watch_notification update{kv::watch_begun{id_at_leader, revision{5}}};
   ASSERT_TRUE(watches.translate_to_client_id(update));
   EXPECT_EQ(std::get<kv::watch_begun>(update).id, id_at_client);
-  kv::watch_calls batch{
+  kv::watch_request_batch batch{
     {kv::watch_acknowledge{id_at_client}, kv::watch_acknowledge{kv::watch_id{8}}}};
   const auto there = watches.extract_forwarded_requests(batch);
   ASSERT_EQ(there.count("db1:7400"), 1U);
@@ -53,7 +53,7 @@ TEST(a_watch, at_a_node_without_a_log_is_forwarded_to_the_leader) {
 
 TEST(a_watch, that_is_forwarded_ends_on_both_sides) {
   auto ended = one_forwarded_watch();
-  kv::watch_calls batch{{kv::watch_end{id_at_client}}};
+  kv::watch_request_batch batch{{kv::watch_end{id_at_client}}};
   EXPECT_EQ(ended.extract_forwarded_requests(batch).size(), 1U);
   kv::watch_notification late{kv::watch_batch{id_at_leader, {}, revision{9}, true}};
   EXPECT_FALSE(ended.translate_to_client_id(late));

@@ -44,7 +44,7 @@ TEST(an_oversized_request, is_refused_by_the_connection_when_it_is_to_be_forward
 
 TEST(many_watches, with_long_keys_are_sent_in_several_frames_and_in_order) {
   constexpr std::uint64_t count = 12;
-  kv::watch_calls calls;
+  kv::watch_request_batch calls;
   for (std::uint64_t id = 1; id <= count; ++id) {
     kv::watch_begin begin;
     begin.id = kv::watch_id{id};

@@ -198,11 +198,12 @@ std::shared_ptr<shard_set_calls> call_host::find_shard_set(const std::string& sh
 void call_host::on_requests(calls::caller_id sender, std::vector<wire::call<calls::request>> all) {
   const auto peer = settings_.authorizer != nullptr ? find_caller(sender) : caller{};
   for (auto from = all.begin(); from != all.end();) {
-    const auto to = std::find_if(
-      from, all.end(), [&](const auto& x) { return x.content.shards != from->content.shards; });
+    const auto to = std::find_if(from, all.end(), [&](const auto& x) {
+      return x.content.shard_set_name != from->content.shard_set_name;
+    });
     call_permits::request_batch for_set{std::make_move_iterator(from), std::make_move_iterator(to)};
     from = to;
-    if (!peer.is_client || find_shard_set(for_set.front().content.shards) == nullptr) {
+    if (!peer.is_client || find_shard_set(for_set.front().content.shard_set_name) == nullptr) {
       dispatch_requests(sender, std::move(for_set),
                         peer.is_client ? result<void>{make_error(errc::unreachable)}
                                        : result<void>{});
@@ -221,7 +222,7 @@ void call_host::on_requests(calls::caller_id sender, std::vector<wire::call<call
 /// that the caller retries at the next owner. Unauthorized requests fail permanently.
 void call_host::dispatch_requests(calls::caller_id sender, call_permits::request_batch batch,
                                   const result<void>& permitted) {
-  const auto set = find_shard_set(batch.front().content.shards);
+  const auto set = find_shard_set(batch.front().content.shard_set_name);
   if (set != nullptr && permitted)
     return set->update_state_machine([&](auto& state, std::uint64_t now) {
       for (auto& each : batch)
@@ -237,7 +238,7 @@ void call_host::dispatch_requests(calls::caller_id sender, call_permits::request
       connection->send(wire::call_refused{
         request.id,
         make_error(errc::unreachable, process_name() + " is not currently a participant of '"
-                                        + request.content.shards + "'.")});
+                                        + request.content.shard_set_name + "'.")});
   connection->flush();
 }
 

@@ -15,7 +15,7 @@ constexpr std::size_t queued_request_bytes_max = std::size_t{64} << 20;
 
 void call_permits::authorize(calls::caller_id caller, const std::string& user, request_batch batch,
                              const decision_callback& done) {
-  const permit_key key{caller, batch.front().content.shards};
+  const permit_key key{caller, batch.front().content.shard_set_name};
   std::unique_lock guard{mutex_};
   const auto [entry, is_new] = permits_.try_emplace(key);
   auto& known = entry->second;

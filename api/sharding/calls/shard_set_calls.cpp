@@ -249,7 +249,7 @@ void shard_set_calls::run_handlers() {
       }
       next = state.inbound().next_call(now);
       if (next)
-        owned = shards_.at(next->content.number);
+        owned = shards_.at(next->content.shard_number);
       else
         --handler_thread_count_;
     });

@@ -70,9 +70,9 @@ result<std::vector<durable_set_info>> list_durable_sets(client store) {
     const auto first = read_durable_page(store, rest, 1);
     if (!first)
       return first.error();
-    if (first->found.records.empty())
+    if (first->range.records.empty())
       return out;
-    const auto& key = first->found.records.front().key;
+    const auto& key = first->range.records.front().key;
     const auto slash = key.find('/', kv::entity_keys.size());
     rest.from = slash != key.npos ? kv::prefix_range(key.substr(0, slash + 1)).to : key + '\0';
     const auto name = kv::unescape_name(key.substr(0, slash).substr(kv::entity_keys.size()));
@@ -105,8 +105,8 @@ result<durable_page> list_durable_items(client store, const std::string& set,
   for (const auto& entry : recorded->entries)
     layouts.emplace(entry.key, entry.value);
   durable_page out;
-  for (const auto& record : page->found.records) {
-    if (page->found.more)
+  for (const auto& record : page->range.records) {
+    if (page->range.has_more)
       out.next = record.key + '\0';
     const auto entity_key = keys.entity_of(listed, record.key);
     if (!entity_key)
@@ -134,18 +134,18 @@ result<std::uint64_t> retry_dead_letters(const client& store, const std::string&
     const auto page = read_durable_page(store, rest, letters_per_txn);
     if (!page)
       return page.error();
-    if (page->found.records.empty())
+    if (page->range.records.empty())
       return retried;
     started = started ? started : page->store_revision;
-    rest.from = page->found.records.back().key + '\0';
+    rest.from = page->range.records.back().key + '\0';
     txns::txn_builder batch;
-    for (const auto& record : page->found.records) {
+    for (const auto& record : page->range.records) {
       const auto receiver = keys.entity_of(folder::dead, record.key);
-      if (!receiver || record.modified > started)
+      if (!receiver || record.mod_revision > started)
         continue;
       const auto letter = deliveries_in(folder::dead, record.value).front();
       const auto id = record.key.substr(record.key.rfind('/') + 1);
-      batch.add({{txns::mod_revision_equals(record.key, record.modified)},
+      batch.add({{txns::mod_revision_equals(record.key, record.mod_revision)},
                  {txns::erase(record.key), txns::put(keys.key(folder::inbox, *receiver, id),
                                                      durable::write_record(durable::delivery{
                                                        letter.reminder, 0, 0, letter.message}))},

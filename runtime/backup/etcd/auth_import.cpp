@@ -62,13 +62,13 @@ result<void> add_role(auth::registry& registry, std::string_view record) {
   if (!parsed)
     return corrupt_auth_error();
   std::map<std::pair<std::string, std::string>, unsigned> allowed;
-  for (const auto& [allows, keys] : parsed->permissions)
+  for (const auto& [allowed_access, keys] : parsed->permissions)
     if (!kv::is_empty(keys))
-      allowed[{keys.from, keys.to}] |= static_cast<unsigned>(allows);
+      allowed[{keys.from, keys.to}] |= static_cast<unsigned>(allowed_access);
   auto done = apply_auth_change(registry, {operation::add_role, {}, parsed->name});
   for (auto next = allowed.begin(); done && next != allowed.end(); ++next) {
-    const auth::grant permission{static_cast<auth::mode>(next->second),
-                                 {next->first.first, next->first.second}};
+    const auth::key_grant permission{static_cast<auth::mode>(next->second),
+                                     {next->first.first, next->first.second}};
     done = apply_auth_change(registry, {operation::grant_keys, {}, parsed->name, {}, permission});
   }
   return done;

@@ -15,16 +15,16 @@ constexpr std::size_t revision_key_size = 2 * uint64_bytes + 1;
 constexpr std::string_view zero_byte{"\0", 1};
 
 /// etcd encodes read as 0, write as 1, and read-write as 2.
-std::string encode_permission(const auth::grant& grant) {
+std::string encode_permission(const auth::key_grant& grant) {
   std::string out;
-  protobuf::append_varint_field(out, 1, static_cast<std::uint64_t>(grant.allows) - 1);
+  protobuf::append_varint_field(out, 1, static_cast<std::uint64_t>(grant.allowed_access) - 1);
   protobuf::append_bytes_field(out, 2, grant.keys.from.empty() ? zero_byte : grant.keys.from);
   if (grant.keys.from.empty() || !kv::is_single_key(grant.keys))
     protobuf::append_bytes_field(out, 3, grant.keys.to.empty() ? zero_byte : grant.keys.to);
   return out;
 }
 
-std::optional<auth::grant> read_permission(std::string_view bytes) {
+std::optional<auth::key_grant> read_permission(std::string_view bytes) {
   std::uint64_t kind = 0;
   std::string key;
   std::string end;
@@ -36,9 +36,9 @@ std::optional<auth::grant> read_permission(std::string_view bytes) {
   });
   if (!parsed || kind > 2)
     return std::nullopt;
-  return auth::grant{static_cast<auth::mode>(kind + 1),
-                     end.empty() ? kv::single_key(key)
-                                 : kv::key_range{key, end == zero_byte ? "" : end}};
+  return auth::key_grant{static_cast<auth::mode>(kind + 1),
+                         end.empty() ? kv::single_key(key)
+                                     : kv::key_range{key, end == zero_byte ? "" : end}};
 }
 
 template <class Record>

@@ -68,7 +68,7 @@ struct user {
 
 struct role {
   std::string name{};
-  std::vector<auth::grant> permissions{}; ///< May include empty ranges.
+  std::vector<auth::key_grant> permissions{}; ///< May include empty ranges.
 };
 
 std::string encode_record(const revision_key& x);

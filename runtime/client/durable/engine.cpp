@@ -37,7 +37,7 @@ result<kv::range_result> range_in(store_response reply) {
   auto* range = std::get_if<kv::range_reply>(&*reply);
   if (range == nullptr)
     return make_error(errc::malformed);
-  return std::move(range->found);
+  return std::move(range->range);
 }
 
 result<void> load_from(const store_response& reply, activation& entity) {
@@ -46,7 +46,7 @@ result<void> load_from(const store_response& reply, activation& entity) {
   const auto* found = std::get_if<kv::txn_read_reply>(&*reply);
   if (found == nullptr)
     return make_error(errc::malformed);
-  const auto& steps = found->found.blocks.at(0).steps;
+  const auto& steps = found->results.blocks.at(0).steps;
   const auto encoded = first_value(std::get<kv::range_result>(steps.at(1)));
   auto reminders = encoded.empty() ? reminder_list{} : read_record<reminder_list>(encoded.view());
   if (!reminders)

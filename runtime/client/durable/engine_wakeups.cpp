@@ -102,7 +102,7 @@ void engine::on_inbox(activation& entity, const result<kv::range_result>& page) 
       return read_inbox_by(*entity.wakeup, message.due_ms);
     add_delivery(entity, task::source::inbox, std::move(message)).inbox_key = record.key;
   }
-  if (page->more)
+  if (page->has_more)
     read_inbox_by(*entity.wakeup, now_.wall_ms);
 }
 

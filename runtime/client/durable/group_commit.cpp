@@ -243,10 +243,10 @@ commit_result group_commit::on_conflict(const kv::block_result& reads) {
   std::vector<ownership> lost;
   std::size_t step = 0;
   for (const auto& shard : batch_shards_)
-    if (record_read_by(reads.steps.at(++step)).created != shard.second)
+    if (record_read_by(reads.steps.at(++step)).create_revision != shard.second)
       lost.push_back(shard);
   const auto marker = record_read_by(reads.steps.front());
-  const bool is_marked = phase_ == phase::resolving && marker.modified > batch_clock_;
+  const bool is_marked = phase_ == phase::resolving && marker.mod_revision > batch_clock_;
   commit_result out;
   if (is_marked && !lost.empty() && lost.front() == *batch_shards_.begin())
     // The shard's next owner may have written the marker.

@@ -61,14 +61,14 @@ void shard_scanner::on_reply(const store_response& reply, instant now) {
     auto& watch = effects_.opened_watches.emplace_back();
     watch.id = kv::watch_id{++last_watch_};
     watch.keys = scanned->rest;
-    watch.from = revision{page->store_revision.value + 1};
-    watch.erasures = false;
+    watch.start_revision = revision{page->store_revision.value + 1};
+    watch.include_deletions = false;
     watched_shards_.emplace(watch.id, scanned->shard);
   }
-  for (const auto& record : page->found.records)
+  for (const auto& record : page->range.records)
     add_to_agenda(scanned->shard, scanned->kind, record, now);
-  if (page->found.more && !page->found.records.empty()) {
-    scanned->rest.from = page->found.records.back().key + '\0';
+  if (page->range.has_more && !page->range.records.empty()) {
+    scanned->rest.from = page->range.records.back().key + '\0';
     scans_.push_back(std::move(*scanned));
   }
 }

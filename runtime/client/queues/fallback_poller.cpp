@@ -42,8 +42,8 @@ std::optional<stored_job> extract_job(const kv::txn_result& found, std::size_t p
   const auto record = waiting != nullptr ? parse_job_record(waiting->value.view()) : std::nullopt;
   if (!record)
     return std::nullopt;
-  const bool has_details = details != nullptr && details->modified >= waiting->created;
-  return stored_job{name, *record, waiting->modified,
+  const bool has_details = details != nullptr && details->mod_revision >= waiting->create_revision;
+  return stored_job{name, *record, waiting->mod_revision,
                     has_details ? parse_job_details(details->value.view()) : job_details{}};
 }
 
@@ -69,7 +69,7 @@ fallback_poller::request_or_result fallback_poller::start(kv::poll_request poll,
   poll_.poll = std::move(poll);
   poll_.now_ms = now_ms;
   poll_.wall_ms = wall_ms;
-  poll_.reply.results.assign(poll_.poll.results.size(), kv::result_status::postponed);
+  poll_.reply.results.assign(poll_.poll.results.size(), kv::job_result_status::resend_later);
   return record_results();
 }
 
@@ -84,12 +84,12 @@ fallback_poller::request_or_result fallback_poller::on_store_reply(
   if (!response)
     return on_error(response.error());
   if (const auto* page = std::get_if<kv::range_reply>(&*response))
-    return poll_.current_phase == phase::read_job_page ? on_job_page_read(page->found)
-                                                       : on_claims_read(page->found);
+    return poll_.current_phase == phase::read_job_page ? on_job_page_read(page->range)
+                                                       : on_claims_read(page->range);
   if (auto* read = std::get_if<kv::txn_read_reply>(&*response)) {
     if (poll_.current_phase == phase::fetch_jobs)
-      return on_jobs_fetched(read->found);
-    poll_.failed_job = std::move(read->found);
+      return on_jobs_fetched(read->results);
+    poll_.failed_job = std::move(read->results);
     return record_results();
   }
   const auto written = sharding::to_change_result(std::move(response));
@@ -111,7 +111,7 @@ fallback_poller::request_or_result fallback_poller::on_error(const error& failur
       && !std::exchange(poll_.is_store_full, true))
     return record_results();
   if (is_full && poll_.current_phase == phase::fire_schedules) {
-    poll_.reply.problem = "Schedules are postponed: the store is full.";
+    poll_.reply.schedule_problem = "Schedules are postponed: the store is full.";
     return claim_jobs();
   }
   if (poll_.current_phase == phase::record_results
@@ -153,7 +153,7 @@ fallback_poller::request_or_result fallback_poller::record_results() {
     batch.add(attempt.outcome == kv::attempt_outcome::released
                 ? release_job(keys_, attempt.claim)
                 : complete_job(keys_, attempt.claim,
-                               poll_.is_store_full ? shared_bytes{} : attempt.text,
+                               poll_.is_store_full ? shared_bytes{} : attempt.output_or_error,
                                completed_jobs_lease_, true));
   }
   return start_phase(phase::record_results, kv::change{std::move(batch).build()});
@@ -164,10 +164,11 @@ fallback_poller::request_or_result fallback_poller::on_results_recorded(
   const auto& blocks = written.results.blocks; // The first block contains the others.
   for (std::size_t i = 0; i + 1 < blocks.size(); ++i) {
     const auto& attempt = poll_.poll.results.at(i);
-    const bool lost_output = poll_.is_store_full && !is_failure(attempt) && !attempt.text.empty();
-    poll_.reply.results[i] = !blocks[i + 1].succeeded ? kv::result_status::stale
-                             : lost_output            ? kv::result_status::output_dropped
-                                                      : kv::result_status::recorded;
+    const bool lost_output = poll_.is_store_full && !is_failure(attempt)
+                             && !attempt.output_or_error.empty();
+    poll_.reply.results[i] = !blocks[i + 1].succeeded ? kv::job_result_status::stale_claim
+                             : lost_output            ? kv::job_result_status::output_dropped
+                                                      : kv::job_result_status::recorded;
   }
   return read_claims({});
 }
@@ -190,10 +191,11 @@ fallback_poller::request_or_result fallback_poller::on_claims_read(const kv::ran
       continue;
     poll_.claimed_names.insert(key->name);
     if (record.lease == poll_.poll.lease)
-      (record.created <= poll_.poll.received ? poll_.reply.claims : poll_.new_claims)
-        .push_back({key->name, record.created});
+      (record.create_revision <= poll_.poll.last_received_token ? poll_.reply.claims
+                                                                : poll_.new_claims)
+        .push_back({key->name, record.create_revision});
   }
-  if (page.more && !page.records.empty())
+  if (page.has_more && !page.records.empty())
     return read_claims(page.records.back().key + '\0');
   if (!poll_.new_claims.empty())
     return fetch_claimed_jobs();
@@ -205,7 +207,7 @@ fallback_poller::request_or_result fallback_poller::on_claims_read(const kv::ran
 }
 
 fallback_poller::request_or_result fallback_poller::on_job_page_read(const kv::range_result& page) {
-  page_cursor_ = page.more && !page.records.empty() ? page.records.back().key + '\0' : "";
+  page_cursor_ = page.has_more && !page.records.empty() ? page.records.back().key + '\0' : "";
   txn_builder occurrences;
   std::size_t fired = 0;
   std::set<std::tuple<std::int64_t, revision, std::string, revision>> ready;
@@ -214,13 +216,14 @@ fallback_poller::request_or_result fallback_poller::on_job_page_read(const kv::r
     if (key && key->kind == key_kind::schedule && fired < blocks_per_txn_max) {
       const auto bytes = occurrences.estimated_bytes();
       schedule_firing_.fire_if_due(keys_,
-                                   {key->name, record.value.view(), record.modified, {}, false},
+                                   {key->name, record.value.view(), record.mod_revision, {}, false},
                                    poll_.wall_ms, occurrences);
       fired += occurrences.estimated_bytes() != bytes ? 1 : 0;
     } else if (key && key->kind == key_kind::waiting && poll_.claimed_names.count(key->name) == 0) {
       if (const auto job = parse_job_record(record.value.view());
           job && job->due_ms <= poll_.wall_ms)
-        ready.emplace(-std::int64_t{job->priority}, record.created, key->name, record.modified);
+        ready.emplace(-std::int64_t{job->priority}, record.create_revision, key->name,
+                      record.mod_revision);
     }
   }
   poll_.claim_txn = make_txn_unless_paused(keys_);
@@ -245,10 +248,10 @@ fallback_poller::request_or_result fallback_poller::claim_jobs() {
 fallback_poller::request_or_result fallback_poller::fetch_claimed_jobs() {
   auto& claims = poll_.new_claims;
   std::sort(claims.begin(), claims.end(),
-            [](const auto& a, const auto& b) { return a.token < b.token; });
+            [](const auto& a, const auto& b) { return a.claim_token < b.claim_token; });
   std::size_t count = 1;
   while (count < std::min(claims.size(), claims_per_write_max)
-         && claims[count].token == claims.front().token)
+         && claims[count].claim_token == claims.front().claim_token)
     ++count;
   claims.resize(count);
   return start_phase(phase::fetch_jobs, make_job_read_request(claims));
@@ -273,14 +276,14 @@ fallback_poller::request_or_result fallback_poller::on_jobs_fetched(const kv::tx
     if (const auto job = extract_job(found, i, claims[i].name))
       poll_.reply.jobs.push_back({claims[i], shared_bytes::copy_of(job->record.value),
                                   job->record.failed_attempts, job->details.timeout_ms});
-  poll_.reply.received = claims.front().token;
+  poll_.reply.last_received_token = claims.front().claim_token;
   return finish_poll();
 }
 
 fallback_poller::request_or_result fallback_poller::finish_poll() {
-  poll_.reply.lists_claims = true;
-  if (poll_.reply.problem.empty())
-    poll_.reply.problem = schedule_firing_.describe_problem();
+  poll_.reply.has_claim_list = true;
+  if (poll_.reply.schedule_problem.empty())
+    poll_.reply.schedule_problem = schedule_firing_.describe_problem();
   return result<kv::poll_reply>{std::exchange(poll_, {}).reply};
 }
 

@@ -163,7 +163,8 @@ void queue_worker::send_poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
     const bool is_suspect = unsent_results_.front().must_send_alone;
     if (is_suspect && !poll.results.empty())
       break;
-    bytes += is_suspect ? limits::job_batch_bytes : unsent_results_.front().content.text.size();
+    bytes += is_suspect ? limits::job_batch_bytes
+                        : unsent_results_.front().content.output_or_error.size();
     poll.results.push_back(unsent_results_.front().content);
     sent.results.push_back(std::move(unsent_results_.front()));
     unsent_results_.pop_front();
@@ -175,8 +176,9 @@ void queue_worker::send_poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
   poll.worker = options_.process;
   poll.lease = lease_;
   poll.sequence = next_sequence_++;
-  poll.received = newest_claim_token_;
-  poll.held = static_cast<std::uint32_t>(running_attempts_.size() + unsent_results_.size());
+  poll.last_received_token = newest_claim_token_;
+  poll.held_claim_count = static_cast<std::uint32_t>(running_attempts_.size()
+                                                     + unsent_results_.size());
   poll.free_slots = sent.free_slots;
   poll.wait_ms = !has_joined_ || (is_draining_ && !is_drain_confirmed_)
                    ? 0
@@ -230,7 +232,7 @@ void queue_worker::on_poll_completed(request_id id, result<kv::poll_reply> reply
   if (reply) {
     // A large reply may have left claims out, so only an empty reply confirms.
     if (is_latest && poll.is_draining)
-      is_drain_confirmed_ = is_drain_confirmed_ || !reply->received;
+      is_drain_confirmed_ = is_drain_confirmed_ || !reply->last_received_token;
     on_reply(poll, std::move(*reply), now_ms);
   } else if (is_latest) {
     on_refusal(poll, reply.error(), now_ms);
@@ -245,23 +247,24 @@ void queue_worker::on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t
   backoff_.record_success();
   auto sent = std::exchange(poll.results, {});
   for (std::size_t i = 0; i < sent.size(); ++i)
-    if (reply.results[i] == kv::result_status::postponed)
+    if (reply.results[i] == kv::job_result_status::resend_later)
       poll.results.push_back(std::move(sent[i]));
-    else if (reply.results[i] == kv::result_status::output_dropped)
+    else if (reply.results[i] == kv::job_result_status::output_dropped)
       effects_.problems.push_back(
         make_error(errc::memory_full, "The job '" + sent[i].content.claim.name
                                         + "' is done, but the full store has dropped its result."));
-  if (reply.lists_claims)
+  if (reply.has_claim_list)
     reconcile_claims(poll, reply.claims);
   for (auto& job : reply.jobs)
-    if (job.claim.token > newest_claim_token_) // Otherwise another reply has delivered the job.
+    if (job.claim.claim_token > newest_claim_token_) // Otherwise another reply has delivered the
+                                                     // job.
       start_attempt(std::move(job), now_ms);
-  newest_claim_token_ = std::max(newest_claim_token_, reply.received);
+  newest_claim_token_ = std::max(newest_claim_token_, reply.last_received_token);
   if (reply.jobs.size() > 1 && reply.jobs.size() >= poll.free_slots) // The queue has a backlog.
     batch_results_until_ms_ = now_ms + result_batching_delay_ms;
-  if (!reply.problem.empty()
-      && reply.problem != std::exchange(last_reported_problem_, reply.problem))
-    effects_.problems.push_back(make_error(errc::invalid_argument, reply.problem));
+  if (!reply.schedule_problem.empty()
+      && reply.schedule_problem != std::exchange(last_reported_problem_, reply.schedule_problem))
+    effects_.problems.push_back(make_error(errc::invalid_argument, reply.schedule_problem));
 }
 
 /// Gives up the attempts whose claim is gone, and releases the claims that have no attempt.
@@ -269,16 +272,17 @@ void queue_worker::reconcile_claims(const sent_poll& poll,
                                     const std::vector<kv::job_claim>& listed) {
   std::set<std::pair<revision, std::string_view>> unknown;
   for (const auto& claim : listed)
-    unknown.emplace(claim.token, claim.name);
+    unknown.emplace(claim.claim_token, claim.name);
   for (auto next = running_attempts_.begin(); next != running_attempts_.end();) {
     const auto current = next++;
     const auto& claim = current->second.claim;
-    if (unknown.erase({claim.token, claim.name}) == 0 && claim.token <= poll.newest_claim_token)
+    if (unknown.erase({claim.claim_token, claim.name}) == 0
+        && claim.claim_token <= poll.newest_claim_token)
       abandon_attempt(current);
   }
   const auto remove_known = [&unknown](const auto& results) {
     for (const auto& each : results)
-      unknown.erase({each.content.claim.token, each.content.claim.name});
+      unknown.erase({each.content.claim.claim_token, each.content.claim.name});
   };
   remove_known(unsent_results_);
   remove_known(poll.results);

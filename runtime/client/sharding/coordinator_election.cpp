@@ -24,10 +24,10 @@ std::optional<request> coordinator_election::next_request(std::uint64_t now_ms) 
   queried_join_revision_ = join_revision_;
   kv::range_request out;
   out.query.keys = kv::prefix_range(members_prefix_);
-  out.query.sort_by = kv::ordering::created;
+  out.query.sort_by = kv::sort_target::created;
   out.query.descending = true;
   out.query.limit = can_own_shards_ ? 4 * watched_predecessors_max : 1;
-  out.query.created_max = revision{join_revision_.value - 1};
+  out.query.max_create_revision = revision{join_revision_.value - 1};
   return request{kv::store_request{std::move(out)}, never};
 }
 
@@ -39,7 +39,7 @@ void coordinator_election::on_reply(store_response response, std::uint64_t now_m
   backoff_.record_success();
   if (asked_for != join_revision_)
     return;
-  if (reply->found.records.empty()) {
+  if (reply->range.records.empty()) {
     state_ = state::elected;
     is_standby_ = false;
     return;
@@ -47,13 +47,13 @@ void coordinator_election::on_reply(store_response response, std::uint64_t now_m
   state_ = state::watching_predecessors;
   const revision from{reply->store_revision.value + 1};
   watched_predecessors_.clear();
-  for (const auto& older : reply->found.records)
+  for (const auto& older : reply->range.records)
     if (const auto value = parse_member_value(older.value.view());
         value && value->weight > 0 && watched_predecessors_.size() < watched_predecessors_max)
       watched_predecessors_.push_back({older.key, from, ++last_watch_generation_});
   is_standby_ = can_own_shards_ && watched_predecessors_.size() < watched_predecessors_max;
   if (watched_predecessors_.size() < watched_predecessors_max)
-    watched_predecessors_ = {{reply->found.records.front().key, from, ++last_watch_generation_}};
+    watched_predecessors_ = {{reply->range.records.front().key, from, ++last_watch_generation_}};
 }
 
 std::uint64_t coordinator_election::due_ms() const {
@@ -64,8 +64,8 @@ std::uint64_t coordinator_election::due_ms() const {
 kv::watch_begin coordinator_election::predecessor::watch_request() const {
   kv::watch_begin out;
   out.keys = kv::single_key(key);
-  out.from = watch_from_revision;
-  out.puts = false;
+  out.start_revision = watch_from_revision;
+  out.include_puts = false;
   return out;
 }
 

@@ -16,7 +16,7 @@ std::vector<std::uint32_t> known_owners::on_change(
     if (key->kind == shard_key_kind::ownership) {
       changed.insert(key->shard_number);
       if (current)
-        owners_[key->shard_number] = {std::string{current->value.view()}, current->created};
+        owners_[key->shard_number] = {std::string{current->value.view()}, current->create_revision};
       else
         owners_.erase(key->shard_number);
     } else if (key->kind == shard_key_kind::member) {

@@ -187,7 +187,7 @@ void process_entry::on_registration(store_response reply, std::uint64_t now_ms) 
   if (is_registered_)
     if (const auto* entry = std::get_if<kv::range_result>(&blocks.back().steps.back());
         entry != nullptr && !entry->records.empty())
-      entry_create_revision_ = entry->records.front().created;
+      entry_create_revision_ = entry->records.front().create_revision;
   backoff_.record_success();
 }
 
@@ -196,7 +196,7 @@ void process_entry::on_entry_checked(const store_response& reply, std::uint64_t 
   if (found == nullptr) // A failed check must not delay the next renewal.
     return is_name_taken_ ? backoff_.record_failure(now_ms) : void();
   backoff_.record_success();
-  const auto& records = found->found.records;
+  const auto& records = found->range.records;
   if (!is_name_taken_) { // The check after a renewal: a damaged entry is written again.
     needs_entry_write_ = needs_entry_write_ || records.empty() || records.front().lease != lease_
                          || records.front().value.view() != announced_value_.value_or("");

@@ -144,7 +144,7 @@ void shard_coordinator::on_member_key_changed(process& member,
   const auto value = current ? parse_member_value(current->value.view()) : std::nullopt;
   const bool has_drained = member.weight == 0;
   member.weight = value ? value->weight : 0;
-  const auto joined = current ? current->created : revision{};
+  const auto joined = current ? current->create_revision : revision{};
   if (joined == member.join_revision)
     return;
   member.join_revision = joined;
@@ -181,7 +181,7 @@ void shard_coordinator::on_assignment_key_changed(const shard_key& key,
     entry.duplicate_assignee = std::exchange(entry.assignee, key.process);
   }
   entry.moved_by_coordinator = false;
-  entry.assignment_revision = current->modified;
+  entry.assignment_revision = current->mod_revision;
   entry.assignment_seen_ms = now_ms;
 }
 

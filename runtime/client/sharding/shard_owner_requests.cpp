@@ -166,13 +166,13 @@ void shard_owner::on_ownership_verified(const kv::change_result& done) {
   fault_reports_.mark_all_dirty();
   const auto& block = done.results.blocks.at(0);
   const auto* member = block.succeeded ? first_record_of(block.steps.at(0)) : nullptr;
-  has_diverged_from_store_ = member == nullptr || member->created != join_revision_;
+  has_diverged_from_store_ = member == nullptr || member->create_revision != join_revision_;
   if (has_diverged_from_store_)
     return;
   std::map<std::string, revision> stored;
   for (const auto& held : std::get<kv::range_result>(block.steps.at(1)).records)
     if (held.lease == lease_)
-      stored.emplace(held.key, held.created);
+      stored.emplace(held.key, held.create_revision);
   for (const auto& [number, each] : shards_) {
     const auto found = stored.extract(keys_.ownership_key(number));
     const bool is_in_doubt = each.claim_in_doubt || each.is_releasing;
@@ -186,7 +186,7 @@ void shard_owner::on_joined(const kv::change_result& done) {
   const auto& last = done.results.blocks.back();
   const auto* found = last.steps.empty() ? nullptr : first_record_of(last.steps.back());
   if (last.succeeded && found != nullptr) {
-    join_revision_ = found->created;
+    join_revision_ = found->create_revision;
     return;
   }
   may_be_member_ = false;
@@ -209,7 +209,7 @@ void shard_owner::on_batch_applied(const kv::change_result& done, std::uint64_t 
   const auto& blocks = done.results.blocks;
   std::size_t index = 0;
   const auto next_block = [&]() -> const kv::block_result& {
-    return blocks.at(std::get<kv::block_step>(blocks.front().steps.at(index++)).block);
+    return blocks.at(std::get<kv::block_step>(blocks.front().steps.at(index++)).block_index);
   };
   for (const auto number : releases_in_flight_) {
     // Either outcome means that this process no longer owns the shard.
@@ -239,7 +239,7 @@ void shard_owner::on_claim_result(shard& entry, const kv::block_result& done, re
   }
   const auto* held = first_record_of(done.steps.at(0));
   if (held != nullptr && (held->lease == lease_ || mutated(mutant::held_shard_adopted))) {
-    entry.token = held->created; // An earlier claim succeeded, but its reply was lost.
+    entry.token = held->create_revision; // An earlier claim succeeded, but its reply was lost.
     return;
   }
   if (entry.is_assigned)

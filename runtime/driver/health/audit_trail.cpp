@@ -98,8 +98,8 @@ request_class class_of(const kv::store_request& request) {
   if (const auto* query = std::get_if<auth::question>(&request)) {
     if (auth::is_failed_login_query(*query))
       return request_class::login;
-    const bool is_admission = query->subject == auth::topic::any_user
-                              || query->subject == auth::topic::root;
+    const bool is_admission = query->subject == auth::query_kind::check_authenticated
+                              || query->subject == auth::query_kind::check_root;
     return is_admission ? request_class::other : request_class::auth;
   }
   return std::visit(
@@ -148,7 +148,7 @@ void audit_trail::record_if_auditable(const applied_auth_change& applied) {
   record.user = truncate_for_audit(change.user);
   record.role = truncate_for_audit(change.role);
   if (change.op == auth::operation::grant_keys)
-    record.access = audit_name(change.permission.allows);
+    record.access = audit_name(change.permission.allowed_access);
   record.key = truncate_for_audit(change.permission.keys.from);
   record.range_end = truncate_for_audit(change.permission.keys.to);
   record.revision = applied.revision;

@@ -89,7 +89,7 @@ void archive_service::receive(kv::archive_message& message) {
     active_->last_request_ms = node_.now_ms();
 }
 
-void archive_service::on_chunk_read(kv::chunk_read chunk) {
+void archive_service::on_chunk_read(kv::chunk_read_result chunk) {
   if (active_)
     active_->search.on(std::move(chunk));
 }

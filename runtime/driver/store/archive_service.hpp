@@ -49,7 +49,7 @@ public:
   }
 
   void receive(kv::archive_message& message);
-  void on_chunk_read(kv::chunk_read chunk);
+  void on_chunk_read(kv::chunk_read_result chunk);
 
   void on_log_started();
   void on_log_dropped();

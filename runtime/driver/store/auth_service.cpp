@@ -112,7 +112,7 @@ error auth_service::check_can_enable_without_tls() const {
   for (const auto& [id, row] : node_.state().nodes().rows()) {
     if (const auto address = parse_endpoint(row.address); address && !is_loopback(*address))
       return exposed(row.name);
-    if (membership::supported_feature_level(row.versions) < auth::without_tls_feature_level)
+    if (membership::supported_feature_level(row.versions) < auth::plaintext_auth_feature_level)
       return make_error(errc::tls_needed, row.name
                                             + " enforces auth only with TLS: upgrade it, or start "
                                               "it without a lower --feature-level.");
@@ -132,7 +132,7 @@ bool auth_service::reject_if_exposed(const node_mail& incoming) {
     node_.send(incoming.from, tls_required{node_.cluster()});
   } else if (joiner != nullptr
              && membership::supported_feature_level(joiner->versions)
-                  < auth::without_tls_feature_level) {
+                  < auth::plaintext_auth_feature_level) {
     membership::register_reply reply;
     reply.refusal = make_error(errc::tls_needed, "Auth is enabled without TLS, which needs feature "
                                                  "level 5 on every node.");

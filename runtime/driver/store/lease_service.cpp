@@ -72,7 +72,7 @@ kv::lease_reply lease_service::describe(const kv::lease_request& request) const 
     added.remaining_ms = leader_ != nullptr
                            ? leader_->clock.remaining_ms(id, lease->ttl_ms, node_.awake_ms())
                            : 0;
-    if (request.keys && request.lease)
+    if (request.include_keys && request.lease)
       for (const auto* key : lease->keys)
         added.keys.push_back(*key);
   };

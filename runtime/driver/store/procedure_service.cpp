@@ -80,9 +80,9 @@ void procedure_service::schedule(procedures::waiting_call call) {
 
 /// Commits the failure that the call gets if this leader is lost before the result is committed.
 void procedure_service::record_start(procedures::waiting_call call) {
-  if (node_.state().nodes().feature_level() < kv::without_retry_feature_level)
+  if (node_.state().nodes().feature_level() < kv::at_most_once_feature_level)
     return refuse(
-      call, node_.feature_level_error(kv::without_retry_feature_level, "procedures without retry"));
+      call, node_.feature_level_error(kv::at_most_once_feature_level, "procedures without retry"));
   call.start_status = procedures::start_record_status::proposed;
   propose(std::move(call), {},
           procedures::make_failure_output(make_error(

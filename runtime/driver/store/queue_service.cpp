@@ -29,15 +29,15 @@ result<void> authorize_job_poll(const auth::authorizer& authorizer,
 
 void add_queue_counters(std::vector<counter>& counters, const kv::queue_summary& queue) {
   using base::metric;
-  append_counter(counters, metric::queue_delayed_jobs, queue.delayed, queue.name);
-  append_counter(counters, metric::queue_failed_jobs, queue.failed, queue.name);
+  append_counter(counters, metric::queue_delayed_jobs, queue.delayed_jobs, queue.name);
+  append_counter(counters, metric::queue_failed_jobs, queue.failed_jobs, queue.name);
   append_counter(counters, metric::queue_oldest_ready_ms, queue.oldest_ready_ms, queue.name);
   append_counter(counters, metric::queue_paused, queue.is_paused ? 1U : 0U, queue.name);
-  append_counter(counters, metric::queue_ready_jobs, queue.ready, queue.name);
-  append_counter(counters, metric::queue_running_jobs, queue.running, queue.name);
-  append_counter(counters, metric::queue_schedule_problem, queue.problem.empty() ? 0U : 1U,
+  append_counter(counters, metric::queue_ready_jobs, queue.ready_jobs, queue.name);
+  append_counter(counters, metric::queue_running_jobs, queue.running_jobs, queue.name);
+  append_counter(counters, metric::queue_schedule_problem, queue.schedule_problem.empty() ? 0U : 1U,
                  queue.name);
-  append_counter(counters, metric::queue_workers, queue.workers, queue.name);
+  append_counter(counters, metric::queue_workers, queue.worker_count, queue.name);
 }
 
 } // namespace
@@ -45,7 +45,7 @@ void add_queue_counters(std::vector<counter>& counters, const kv::queue_summary&
 /// Starts the dispatcher if the node may run one, and returns whether it is running.
 bool queue_service::ensure_dispatcher() {
   if (dispatcher_ == nullptr && node_.has_log() && node_.leads()
-      && node_.state().nodes().feature_level() >= kv::dispatch_feature_level)
+      && node_.state().nodes().feature_level() >= kv::job_dispatch_feature_level)
     dispatcher_ = std::make_unique<queues::dispatcher>(
       node_.settings().queues, rng_.fork(node_.elected_in().value), dispatcher_view());
   return dispatcher_ != nullptr;
@@ -68,7 +68,7 @@ void queue_service::submit(request_token token, kv::store_request&& request,
                            const principal& caller) {
   if (!ensure_dispatcher())
     return node_.refuse(
-      token, node_.feature_level_error(kv::dispatch_feature_level, "these queue requests"));
+      token, node_.feature_level_error(kv::job_dispatch_feature_level, "these queue requests"));
   const auto authorizer = node_.state().authorizer_for(caller);
   if (auto* poll = std::get_if<kv::poll_request>(&request)) {
     const auto allowed = is_trusted(caller) ? result<void>{}
@@ -80,7 +80,7 @@ void queue_service::submit(request_token token, kv::store_request&& request,
   if (const auto allowed = authorizer.require_authenticated_user(); !allowed)
     return node_.refuse(token, allowed.error());
   auto page = dispatcher_->list_queues(
-    std::get<kv::queue_list_request>(request).from, dispatcher_view(),
+    std::get<kv::queue_list_request>(request).start_name, dispatcher_view(),
     [&](const auto& keys) { return !!authorize_queue_access(authorizer, auth::mode::read, keys); });
   if (page)
     node_.respond(token, kv::store_reply{std::move(*page)});
@@ -96,7 +96,7 @@ bool queue_service::dispatch() {
   dispatcher_->step(dispatcher_view(), [&](kv::dispatch changes) -> result<log_index> {
     if (auto refusal = node_.check_disk_space(); refusal.code != errc::none)
       return refusal;
-    const auto grant = changes.done_lease;
+    const auto grant = changes.completed_jobs_lease;
     const auto position = node_.propose(kv::make_job_dispatch_entry(std::move(changes)));
     if (!position)
       return position.error();

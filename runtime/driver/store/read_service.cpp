@@ -122,15 +122,15 @@ kv::store_reply read_service::evaluate(const kv::store_request& request,
 kv::store_state read_service::store_status() const {
   const auto& store = node_.store();
   kv::store_state out;
-  out.current = store.current_revision();
-  out.first_readable = store.oldest_retained_revision();
-  out.keys = store.size();
-  out.bytes = store.key_value_bytes();
-  out.history_events = store.events().end_event_number() - store.events().first_event_number();
+  out.current_revision = store.current_revision();
+  out.first_readable_revision = store.oldest_retained_revision();
+  out.key_count = store.size();
+  out.key_value_bytes = store.key_value_bytes();
+  out.history_event_count = store.events().end_event_number() - store.events().first_event_number();
   out.history_bytes = store.history_bytes();
   out.history_bytes_max = housekeeper_.history_limit_bytes();
-  out.leases = store.leases().size();
-  out.watches = watches_.size();
+  out.lease_count = store.leases().size();
+  out.watch_count = watches_.size();
   return out;
 }
 
@@ -149,7 +149,7 @@ kv::store_reply read_service::snapshot_part(const kv::image_request& request) {
   auto part = node_.local_replica().backup_download.read_part(request, node_.now_ms());
   if (!part)
     return to_store_refusal(part.error());
-  part->node = node_.settings().address;
+  part->node_address = node_.settings().address;
   return std::move(*part);
 }
 

@@ -28,7 +28,7 @@ void watch_service::handle(kv::watcher_id watcher, kv::watch_request&& request) 
   if (const auto* cancellation = std::get_if<kv::watch_end>(&request))
     return watches_.cancel(watcher, cancellation->id);
   if (const auto* progress = std::get_if<kv::watch_request_progress>(&request))
-    return watches_.request_progress(watcher, progress->id, progress->reached);
+    return watches_.request_progress(watcher, progress->id, progress->target_revision);
   admit(watcher, std::get<kv::watch_begin>(std::move(request)));
 }
 
@@ -42,11 +42,11 @@ void watch_service::admit(kv::watcher_id watcher, kv::watch_begin&& request) {
                   make_error(errc::invalid_argument, "The watched range is empty."));
   record_history_demand(); // The watch may be paused before the next report to the leader.
   const revision next{node_.store().current_revision().value + 1};
-  if (request.from >= next && authorize(request))
+  if (request.start_revision >= next && authorize(request))
     return watches_.start(watcher, std::move(request), node_.store());
   // Get the leader's commit index first. Then a watch from "now" misses no write, a watch from the
   // past sees any compaction, and a denied watch sees a recently granted permission.
-  const bool has_start_revision = static_cast<bool>(request.from);
+  const bool has_start_revision = static_cast<bool>(request.start_revision);
   const auto pending = watches_.add_pending(watcher, std::move(request));
   if (!pending)
     return;

@@ -19,7 +19,7 @@ constexpr std::size_t prefetch_event_count = 16;
 constexpr std::size_t prefetch_value_bytes = 256;
 
 std::uint64_t age_of(const stored_chunk& x, std::uint64_t log_time_ms) {
-  return log_time_ms - std::min(log_time_ms, x.name.log_time_ms);
+  return log_time_ms - std::min(log_time_ms, x.descriptor.log_time_ms);
 }
 
 } // namespace
@@ -48,16 +48,16 @@ void archive::start(const store& source, const fingerprint& cluster) {
 /// Indexes a chunk. Drops chunks of other clusters, and redundant chunks: chunks from different
 /// incarnations may overlap.
 void archive::add_chunk_to_index(const stored_chunk& next) {
-  const auto& name = next.name;
+  const auto& name = next.descriptor;
   const auto around = chunks_.lower_bound(name.to);
-  const bool is_known = around != chunks_.end() && !(name.from < around->second.name.from);
+  const bool is_known = around != chunks_.end() && !(name.from < around->second.descriptor.from);
   if (name.cluster != cluster_ || !(name.from < name.to) || is_known)
-    return disk_requests_.push_back({archive_io_request::operation::drop, name, {}});
+    return disk_requests_.push_back({archive_io_request::operation::drop_chunk, name, {}});
   for (auto other = chunks_.upper_bound(name.from);
        other != chunks_.end() && !(name.to < other->first);)
-    other = other->second.name.from < name.from ? std::next(other) : erase(other);
+    other = other->second.descriptor.from < name.from ? std::next(other) : erase(other);
   chunks_.emplace(name.to, next);
-  used_bytes_ += next.bytes;
+  used_bytes_ += next.size_bytes;
 }
 
 bool archive::is_chunk_due(const store& source) const {
@@ -79,7 +79,7 @@ void archive::advance_cursor(const store& source) {
   const auto rev = events.event_at(number++).rev;
   if (number != source.events_end_number() && events.event_at(number).rev == rev)
     position = {rev, rev == position.at_revision && !mutated(mutant::chunk_misnumbers_events)
-                       ? position.skip + 1
+                       ? position.event_offset + 1
                        : 1};
   else
     position = {revision{rev.value + 1}, 0};
@@ -105,12 +105,12 @@ void archive::write_chunk(const store& source, std::uint64_t log_time_ms, bool h
       out.add(events.event_at(write_cursor_->number), events.content_after(write_cursor_->number));
     advance_cursor(source);
   }
-  const chunk_name name{cluster_, from, write_cursor_->position, log_time_ms};
+  const chunk_descriptor name{cluster_, from, write_cursor_->position, log_time_ms};
   if (!has_disk_space || !(history_position{source.oldest_watchable_revision(), 0} < name.to))
     return;
   auto content = out.finish(name);
   add_chunk_to_index({name, content.size()});
-  disk_requests_.push_back({archive_io_request::operation::write, name, std::move(content)});
+  disk_requests_.push_back({archive_io_request::operation::write_chunk, name, std::move(content)});
 }
 
 // -- retention ------------------------------------------------------------------------------------
@@ -122,8 +122,8 @@ revision archive::compaction_target(std::uint64_t log_time_ms) const {
     if (age_of(each, log_time_ms) <= settings_.retention_ms
         && left <= disk_quota_bytes_ - disk_quota_bytes_ / quota_headroom_divisor)
       break;
-    left -= each.bytes;
-    out = revision{end.at_revision.value + (end.skip != 0 ? 1 : 0)};
+    left -= each.size_bytes;
+    out = revision{end.at_revision.value + (end.event_offset != 0 ? 1 : 0)};
   }
   return out;
 }
@@ -144,29 +144,30 @@ void archive::stop_and_delete_chunks() {
 
 void archive::drop_all_chunks() {
   for (const auto& each : std::exchange(unindexed_chunks_, {}))
-    disk_requests_.push_back({archive_io_request::operation::drop, each.name, {}});
+    disk_requests_.push_back({archive_io_request::operation::drop_chunk, each.descriptor, {}});
   while (!chunks_.empty())
     erase(chunks_.begin());
 }
 
-void archive::drop_chunk(const chunk_name& name) {
+void archive::drop_chunk(const chunk_descriptor& name) {
   const auto found = chunks_.find(name.to);
-  if (found != chunks_.end() && found->second.name.from == name.from)
+  if (found != chunks_.end() && found->second.descriptor.from == name.from)
     erase(found);
 }
 
 archive::chunk_map::iterator archive::erase(chunk_map::iterator it) {
-  disk_requests_.push_back({archive_io_request::operation::drop, it->second.name, {}});
-  used_bytes_ -= it->second.bytes;
+  disk_requests_.push_back({archive_io_request::operation::drop_chunk, it->second.descriptor, {}});
+  used_bytes_ -= it->second.size_bytes;
   return chunks_.erase(it);
 }
 
 // -- reading --------------------------------------------------------------------------------------
 
-const chunk_name* archive::find_chunk(const history_position& position) const {
+const chunk_descriptor* archive::find_chunk(const history_position& position) const {
   const auto found = chunks_.upper_bound(position);
-  return found != chunks_.end() && found->second.name.contains(position) ? &found->second.name
-                                                                         : nullptr;
+  return found != chunks_.end() && found->second.descriptor.contains(position)
+           ? &found->second.descriptor
+           : nullptr;
 }
 
 } // namespace quorate::kv

@@ -68,18 +68,18 @@ public:
   void stop_and_delete_chunks();
   void drop_all_chunks();
   /// Drops a chunk that is corrupt or missing.
-  void drop_chunk(const chunk_name& name);
+  void drop_chunk(const chunk_descriptor& name);
 
   // -- reading ------------------------------------------------------------------------------------
 
   /// Returns the local chunk that contains `position`, or null.
-  const chunk_name* find_chunk(const history_position& position) const;
+  const chunk_descriptor* find_chunk(const history_position& position) const;
   /// Returns true if the event will be in a future chunk of this node.
   bool will_archive(const history_position& position) const {
     return write_cursor_ && !(position < write_cursor_->position);
   }
-  void request_chunk_read(const chunk_name& name) {
-    disk_requests_.push_back({archive_io_request::operation::read, name, {}});
+  void request_chunk_read(const chunk_descriptor& name) {
+    disk_requests_.push_back({archive_io_request::operation::read_chunk, name, {}});
   }
 
   std::uint64_t used_bytes() const noexcept {

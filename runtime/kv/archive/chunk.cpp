@@ -24,24 +24,24 @@ std::string checksum_of(std::string_view bytes) {
 }
 
 bool read_archived_key_version(base::decoder& in, archived_key_version& x) {
-  if (!in.value(x.modified) || !x)
+  if (!in.value(x.mod_revision) || !x)
     return !in.failed();
-  return in.read_string_view(x.value) && in.value(x.created) && in.value(x.version)
+  return in.read_string_view(x.value) && in.value(x.create_revision) && in.value(x.version)
          && in.value(x.lease);
 }
 
 /// Numbers the events within each revision. Returns false if they are inconsistent or outside the
 /// range in `name`.
-bool assign_event_positions(const chunk_name& name, std::vector<archived_event>& events) {
+bool assign_event_positions(const chunk_descriptor& name, std::vector<archived_event>& events) {
   auto next = name.from;
   for (auto& archived : events) {
     const auto rev = archived.position.at_revision;
-    if (rev < next.at_revision || archived.old_version.modified > rev
+    if (rev < next.at_revision || archived.old_version.mod_revision > rev
         || (!archived.old_version && !archived.new_version)
-        || (archived.new_version && archived.new_version.modified != rev))
+        || (archived.new_version && archived.new_version.mod_revision != rev))
       return false;
-    archived.position.skip = rev == next.at_revision ? next.skip : 0;
-    next = {rev, archived.position.skip + 1};
+    archived.position.event_offset = rev == next.at_revision ? next.event_offset : 0;
+    next = {rev, archived.position.event_offset + 1};
   }
   return !events.empty() && !(name.to < next);
 }
@@ -50,7 +50,8 @@ bool assign_event_positions(const chunk_name& name, std::vector<archived_event>&
 
 record record_of(std::string_view key, const archived_key_version& x, bool with_value) {
   auto value = with_value ? shared_bytes::copy_of(x.value) : shared_bytes{};
-  return {std::string{key}, std::move(value), x.created, x.modified, x.version, x.lease};
+  return {std::string{key}, std::move(value), x.create_revision,
+          x.mod_revision,   x.version,        x.lease};
 }
 
 result<chunk> chunk::parse(shared_bytes content) {
@@ -94,7 +95,7 @@ void chunk_writer::add(const event& next, const key_version& after) {
   image_format::write_key_version(out, after);
 }
 
-shared_bytes chunk_writer::finish(const chunk_name& name) {
+shared_bytes chunk_writer::finish(const chunk_descriptor& name) {
   base::encoder out{bytes_};
   out.value(std::string{}); // An empty key terminates the events.
   out.value(name);

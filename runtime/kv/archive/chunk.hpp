@@ -20,13 +20,13 @@ namespace quorate::kv {
 /// One version of a key. `value` points into the chunk's bytes.
 struct archived_key_version {
   std::string_view value;
-  revision modified{}; ///< Zero if the key is absent.
-  revision created{};
+  revision mod_revision{}; ///< Zero if the key is absent.
+  revision create_revision{};
   std::uint64_t version = 0;
   lease_id lease{};
 
   explicit operator bool() const noexcept {
-    return static_cast<bool>(modified);
+    return static_cast<bool>(mod_revision);
   }
 };
 
@@ -46,7 +46,7 @@ public:
   /// Parses untrusted input. Errors: `malformed`.
   static result<chunk> parse(shared_bytes content);
 
-  const chunk_name& descriptor() const noexcept {
+  const chunk_descriptor& descriptor() const noexcept {
     return descriptor_;
   }
   const std::vector<archived_event>& events() const noexcept {
@@ -58,7 +58,7 @@ public:
 
 private:
   shared_bytes content_;
-  chunk_name descriptor_;
+  chunk_descriptor descriptor_;
   std::vector<archived_event> events_;
 };
 
@@ -71,7 +71,7 @@ public:
     return bytes_.size();
   }
   /// Returns the encoded chunk. The writer must not be used afterwards.
-  shared_bytes finish(const chunk_name& name);
+  shared_bytes finish(const chunk_descriptor& name);
 
 private:
   std::string bytes_;

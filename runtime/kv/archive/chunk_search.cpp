@@ -11,8 +11,8 @@ void chunk_search::fetch(const history_position& position) {
     queued_positions_.push_back(position);
 }
 
-void chunk_search::on(chunk_read from_disk) {
-  const auto& name = from_disk.name;
+void chunk_search::on(chunk_read_result from_disk) {
+  const auto& name = from_disk.chunk;
   disk_reads_in_flight_.erase(name.to);
   auto read = chunk::parse(from_disk.content);
   if (!read || read->descriptor().cluster != cluster_ || !(read->descriptor().from == name.from)

@@ -47,7 +47,7 @@ public:
 
   /// Starts a search. Its outcome appears in `results::found` or `results::missing`.
   void fetch(const history_position& position);
-  void on(chunk_read from_disk);
+  void on(chunk_read_result from_disk);
   void on(node_id from, const chunk_request& message, std::uint64_t now_ms);
   void on(node_id from, chunk_reply message);
 

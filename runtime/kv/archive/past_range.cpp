@@ -17,22 +17,23 @@ namespace {
 /// Ties stay in ascending key order, even in a descending sort.
 bool precedes_in_reply(const range_query& query, const record& a, const record& b) {
   const auto& [low, high] = query.descending ? std::tie(b, a) : std::tie(a, b);
-  if (query.sort_by == ordering::key)
+  if (query.sort_by == sort_target::key)
     return low.key < high.key;
   return sorts_before(query.sort_by, low, high)
          || (!sorts_before(query.sort_by, high, low) && a.key < b.key);
 }
 
 bool needs_values(const range_query& query) {
-  return !query.keys_only || query.sort_by == ordering::value;
+  return !query.keys_only || query.sort_by == sort_target::value;
 }
 
 } // namespace
 
 past_range::past_range(range_query spec, std::size_t bytes_max)
   : query_(std::move(spec)),
-    bytes_max_(query_.sort_by == ordering::key ? bytes_max
-                                               : std::max(bytes_max, limits::txn_reply_bytes_max)),
+    bytes_max_(query_.sort_by == sort_target::key
+                 ? bytes_max
+                 : std::max(bytes_max, limits::txn_reply_bytes_max)),
     next_event_position_{revision{query_.at_revision.value + 1}, 0} {
   // nop
 }
@@ -50,7 +51,7 @@ void past_range::add_chunk(const chunk& from, const store& source) {
       key_count_delta_ += (archived->old_version ? 1 : 0) - (archived->new_version ? 1 : 0);
     const auto& was = archived->old_version;
     const bool existed = was
-                         && (was.modified <= query_.at_revision
+                         && (was.mod_revision <= query_.at_revision
                              || mutated(mutant::past_range_takes_later_value));
     if (existed && !query_.count_only && passes_revision_filters(query_, was))
       records_.push_back(record_of(archived->key, was, needs_values(query_)));
@@ -78,21 +79,22 @@ result<range_result> past_range::finish(const store& source) {
   auto unchanged = query_;
   unchanged.at_revision = source.oldest_revision_in_memory();
   unchanged.keys_only = !needs_values(query_);
-  unchanged.modified_max = query_.modified_max ? std::min(query_.modified_max, query_.at_revision)
-                                               : query_.at_revision;
+  unchanged.max_mod_revision = query_.max_mod_revision
+                                 ? std::min(query_.max_mod_revision, query_.at_revision)
+                                 : query_.at_revision;
   auto out = source.range(unchanged, bytes_max_);
   if (!out)
     return out;
   std::move(out->records.begin(), out->records.end(), std::back_inserter(records_));
-  out->more = truncate_to_page() || has_more_ || out->more;
-  const bool is_sorted = query_.sort_by != ordering::key;
-  if (is_sorted && out->more && (query_.limit == 0 || records_.size() < query_.limit))
+  out->has_more = truncate_to_page() || has_more_ || out->has_more;
+  const bool is_sorted = query_.sort_by != sort_target::key;
+  if (is_sorted && out->has_more && (query_.limit == 0 || records_.size() < query_.limit))
     return sorted_range_too_large_error();
   for (auto& each : records_)
     if (query_.keys_only)
       each.value = {};
   out->records = std::move(records_);
-  const bool is_counted = is_sorted || query_.with_count || !out->more;
+  const bool is_counted = is_sorted || query_.with_count || !out->has_more;
   out->count = is_counted ? out->count + static_cast<std::uint64_t>(key_count_delta_) : 0;
   return out;
 }

@@ -54,8 +54,8 @@ auth::change auth_user::random_change() {
     return {draw_.chance(70) ? operation::grant_role : operation::revoke_role, name, name};
   if (draw_.chance(10))
     return {draw_.chance(50) ? operation::remove_user : operation::set_password, name};
-  const auth::grant permission{static_cast<auth::mode>(draw_.between(1, 3)),
-                               kv::single_key(random_auth_key())};
+  const auth::key_grant permission{static_cast<auth::mode>(draw_.between(1, 3)),
+                                   kv::single_key(random_auth_key())};
   return {
     draw_.chance(70) ? operation::grant_keys : operation::revoke_keys, {}, name, {}, permission};
 }
@@ -170,10 +170,10 @@ void auth_user::watch() {
       return;
     for (const auto& event : batch->events)
       require(!world_.watched()
-                || world_.log().auth().has_allowed_since(event.current.modified, request.caller,
+                || world_.log().auth().has_allowed_since(event.current.mod_revision, request.caller,
                                                          request.keys.from),
               "a watch gets no event after its permission was lost", "user", request.caller.user,
-              request.keys.from, "revision", event.current.modified.value);
+              request.keys.from, "revision", event.current.mod_revision.value);
     world_.watch(*watcher, {kv::watch_acknowledge{request.id}});
   };
   *watcher = world_.connect(draw_.below(world_.size()), draw_.fork(sequence_), on_news, [] {});

@@ -45,15 +45,15 @@ kv::range_query random_query(base::random& rng, const workload& load, const stor
   if (rng.chance(50))
     out.at_revision = random_revision(rng, store);
   out.limit = rng.chance(60) ? 0 : rng.between(1, 4);
-  out.sort_by = static_cast<kv::ordering>(rng.chance(80) ? 1 : rng.between(1, 5));
+  out.sort_by = static_cast<kv::sort_target>(rng.chance(80) ? 1 : rng.between(1, 5));
   out.descending = rng.chance(20);
   out.keys_only = load.large_values || rng.chance(10); // Avoids pagination by size.
   out.count_only = rng.chance(10);
   out.with_count = rng.chance(20);
   if (rng.chance(10))
-    out.modified_min = random_revision(rng, store);
+    out.min_mod_revision = random_revision(rng, store);
   if (rng.chance(10))
-    out.created_max = random_revision(rng, store);
+    out.max_create_revision = random_revision(rng, store);
   return out;
 }
 
@@ -62,11 +62,11 @@ kv::watch_begin random_watch(base::random& rng, const workload& load) {
   do
     out.keys = random_key_range(rng, load);
   while (kv::is_empty(out.keys));
-  out.previous = rng.chance(40);
-  out.puts = rng.chance(90);
-  out.erasures = !out.puts || rng.chance(90);
+  out.include_previous = rng.chance(40);
+  out.include_puts = rng.chance(90);
+  out.include_deletions = !out.include_puts || rng.chance(90);
   if (rng.chance(30))
-    out.from = revision{std::max<std::uint64_t>(load.newest_acknowledged.value, 1)};
+    out.start_revision = revision{std::max<std::uint64_t>(load.newest_acknowledged.value, 1)};
   return out;
 }
 
@@ -82,10 +82,10 @@ kv::comparison random_comparison(base::random& rng, const workload& in, const st
     return out;
   const auto& has = known->second;
   out.value = has.value;
-  out.number = out.target == kv::compare_target::version    ? has.version
-               : out.target == kv::compare_target::created  ? has.created.value
-               : out.target == kv::compare_target::modified ? has.modified.value
-                                                            : has.lease.value;
+  out.numeric_operand = out.target == kv::compare_target::version    ? has.version
+                        : out.target == kv::compare_target::created  ? has.create_revision.value
+                        : out.target == kv::compare_target::modified ? has.mod_revision.value
+                                                                     : has.lease.value;
   return out;
 }
 
@@ -94,7 +94,7 @@ namespace {
 kv::put_step random_put(base::random& rng, workload& load) {
   kv::put_step out;
   out.key = random_key(rng, load);
-  out.previous = !load.large_values && rng.chance(50);
+  out.return_previous = !load.large_values && rng.chance(50);
   out.keep_lease = rng.chance(10);
   if (!load.leases.empty() && !out.keep_lease && rng.chance(40))
     out.lease = load.leases[rng.below(load.leases.size())];

@@ -136,7 +136,8 @@ std::shared_ptr<const procedures::table> script_procedures() {
   return std::make_shared<procedures::table>(procedures::table{{"script", run}});
 }
 
-kv::invocation random_script(base::random& rng, workload& load, const store_model& store) {
+kv::procedure_invocation random_script(base::random& rng, workload& load,
+                                       const store_model& store) {
   script out;
   out.number = load.next_value++;
   for (auto left = rng.between(1, 4); left > 0; --left)

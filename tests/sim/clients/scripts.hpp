@@ -21,7 +21,7 @@ struct workload;
 std::shared_ptr<const procedures::table> script_procedures();
 
 /// Generates a random, unique call of the script procedure.
-kv::invocation random_script(base::random& rng, workload& load, const store_model& store);
+kv::procedure_invocation random_script(base::random& rng, workload& load, const store_model& store);
 
 /// Runs the script on the model, and returns the expected reply.
 kv::procedure_reply run_script(const std::string& input, store_model& on);

@@ -109,12 +109,12 @@ void store_client::check_read_reply(const kv::store_request& request,
 void store_client::next_page(kv::range_request request, const kv::range_reply& found) {
   if (request.query.at_revision && request.query.at_revision < found.store_revision)
     world_.situations().hit(situation::range_of_the_past);
-  const bool goes_on = found.found.more && !request.query.descending
-                       && request.query.sort_by == kv::ordering::key;
+  const bool goes_on = found.range.has_more && !request.query.descending
+                       && request.query.sort_by == kv::sort_target::key;
   if (!goes_on || stopped_ || draw_.chance(20))
     return schedule_next();
   world_.situations().hit(situation::range_in_pages);
-  request.query.keys.from = found.found.records.back().key + '\0';
+  request.query.keys.from = found.range.records.back().key + '\0';
   if (!request.query.at_revision)
     request.query.at_revision = found.store_revision;
   read(std::move(request));

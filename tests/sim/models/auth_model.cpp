@@ -42,7 +42,7 @@ void auth_model::apply(log_index index, revision store, const auth::change& chan
   if (change.op == operation::revoke_role || change.op == operation::remove_user)
     next.users_with_role.erase(change.user);
   if (change.op == operation::grant_keys)
-    next.permissions[permission] = change.permission.allows;
+    next.permissions[permission] = change.permission.allowed_access;
   if (change.op == operation::revoke_keys)
     next.permissions.erase(permission);
   states_.emplace(index, std::move(next));

@@ -92,10 +92,10 @@ void ledger::applied(const raft::entry& x, const machine::apply_outcome& what, r
   if (const auto* archive = std::get_if<kv::archiving>(&command->content))
     return model_.execute(*archive);
   if (const auto* dispatched = std::get_if<kv::dispatch>(&command->content)) {
-    require(machine_.nodes().feature_level() >= kv::dispatch_feature_level,
+    require(machine_.nodes().feature_level() >= kv::job_dispatch_feature_level,
             "the dispatcher writes only at its feature level", x.index.value);
-    if (dispatched->done_lease.lease)
-      model_.execute(kv::change{dispatched->done_lease});
+    if (dispatched->completed_jobs_lease.lease)
+      model_.execute(kv::change{dispatched->completed_jobs_lease});
     for (const auto& transaction : dispatched->transactions)
       model_.execute(kv::change{transaction});
     return;
@@ -191,7 +191,7 @@ void ledger::check_condition(const kv::write& asked, const kv::write_result& res
   std::visit(
     [&](const auto& x) {
       const auto known = model_.now().find(x.key);
-      const auto found = known != model_.now().end() ? known->second.modified : revision{};
+      const auto found = known != model_.now().end() ? known->second.mod_revision : revision{};
       const bool holds = x.pre.kind == kv::condition::none
                          || (x.pre.kind == kv::condition::absent ? !found
                                                                  : found == x.pre.expected);
@@ -227,7 +227,7 @@ void ledger::require_read(const std::string& key, const kv::read_result& found) 
   require(found.store <= machine_.store().current_revision(), "a read sees what is committed", key);
   const auto newest = model_.find(key, found.store);
   const auto value = newest ? std::optional{newest->value} : std::nullopt;
-  const auto at = newest ? newest->modified : revision{};
+  const auto at = newest ? newest->mod_revision : revision{};
   require(found.value == value && found.at == at, "a read returns the value of its revision", key,
           "at", found.at.value, "expected", at.value, "store", found.store.value);
 }

@@ -77,15 +77,15 @@ void ledger::require_found(const kv::store_request& request, const kv::store_rep
   if (const auto* found = std::get_if<kv::range_reply>(&reply)) {
     require(range != nullptr && found->store_revision <= model_.current(),
             "a range sees what is committed", "store", found->store_revision.value);
-    require(encodings_equal(found->found, model_.range(range->query, found->store_revision)),
+    require(encodings_equal(found->range, model_.range(range->query, found->store_revision)),
             "a range is what was there", "from", range->query.keys.from, "to", range->query.keys.to,
             "at", range->query.at_revision.value, "store", found->store_revision.value, "found",
-            found->found.records.size());
+            found->range.records.size());
   } else if (const auto* read = std::get_if<kv::txn_read_reply>(&reply)) {
     const auto* txn = std::get_if<kv::txn_read_request>(&request);
     require(txn != nullptr && read->store_revision <= model_.current(),
             "a transaction that reads sees what is committed", "store", read->store_revision.value);
-    require(encodings_equal(read->found, model_.read(txn->transaction, read->store_revision)),
+    require(encodings_equal(read->results, model_.read(txn->transaction, read->store_revision)),
             "a transaction reads one state", "store", read->store_revision.value);
   }
 }

@@ -56,7 +56,7 @@ void ledger::called(const raft::entry& x, const kv::session_procedure& entry,
           reply->at_revision.value, "expected", to_string(expected.output.failure),
           expected.output.text.view(), "at", expected.at_revision.value);
   for (const auto& [key, has] : model_.now())
-    require(has.modified <= before || machine_.store().get(key).value == has.value,
+    require(has.mod_revision <= before || machine_.store().get(key).value == has.value,
             "a procedure writes what it would have written alone", "index", index, key);
 }
 

@@ -77,14 +77,14 @@ kv::change_result store_model::execute(const kv::change& request) {
     return out;
   }
   if (const auto* compact = std::get_if<kv::compaction>(&request)) {
-    if (compact->up_to > current_)
+    if (compact->up_to_revision > current_)
       return refused(errc::future_revision, current_);
-    if (compact->up_to <= retained_from())
+    if (compact->up_to_revision <= retained_from())
       return refused(errc::compacted, retained_from());
     if (archived_from_)
-      archived_from_ = compact->up_to;
-    compacted_ = std::max(compacted_, compact->up_to);
-    events_from_ = std::max(events_from_, compact->up_to);
+      archived_from_ = compact->up_to_revision;
+    compacted_ = std::max(compacted_, compact->up_to_revision);
+    events_from_ = std::max(events_from_, compact->up_to_revision);
   } else if (const auto* grant = std::get_if<kv::lease_grant>(&request)) {
     const auto ttl_ms = std::clamp(grant->ttl_ms, limits::lease_ttl_ms_min,
                                    limits::lease_ttl_ms_max);

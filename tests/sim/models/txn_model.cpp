@@ -25,10 +25,10 @@ bool is_true_of(const kv::comparison& test, const kv::record* has) {
   const auto none = kv::record{};
   const auto& is = has != nullptr ? *has : none;
   const auto number = test.target == kv::compare_target::version    ? is.version
-                      : test.target == kv::compare_target::created  ? is.created.value
-                      : test.target == kv::compare_target::modified ? is.modified.value
+                      : test.target == kv::compare_target::created  ? is.create_revision.value
+                      : test.target == kv::compare_target::modified ? is.mod_revision.value
                                                                     : is.lease.value;
-  return compares(test.op, number, test.number);
+  return compares(test.op, number, test.numeric_operand);
 }
 
 } // namespace
@@ -42,8 +42,8 @@ kv::range_result range_of(const store_model::table& records, const kv::range_que
   auto all = query;
   all.limit = 0;
   out.records = kv::expected_records(records, query);
-  out.more = out.records.size() < kv::expected_records(records, all).size();
-  if (out.more && !query.with_count && query.sort_by == kv::ordering::key)
+  out.has_more = out.records.size() < kv::expected_records(records, all).size();
+  if (out.has_more && !query.with_count && query.sort_by == kv::sort_target::key)
     out.count = 0;
   return out;
 }
@@ -57,9 +57,9 @@ std::optional<kv::record> put_into(store_model::table& records, const kv::put_st
   stored.key = put.key;
   stored.value = put.keep_value && before ? before->value : put.value;
   stored.lease = put.keep_lease && before ? before->lease : put.lease;
-  stored.created = before && counts ? before->created : next;
+  stored.create_revision = before && counts ? before->create_revision : next;
   stored.version = before && counts ? before->version + 1 : 1;
-  stored.modified = next;
+  stored.mod_revision = next;
   return before;
 }
 
@@ -74,7 +74,7 @@ txn_model::txn_model(const store_model& on, const kv::txn& transaction, revision
     if (each.steps != nullptr)
       for (const auto& step : *each.steps)
         if (const auto* inner = std::get_if<kv::block_step>(&step))
-          enter(inner->block);
+          enter(inner->block_index);
 }
 
 void txn_model::enter(std::size_t block) {
@@ -147,8 +147,8 @@ kv::txn_result txn_model::run() {
       const auto place_of_answer = out.blocks.size();
       out.blocks[result_index].steps.emplace_back(
         kv::block_step{static_cast<std::uint32_t>(place_of_answer)});
-      out.blocks.push_back({branches_[inner->block].succeeded, {}});
-      open.push_back({inner->block, place_of_answer, 0});
+      out.blocks.push_back({branches_[inner->block_index].succeeded, {}});
+      open.push_back({inner->block_index, place_of_answer, 0});
     } else {
       out.blocks[result_index].steps.push_back(execute_step(step));
     }
@@ -165,7 +165,7 @@ kv::txn_step_result txn_model::execute_step(const kv::txn_step& step) {
   auto before = put_into(after_, put, revision{model_.current().value + 1}, true);
   events_.push_back({put.key, {}, false, after_.at(put.key)});
   kv::put_done out;
-  if (put.previous)
+  if (put.return_previous)
     out.previous = std::move(before);
   return out;
 }
@@ -178,7 +178,7 @@ kv::txn_step_result txn_model::erase(const kv::erase_step& step) {
       continue;
     }
     ++out.count;
-    if (step.previous)
+    if (step.return_previous)
       out.previous.push_back(it->second);
     events_.push_back({it->first, {}, true});
     it = after_.erase(it);

@@ -80,12 +80,13 @@ struct message_text {
   }
   std::string operator()(const membership::founder_word& m) const {
     return (m.wants_reply ? "founder asks" : "founder")
-           + std::string{m.accepted ? " has accepted" : ""} + (m.cluster ? " has a cluster" : "")
-           + " attempt " + std::to_string(m.attempt.value);
+           + std::string{m.accepted_fingerprint ? " has accepted" : ""}
+           + (m.cluster ? " has a cluster" : "") + " attempt "
+           + std::to_string(m.attempt_term.value);
   }
   std::string operator()(const membership::first_entry& m) const {
-    return (m.decided ? "founded by attempt " : "proposes attempt ")
-           + std::to_string(m.attempt.value);
+    return (m.is_decided ? "founded by attempt " : "proposes attempt ")
+           + std::to_string(m.attempt_term.value);
   }
 };
 

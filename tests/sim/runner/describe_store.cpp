@@ -23,7 +23,7 @@ struct change_text {
     return "txn of " + std::to_string(x.blocks.size());
   }
   std::string operator()(const kv::compaction& x) const {
-    return "compact" + revision_text(x.up_to);
+    return "compact" + revision_text(x.up_to_revision);
   }
   std::string operator()(const kv::history_limit& x) const {
     return "keep " + std::to_string(x.bytes) + " bytes of history";
@@ -86,7 +86,7 @@ struct store_reply_text {
     return std::string{to_string(x.reason.code)} + revision_text(x.at_revision);
   }
   std::string operator()(const kv::range_reply& x) const {
-    return "found " + std::to_string(x.found.records.size()) + revision_text(x.store_revision);
+    return "found " + std::to_string(x.range.records.size()) + revision_text(x.store_revision);
   }
   std::string operator()(const kv::txn_read_reply& x) const {
     return "read" + revision_text(x.store_revision);
@@ -101,13 +101,14 @@ struct store_reply_text {
     return out;
   }
   std::string operator()(const kv::store_state& x) const {
-    return "store" + revision_text(x.current) + " from" + revision_text(x.first_readable);
+    return "store" + revision_text(x.current_revision) + " from"
+           + revision_text(x.first_readable_revision);
   }
   std::string operator()(const kv::image_part& x) const {
     return std::to_string(x.content.size()) + " of " + std::to_string(x.image_bytes) + " bytes";
   }
   std::string operator()(const kv::poll_reply& x) const {
-    return "jobs " + std::to_string(x.jobs.size()) + revision_text(x.received);
+    return "jobs " + std::to_string(x.jobs.size()) + revision_text(x.last_received_token);
   }
   std::string operator()(const kv::queue_list_reply& x) const {
     return "queues " + std::to_string(x.queues.size());
@@ -123,7 +124,7 @@ struct store_reply_text {
 
 struct watch_request_text {
   std::string operator()(const kv::watch_begin& x) const {
-    return "watch " + range_text(x.keys) + revision_text(x.from);
+    return "watch " + range_text(x.keys) + revision_text(x.start_revision);
   }
   std::string operator()(const kv::watch_acknowledge&) const {
     return "taken";
@@ -132,20 +133,20 @@ struct watch_request_text {
     return "end";
   }
   std::string operator()(const kv::watch_request_progress& x) const {
-    return "reached" + revision_text(x.reached);
+    return "reached" + revision_text(x.target_revision);
   }
 };
 
 struct watch_update_text {
   std::string operator()(const kv::watch_begun& x) const {
-    return "begun" + revision_text(x.next);
+    return "begun" + revision_text(x.next_revision);
   }
   std::string operator()(const kv::watch_batch& x) const {
-    return std::to_string(x.events.size()) + " events, next" + revision_text(x.next)
-           + (x.is_complete ? "" : " in part");
+    return std::to_string(x.events.size()) + " events, next" + revision_text(x.next_revision)
+           + (x.is_revision_complete ? "" : " in part");
   }
   std::string operator()(const kv::watch_mark& x) const {
-    return "mark" + revision_text(x.next);
+    return "mark" + revision_text(x.next_revision);
   }
   std::string operator()(const kv::watch_ended& x) const {
     return "over: " + std::string{to_string(x.reason.code)} + revision_text(x.at_revision);

@@ -17,8 +17,8 @@ kv::record stored_record(const key_value& entry) {
   kv::record out;
   out.key = entry.key;
   out.value = entry.value;
-  out.created = entry.created;
-  out.modified = entry.modified;
+  out.create_revision = entry.created;
+  out.mod_revision = entry.modified;
   out.version = entry.version;
   out.lease = entry.lease;
   return out;
@@ -124,8 +124,8 @@ void stream_checks::check_create_response(const etcd::watch_response& response) 
   watch watched{pending.creation, expected_events{wanted}, response.resume_revision};
   watched.is_canceled = std::count(pending.canceled.begin(), pending.canceled.end(), response.id)
                         != 0;
-  if (wanted.from)
-    watched.position = revision{wanted.from.value - 1};
+  if (wanted.start_revision)
+    watched.position = revision{wanted.start_revision.value - 1};
   else
     require(response.resume_revision ? *response.resume_revision >= pending.acknowledged
                                      : watched.is_canceled,

@@ -13,13 +13,14 @@ namespace quorate::sim {
 namespace {
 
 key_value public_record(const kv::record& x) {
-  return {x.key, std::string{x.value.view()}, x.created, x.modified, x.version, x.lease};
+  return {x.key,  std::string{x.value.view()}, x.create_revision, x.mod_revision, x.version,
+          x.lease};
 }
 
 void add_updates(std::vector<watch_update>& updates, const kv::watch_batch& batch) {
   revision last{};
   for (const auto& change : batch.events) {
-    if (std::exchange(last, change.current.modified) != change.current.modified)
+    if (std::exchange(last, change.current.mod_revision) != change.current.mod_revision)
       updates.push_back({last});
     auto& event = updates.back().events.emplace_back();
     event.erased = change.erased;
@@ -27,7 +28,7 @@ void add_updates(std::vector<watch_update>& updates, const kv::watch_batch& batc
     if (change.previous)
       event.before = public_record(*change.previous);
   }
-  updates.back().complete = batch.is_complete;
+  updates.back().complete = batch.is_revision_complete;
 }
 
 /// Takes the updates up to the first event of a multi-event revision, to mimic a large write that
@@ -55,7 +56,7 @@ void revision_reader::query(int attempts, const std::function<void(revision)>& t
     [this, failed, then](const driver::reply_body& reply) {
       const auto* refusal = refusal_in(reply);
       if (refusal == nullptr)
-        return then(std::get<kv::store_state>(std::get<kv::store_reply>(reply)).current);
+        return then(std::get<kv::store_state>(std::get<kv::store_reply>(reply)).current_revision);
       follow(*refusal);
       failed();
     },

@@ -99,7 +99,8 @@ etcd::watch_create_request stream_user::random_creation() {
   etcd::watch_create_request out;
   out.id = rng_.chance(30) ? 0 : static_cast<std::int64_t>(rng_.between(1, explicit_id_max));
   out.keys = rng_.chance(3) ? key_range{"k", "a"} : key_range{drawn.keys.from, drawn.keys.to};
-  out.options = {drawn.from, drawn.previous, drawn.puts, drawn.erasures};
+  out.options = {drawn.start_revision, drawn.include_previous, drawn.include_puts,
+                 drawn.include_deletions};
   const auto known = shared_.newest_acknowledged.value;
   if (rng_.chance(30))
     out.options.from = revision{known + 1 - std::min(known, rng_.below(100))};

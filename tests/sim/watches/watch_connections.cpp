@@ -69,7 +69,7 @@ void watch_connections::wake() {
   run_effects();
 }
 
-void watch_connections::send(const std::string& address, const kv::watch_calls& calls) {
+void watch_connections::send(const std::string& address, const kv::watch_request_batch& calls) {
   for (const auto& each : calls.requests)
     if (const auto* ended = std::get_if<kv::watch_end>(&each);
         ended != nullptr && last_started_ && ended->id == last_started_)
@@ -110,7 +110,7 @@ void watch_connections::connect(const std::string& address) {
 }
 
 /// Fails the new watches with `unreachable`, as a real link does.
-void watch_connections::refuse(const std::string& from, const kv::watch_calls& calls) {
+void watch_connections::refuse(const std::string& from, const kv::watch_request_batch& calls) {
   for (const auto& each : calls.requests)
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))
       run_later(ms(5), [this, from, id = begun->id] {

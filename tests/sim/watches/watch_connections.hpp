@@ -45,9 +45,9 @@ private:
   };
 
   void wake();
-  void send(const std::string& address, const kv::watch_calls& calls);
+  void send(const std::string& address, const kv::watch_request_batch& calls);
   void connect(const std::string& address);
-  void refuse(const std::string& from, const kv::watch_calls& calls);
+  void refuse(const std::string& from, const kv::watch_request_batch& calls);
 
   world& world_;
   base::random& rng_;

@@ -33,7 +33,7 @@ void watch_user::begin() {
 void watch_user::add_watch(kv::watch_begin request) {
   request.id = kv::watch_id{++last_id_};
   watch x{request, expected_events{request}};
-  x.events.begin_at(request.from, world_.log().store());
+  x.events.begin_at(request.start_revision, world_.log().store());
   x.starts_after = shared_.newest_acknowledged;
   watches_.emplace(request.id, std::move(x));
   connections_.client().start(std::move(request), rng_.chance(50), connections_.now_ms());
@@ -67,10 +67,10 @@ void watch_user::on(kv::watch_id id, const client_side::watch_started& update) {
   auto& watched = watches_.at(id);
   require(!watched.begun, "a watch begins once", id.value);
   watched.begun = true;
-  require(watched.request.from ? update.start_revision == watched.request.from
-                               : update.start_revision > watched.starts_after,
+  require(watched.request.start_revision ? update.start_revision == watched.request.start_revision
+                                         : update.start_revision > watched.starts_after,
           "a watch begins where it should", "from", update.start_revision.value, "wanted",
-          watched.request.from.value, "acknowledged", watched.starts_after.value);
+          watched.request.start_revision.value, "acknowledged", watched.starts_after.value);
   watched.events.begin_at(update.start_revision, world_.log().store());
 }
 
@@ -79,8 +79,8 @@ void watch_user::on(kv::watch_id id, const kv::watch_batch& update) {
   require(watched.begun, "a watch is told nothing before it has begun", id.value);
   for (const auto& event : update.events)
     watched.events.check_next(event, world_.log().store());
-  if (update.is_complete)
-    watched.events.require_complete(update.next, world_.log().store());
+  if (update.is_revision_complete)
+    watched.events.require_complete(update.next_revision, world_.log().store());
   const auto taken = [this, id] {
     connections_.client().acknowledge(id);
     connections_.run_effects();
@@ -109,7 +109,7 @@ void watch_user::on(kv::watch_id id, const error& failure) {
   case errc::compacted:
     require(failure.at <= world_.log().store().events_from(),
             "a watch misses only what was compacted", "said", failure.at.value);
-    next.from = failure.at;
+    next.start_revision = failure.at;
     return add_watch(next);
   case errc::deadline_exceeded:
     return add_watch(next);

@@ -71,7 +71,7 @@ void watcher::add_watch() {
   auto request = random_watch(rng_, shared_);
   request.id = kv::watch_id{++last_id_};
   watch x{request, expected_events{request}};
-  x.next = request.from;
+  x.next = request.start_revision;
   x.events.begin_at(x.next, world_.log().store());
   watches_.emplace(request.id, std::move(x));
 }
@@ -80,7 +80,7 @@ void watcher::add_watch() {
 void watcher::start_watch(watch& watched) {
   watched.begun = false;
   watched.repeated = watched.received;
-  watched.request.from = watched.next;
+  watched.request.start_revision = watched.next;
   watched.starts_after = shared_.newest_acknowledged;
   const bool twice = retry_rng_.chance(15);
   watched.requested_twice |= twice;
@@ -114,15 +114,15 @@ void watcher::on(const kv::watch_begun& update) {
     return;
   watched->begun = true;
   if (watched->next) {
-    require(update.next == watched->next, "a watch goes on where it should", "from",
-            watched->next.value, "not", update.next.value);
+    require(update.next_revision == watched->next, "a watch goes on where it should", "from",
+            watched->next.value, "not", update.next_revision.value);
     return;
   }
-  require(update.next > watched->starts_after,
-          "a watch begins after all that was acknowledged before it", "next", update.next.value,
-          "acknowledged", watched->starts_after.value);
-  watched->next = update.next;
-  watched->events.begin_at(update.next, world_.log().store());
+  require(update.next_revision > watched->starts_after,
+          "a watch begins after all that was acknowledged before it", "next",
+          update.next_revision.value, "acknowledged", watched->starts_after.value);
+  watched->next = update.next_revision;
+  watched->events.begin_at(update.next_revision, world_.log().store());
 }
 
 void watcher::on(const kv::watch_batch& update) {
@@ -130,18 +130,20 @@ void watcher::on(const kv::watch_batch& update) {
   if (watched == nullptr)
     return;
   for (const auto& event : update.events)
-    if (watched->repeated > 0 && event.current.modified == watched->next)
+    if (watched->repeated > 0 && event.current.mod_revision == watched->next)
       --watched->repeated;
     else
       watched->events.check_next(event, world_.log().store());
-  if (update.is_complete) {
+  if (update.is_revision_complete) {
     watched->repeated = 0;
-    watched->events.require_complete(update.next, world_.log().store());
+    watched->events.require_complete(update.next_revision, world_.log().store());
   } else {
     world_.situations().hit(situation::watch_batch_in_part);
   }
-  watched->received = update.is_complete ? 0 : watched->events.received_count(update.next);
-  watched->next = update.next;
+  watched->received = update.is_revision_complete
+                        ? 0
+                        : watched->events.received_count(update.next_revision);
+  watched->next = update.next_revision;
   const auto taken = [this, id = update.id, on = connection_] {
     if (connection_ == on)
       world_.watch(on, {kv::watch_acknowledge{id}});
@@ -154,14 +156,14 @@ void watcher::on(const kv::watch_batch& update) {
 
 void watcher::on(const kv::watch_mark& update) {
   for (auto& [id, watched] : watches_) {
-    const bool behind = std::find(update.lagging.begin(), update.lagging.end(), id)
-                        != update.lagging.end();
+    const bool behind = std::find(update.lagging_watches.begin(), update.lagging_watches.end(), id)
+                        != update.lagging_watches.end();
     if (behind)
       world_.situations().hit(situation::watch_behind);
-    if (behind || !watched.begun || update.next <= watched.next)
+    if (behind || !watched.begun || update.next_revision <= watched.next)
       continue;
-    watched.events.require_complete(update.next, world_.log().store());
-    watched.next = update.next;
+    watched.events.require_complete(update.next_revision, world_.log().store());
+    watched.next = update.next_revision;
     watched.received = 0;
     world_.situations().hit(situation::watch_marked);
   }

@@ -84,9 +84,9 @@ void call_checks::require_in_time(worker_number sender, micros paused_until, mic
 
 void call_checks::require_may_start(const calls::started_call& started, micros now) {
   const auto& content = started.content;
-  require(shards_.may_be_held(content.number, content.token, now),
+  require(shards_.may_be_held(content.shard_number, content.fencing_token, now),
           "a call begins at whoever holds the shard", "call", std::string{content.input.view()},
-          "shard", content.number, "token", content.token.value);
+          "shard", content.shard_number, "token", content.fencing_token.value);
   require(now < ms(started.deadline_ms), "an expired call doesn't start", "call",
           std::string{content.input.view()});
 }

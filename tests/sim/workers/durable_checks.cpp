@@ -52,14 +52,14 @@ void durable_checks::on_call(const durable_call& call, revision written) {
   const auto& store = log_.store();
   auto& command = commands[call.command];
   const auto owner = store.find(shard_keys_.ownership_key(shard_of(command.entity)), written);
-  require(owner && owner->created == call.token, "only an entity's owner writes its state",
+  require(owner && owner->create_revision == call.token, "only an entity's owner writes its state",
           command.entity, "token", call.token.value);
   require(!command.is_denied && command.kind != action::fail, "a failed request changes nothing",
           call.command);
   const auto previous = std::exchange(command.applied_at, written);
   if (command.is_idempotent) { // The request may run again after its stored reply has expired.
     const auto reply = store.find(reply_key(call.command), written);
-    require(reply && reply->created == written && previous != written,
+    require(reply && reply->create_revision == written && previous != written,
             "an idempotent request takes effect once", call.command);
   } else {
     require(!previous, "a request or delivery takes effect once", call.command);

@@ -24,13 +24,15 @@ std::string job_checks::value_of(const std::string& name) {
 }
 
 void job_checks::on_job_started(const std::string& process, const kv::assigned_job& job) {
-  const auto& [name, token] = job.claim;
-  const auto claim = log_.store().find(queues::queue_keys{queue_name}.claim_key(name), token);
-  require(claim && claim->created == token && claim->value.view() == process,
-          "a job starts only after it is claimed", name, "process", process, "token", token.value);
+  const auto& [name, claim_token] = job.claim;
+  const auto claim = log_.store().find(queues::queue_keys{queue_name}.claim_key(name), claim_token);
+  require(claim && claim->create_revision == claim_token && claim->value.view() == process,
+          "a job starts only after it is claimed", name, "process", process, "token",
+          claim_token.value);
   require(job.value.view() == value_of(name), "a job starts with its value", name);
   auto& tokens = tokens_[name];
-  require(tokens.insert(token).second, "a job starts once per claim", name, "token", token.value);
+  require(tokens.insert(claim_token).second, "a job starts once per claim", name, "token",
+          claim_token.value);
   situations_.hit(tokens.size() == 1 ? situation::job_begun : situation::job_begun_again);
   if (name.find('@') != std::string::npos)
     situations_.hit(situation::job_of_a_turn);
@@ -55,7 +57,7 @@ void job_checks::require_no_ready_job(const std::string& process, std::uint64_t 
   for (auto [next, end] = kv::find_range(all, keys.jobs_and_schedules_range()); next != end;
        ++next) {
     const auto key = queues::parse_key(next->first).value();
-    const std::pair version{key.name, next->second.modified};
+    const std::pair version{key.name, next->second.mod_revision};
     if (key.kind != queues::key_kind::waiting || all.count(keys.claim_key(key.name)) != 0
         || queues::parse_job_record(next->second.value.view()).value().due_ms
              > first_wall_ms + now_ms) {
@@ -70,7 +72,7 @@ void job_checks::require_no_ready_job(const std::string& process, std::uint64_t 
 
 std::size_t job_checks::remaining_keys() const {
   // Only a leader's dispatcher removes failed jobs.
-  const bool failed_expire = log_.state().nodes().feature_level() >= kv::dispatch_feature_level;
+  const bool failed_expire = log_.state().nodes().feature_level() >= kv::job_dispatch_feature_level;
   std::size_t out = 0;
   for (const auto& folder : queues::queue_keys{queue_name}.all_key_ranges())
     for (auto [next, end] = kv::find_range(log_.store().now(), folder); next != end; ++next) {

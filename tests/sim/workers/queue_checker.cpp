@@ -15,7 +15,7 @@ void queue_checker::record_event(const std::string& key, revision at,
   const auto& name = parsed->name;
   using queues::key_kind;
   if (parsed->kind == key_kind::claim && now == nullptr)
-    changes_.claims_ended[name] = before.value().created;
+    changes_.claims_ended[name] = before.value().create_revision;
   else if (parsed->kind == key_kind::done && now != nullptr)
     changes_.done[name] = now->view().substr(0, now->view().find(' '));
   else if (parsed->kind == key_kind::failed && now != nullptr)

@@ -27,8 +27,8 @@ void shard_checks::on_acquire(worker_number owner, std::uint32_t shard, revision
   check_new_events(now);
   situations_.hit(situation::shard_begun);
   const auto taken = log_.store().find(keys_.ownership_key(shard), token);
-  require(taken && taken->created == token, "a shard begins once it is held", "shard", shard,
-          "process", owner, "token", token.value);
+  require(taken && taken->create_revision == token, "a shard begins once it is held", "shard",
+          shard, "process", owner, "token", token.value);
   const auto& leases = log_.store().leases();
   for (const auto& [key, owned] : ownerships_) {
     if (key.second != shard)

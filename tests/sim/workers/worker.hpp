@@ -138,7 +138,7 @@ private:
   void deliver(const client_side::outgoing_request& request, const reply_callback& then);
   void send_to_node(std::size_t node, const client_side::request_content& request,
                     const reply_callback& then);
-  void watch(const std::string& address, const kv::watch_calls& calls);
+  void watch(const std::string& address, const kv::watch_request_batch& calls);
 
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;

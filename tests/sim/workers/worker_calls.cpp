@@ -197,10 +197,11 @@ void worker_calls::on_request(calls::caller_id sender, wire::call<calls::request
 void worker_calls::handle(const calls::started_call& started) {
   const auto number = sharding::parse_decimal(started.content.input.view()).value_or(0);
   world_.lines().line(world_.now(), trace::nobody, "call", number, " for ", started.content.key,
-                      " begins at ", host_.process, " shard ", started.content.number, " token ",
-                      started.content.token.value);
+                      " begins at ", host_.process, " shard ", started.content.shard_number,
+                      " token ", started.content.fencing_token.value);
   checks_.require_may_start(started, world_.now());
-  checks_.on_handler_started(number, host_.number, started.content.number, started.content.token);
+  checks_.on_handler_started(number, host_.number, started.content.shard_number,
+                             started.content.fencing_token);
   if (rng_.chance(profile_.no_reply_percent)) {
     checks_.on_handler_returned(number);
     unanswered_.emplace(started.id, number);
@@ -223,16 +224,16 @@ void worker_calls::handle(const calls::started_call& started) {
                        || (profile_.handoff_awaits_nested_calls
                            && started.content.key < called_keys[key]);
   const bool asks = rng_.chance(profile_.nested_call_percent) && may_ask;
-  world_.time().after(ms(lasts_ms),
-                      [this, id = started.id, number, asks, key, shard = started.content.number] {
-                        run_when_active([this, id, number, asks, key, shard] {
-                          if (asks)
-                            call(key, calls::calling_shard{host_.shards, shard},
-                                 [this, id, number] { send_reply(id, number); });
-                          else
-                            send_reply(id, number);
-                        });
-                      });
+  world_.time().after(
+    ms(lasts_ms), [this, id = started.id, number, asks, key, shard = started.content.shard_number] {
+      run_when_active([this, id, number, asks, key, shard] {
+        if (asks)
+          call(key, calls::calling_shard{host_.shards, shard},
+               [this, id, number] { send_reply(id, number); });
+        else
+          send_reply(id, number);
+      });
+    });
 }
 
 void worker_calls::send_reply(calls::started_call_id run, call_number number) {

@@ -118,7 +118,7 @@ bool worker_jobs::run_once(lease_id lease) {
 void worker_jobs::send(queues::queue_worker::request_id id, sharding::request request) {
   const auto* poll = poll_in(request);
   if (poll != nullptr && std::any_of(poll->results.begin(), poll->results.end(), [](const auto& x) {
-        return x.text.view().find(refused_result) != std::string_view::npos;
+        return x.output_or_error.view().find(refused_result) != std::string_view::npos;
       })) {
     require(refused_.insert(base::encode(poll->results)).second,
             "no permanently refused request is repeated", host_.name);
@@ -152,16 +152,17 @@ result<std::string> worker_jobs::random_outcome(revision token) {
 void worker_jobs::run(const queues::queue_worker::started_job& started) {
   const auto& claim = started.job.claim;
   world_.lines().line(world_.now(), trace::nobody, "process", host_.name, " starts ", claim.name,
-                      " token ", claim.token.value);
+                      " token ", claim.claim_token.value);
   checks_.on_job_started(host_.name, started.job);
   const bool blocks = claim.name.rfind("blocking", 0) == 0 && started.job.failed_attempts == 0;
   const auto lasts_ms = blocks
                           ? blocking_job_ms
                           : rng_.below(
                             rng_.chance(profile_.long_percent) ? 4'000 : profile_.work_ms_max + 1);
-  world_.time().after(ms(lasts_ms), [this, id = started.id, outcome = random_outcome(claim.token)] {
-    host_.run_when_active([this, id, outcome] { queue_.on_handler_returned(id, outcome); });
-  });
+  world_.time().after(
+    ms(lasts_ms), [this, id = started.id, outcome = random_outcome(claim.claim_token)] {
+      host_.run_when_active([this, id, outcome] { queue_.on_handler_returned(id, outcome); });
+    });
 }
 
 void worker_jobs::require_not_idle() {

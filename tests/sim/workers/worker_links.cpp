@@ -128,7 +128,7 @@ void worker::send_to_node(std::size_t node, const client_side::request_content& 
 
 // -- watches --------------------------------------------------------------------------------------------------------
 
-void worker::watch(const std::string& address, const kv::watch_calls& calls) {
+void worker::watch(const std::string& address, const kv::watch_request_batch& calls) {
   if (connect(address) != 0)
     return world_.watch(connections_.at(address).id, calls.requests);
   for (const auto& each : calls.requests)

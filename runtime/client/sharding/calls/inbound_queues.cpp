@@ -20,8 +20,8 @@ std::size_t bytes_of(const request& content) {
 // -- admission ------------------------------------------------------------------------------------
 
 bool inbound_calls::owns_target_shard(const request& content, std::uint64_t now_ms) const {
-  const auto shard = owned_shards_.find(content.number);
-  return shard != owned_shards_.end() && shard->second.token == content.token
+  const auto shard = owned_shards_.find(content.shard_number);
+  return shard != owned_shards_.end() && shard->second.token == content.fencing_token
          && shard->second.is_active
          && (now_ms < lease_valid_until_ms_ || mutated(mutant::call_begins_at_a_former_holder));
 }
@@ -29,8 +29,8 @@ bool inbound_calls::owns_target_shard(const request& content, std::uint64_t now_
 /// A key in the wrong shard would have two owners, both with a valid fencing token.
 error inbound_calls::check_layout(const request& content) const {
   const auto& layout = options_.layout;
-  if ((content.count == 0 || content.count == layout.count)
-      && layout.shard_of(content.key) == content.number)
+  if ((content.shard_count == 0 || content.shard_count == layout.count)
+      && layout.shard_of(content.key) == content.shard_number)
     return {};
   return make_error(errc::invalid_argument,
                     "The caller maps keys to other shards than the owner, which has "
@@ -41,10 +41,10 @@ error inbound_calls::check_layout(const request& content) const {
 /// The caller sends a refused call again, usually to the next owner.
 void inbound_calls::refuse_as_not_owner(const queued_call& queued) {
   const auto& content = queued.call.content;
-  auto& round = last_refused_retry_round_[{queued.call.caller, content.number}];
-  round = std::max(round, content.round);
+  auto& round = last_refused_retry_round_[{queued.call.caller, content.shard_number}];
+  round = std::max(round, content.retry_round);
   auto reason = make_error(errc::unreachable, "The called process doesn't currently own shard "
-                                                + std::to_string(content.number) + " of '"
+                                                + std::to_string(content.shard_number) + " of '"
                                                 + options_.shard_set_name + "'.");
   effects_.refusals.push_back({queued.call.caller, {queued.id, std::move(reason)}});
 }
@@ -63,11 +63,11 @@ void inbound_calls::on_request(caller_id caller, wire::call_id id, request conte
     return refuse_as_not_owner(queued);
   if (auto mismatch = check_layout(call); mismatch.code != errc::none)
     return fail_queued_call(queued, std::move(mismatch));
-  const auto round = last_refused_retry_round_.find({caller, call.number});
-  if (round != last_refused_retry_round_.end() && call.round <= round->second
+  const auto round = last_refused_retry_round_.find({caller, call.shard_number});
+  if (round != last_refused_retry_round_.end() && call.retry_round <= round->second
       && !mutated(mutant::refused_call_overtaken))
     return refuse_as_not_owner(queued);
-  const auto found = queues_.try_emplace({call.number, call.key}).first;
+  const auto found = queues_.try_emplace({call.shard_number, call.key}).first;
   auto& queue = found->second;
   while (!queue.calls.empty() && now_ms >= queue.calls.front().call.deadline_ms)
     expire_queued_call(pop_queued_call(queue));
@@ -98,9 +98,9 @@ void inbound_calls::requeue(started_call call, std::uint64_t now_ms) {
   if (is_answered)
     return;
   const auto& content = queued.call.content;
-  if (owned_shards_.count(content.number) == 0)
+  if (owned_shards_.count(content.shard_number) == 0)
     return refuse_as_not_owner(queued);
-  const auto queue = queues_.try_emplace({content.number, content.key}).first;
+  const auto queue = queues_.try_emplace({content.shard_number, content.key}).first;
   auto& calls = queue->second.calls;
   queued.budget_reservation = budget_.acquire_unconditionally(bytes_of(content));
   calls.insert(mutated(mutant::entity_mailbox_reordered) ? calls.end() : calls.begin(),
@@ -150,7 +150,7 @@ std::optional<started_call> inbound_calls::next_call(std::uint64_t now_ms) {
       queue.is_ready = false;
       queue.blocking_call = call.id = started_call_id{++last_started_call_id_};
       running_calls_.emplace_hint(running_calls_.end(), call.id,
-                                  running_call{call.caller, next.id, call.content.number,
+                                  running_call{call.caller, next.id, call.content.shard_number,
                                                call.content.key, now_ms, found,
                                                !options_.has_entities, false});
       if (options_.has_entities && !queue.calls.empty())

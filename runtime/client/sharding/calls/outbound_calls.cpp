@@ -269,11 +269,11 @@ void outbound_calls::send_next_call(std::uint32_t number, shard_queue& queue,
   call.sent_to_address = queue.owner->address;
   call.retry_round = queue.retry_round;
   request out;
-  out.shards = options_.shard_set_name;
-  out.number = number;
-  out.count = options_.shard_count;
-  out.token = queue.owner->token;
-  out.round = queue.retry_round;
+  out.shard_set_name = options_.shard_set_name;
+  out.shard_number = number;
+  out.shard_count = options_.shard_count;
+  out.fencing_token = queue.owner->token;
+  out.retry_round = queue.retry_round;
   out.timeout_ms = call.content.deadline_ms - std::min(call.content.deadline_ms, now_ms);
   out.key = call.content.key;
   out.input = call.content.input;

@@ -115,13 +115,13 @@ void entity_table::remove(entity& target) {
 entity_table::entity& entity_table::find_or_add_entity(const calls::started_call& call,
                                                        std::uint64_t now_ms) {
   const auto& content = call.content;
-  if (const auto found = entities_by_key_.find({content.number, content.key});
+  if (const auto found = entities_by_key_.find({content.shard_number, content.key});
       found != entities_by_key_.end())
     return *found->second;
   const bool has_slot = has_free_slot() && count_in_phase(phase::waiting_for_slot) == 0;
   const activation_id id{++last_activation_id_};
   auto& added = entities_
-                  .emplace_hint(entities_.end(), id, entity{id, content.key, content.number})
+                  .emplace_hint(entities_.end(), id, entity{id, content.key, content.shard_number})
                   ->second;
   added.phase_list_position = entities_in_phase(phase::waiting_for_slot)
                                 .insert(entities_in_phase(phase::waiting_for_slot).end(), &added);
@@ -140,7 +140,7 @@ void entity_table::route_call(calls::started_call call, std::uint64_t now_ms) {
   if (target.state == phase::slot_reserved) {
     ++counts_.activated_total;
     effects_.commands.emplace_back(
-      target.id, entity_commands::spawn{target.key, target.shard, call.content.token});
+      target.id, entity_commands::spawn{target.key, target.shard, call.content.fencing_token});
   }
   if (target.state == phase::slot_reserved || target.state == phase::active) {
     QUORATE_CHECK(target.buffered_calls.empty());
