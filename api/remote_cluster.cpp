@@ -58,11 +58,11 @@ api::system_options system_options_of(const remote_options& from,
   settings.own_hello = std::make_shared<actors::local_hello>(
     api::make_hello(identity_of(from, tls.get())));
   settings.tls = std::move(tls);
-  settings.addresses = from.addresses;
+  settings.cluster_addresses = from.addresses;
   auto caller = settings.own_hello->get();
   if (settings.tls == nullptr) // With TLS, the name comes from the certificate.
     caller.name = from.work_name;
-  settings.calls = api::make_shard_call_network(
+  settings.shard_call_network = api::make_shard_call_network(
     settings, std::make_shared<actors::local_hello>(std::move(caller)));
   converted.network = std::make_shared<const network::network_settings>(std::move(settings));
   return converted;

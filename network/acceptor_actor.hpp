@@ -38,20 +38,20 @@ private:
   void accepted(int socket) override;
   void exhausted() override;
   void on_connection_closed(caf::actor_id connection_actor_id);
-  void close_all();
-  void pause_or_resume();
-  void evict_surplus();
+  void close_all_connections();
+  void pause_or_resume_accepting();
+  void evict_surplus_clients();
 
   actors::monitors monitors_;
   actors::process process_;
   std::shared_ptr<const network_settings> network_;
   caf::actor node_;
-  int initial_fd_; ///< Owned here until passed to `socket_`; then -1.
+  int listening_fd_; ///< Owned here until passed to `socket_`; then -1.
   listening_socket* socket_ = nullptr;
   const std::shared_ptr<inbound_limits> limits_;
   bool resume_scheduled_ = false; ///< An alarm is set, because there are too many handshakes.
   bool eviction_scheduled_ = false;
-  bool out_of_files_ = false; ///< The process can't open more files at present.
+  bool out_of_descriptors_ = false; ///< The process can't open more files at present.
   std::unordered_map<caf::actor_id, caf::actor> connections_;
 };
 

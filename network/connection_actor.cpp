@@ -28,7 +28,7 @@ connection_actor::connection_actor(caf::actor_config& config, actors::process sh
     process_(std::move(shared)),
     network_(std::move(network)),
     linger_until_ms_(actors::never),
-    wake_ms_(actors::never) {
+    requested_wakeup_ms_(actors::never) {
   // nop
 }
 
@@ -42,7 +42,7 @@ error connection_actor::admit(const wire::hello&) {
   return {};
 }
 
-void connection_actor::on_batch_end() {
+void connection_actor::on_receive_batch_end() {
   // nop
 }
 
@@ -61,8 +61,8 @@ std::size_t connection_actor::queued_bytes() const noexcept {
 // -- the connection -------------------------------------------------------------------------------
 
 void connection_actor::take_socket(int socket, bool connecting) {
-  drop();
-  failure_ = error{};
+  abort_connection();
+  connect_failure_ = error{};
   socket_ = new stream_socket(loop(), socket, connecting, *this);
   socket_->start();
 }
@@ -71,7 +71,7 @@ void connection_actor::start_handshake(bool dialed) {
   wire::link_options options;
   options.dialed = dialed;
   options.own_hello = network_->own_hello->get();
-  options.handshake_timeout_ms = network_->handshake_ms;
+  options.handshake_timeout_ms = network_->handshake_timeout_ms;
   options.heartbeat_ms = network_->heartbeat_ms;
   options.timeout_ms = network_->timeout_ms;
   if (network_->tls != nullptr)
@@ -82,14 +82,14 @@ void connection_actor::start_handshake(bool dialed) {
   flush_now();
 }
 
-void connection_actor::drop() {
+void connection_actor::abort_connection() {
   if (socket_ != nullptr)
     std::exchange(socket_, nullptr)->close();
   link_.reset();
   linger_until_ms_ = actors::never;
 }
 
-std::optional<connection_actor::released_connection> connection_actor::release() {
+std::optional<connection_actor::released_connection> connection_actor::release_connection() {
   flush_now();
   if (!link_ || socket_ == nullptr || socket_->waiting() > 0)
     return std::nullopt;
@@ -98,7 +98,7 @@ std::optional<connection_actor::released_connection> connection_actor::release()
   if (!socket.is_open())
     return std::nullopt;
   released_connection out{std::move(socket), std::move(*link_)};
-  drop();
+  abort_connection();
   return out;
 }
 
@@ -120,41 +120,41 @@ void connection_actor::flush_now() {
     return;
   if (link_->has_output())
     socket_->write(link_->take_output());
-  if (unread_bytes() > unread_bytes_max && !link_->dialed())
+  if (pending_output_bytes() > unread_bytes_max && !link_->dialed())
     socket_->pause();
   set_alarm();
 }
 
 /// Ends the connection in the actor's own turn, because it can't quit in a callback of the socket.
 void connection_actor::handle_close() {
-  if (failure_.code != errc::none) {
-    const auto reason = std::exchange(failure_, error{});
-    drop();
+  if (connect_failure_.code != errc::none) {
+    const auto reason = std::exchange(connect_failure_, error{});
+    abort_connection();
     return on_closed(wire::close_cause::connection_lost, reason);
   }
   if (!link_ || link_->phase() != wire::link_phase::closed)
     return;
   if (link_->cause_of_close() == wire::close_cause::closed_locally && socket_ != nullptr) {
     if (linger_until_ms_ == actors::never)
-      return linger();
+      return linger_before_close();
     if (now_ms() < linger_until_ms_)
       return;
   }
-  const auto end = link_->cause_of_close();
+  const auto cause = link_->cause_of_close();
   const auto reason = link_->close_reason();
-  drop();
-  on_closed(end, reason);
+  abort_connection();
+  on_closed(cause, reason);
 }
 
 /// Closes the socket a little later: at once, the system might throw away the reason before the
 /// peer has read it.
-void connection_actor::linger() {
+void connection_actor::linger_before_close() {
   linger_until_ms_ = now_ms() + linger_ms;
   socket_->resume();
   socket_->finish();
   // A pending alarm may be lost with the ticker. The new alarm also keeps this actor alive: CAF
   // destroys an unreferenced actor twice if its `on_exit` sends a message.
-  alarm_ms_.reset();
+  pending_alarm_ms_.reset();
   set_alarm();
 }
 
@@ -178,7 +178,7 @@ void connection_actor::handle_messages() {
   }
   for (auto& message : link_->take_messages())
     on_message(message);
-  on_batch_end();
+  on_receive_batch_end();
   if (link_->phase() == wire::link_phase::closed)
     flush_soon();
   else
@@ -190,7 +190,7 @@ void connection_actor::written(std::size_t bytes) {
     return;
   const bool was_full = !has_send_capacity();
   link_->on_bytes_written(bytes);
-  if (unread_bytes() <= unread_bytes_max / 2)
+  if (pending_output_bytes() <= unread_bytes_max / 2)
     socket_->resume();
   if (was_full && has_send_capacity())
     flush_soon();
@@ -200,7 +200,7 @@ void connection_actor::lost(int error_number) {
   if (link_)
     link_->on_connection_lost();
   else
-    failure_ = make_error(errc::unreachable, platform::message_of(error_number) + '.');
+    connect_failure_ = make_error(errc::unreachable, platform::message_of(error_number) + '.');
   socket_ = nullptr; // It closes itself.
   flush_soon();
 }
@@ -208,33 +208,33 @@ void connection_actor::lost(int error_number) {
 // -- time -----------------------------------------------------------------------------------------
 
 void connection_actor::wake_at(std::uint64_t at_ms) {
-  wake_ms_ = at_ms;
+  requested_wakeup_ms_ = at_ms;
   set_alarm();
 }
 
 void connection_actor::handle(actors::alarm x) {
-  if (alarm_ms_ == x.at_ms)
-    alarm_ms_.reset();
+  if (pending_alarm_ms_ == x.at_ms)
+    pending_alarm_ms_.reset();
   const auto now = now_ms();
   if (link_) {
     link_->tick(now);
     flush_now();
     handle_close();
   }
-  if (wake_ms_ <= now) {
-    wake_ms_ = actors::never;
+  if (requested_wakeup_ms_ <= now) {
+    requested_wakeup_ms_ = actors::never;
     on_alarm();
   }
   set_alarm();
 }
 
 void connection_actor::set_alarm() {
-  auto due_ms = std::min(wake_ms_, linger_until_ms_);
+  auto due_ms = std::min(requested_wakeup_ms_, linger_until_ms_);
   if (link_)
     due_ms = std::min(due_ms, link_->next_due_ms());
-  if (due_ms == actors::never || (alarm_ms_ && *alarm_ms_ <= due_ms))
+  if (due_ms == actors::never || (pending_alarm_ms_ && *pending_alarm_ms_ <= due_ms))
     return;
-  alarm_ms_ = due_ms;
+  pending_alarm_ms_ = due_ms;
   // The ticker saves wake-ups. It is late by up to a tick, and ends before connections do.
   if (is_open() && linger_until_ms_ == actors::never)
     return send(process_.ticker, actors::request_alarm{due_ms});
@@ -244,7 +244,7 @@ void connection_actor::set_alarm() {
 }
 
 void connection_actor::on_exit() {
-  drop();
+  abort_connection();
   process_ = actors::process{};
 }
 

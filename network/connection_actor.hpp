@@ -42,14 +42,14 @@ protected:
   /// so it must not quit the actor.
   virtual void on_message(wire::message& x) = 0;
   /// Called after each batch of received messages, even an empty batch.
-  virtual void on_batch_end();
+  virtual void on_receive_batch_end();
   /// Called when `has_send_capacity` becomes true again.
   virtual void on_send_capacity();
   /// Returns the number of bytes that the subclass has queued until `on_send_capacity`.
   virtual std::size_t queued_bytes() const noexcept;
   /// Called when the link has closed or the connection attempt has failed. Runs in a message
   /// handler, after the socket is closed.
-  virtual void on_closed(wire::close_cause end, const error& reason) = 0;
+  virtual void on_closed(wire::close_cause cause, const error& reason) = 0;
 
   // -- for the derived class ----------------------------------------------------------------------
 
@@ -77,7 +77,7 @@ protected:
   void flush_soon();
   void flush_now();
   /// Closes the connection immediately and discards unwritten output.
-  void drop();
+  void abort_connection();
   /// An open connection that is handed to a new owner.
   struct released_connection {
     platform::descriptor socket;
@@ -85,7 +85,7 @@ protected:
   };
   /// Gives up ownership of the connection. Returns `nullopt` if output is still unwritten or the
   /// process is out of file descriptors. Must be called from a message handler.
-  std::optional<released_connection> release();
+  std::optional<released_connection> release_connection();
   /// Every subclass must pass `flush` and `alarm` messages to these handlers.
   void handle(actors::flush);
   void handle(actors::alarm x);
@@ -111,22 +111,22 @@ private:
   void written(std::size_t bytes) override;
   void lost(int error_number) override;
 
-  std::size_t unread_bytes() const noexcept {
+  std::size_t pending_output_bytes() const noexcept {
     return link_->unwritten_bytes() + queued_bytes();
   }
   void handle_messages();
   void handle_close();
-  void linger();
+  void linger_before_close();
   void set_alarm();
 
   stream_socket* socket_ = nullptr; ///< Deletes itself when it is closed.
   std::optional<wire::link> link_;
   bool was_open_ = false;
   bool flush_scheduled_ = false;
-  error failure_;                 ///< Why the attempt to connect has failed.
+  error connect_failure_;         ///< Why the attempt to connect has failed.
   std::uint64_t linger_until_ms_; ///< Deadline for the peer to read the final message.
-  std::uint64_t wake_ms_;
-  std::optional<std::uint64_t> alarm_ms_; ///< When the earliest pending alarm is due.
+  std::uint64_t requested_wakeup_ms_;
+  std::optional<std::uint64_t> pending_alarm_ms_; ///< When the earliest pending alarm is due.
 };
 
 } // namespace quorate::network

@@ -17,9 +17,10 @@ namespace quorate::network {
 namespace {
 
 /// One message on its own connection: handshake, message, close.
-class direct_delivery {
+class single_message_connection {
 public:
-  direct_delivery(platform::descriptor socket, wire::link_options options, const node_mail& message)
+  single_message_connection(platform::descriptor socket, wire::link_options options,
+                            const node_mail& message)
     : socket_(std::move(socket)),
       link_(std::move(options), 0),
       message_(message),
@@ -33,7 +34,7 @@ public:
 
   /// Returns false when the connection has failed, or the receiver has closed it, which the
   /// receiver does after it has read the message.
-  bool advance() {
+  bool perform_io() {
     std::array<char, 4'096> buffer{};
     const auto received = ::recv(socket_.get(), buffer.data(), buffer.size(), 0);
     if (received == 0 || (received < 0 && !platform::is_temporary(errno)))
@@ -61,14 +62,14 @@ private:
   std::string output_;
 };
 
-std::list<direct_delivery> start_deliveries(const network_settings& network,
-                                            const std::vector<node_mail>& messages) {
+std::list<single_message_connection> start_deliveries(const network_settings& network,
+                                                      const std::vector<node_mail>& messages) {
   wire::link_options options;
   options.dialed = true;
   options.own_hello = network.own_hello->get();
   if (network.tls != nullptr)
     options.credentials = network.tls->current();
-  std::list<direct_delivery> out;
+  std::list<single_message_connection> out;
   for (const auto& message : messages) {
     const auto addresses = platform::resolve_address(message.to);
     if (!addresses)
@@ -82,11 +83,11 @@ std::list<direct_delivery> start_deliveries(const network_settings& network,
 
 } // namespace
 
-void send_directly(const network_settings& network, const std::vector<node_mail>& all,
-                   std::chrono::milliseconds timeout) {
-  if (all.empty())
+void send_bypassing_actors(const network_settings& network, const std::vector<node_mail>& messages,
+                           std::chrono::milliseconds timeout) {
+  if (messages.empty())
     return;
-  auto deliveries = start_deliveries(network, all);
+  auto deliveries = start_deliveries(network, messages);
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   while (!deliveries.empty()) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(
@@ -100,8 +101,8 @@ void send_directly(const network_settings& network, const std::vector<node_mail>
     ::poll(sockets.data(), sockets.size(), static_cast<int>(left.count()));
     auto delivery = deliveries.begin();
     for (const auto& socket : sockets)
-      delivery = socket.revents == 0 || delivery->advance() ? std::next(delivery)
-                                                            : deliveries.erase(delivery);
+      delivery = socket.revents == 0 || delivery->perform_io() ? std::next(delivery)
+                                                               : deliveries.erase(delivery);
   }
 }
 

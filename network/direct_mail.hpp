@@ -12,7 +12,7 @@ namespace quorate::network {
 /// Opens a connection for each message, and blocks until all receivers have read their message or
 /// the timeout has passed. A message whose receiver is unreachable is lost. Host names are looked
 /// up before the timeout starts.
-void send_directly(const network_settings& network, const std::vector<node_mail>& all,
-                   std::chrono::milliseconds timeout);
+void send_bypassing_actors(const network_settings& network, const std::vector<node_mail>& messages,
+                           std::chrono::milliseconds timeout);
 
 } // namespace quorate::network

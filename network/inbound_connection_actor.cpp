@@ -24,34 +24,34 @@ constexpr bool is_client_request = base::is_one_of<
   wire::call<ops::nodes_request>, wire::call<ops::transfer_request>>;
 
 /// Smaller values are sent immediately, without waiting for send capacity.
-constexpr std::size_t small_value_bytes = std::size_t{4} << 10;
+constexpr std::size_t small_reply_bytes_max = std::size_t{4} << 10;
 
-std::size_t bytes_of(const std::vector<kv::record>& result) {
+std::size_t payload_size_of(const std::vector<kv::record>& result) {
   std::size_t out = 0;
   for (const auto& each : result)
     out += each.key.size() + each.value.size();
   return out;
 }
 
-std::size_t bytes_of(const kv::txn_result& x) {
+std::size_t payload_size_of(const kv::txn_result& x) {
   std::size_t out = 0;
   for (const auto& block : x.blocks)
     for (const auto& step : block.steps) {
       if (const auto* found = std::get_if<kv::range_result>(&step))
-        out += bytes_of(found->records);
+        out += payload_size_of(found->records);
       else if (const auto* erased = std::get_if<kv::erase_done>(&step))
-        out += bytes_of(erased->previous);
+        out += payload_size_of(erased->previous);
       else if (const auto* put = std::get_if<kv::put_done>(&step); put != nullptr && put->previous)
         out += put->previous->value.size();
     }
   return out;
 }
 
-std::size_t bytes_of(const kv::store_reply& reply) {
+std::size_t payload_size_of(const kv::store_reply& reply) {
   if (const auto* range = std::get_if<kv::range_reply>(&reply))
-    return bytes_of(range->range.records);
+    return payload_size_of(range->range.records);
   if (const auto* read = std::get_if<kv::txn_read_reply>(&reply))
-    return bytes_of(read->results);
+    return payload_size_of(read->results);
   if (const auto* image = std::get_if<kv::image_part>(&reply))
     return image->content.size();
   if (const auto* polled = std::get_if<kv::poll_reply>(&reply))
@@ -59,10 +59,10 @@ std::size_t bytes_of(const kv::store_reply& reply) {
       polled->jobs.begin(), polled->jobs.end(), std::size_t{0},
       [](std::size_t sum, const kv::assigned_job& job) { return sum + job.value.size(); });
   const auto* changed = std::get_if<kv::change_result>(&reply);
-  return changed != nullptr ? bytes_of(changed->results) : 0;
+  return changed != nullptr ? payload_size_of(changed->results) : 0;
 }
 
-std::size_t bytes_of(const kv::watch_notification& x) {
+std::size_t payload_size_of(const kv::watch_notification& x) {
   const auto* batch = std::get_if<kv::watch_batch>(&x);
   std::size_t out = 0;
   if (batch != nullptr)
@@ -76,7 +76,7 @@ std::size_t bytes_of(const kv::watch_notification& x) {
 /// zero.
 std::size_t value_bytes(const client_side::reply_content& x) {
   if (const auto* store = std::get_if<kv::store_reply>(&x))
-    return bytes_of(*store);
+    return payload_size_of(*store);
   const auto* reply = std::get_if<kv::reply>(&x);
   if (reply == nullptr)
     return 0;
@@ -119,7 +119,7 @@ caf::behavior inbound_connection_actor::make_behavior() {
     [this](actors::client_replies& replies) { handle(replies); },
     [this](actors::watch_replies& x) { handle(x); },
     [this](actors::evict_client) {
-      if (close_shard_calls())
+      if (close_if_handed_off())
         return;
       if (link() != nullptr)
         link()->close(
@@ -129,7 +129,7 @@ caf::behavior inbound_connection_actor::make_behavior() {
     // -- the acceptor
     [this](actors::dismissed) {
       node_ = nullptr;
-      if (close_shard_calls())
+      if (close_if_handed_off())
         return quit();
       if (link() != nullptr)
         link()->close(make_error(errc::shutting_down));
@@ -137,7 +137,7 @@ caf::behavior inbound_connection_actor::make_behavior() {
     },
     // -- self-messages
     [this](actors::flush x) {
-      if (shard_caller_)
+      if (shard_caller_id_)
         hand_off_to_call_network();
       handle(x);
     },
@@ -153,8 +153,8 @@ void inbound_connection_actor::on_open() {
   send(acceptor_, actors::peer_identified{});
 }
 
-void inbound_connection_actor::on_closed(wire::close_cause end, const error& reason) {
-  if (end == wire::close_cause::closed_locally && reason.code != errc::shutting_down)
+void inbound_connection_actor::on_closed(wire::close_cause cause, const error& reason) {
+  if (cause == wire::close_cause::closed_locally && reason.code != errc::shutting_down)
     network_->refusal_counts->add(reason.code);
   network_->foreign_clusters->add({}, reason);
   quit();
@@ -163,7 +163,7 @@ void inbound_connection_actor::on_closed(wire::close_cause end, const error& rea
 // -- from the peer --------------------------------------------------------------------------------
 
 void inbound_connection_actor::on_message(wire::message& received) {
-  if (!node_ || refused_ || intercept_shard_call(received) || !unwrap_or_forward(received))
+  if (!node_ || is_over_quota_ || intercept_shard_call(received) || !unwrap_or_forward(received))
     return;
   const auto& peer = link()->peer();
   wire::resolve_principals(
@@ -190,14 +190,14 @@ void inbound_connection_actor::on_message(wire::message& received) {
 // -- shard calls ----------------------------------------------------------------------------------
 
 bool inbound_connection_actor::intercept_shard_call(wire::message& received) {
-  if (shard_caller_) {
-    early_shard_calls_.push_back(std::move(received));
+  if (shard_caller_id_) {
+    shard_calls_before_handoff_.push_back(std::move(received));
     return true;
   }
   const auto* opening = std::get_if<calls::open_channel>(&received);
   if (opening == nullptr)
     return false;
-  shard_caller_ = opening->caller_process_id;
+  shard_caller_id_ = opening->caller_process_id;
   flush_soon();
   return true;
 }
@@ -206,23 +206,24 @@ void inbound_connection_actor::hand_off_to_call_network() {
   if (close_requested_ != nullptr)
     return;
   const auto now = now_ms();
-  auto released = network_->calls != nullptr ? release() : std::nullopt;
+  auto released = network_->shard_call_network != nullptr ? release_connection() : std::nullopt;
   if (!released) {
     if (link() != nullptr)
       link()->close(make_error(errc::overloaded, "There is no free connection slot for calls."));
     return;
   }
   close_requested_ = std::make_shared<std::atomic<bool>>(false);
-  network_->calls->adopt({std::move(released->socket), std::move(released->link), now,
-                          *shard_caller_, std::exchange(early_shard_calls_, {}), close_requested_,
-                          [self = caf::actor_cast<caf::actor>(this)] {
-                            caf::anon_send_exit(self, caf::exit_reason::user_shutdown);
-                          }});
+  network_->shard_call_network->adopt_connection(
+    {std::move(released->socket), std::move(released->link), now, *shard_caller_id_,
+     std::exchange(shard_calls_before_handoff_, {}), close_requested_,
+     [self = caf::actor_cast<caf::actor>(this)] {
+       caf::anon_send_exit(self, caf::exit_reason::user_shutdown);
+     }});
 }
 
 /// Asks the `call_network` to close the connection. Returns false if the connection wasn't handed
 /// off.
-bool inbound_connection_actor::close_shard_calls() {
+bool inbound_connection_actor::close_if_handed_off() {
   if (close_requested_ != nullptr)
     *close_requested_ = true;
   return close_requested_ != nullptr;
@@ -238,14 +239,14 @@ void inbound_connection_actor::pass_to_node(node_mail& message) {
 
 /// Checks the quota for store clients. If it is exhausted, sends the reason and closes the
 /// connection, so that the peer can try another node.
-bool inbound_connection_actor::may_use_store(std::optional<wire::call_id> id) {
-  if (uses_store_)
+bool inbound_connection_actor::admit_store_client(std::optional<wire::call_id> id) {
+  if (is_store_client_)
     return true;
   auto refusal = limits_->quota.admit_as_store_client(wire::connection_id{this->id()});
-  uses_store_ = refusal.code == errc::none;
-  if (uses_store_)
+  is_store_client_ = refusal.code == errc::none;
+  if (is_store_client_)
     return true;
-  refused_ = true;
+  is_over_quota_ = true;
   if (id)
     static_cast<void>(link()->send(wire::call_refused{*id, refusal}));
   link()->close(std::move(refusal));
@@ -253,7 +254,7 @@ bool inbound_connection_actor::may_use_store(std::optional<wire::call_id> id) {
 }
 
 void inbound_connection_actor::pass_to_node(kv::watch_request_batch& batch) {
-  if (!may_use_store({}))
+  if (!admit_store_client({}))
     return;
   forward_watches(forwarded_watches_.extract_forwarded_requests(batch));
   if (!batch.requests.empty())
@@ -263,16 +264,16 @@ void inbound_connection_actor::pass_to_node(kv::watch_request_batch& batch) {
 template <class Content>
 void inbound_connection_actor::pass_to_node(wire::call<Content>& incoming) {
   constexpr bool is_for_store = base::is_one_of<Content, kv::request, kv::store_request>;
-  if (is_for_store && !may_use_store(incoming.id))
+  if (is_for_store && !admit_store_client(incoming.id))
     return;
   if (reserve_request_slot(incoming.id))
-    requests_.all.push_back({actors::client_id{}, incoming.id.value, std::move(incoming.content), 0,
-                             0, std::move(incoming.by)});
+    request_batch_.all.push_back({actors::client_id{}, incoming.id.value,
+                                  std::move(incoming.content), 0, 0, std::move(incoming.by)});
 }
 
 /// Counts the request as in flight, or refuses it and returns false if the limit is reached.
 bool inbound_connection_actor::reserve_request_slot(wire::call_id id) {
-  if (requests_in_flight_ < requests_max) {
+  if (requests_in_flight_ < requests_in_flight_max) {
     ++requests_in_flight_;
     return true;
   }
@@ -280,19 +281,20 @@ bool inbound_connection_actor::reserve_request_slot(wire::call_id id) {
   return false;
 }
 
-void inbound_connection_actor::on_batch_end() {
+void inbound_connection_actor::on_receive_batch_end() {
   if (!std::exchange(handshake_started_, true))
     limits_->handshakes.mark_handshake_started(wire::connection_id{id()});
   if (link()->phase() == wire::link_phase::closed)
     limits_->handshakes.mark_refused(wire::connection_id{id()}, now_ms());
-  if (const auto now = link()->unauthorised_frame_count(); now > unauthorised_)
-    network_->refusal_counts->add(errc::not_authorised, now - std::exchange(unauthorised_, now));
-  if (requests_.all.empty())
+  if (const auto now = link()->unauthorised_frame_count(); now > reported_unauthorized_count_)
+    network_->refusal_counts->add(errc::not_authorised,
+                                  now - std::exchange(reported_unauthorized_count_, now));
+  if (request_batch_.all.empty())
     return;
   if (node_)
-    send(node_, std::exchange(requests_, {}));
+    send(node_, std::exchange(request_batch_, {}));
   else
-    requests_.all.clear();
+    request_batch_.all.clear();
 }
 
 template <class Reply, class Content>
@@ -312,28 +314,28 @@ void inbound_connection_actor::handle(actors::client_replies& replies) {
   for (auto& reply : replies.all) {
     const wire::call_id id{reply.attempt};
     const auto bytes = value_bytes(reply.content);
-    if (bytes < small_value_bytes || !is_open()
+    if (bytes < small_reply_bytes_max || !is_open()
         || (has_send_capacity() && queued_replies_.empty())) {
       std::visit([&](auto& content) { send_reply(id, std::move(content)); }, reply.content);
-    } else if (waiting_bytes_ + bytes > waiting_bytes_max) {
+    } else if (queued_reply_bytes_ + bytes > queued_reply_bytes_max) {
       send_reply(id,
                  make_error(errc::overloaded, "The client hasn't read the earlier responses yet."));
     } else {
-      waiting_bytes_ += bytes;
+      queued_reply_bytes_ += bytes;
       queued_replies_.push_back({id, std::move(reply.content)});
     }
   }
 }
 
 std::size_t inbound_connection_actor::queued_bytes() const noexcept {
-  return waiting_bytes_;
+  return queued_reply_bytes_;
 }
 
 void inbound_connection_actor::on_send_capacity() {
   while (!queued_replies_.empty() && has_send_capacity()) {
     auto x = std::move(queued_replies_.front());
     queued_replies_.pop_front();
-    waiting_bytes_ -= value_bytes(x.content);
+    queued_reply_bytes_ -= value_bytes(x.content);
     std::visit([&](auto& content) { send_reply(x.id, std::move(content)); }, x.content);
   }
   send_watch_updates();
@@ -346,7 +348,7 @@ void inbound_connection_actor::send_watch_updates() {
   while (!watch_updates_.empty() && has_send_capacity()) {
     kv::watch_update_batch out;
     for (std::size_t bytes = 0; !watch_updates_.empty() && bytes < send_buffer_bytes_max;) {
-      bytes += bytes_of(watch_updates_.front());
+      bytes += payload_size_of(watch_updates_.front());
       out.updates.push_back(std::move(watch_updates_.front()));
       watch_updates_.pop_front();
     }

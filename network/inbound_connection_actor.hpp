@@ -42,20 +42,20 @@ public:
 
   const char* name() const override;
 
-  static constexpr std::size_t requests_max = 4'096;
+  static constexpr std::size_t requests_in_flight_max = 4'096;
   /// Maximum bytes of values in queued replies, which take extra memory once the store overwrites
   /// them. Requests beyond the limit are refused, and may be retried.
-  static constexpr std::size_t waiting_bytes_max = std::size_t{64} << 20;
+  static constexpr std::size_t queued_reply_bytes_max = std::size_t{64} << 20;
 
 protected:
   caf::behavior make_behavior() override;
   error admit(const wire::hello& peer_hello) override;
   void on_open() override;
   void on_message(wire::message& received) override;
-  void on_batch_end() override;
+  void on_receive_batch_end() override;
   void on_send_capacity() override;
   std::size_t queued_bytes() const noexcept override;
-  void on_closed(wire::close_cause end, const error& reason) override;
+  void on_closed(wire::close_cause cause, const error& reason) override;
   void on_exit() override;
 
 private:
@@ -71,7 +71,7 @@ private:
   void send_reply(wire::call_id id, Content content);
   template <class Content>
   void send_reply(wire::call_id id, base::boxed<Content> content);
-  bool may_use_store(std::optional<wire::call_id> id);
+  bool admit_store_client(std::optional<wire::call_id> id);
   bool reserve_request_slot(wire::call_id id);
 
   // -- requests to other nodes (forwarding/inbound.cpp)
@@ -87,7 +87,7 @@ private:
   // -- shard calls
   bool intercept_shard_call(wire::message& received);
   void hand_off_to_call_network();
-  bool close_shard_calls();
+  bool close_if_handed_off();
 
   struct queued_reply {
     wire::call_id id{};
@@ -100,9 +100,9 @@ private:
   int socket_; ///< Owned here until passed to the base class; then -1.
   std::string local_address_;
   /// Requests from the current socket read, batched for the node.
-  actors::client_requests requests_;
+  actors::client_requests request_batch_;
   std::deque<queued_reply> queued_replies_; ///< Large replies that wait for send capacity.
-  std::size_t waiting_bytes_ = 0;           ///< Bytes of values in `queued_replies_`.
+  std::size_t queued_reply_bytes_ = 0;      ///< Bytes of values in `queued_replies_`.
   /// Watch updates that wait for send capacity. The queue is short, because the node waits for
   /// acknowledgements.
   std::deque<kv::watch_notification> watch_updates_;
@@ -110,17 +110,18 @@ private:
   /// The nodes that serve the forwarded watches, by address.
   std::map<std::string, caf::actor> watch_servers_;
   /// The calling process, if this connection is for shard calls.
-  std::optional<std::uint64_t> shard_caller_;
+  std::optional<std::uint64_t> shard_caller_id_;
   /// Shard calls received before the hand-off to the `call_network`.
-  std::vector<wire::message> early_shard_calls_;
+  std::vector<wire::message> shard_calls_before_handoff_;
   /// Tells the `call_network` to close the connection. Null before the hand-off.
   std::shared_ptr<std::atomic<bool>> close_requested_;
   bool handshake_started_ = false;
-  bool uses_store_ = false;
-  bool refused_ = false; ///< The peer exceeded the quota, and its further requests are ignored.
+  bool is_store_client_ = false;
+  bool is_over_quota_ = false; ///< The peer exceeded the quota, and its further requests are
+                               ///< ignored.
   std::size_t requests_in_flight_ = 0;
   /// Unauthorized messages already added to the process's counter.
-  std::uint64_t unauthorised_ = 0;
+  std::uint64_t reported_unauthorized_count_ = 0;
 };
 
 } // namespace quorate::network

@@ -16,13 +16,13 @@ namespace quorate::network {
 /// Thread safety: none; all of them run in the multiplexer's thread.
 struct inbound_limits {
   explicit inbound_limits(std::size_t connections_max)
-    : slots(port_use::cluster),
-      sizes(wire::connection_limits_for(connections_max, slots.own())),
-      handshakes(sizes.handshake_slots),
-      quota(sizes, [this](std::size_t count) {
-        if (!slots.take_shared(count + handshakes_shared))
+    : connection_slots(port_use::cluster),
+      slot_limits(wire::connection_limits_for(connections_max, connection_slots.own())),
+      handshakes(slot_limits.handshake_slots),
+      quota(slot_limits, [this](std::size_t count) {
+        if (!connection_slots.take_shared(count + borrowed_handshake_slots))
           return false;
-        clients_shared = count;
+        borrowed_client_slots = count;
         return true;
       }) {
     // nop
@@ -34,20 +34,20 @@ struct inbound_limits {
   /// quickly.
   void update_handshakes_max() {
     const auto shared_of = [this](std::size_t all) {
-      return all - std::min(all, sizes.handshake_slots);
+      return all - std::min(all, slot_limits.handshake_slots);
     };
     const auto next = handshakes.size() + 1;
     const bool can_grow = next <= limits::handshake_slots
-                          && slots.take_shared(clients_shared + shared_of(next));
-    handshakes_shared = shared_of(can_grow ? next : handshakes.size());
+                          && connection_slots.take_shared(borrowed_client_slots + shared_of(next));
+    borrowed_handshake_slots = shared_of(can_grow ? next : handshakes.size());
     handshakes.resize(can_grow ? next : handshakes.size());
   }
 
-  port_places slots;
-  const wire::connection_limits sizes;
+  port_places connection_slots;
+  const wire::connection_limits slot_limits;
   /// How many of the slots shared by all ports are held by handshakes and by clients.
-  std::size_t handshakes_shared = 0;
-  std::size_t clients_shared = 0;
+  std::size_t borrowed_handshake_slots = 0;
+  std::size_t borrowed_client_slots = 0;
   /// Includes refused peers that haven't closed their connection yet.
   wire::pending_handshakes handshakes;
   wire::connection_quota quota; ///< Covers connections that have completed the handshake.

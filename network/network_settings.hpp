@@ -15,14 +15,15 @@ namespace quorate::network {
 class call_network;
 
 struct network_settings : actors::shared_peer_state {
-  std::vector<std::string> addresses; ///< Where clients of this process look for the cluster.
-  std::uint64_t handshake_ms = 5'000;
+  std::vector<std::string> cluster_addresses; ///< Where clients of this process look for the
+                                              ///< cluster.
+  std::uint64_t handshake_timeout_ms = 5'000;
   std::uint64_t heartbeat_ms = 500;
   std::uint64_t timeout_ms = 3'000;
   std::size_t connections_max = 4'096; ///< Maximum number of inbound client connections.
-  std::uint64_t seed = 0;              ///< Random seed for reconnect jitter.
+  std::uint64_t jitter_seed = 0;       ///< Random seed for reconnect jitter.
   std::shared_ptr<tls_files> tls;      ///< Null: no TLS.
-  std::shared_ptr<call_network> calls; ///< Connections for shard calls.
+  std::shared_ptr<call_network> shard_call_network; ///< Connections for shard calls.
 };
 
 } // namespace quorate::network

@@ -15,10 +15,10 @@ namespace quorate::network {
 namespace {
 
 /// Smaller requests are sent immediately, without waiting for send capacity.
-constexpr std::size_t small_request_bytes = std::size_t{4} << 10;
+constexpr std::size_t small_request_bytes_max = std::size_t{4} << 10;
 
 /// Returns the size of a request's values. Only writes and forwarded requests can be large.
-std::size_t bytes_of(const actors::client_request& request) {
+std::size_t request_payload_bytes(const actors::client_request& request) {
   if (const auto* other = std::get_if<wire::forward_request>(&request.content))
     return other->request.payload.size();
   if (const auto* forwarded = std::get_if<wire::forwarded_request>(&request.content))
@@ -57,10 +57,10 @@ caf::behavior outbound_connection_actor::make_behavior() {
     [this](node_mail& message) {
       if (is_open())
         return send_message(message);
-      if (!dial_and_can_queue() || queued_messages_ == queued_messages_max)
+      if (!dial_and_check_queue_space() || queued_node_message_count_ == queued_node_messages_max)
         return;
-      ++queued_messages_;
-      waiting_.emplace_back(std::move(message));
+      ++queued_node_message_count_;
+      connect_queue_.emplace_back(std::move(message));
     },
     [this](actors::client_requests& requests) { handle(requests); },
     [this](actors::node_call& request) { return handle(request); },
@@ -84,9 +84,9 @@ void outbound_connection_actor::send_message(const node_mail& message) {
 }
 
 void outbound_connection_actor::handle(actors::client_requests& requests) {
-  if (!is_open() && dial_and_can_queue()) {
-    note_connect_deadline(requests);
-    waiting_.emplace_back(waiting_requests{current_sender(), std::move(requests)});
+  if (!is_open() && dial_and_check_queue_space()) {
+    track_connect_deadline(requests);
+    connect_queue_.emplace_back(queued_client_requests{current_sender(), std::move(requests)});
     return;
   }
   for (auto& request : requests.all)
@@ -100,8 +100,8 @@ void outbound_connection_actor::handle(actors::client_requests& requests) {
 
 void outbound_connection_actor::send_or_queue(const caf::strong_actor_ptr& reply_to,
                                               actors::client_request& outgoing) {
-  const auto bytes = bytes_of(outgoing);
-  if (bytes < small_request_bytes || (has_send_capacity() && unsent_requests_.empty()))
+  const auto bytes = request_payload_bytes(outgoing);
+  if (bytes < small_request_bytes_max || (has_send_capacity() && unsent_requests_.empty()))
     return send_request(reply_to, outgoing);
   if (unsent_bytes_ + bytes > unsent_bytes_max)
     return refuse(reply_to, outgoing,
@@ -114,7 +114,7 @@ void outbound_connection_actor::on_send_capacity() {
   while (!unsent_requests_.empty() && has_send_capacity()) {
     auto unsent = std::move(unsent_requests_.front());
     unsent_requests_.pop_front();
-    unsent_bytes_ -= bytes_of(unsent.request);
+    unsent_bytes_ -= request_payload_bytes(unsent.request);
     if (now_ms() < unsent.request.deadline_ms)
       send_request(unsent.reply_to, unsent.request);
     else
@@ -126,7 +126,7 @@ void outbound_connection_actor::on_send_capacity() {
 
 void outbound_connection_actor::send_request(const caf::strong_actor_ptr& reply_to,
                                              actors::client_request& request) {
-  if (pending_requests_.size() >= requests_max)
+  if (pending_requests_.size() >= pending_requests_max)
     return refuse(reply_to, request, make_error(errc::overloaded));
   last_used_ms_ = now_ms();
   const wire::call_id id{next_request_id_++};
@@ -147,22 +147,22 @@ void outbound_connection_actor::send_request(const caf::strong_actor_ptr& reply_
 caf::response_promise outbound_connection_actor::handle(actors::node_call& request) {
   auto promise = make_response_promise();
   if (is_open()) {
-    send_call(promise, request);
+    send_node_call(promise, request);
     flush_soon();
-  } else if (dial_and_can_queue()) {
+  } else if (dial_and_check_queue_space()) {
     const auto until_ms = request.connect_ms_max != 0 ? now_ms() + request.connect_ms_max : 0;
-    waiting_.emplace_back(waiting_call{promise, std::move(request), until_ms});
-    note_connect_deadline(until_ms);
+    connect_queue_.emplace_back(queued_node_call{promise, std::move(request), until_ms});
+    track_connect_deadline(until_ms);
   } else {
     promise.deliver(actors::node_call_reply{last_failure_});
   }
   return promise;
 }
 
-void outbound_connection_actor::send_call(const caf::response_promise& promise,
-                                          const actors::node_call& request) {
+void outbound_connection_actor::send_node_call(const caf::response_promise& promise,
+                                               const actors::node_call& request) {
   pending_request call{nullptr, {}, 0, promise, false};
-  if (pending_requests_.size() >= requests_max) {
+  if (pending_requests_.size() >= pending_requests_max) {
     call.promise.deliver(actors::node_call_reply{make_error(errc::overloaded)});
     return;
   }
@@ -181,10 +181,10 @@ void outbound_connection_actor::send_call(const caf::response_promise& promise,
 
 /// Starts connecting if necessary. Returns whether an attempt is in progress and another message
 /// may be queued for it.
-bool outbound_connection_actor::dial_and_can_queue() {
+bool outbound_connection_actor::dial_and_check_queue_space() {
   last_used_ms_ = now_ms();
   dial();
-  return dialing_ && waiting_.size() < waiting_max;
+  return dialing_ && connect_queue_.size() < connect_queue_max;
 }
 
 void outbound_connection_actor::refuse(const caf::strong_actor_ptr& reply_to,
@@ -192,15 +192,15 @@ void outbound_connection_actor::refuse(const caf::strong_actor_ptr& reply_to,
   replies_.add(reply_to, {x.client, x.attempt, reason});
 }
 
-void outbound_connection_actor::refuse_waiting(const error& reason) {
-  queued_messages_ = 0;
-  for (auto& waiter : std::exchange(waiting_, {})) {
-    if (auto* requests = std::get_if<waiting_requests>(&waiter))
+void outbound_connection_actor::refuse_queued_requests(const error& reason) {
+  queued_node_message_count_ = 0;
+  for (auto& waiter : std::exchange(connect_queue_, {})) {
+    if (auto* requests = std::get_if<queued_client_requests>(&waiter))
       for (const auto& queued : requests->batch.all)
         refuse(requests->reply_to, queued, reason);
-    else if (auto* call = std::get_if<waiting_call>(&waiter))
+    else if (auto* call = std::get_if<queued_node_call>(&waiter))
       call->promise.deliver(actors::node_call_reply{reason});
-    else if (auto* watches = std::get_if<waiting_watches>(&waiter))
+    else if (auto* watches = std::get_if<queued_watch_requests>(&waiter))
       refuse(watches->reply_to, watches->calls, reason);
   }
   replies_.send_batches(*this);
@@ -216,34 +216,34 @@ void outbound_connection_actor::dial() {
   if (!network_->own_hello->has_identity())
     return; // Callers retry requests that arrive before the node has its identity.
   dialing_ = true;
-  connect_until_ms_ = first_connect_deadline_ms_ = actors::never;
+  dial_deadline_ms_ = earliest_queued_deadline_ms_ = actors::never;
   set_dial_alarm();
-  lookup_ = resolve(address_, caf::actor_cast<caf::actor>(this));
+  dns_lookup_ = resolve(address_, caf::actor_cast<caf::actor>(this));
 }
 
 void outbound_connection_actor::on_resolved(resolved_address& found) {
   if (!dialing_ || has_socket())
     return;
   if (!found.addresses)
-    return connect_failed(make_error(errc::unreachable, found.addresses.error().message));
-  candidates_ = std::move(*found.addresses);
-  std::reverse(candidates_.begin(), candidates_.end());
-  connect_to_next();
+    return on_connect_failed(make_error(errc::unreachable, found.addresses.error().message));
+  untried_addresses_ = std::move(*found.addresses);
+  std::reverse(untried_addresses_.begin(), untried_addresses_.end());
+  connect_to_next_address();
 }
 
-void outbound_connection_actor::connect_to_next() {
-  while (!candidates_.empty()) {
-    const auto candidate = candidates_.back();
-    candidates_.pop_back();
+void outbound_connection_actor::connect_to_next_address() {
+  while (!untried_addresses_.empty()) {
+    const auto candidate = untried_addresses_.back();
+    untried_addresses_.pop_back();
     auto socket = platform::begin_connect(candidate);
     if (socket) {
       take_socket(socket->release(), true);
-      connect_until_ms_ = now_ms() + network_->handshake_ms;
+      dial_deadline_ms_ = now_ms() + network_->handshake_timeout_ms;
       return set_dial_alarm();
     }
     last_failure_ = socket.error();
   }
-  connect_failed(last_failure_);
+  on_connect_failed(last_failure_);
 }
 
 void outbound_connection_actor::on_connected() {
@@ -253,31 +253,31 @@ void outbound_connection_actor::on_connected() {
 void outbound_connection_actor::on_open() {
   network_->links->record_result(address_, {});
   dialing_ = false;
-  candidates_.clear();
+  untried_addresses_.clear();
   last_used_ms_ = now_ms();
-  wake_at(last_used_ms_ + idle_ms);
-  queued_messages_ = 0;
-  for (auto& waiter : std::exchange(waiting_, {})) {
+  wake_at(last_used_ms_ + idle_timeout_ms);
+  queued_node_message_count_ = 0;
+  for (auto& waiter : std::exchange(connect_queue_, {})) {
     if (auto* message = std::get_if<node_mail>(&waiter))
       send_message(*message);
-    else if (auto* requests = std::get_if<waiting_requests>(&waiter))
+    else if (auto* requests = std::get_if<queued_client_requests>(&waiter))
       for (auto& queued : requests->batch.all)
         send_or_queue(requests->reply_to, queued);
-    else if (auto* call = std::get_if<waiting_call>(&waiter))
-      send_call(call->promise, call->request);
-    else if (auto* watches = std::get_if<waiting_watches>(&waiter))
-      send_watch_calls(watches->reply_to, watches->calls);
+    else if (auto* call = std::get_if<queued_node_call>(&waiter))
+      send_node_call(call->promise, call->request);
+    else if (auto* watches = std::get_if<queued_watch_requests>(&waiter))
+      send_watch_requests(watches->reply_to, watches->calls);
   }
 }
 
-void outbound_connection_actor::on_closed(wire::close_cause end, const error& reason) {
-  if (dialing_ && !candidates_.empty() && end == wire::close_cause::connection_lost) {
+void outbound_connection_actor::on_closed(wire::close_cause cause, const error& reason) {
+  if (dialing_ && !untried_addresses_.empty() && cause == wire::close_cause::connection_lost) {
     last_failure_ = reason;
-    return connect_to_next();
+    return connect_to_next_address();
   }
   if (dialing_)
-    return connect_failed(reason);
-  refuse_forwarded();
+    return on_connect_failed(reason);
+  fail_forwarded_requests();
   // The hub notifies all other clients, which retry their requests.
   for (auto& [id, call] : std::exchange(pending_requests_, {}))
     if (call.promise.pending())
@@ -290,8 +290,8 @@ void outbound_connection_actor::on_closed(wire::close_cause end, const error& re
     back_off(reason);
   else
     backoff_ms_ = backoff_ms_min;
-  const bool died = end == wire::close_cause::connection_lost
-                    || (end == wire::close_cause::closed_by_peer
+  const bool died = cause == wire::close_cause::connection_lost
+                    || (cause == wire::close_cause::closed_by_peer
                         && reason.code == errc::shutting_down);
   send(process_.hub, actors::link_down{address_, died});
   last_failure_ = error_for_callers(reason.code != errc::none ? reason
@@ -311,15 +311,15 @@ error outbound_connection_actor::error_for_callers(error reason) const {
   return reason;
 }
 
-void outbound_connection_actor::connect_failed(const error& reason) {
+void outbound_connection_actor::on_connect_failed(const error& reason) {
   dialing_ = false;
-  candidates_.clear();
-  drop();
+  untried_addresses_.clear();
+  abort_connection();
   back_off(reason);
   last_failure_ = error_for_callers(reason);
   network_->links->record_result(address_, last_failure_);
   network_->foreign_clusters->add(address_, last_failure_);
-  refuse_waiting(last_failure_);
+  refuse_queued_requests(last_failure_);
   request_stop_if_unused();
 }
 
@@ -335,9 +335,9 @@ void outbound_connection_actor::back_off(const error& reason) {
 void outbound_connection_actor::on_alarm() {
   if (dialing_) {
     // During the handshake, the link enforces the timeout.
-    if (link() == nullptr && now_ms() >= connect_until_ms_)
-      return connect_failed(make_error(errc::unreachable, "The connection attempt timed out."));
-    return refuse_overdue();
+    if (link() == nullptr && now_ms() >= dial_deadline_ms_)
+      return on_connect_failed(make_error(errc::unreachable, "The connection attempt timed out."));
+    return refuse_overdue_requests();
   }
   if (!has_socket())
     return request_stop_if_unused();
@@ -345,8 +345,8 @@ void outbound_connection_actor::on_alarm() {
     return;
   if (!pending_requests_.empty() || !unsent_requests_.empty() || !watches_.empty())
     last_used_ms_ = now_ms();
-  if (now_ms() < last_used_ms_ + idle_ms)
-    return wake_at(last_used_ms_ + idle_ms);
+  if (now_ms() < last_used_ms_ + idle_timeout_ms)
+    return wake_at(last_used_ms_ + idle_timeout_ms);
   link()->close(error{});
   flush_soon();
 }
@@ -356,23 +356,23 @@ void outbound_connection_actor::on_alarm() {
 /// Asks the hub to stop this disconnected actor once it is unused. Only the hub knows whether a
 /// sender is about to use the actor.
 void outbound_connection_actor::request_stop_if_unused() {
-  const auto unneeded_from_ms = std::max(last_used_ms_ + unused_timeout_ms, next_dial_ms_);
+  const auto unneeded_from_ms = std::max(last_used_ms_ + unused_actor_timeout_ms, next_dial_ms_);
   if (now_ms() >= unneeded_from_ms)
     send(process_.hub, actors::link_unneeded{address_});
-  wake_at(std::max(unneeded_from_ms, now_ms() + unused_timeout_ms));
+  wake_at(std::max(unneeded_from_ms, now_ms() + unused_actor_timeout_ms));
 }
 
 /// The hub has already notified all users of the handle, which retry lost requests.
 void outbound_connection_actor::shut_down() {
-  refuse_waiting(last_failure_);
+  refuse_queued_requests(last_failure_);
   quit();
 }
 
 void outbound_connection_actor::on_exit() {
-  if (lookup_)
-    lookup_->cancel();
+  if (dns_lookup_)
+    dns_lookup_->cancel();
   pending_requests_.clear();
-  waiting_.clear();
+  connect_queue_.clear();
   unsent_requests_.clear();
   watches_.clear();
   connection_actor::on_exit();

@@ -50,11 +50,11 @@ public:
 
   /// Maximum number of messages queued while connecting: enough for a starting node's first
   /// messages and a batch of requests.
-  static constexpr std::size_t waiting_max = 1'024;
+  static constexpr std::size_t connect_queue_max = 1'024;
   /// The limit for queued `node_mail` is lower, because an append can be 4 MiB.
-  static constexpr std::size_t queued_messages_max = 16;
+  static constexpr std::size_t queued_node_messages_max = 16;
   /// Maximum number of requests that await a reply.
-  static constexpr std::size_t requests_max = 65'536;
+  static constexpr std::size_t pending_requests_max = 65'536;
   /// Maximum bytes of values in requests that wait for send capacity. Callers keep their own copy.
   static constexpr std::size_t unsent_bytes_max = std::size_t{32} << 20;
   /// The reconnect backoff doubles up to the maximum, with jitter.
@@ -63,19 +63,19 @@ public:
   /// Maximum backoff for a client that a node refused as overloaded: thousands may reconnect, and
   /// each attempt costs the node a handshake.
   static constexpr std::uint64_t overloaded_backoff_ms_max = 16'000;
-  static constexpr std::uint64_t idle_ms = 60'000;
+  static constexpr std::uint64_t idle_timeout_ms = 60'000;
   /// How long an unused actor lives without a connection. Short, because a leader periodically
   /// contacts thousands of nodes that are down. The actor still waits out its backoff.
-  static constexpr std::uint64_t unused_timeout_ms = 500;
+  static constexpr std::uint64_t unused_actor_timeout_ms = 500;
 
 protected:
   caf::behavior make_behavior() override;
   void on_connected() override;
   void on_open() override;
   void on_message(wire::message& received) override;
-  void on_batch_end() override;
+  void on_receive_batch_end() override;
   void on_send_capacity() override;
-  void on_closed(wire::close_cause end, const error& reason) override;
+  void on_closed(wire::close_cause cause, const error& reason) override;
   void on_alarm() override;
   void on_exit() override;
 
@@ -90,49 +90,50 @@ private:
     caf::response_promise promise;
     /// The sender is an inbound connection, which the hub doesn't notify when this connection
     /// closes.
-    bool forwarded = false;
+    bool is_forwarded = false;
   };
-  struct waiting_requests {
+  struct queued_client_requests {
     caf::strong_actor_ptr reply_to;
     actors::client_requests batch;
   };
-  struct waiting_call {
+  struct queued_node_call {
     caf::response_promise promise;
     actors::node_call request;
-    std::uint64_t connect_until_ms = 0; ///< When to give up if there is no connection; 0: never.
+    std::uint64_t connect_deadline_ms = 0; ///< When to give up if there is no connection; 0: never.
   };
   struct unsent_request {
     caf::strong_actor_ptr reply_to;
     actors::client_request request;
   };
-  struct waiting_watches {
+  struct queued_watch_requests {
     caf::strong_actor_ptr reply_to;
     kv::watch_request_batch calls;
   };
-  using queued_item = std::variant<node_mail, waiting_requests, waiting_call, waiting_watches>;
+  using queued_item = std::variant<node_mail, queued_client_requests, queued_node_call,
+                                   queued_watch_requests>;
 
   void send_message(const node_mail& message);
   void handle(actors::client_requests& requests);
   void send_or_queue(const caf::strong_actor_ptr& reply_to, actors::client_request& outgoing);
   void send_request(const caf::strong_actor_ptr& reply_to, actors::client_request& x);
   caf::response_promise handle(actors::node_call& request);
-  void send_call(const caf::response_promise& promise, const actors::node_call& request);
-  bool dial_and_can_queue();
-  void refuse_waiting(const error& reason);
+  void send_node_call(const caf::response_promise& promise, const actors::node_call& request);
+  bool dial_and_check_queue_space();
+  void refuse_queued_requests(const error& reason);
   void refuse(const caf::strong_actor_ptr& reply_to, const actors::client_request& x,
               const error& reason);
 
   // -- requests that are forwarded, or might be (forwarding/outbound.cpp)
-  void note_connect_deadline(const actors::client_requests& requests);
-  void note_connect_deadline(std::uint64_t until_ms);
+  void track_connect_deadline(const actors::client_requests& requests);
+  void track_connect_deadline(std::uint64_t until_ms);
   void set_dial_alarm();
-  void refuse_overdue();
-  void refuse_forwarded();
+  void refuse_overdue_requests();
+  void fail_forwarded_requests();
 
   // -- watches (outbound_replies.cpp)
   void handle(actors::watch_requests& x);
-  void send_watch_calls(const caf::strong_actor_ptr& reply_to,
-                        const kv::watch_request_batch& batch);
+  void send_watch_requests(const caf::strong_actor_ptr& reply_to,
+                           const kv::watch_request_batch& batch);
   void cancel_watches();
   void refuse(const caf::strong_actor_ptr& reply_to, const kv::watch_request_batch& batch,
               const error& reason);
@@ -140,8 +141,8 @@ private:
 
   void dial();
   void on_resolved(resolved_address& found);
-  void connect_to_next();
-  void connect_failed(const error& reason);
+  void connect_to_next_address();
+  void on_connect_failed(const error& reason);
   void back_off(const error& reason);
   void request_stop_if_unused();
   void shut_down();
@@ -150,22 +151,23 @@ private:
   // -- replies (outbound_replies.cpp)
   void deliver_reply(wire::call_id id, client_side::reply_content content);
   void deliver_reply(wire::call_id id, actors::node_call_reply content);
-  pending_request* find_pending(wire::call_id id);
+  pending_request* find_pending_request(wire::call_id id);
 
   const std::string address_;
   base::random rng_;
   bool dialing_ = false; ///< True from the look-up of the address to the end of the handshake.
-  std::uint64_t connect_until_ms_ = actors::never; ///< Deadline of the current connection attempt.
-  std::uint64_t first_connect_deadline_ms_ = actors::never; ///< The earliest `connect_until_ms` of
-                                                            ///< all requests that wait.
-  std::shared_ptr<pending_lookup> lookup_;                  ///< The most recent DNS lookup.
-  std::vector<platform::socket_address> candidates_; ///< Addresses still to try, in reverse order.
+  std::uint64_t dial_deadline_ms_ = actors::never; ///< Deadline of the current connection attempt.
+  std::uint64_t earliest_queued_deadline_ms_ = actors::never; ///< The earliest `connect_until_ms`
+                                                              ///< of all requests that wait.
+  std::shared_ptr<pending_dns_lookup> dns_lookup_;          ///< The most recent DNS lookup.
+  std::vector<platform::socket_address> untried_addresses_; ///< Addresses still to try, in reverse
+                                                            ///< order.
   std::uint64_t backoff_ms_ = backoff_ms_min;
   std::uint64_t next_dial_ms_ = 0;
   error last_failure_;
   std::uint64_t last_used_ms_ = 0; ///< When this actor was last used.
-  std::deque<queued_item> waiting_;
-  std::size_t queued_messages_ = 0;
+  std::deque<queued_item> connect_queue_;
+  std::size_t queued_node_message_count_ = 0;
   std::deque<unsent_request> unsent_requests_; ///< Large requests that wait for send capacity.
   std::size_t unsent_bytes_ = 0;               ///< Bytes of values in `unsent_requests_`.
   std::uint64_t next_request_id_ = 1;

@@ -38,7 +38,7 @@ void outbound_connection_actor::on_message(wire::message& received) {
     received);
 }
 
-outbound_connection_actor::pending_request* outbound_connection_actor::find_pending(
+outbound_connection_actor::pending_request* outbound_connection_actor::find_pending_request(
   wire::call_id id) {
   const auto found = pending_requests_.find(id);
   return found != pending_requests_.end() ? &found->second : nullptr;
@@ -46,7 +46,7 @@ outbound_connection_actor::pending_request* outbound_connection_actor::find_pend
 
 void outbound_connection_actor::deliver_reply(wire::call_id id,
                                               client_side::reply_content content) {
-  auto* call = find_pending(id);
+  auto* call = find_pending_request(id);
   if (call == nullptr)
     return;
   if (call->reply_to) {
@@ -61,7 +61,7 @@ void outbound_connection_actor::deliver_reply(wire::call_id id,
 }
 
 void outbound_connection_actor::deliver_reply(wire::call_id id, actors::node_call_reply content) {
-  auto* call = find_pending(id);
+  auto* call = find_pending_request(id);
   if (call == nullptr)
     return;
   if (auto* status = std::get_if<node_status>(&content.answer); call->reply_to && status != nullptr)
@@ -75,7 +75,7 @@ void outbound_connection_actor::deliver_reply(wire::call_id id, actors::node_cal
   pending_requests_.erase(id);
 }
 
-void outbound_connection_actor::on_batch_end() {
+void outbound_connection_actor::on_receive_batch_end() {
   replies_.send_batches(*this);
 }
 
@@ -93,15 +93,15 @@ actors::watch_replies make_watch_refusals(std::string from, const kv::watch_requ
 void outbound_connection_actor::handle(actors::watch_requests& x) {
   for (auto& calls : wire::split_into_frames(std::move(x.calls))) {
     wire::collect_watch_principals(calls);
-    if (!is_open() && dial_and_can_queue())
-      waiting_.emplace_back(waiting_watches{current_sender(), std::move(calls)});
+    if (!is_open() && dial_and_check_queue_space())
+      connect_queue_.emplace_back(queued_watch_requests{current_sender(), std::move(calls)});
     else
-      send_watch_calls(current_sender(), calls);
+      send_watch_requests(current_sender(), calls);
   }
 }
 
-void outbound_connection_actor::send_watch_calls(const caf::strong_actor_ptr& reply_to,
-                                                 const kv::watch_request_batch& calls) {
+void outbound_connection_actor::send_watch_requests(const caf::strong_actor_ptr& reply_to,
+                                                    const kv::watch_request_batch& calls) {
   if (!is_open())
     return refuse(reply_to, calls, last_failure_);
   last_used_ms_ = now_ms();

@@ -42,7 +42,7 @@ wire::hello make_hello(tls::identity self) {
 std::shared_ptr<network::call_network> make_shard_call_network(
   const network::network_settings& settings, std::shared_ptr<actors::local_hello> self) {
   return std::make_shared<network::call_network>(
-    network::call_network_options{std::move(self), settings.tls, settings.handshake_ms,
+    network::call_network_options{std::move(self), settings.tls, settings.handshake_timeout_ms,
                                   settings.heartbeat_ms, settings.timeout_ms});
 }
 

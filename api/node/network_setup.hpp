@@ -33,10 +33,10 @@ wire::hello make_hello(tls::identity self);
 template <class Options>
 network::network_settings make_network_settings(const Options& from) {
   network::network_settings out;
-  out.handshake_ms = static_cast<std::uint64_t>(from.handshake_timeout.count());
+  out.handshake_timeout_ms = static_cast<std::uint64_t>(from.handshake_timeout.count());
   out.heartbeat_ms = static_cast<std::uint64_t>(from.link_heartbeat.count());
   out.timeout_ms = static_cast<std::uint64_t>(from.link_timeout.count());
-  out.seed = draw_seed();
+  out.jitter_seed = draw_seed();
   return out;
 }
 

@@ -37,12 +37,12 @@ std::shared_ptr<const network::network_settings> make_node_network_settings(
   auto settings = make_network_settings(options);
   settings.tls = std::move(tls);
   settings.own_hello = std::move(self);
-  settings.addresses = seeds_of(options);
-  if (std::find(settings.addresses.begin(), settings.addresses.end(), address)
-      == settings.addresses.end())
-    settings.addresses.insert(settings.addresses.begin(), address);
+  settings.cluster_addresses = seeds_of(options);
+  if (std::find(settings.cluster_addresses.begin(), settings.cluster_addresses.end(), address)
+      == settings.cluster_addresses.end())
+    settings.cluster_addresses.insert(settings.cluster_addresses.begin(), address);
   settings.connections_max = options.connections_max;
-  settings.calls = make_shard_call_network(settings, settings.own_hello);
+  settings.shard_call_network = make_shard_call_network(settings, settings.own_hello);
   return std::make_shared<const network::network_settings>(std::move(settings));
 }
 
@@ -194,7 +194,7 @@ result<void> node::state::stop() {
   exit_reporter_->expect_exit();
   const auto handed_off = sharding_host_->shut_down(); // First, because this node may be the
                                                        // leader.
-  network_settings_->calls->await_late_calls();
+  network_settings_->shard_call_network->await_late_calls();
   api::reply_promise<void> promise;
   auto future = promise.future();
   // If the node has exited, dropping the message fails the promise.

@@ -86,7 +86,8 @@ private:
     while (!is_stopping_) {
       wait_for_next_check();
       const bool crashed = has_crashed_;
-      network::send_directly(*network_settings_, check_for_fault(crashed), fault_report_timeout);
+      network::send_bypassing_actors(*network_settings_, check_for_fault(crashed),
+                                     fault_report_timeout);
       if (crashed)
         has_crashed_ = false;
     }

@@ -33,24 +33,24 @@ public:
 };
 
 /// Receives connection events and incoming messages. No method may block.
-class call_events {
+class call_event_listener {
 public:
-  virtual ~call_events() = default;
+  virtual ~call_event_listener() = default;
 
   // -- outbound connections -----------------------------------------------------------------------
   virtual void on_open(const std::string& address) = 0;
   /// The connection has closed, or couldn't be established.
   virtual void on_closed(const std::string& address, const error& reason) = 0;
   using reply_or_refusal = std::variant<wire::call<calls::reply>, wire::call_refused>;
-  virtual void on_replies(std::vector<reply_or_refusal> all) = 0;
+  virtual void on_replies(std::vector<reply_or_refusal> replies) = 0;
 
   // -- inbound connections ------------------------------------------------------------------------
   /// `name` is the caller's authenticated name. `is_client` is true if the caller connected as a
   /// client.
   virtual void on_caller_connected(calls::caller_id caller, const std::string& name, bool is_client,
-                                   std::shared_ptr<call_connection> back) = 0;
+                                   std::shared_ptr<call_connection> reply_connection) = 0;
   virtual void on_requests(calls::caller_id caller,
-                           std::vector<wire::call<calls::request>> all) = 0;
+                           std::vector<wire::call<calls::request>> requests) = 0;
   virtual void on_caller_disconnected(calls::caller_id caller) = 0;
 };
 

@@ -30,7 +30,7 @@ using std::chrono::steady_clock;
 /// Short enough for heartbeats and timeouts, which are at least half a second.
 constexpr std::chrono::milliseconds call_tick_interval{100};
 /// Delay before retrying to create the event loop.
-constexpr std::chrono::milliseconds loop_retry_delay{100};
+constexpr std::chrono::milliseconds loop_creation_retry_delay{100};
 /// Idle connections are closed, because a thousand processes could otherwise hold a million.
 constexpr std::uint64_t call_idle_timeout_ms = 60'000;
 
@@ -65,19 +65,19 @@ public:
     // nop
   }
 
-  void set_listener(std::weak_ptr<call_events> events) {
+  void set_listener(std::weak_ptr<call_event_listener> events) {
     const std::lock_guard guard{mutex_};
-    events_ = std::move(events);
+    listener_ = std::move(events);
   }
 
   /// Posts `task` to the event loop, starting the thread if necessary. Drops the task after `stop`.
   /// Returns false if the loop can't be created, for example for lack of file descriptors.
   template <class Task>
-  bool run(Task task) {
+  bool post_to_loop(Task task) {
     const std::lock_guard guard{mutex_};
     if (stopped_)
       return true;
-    if (loop_ == nullptr && !make_loop())
+    if (loop_ == nullptr && !start_event_loop())
       return false;
     boost::asio::post(*loop_, std::move(task));
     return true;
@@ -85,18 +85,18 @@ public:
 
   /// Like `run`, but retries until the event loop can be created.
   template <class Task>
-  void run_when_possible(Task task) {
-    if (!run(task))
-      resolver_.run_after(loop_retry_delay, [weak = weak_from_this(), task] {
+  void post_to_loop_with_retry(Task task) {
+    if (!post_to_loop(task))
+      resolver_.run_after(loop_creation_retry_delay, [weak = weak_from_this(), task] {
         if (const auto self = weak.lock())
-          self->run_when_possible(task);
+          self->post_to_loop_with_retry(task);
       });
   }
 
   std::shared_ptr<call_connection> find(const std::string& address) const {
     const std::lock_guard guard{mutex_};
-    const auto found = open_.find(address);
-    return found != open_.end() ? found->second : nullptr;
+    const auto found = open_connections_.find(address);
+    return found != open_connections_.end() ? found->second : nullptr;
   }
 
   bool has_callers() const noexcept {
@@ -124,42 +124,44 @@ public:
   // -- outbound connections -----------------------------------------------------------------------
 
   void connect(const std::string& address, const std::string& node) {
-    const auto known = dialed_.find(address);
-    if (known != dialed_.end()) {
+    const auto known = dialed_connections_.find(address);
+    if (known != dialed_connections_.end()) {
       if (known->second.socket != nullptr && known->second.socket->is_open())
-        notify([&](call_events& to) { to.on_open(address); });
+        notify_listener([&](call_event_listener& to) { to.on_open(address); });
       return;
     }
-    dialed_.emplace(address, dialed_connection{node, nullptr, {}, {}});
-    if (!options_.self->has_identity())
-      return fail(address, "This process's node is still opening its storage.");
+    dialed_connections_.emplace(address, dialed_connection{node, nullptr, {}, {}});
+    if (!options_.own_hello->has_identity())
+      return fail_connection_attempt(address, "This process's node is still opening its storage.");
     if (const auto numeric = platform::parse_address(address))
-      return resolved(address, numeric);
+      return on_resolved(address, numeric);
     resolver_.run([self = shared_from_this(), address] {
-      self->run([self, address, found = platform::resolve_address(address)] {
-        self->resolved(address, found);
+      self->post_to_loop([self, address, found = platform::resolve_address(address)] {
+        self->on_resolved(address, found);
       });
     });
   }
 
-  void adopt(const std::shared_ptr<accepted_caller>& incoming) {
+  void adopt_connection(const std::shared_ptr<handed_off_connection>& incoming) {
     const auto now = now_ms();
-    const calls::caller_id id{++last_caller_};
+    const calls::caller_id id{++last_caller_id_};
     const auto socket = std::make_shared<call_socket>(
       loop_, std::move(incoming->socket), std::move(incoming->link),
       incoming->now_ms > now ? incoming->now_ms - now : 0);
     // Drop the caller's previous connection, whose in-flight calls would arrive out of order.
-    if (const auto before = by_caller_.find(incoming->caller); before != by_caller_.end())
-      if (const auto old = accepted_.find(before->second); old != accepted_.end()) {
-        old->second.socket->drop();
-        remove_accepted(before->second);
+    if (const auto before = caller_ids_by_process_.find(incoming->caller_process_id);
+        before != caller_ids_by_process_.end())
+      if (const auto old = accepted_connections_.find(before->second);
+          old != accepted_connections_.end()) {
+        old->second.socket->shut_down_silently();
+        remove_accepted_connection(before->second);
       }
-    by_caller_[incoming->caller] = id;
+    caller_ids_by_process_[incoming->caller_process_id] = id;
     has_callers_ = true;
-    accepted_.emplace(id, accepted_connection{socket, incoming->caller,
-                                              std::move(incoming->close_requested),
-                                              std::move(incoming->on_closed)});
-    notify([&](call_events& to) {
+    accepted_connections_.emplace(id, accepted_connection{socket, incoming->caller_process_id,
+                                                          std::move(incoming->close_requested),
+                                                          std::move(incoming->on_closed)});
+    notify_listener([&](call_event_listener& to) {
       const auto& peer = socket->peer();
       const bool needs_permission = options_.tls != nullptr ? peer.role == wire::peer_role::client
                                                             : peer.role != wire::peer_role::node;
@@ -169,13 +171,14 @@ public:
       const auto self = weak.lock();
       auto requests = extract_messages<wire::call<calls::request>>(all);
       if (self != nullptr && !requests.empty())
-        self->notify([&](call_events& to) { to.on_requests(id, std::move(requests)); });
+        self->notify_listener(
+          [&](call_event_listener& to) { to.on_requests(id, std::move(requests)); });
     };
     take(std::move(incoming->messages));
     socket->start({nullptr, take,
                    [weak = weak_from_this(), id](const error&) {
                      if (const auto self = weak.lock())
-                       self->remove_accepted(id);
+                       self->remove_accepted_connection(id);
                    }},
                   now);
     schedule_tick();
@@ -183,26 +186,27 @@ public:
 
 private:
   struct dialed_connection {
-    std::string node; ///< The expected name of the peer.
+    std::string expected_peer_name; ///< The expected name of the peer.
     std::shared_ptr<call_socket> socket;
-    std::vector<platform::socket_address> candidates; ///< Addresses still to try, in reverse order.
-    std::shared_ptr<platform::watched_socket> connecting;
+    std::vector<platform::socket_address> untried_addresses; ///< Addresses still to try, in reverse
+                                                             ///< order.
+    std::shared_ptr<platform::watched_socket> connecting_socket;
     std::uint64_t deadline_ms = 0; ///< Deadline of the connection attempt.
   };
   struct accepted_connection {
     std::shared_ptr<call_socket> socket;
-    std::uint64_t caller = 0;
+    std::uint64_t caller_process_id = 0;
     std::shared_ptr<std::atomic<bool>> close_requested;
     std::function<void()> on_closed;
   };
 
   /// Requires `mutex_`. Returns false if the system refuses a thread or file descriptors.
-  bool make_loop() {
+  bool start_event_loop() {
     try {
       auto loop = std::make_shared<boost::asio::io_context>(1);
       timer_.emplace(*loop);
       work_guard_.emplace(loop->get_executor());
-      const platform::signal_blocker held;
+      const platform::signal_blocker blocked_signals;
       thread_ = std::thread{[loop] { loop->run(); }};
       loop_ = std::move(loop);
       return true;
@@ -219,62 +223,62 @@ private:
   }
 
   template <class Tell>
-  void notify(Tell callback) {
-    std::shared_ptr<call_events> events;
+  void notify_listener(Tell callback) {
+    std::shared_ptr<call_event_listener> events;
     {
       const std::lock_guard guard{mutex_};
-      events = events_.lock();
+      events = listener_.lock();
     }
     if (events != nullptr)
       callback(*events);
   }
 
-  void resolved(const std::string& address,
-                const result<std::vector<platform::socket_address>>& found) {
-    const auto known = dialed_.find(address);
-    if (known == dialed_.end())
+  void on_resolved(const std::string& address,
+                   const result<std::vector<platform::socket_address>>& found) {
+    const auto known = dialed_connections_.find(address);
+    if (known == dialed_connections_.end())
       return;
     if (!found)
-      return fail(address, found.error().message);
-    known->second.candidates = {found->rbegin(), found->rend()};
-    try_next(address, "The process has no address.");
+      return fail_connection_attempt(address, found.error().message);
+    known->second.untried_addresses = {found->rbegin(), found->rend()};
+    try_next_address(address, "The process has no address.");
   }
 
-  void try_next(const std::string& address, const std::string& last) {
-    auto& connection = dialed_.at(address);
-    connection.connecting = nullptr;
-    while (!connection.candidates.empty()) {
-      const auto to = connection.candidates.back();
-      connection.candidates.pop_back();
+  void try_next_address(const std::string& address, const std::string& last) {
+    auto& connection = dialed_connections_.at(address);
+    connection.connecting_socket = nullptr;
+    while (!connection.untried_addresses.empty()) {
+      const auto to = connection.untried_addresses.back();
+      connection.untried_addresses.pop_back();
       auto socket = platform::begin_connect(to);
       if (!socket)
         continue;
-      connection.deadline_ms = now_ms() + options_.handshake_ms;
-      connection.connecting = std::make_shared<platform::watched_socket>(*loop_,
-                                                                         std::move(*socket));
-      connection.connecting->when_writable(
-        [self = shared_from_this(), address, socket = connection.connecting] {
-          self->connected(address, socket);
+      connection.deadline_ms = now_ms() + options_.handshake_timeout_ms;
+      connection.connecting_socket = std::make_shared<platform::watched_socket>(*loop_,
+                                                                                std::move(*socket));
+      connection.connecting_socket->when_writable(
+        [self = shared_from_this(), address, socket = connection.connecting_socket] {
+          self->on_connected(address, socket);
         });
       return schedule_tick();
     }
-    fail(address, last);
+    fail_connection_attempt(address, last);
   }
 
-  void connected(const std::string& address,
-                 const std::shared_ptr<platform::watched_socket>& socket) {
-    const auto known = dialed_.find(address);
-    if (known == dialed_.end() || known->second.connecting != socket)
+  void on_connected(const std::string& address,
+                    const std::shared_ptr<platform::watched_socket>& socket) {
+    const auto known = dialed_connections_.find(address);
+    if (known == dialed_connections_.end() || known->second.connecting_socket != socket)
       return;
     if (const auto problem = platform::connect_failure(socket->get()); problem != 0)
-      return try_next(address, platform::message_of(problem) + '.');
+      return try_next_address(address, platform::message_of(problem) + '.');
     auto& connection = known->second;
-    connection.connecting = nullptr;
+    connection.connecting_socket = nullptr;
     const auto now = now_ms();
     wire::link_options options;
     options.dialed = true;
-    options.own_hello = options_.self->get();
-    options.handshake_timeout_ms = options_.handshake_ms;
+    options.own_hello = options_.own_hello->get();
+    options.handshake_timeout_ms = options_.handshake_timeout_ms;
     options.heartbeat_ms = options_.heartbeat_ms;
     options.timeout_ms = options_.timeout_ms;
     if (options_.tls != nullptr)
@@ -289,7 +293,7 @@ private:
     connection.socket->start(
       {[=] { with_self([&](state& self) { self.on_handshake_done(address); }); },
        [=](std::vector<wire::message> all) {
-         with_self([&](state& self) { self.received(std::move(all)); });
+         with_self([&](state& self) { self.deliver_replies(std::move(all)); });
        },
        [=](const error& reason) {
          with_self([&](state& self) { self.on_outbound_closed(address, reason); });
@@ -299,55 +303,58 @@ private:
 
   /// Verifies the peer's name, because a different process may have taken over the address.
   void on_handshake_done(const std::string& address) {
-    const auto& connection = dialed_.at(address);
-    if (const auto peer_name = connection.socket->peer().name; peer_name != connection.node)
-      return connection.socket->close(make_error(
-        errc::untrusted_peer, "The node at " + address + " is " + peer_name + ", not "
-                                + connection.node + ", which should receive calls there."));
-    connection.socket->send(calls::open_channel{caller_});
+    const auto& connection = dialed_connections_.at(address);
+    if (const auto peer_name = connection.socket->peer().name;
+        peer_name != connection.expected_peer_name)
+      return connection.socket->close(
+        make_error(errc::untrusted_peer, "The node at " + address + " is " + peer_name + ", not "
+                                           + connection.expected_peer_name
+                                           + ", which should receive calls there."));
+    connection.socket->send(calls::open_channel{local_process_id_});
     {
       const std::lock_guard guard{mutex_};
-      open_[address] = connection.socket;
+      open_connections_[address] = connection.socket;
     }
-    notify([&](call_events& to) { to.on_open(address); });
+    notify_listener([&](call_event_listener& to) { to.on_open(address); });
   }
 
-  void received(std::vector<wire::message> all) {
-    std::vector<call_events::reply_or_refusal> replies;
-    for (auto& each : all) {
+  void deliver_replies(std::vector<wire::message> messages) {
+    std::vector<call_event_listener::reply_or_refusal> replies;
+    for (auto& each : messages) {
       if (auto* answer = std::get_if<wire::call<calls::reply>>(&each))
         replies.emplace_back(std::move(*answer));
       else if (auto* refusal = std::get_if<wire::call_refused>(&each))
         replies.emplace_back(std::move(*refusal));
     }
     if (!replies.empty())
-      notify([&](call_events& to) { to.on_replies(std::move(replies)); });
+      notify_listener([&](call_event_listener& to) { to.on_replies(std::move(replies)); });
   }
 
-  void fail(const std::string& address, const std::string& reason) {
-    on_outbound_closed(address, unreachable_error(dialed_.at(address).node, reason));
+  void fail_connection_attempt(const std::string& address, const std::string& reason) {
+    on_outbound_closed(
+      address, unreachable_error(dialed_connections_.at(address).expected_peer_name, reason));
   }
 
   void on_outbound_closed(const std::string& address, const error& reason) {
     {
       const std::lock_guard guard{mutex_};
-      open_.erase(address);
+      open_connections_.erase(address);
     }
-    dialed_.erase(address);
-    notify([&](call_events& to) { to.on_closed(address, reason); });
+    dialed_connections_.erase(address);
+    notify_listener([&](call_event_listener& to) { to.on_closed(address, reason); });
   }
 
-  void remove_accepted(calls::caller_id id) {
-    const auto found = accepted_.find(id);
-    if (found == accepted_.end())
+  void remove_accepted_connection(calls::caller_id id) {
+    const auto found = accepted_connections_.find(id);
+    if (found == accepted_connections_.end())
       return;
     const auto connection = std::move(found->second);
-    accepted_.erase(found);
-    has_callers_ = !accepted_.empty();
-    if (const auto last = by_caller_.find(connection.caller);
-        last != by_caller_.end() && last->second == id)
-      by_caller_.erase(last);
-    notify([&](call_events& to) { to.on_caller_disconnected(id); });
+    accepted_connections_.erase(found);
+    has_callers_ = !accepted_connections_.empty();
+    if (const auto last = caller_ids_by_process_.find(connection.caller_process_id);
+        last != caller_ids_by_process_.end() && last->second == id)
+      caller_ids_by_process_.erase(last);
+    notify_listener([&](call_event_listener& to) { to.on_caller_disconnected(id); });
     connection.on_closed();
   }
 
@@ -371,14 +378,14 @@ private:
     std::vector<std::shared_ptr<call_socket>> sockets;
     std::vector<std::shared_ptr<call_socket>> unwanted;
     std::vector<std::string> late;
-    for (const auto& [address, x] : dialed_) {
+    for (const auto& [address, x] : dialed_connections_) {
       if (x.socket != nullptr)
         sockets.push_back(x.socket);
-      else if (x.connecting != nullptr && now >= x.deadline_ms)
+      else if (x.connecting_socket != nullptr && now >= x.deadline_ms)
         late.push_back(address);
     }
     const auto dialed_count = sockets.size();
-    for (const auto& [id, x] : accepted_) {
+    for (const auto& [id, x] : accepted_connections_) {
       sockets.push_back(x.socket);
       if (*x.close_requested)
         unwanted.push_back(x.socket);
@@ -392,25 +399,25 @@ private:
       x->close(make_error(errc::overloaded,
                           "The node has stopped, or closed the connection to free a slot."));
     for (const auto& address : late)
-      try_next(address, "The connection attempt timed out.");
-    if (!dialed_.empty() || !accepted_.empty())
+      try_next_address(address, "The connection attempt timed out.");
+    if (!dialed_connections_.empty() || !accepted_connections_.empty())
       schedule_tick();
   }
 
   void close_all() {
-    for (const auto& [address, x] : std::exchange(dialed_, {})) {
-      if (x.connecting != nullptr)
-        x.connecting->close();
+    for (const auto& [address, x] : std::exchange(dialed_connections_, {})) {
+      if (x.connecting_socket != nullptr)
+        x.connecting_socket->close();
       if (x.socket != nullptr)
         close_socket(*x.socket);
     }
-    for (const auto& [id, x] : std::exchange(accepted_, {})) {
+    for (const auto& [id, x] : std::exchange(accepted_connections_, {})) {
       close_socket(*x.socket);
       x.on_closed();
     }
     {
       const std::lock_guard guard{mutex_};
-      open_.clear();
+      open_connections_.clear();
     }
     timer_->cancel();
     work_guard_.reset(); // The thread exits once no operation is pending.
@@ -418,11 +425,11 @@ private:
 
   static void close_socket(call_socket& x) {
     x.close(make_error(errc::shutting_down));
-    x.drop();
+    x.shut_down_silently();
   }
 
   const call_network_options options_;
-  const std::uint64_t caller_ = random_caller_id();
+  const std::uint64_t local_process_id_ = random_caller_id();
   const steady_clock::time_point start_ = steady_clock::now();
   /// Created lazily, because it uses file descriptors.
   std::shared_ptr<boost::asio::io_context> loop_;
@@ -430,16 +437,16 @@ private:
     work_guard_;
   std::optional<boost::asio::steady_timer> timer_;
   bool tick_scheduled_ = false;
-  std::map<std::string, dialed_connection> dialed_; ///< By address.
-  std::map<calls::caller_id, accepted_connection> accepted_;
-  std::unordered_map<std::uint64_t, calls::caller_id> by_caller_;
-  std::uint64_t last_caller_ = 0;
+  std::map<std::string, dialed_connection> dialed_connections_; ///< By address.
+  std::map<calls::caller_id, accepted_connection> accepted_connections_;
+  std::unordered_map<std::uint64_t, calls::caller_id> caller_ids_by_process_;
+  std::uint64_t last_caller_id_ = 0;
   std::atomic<bool> has_callers_{false};
   platform::task_thread resolver_;
 
   mutable std::mutex mutex_; ///< Guards the members below.
-  std::weak_ptr<call_events> events_;
-  std::unordered_map<std::string, std::shared_ptr<call_socket>> open_; ///< By address.
+  std::weak_ptr<call_event_listener> listener_;
+  std::unordered_map<std::string, std::shared_ptr<call_socket>> open_connections_; ///< By address.
   std::thread thread_;
   bool stopped_ = false;
 };
@@ -453,21 +460,21 @@ call_network::~call_network() {
   stop();
 }
 
-void call_network::set_listener(std::weak_ptr<call_events> events) {
+void call_network::set_listener(std::weak_ptr<call_event_listener> events) {
   state_->set_listener(std::move(events));
 }
 
 void call_network::connect(const std::string& address, const std::string& node) {
-  state_->run_when_possible([self = state_, address, node] { self->connect(address, node); });
+  state_->post_to_loop_with_retry([self = state_, address, node] { self->connect(address, node); });
 }
 
 std::shared_ptr<call_connection> call_network::find(const std::string& address) const {
   return state_->find(address);
 }
 
-void call_network::adopt(accepted_caller x) {
-  const auto kept = std::make_shared<accepted_caller>(std::move(x));
-  if (!state_->run([self = state_, kept] { self->adopt(kept); }))
+void call_network::adopt_connection(handed_off_connection x) {
+  const auto kept = std::make_shared<handed_off_connection>(std::move(x));
+  if (!state_->post_to_loop([self = state_, kept] { self->adopt_connection(kept); }))
     kept->on_closed(); // The caller sees the connection close, and reconnects.
 }
 

@@ -21,19 +21,19 @@
 namespace quorate::network {
 
 struct call_network_options {
-  std::shared_ptr<actors::local_hello> self;
+  std::shared_ptr<actors::local_hello> own_hello;
   std::shared_ptr<tls_files> tls; ///< Null: no TLS.
-  std::uint64_t handshake_ms = 5'000;
+  std::uint64_t handshake_timeout_ms = 5'000;
   std::uint64_t heartbeat_ms = 500;
   std::uint64_t timeout_ms = 3'000;
 };
 
 /// An inbound connection and its state, handed over from the node's port.
-struct accepted_caller {
+struct handed_off_connection {
   platform::descriptor socket;
   wire::link link;
   std::uint64_t now_ms = 0; ///< The current time on the clock that has driven `link` so far.
-  std::uint64_t caller = 0; ///< As in `calls::open_channel`.
+  std::uint64_t caller_process_id = 0; ///< As in `calls::open_channel`.
   std::vector<wire::message> messages; ///< Messages received after `calls::open_channel`.
   /// Set by the previous owner to close the connection.
   std::shared_ptr<std::atomic<bool>> close_requested;
@@ -50,12 +50,12 @@ public:
   ~call_network() override;
 
   /// Sets the receiver of connection events.
-  void set_listener(std::weak_ptr<call_events> events);
+  void set_listener(std::weak_ptr<call_event_listener> events);
 
   void connect(const std::string& address, const std::string& node) override;
   std::shared_ptr<call_connection> find(const std::string& address) const override;
 
-  void adopt(accepted_caller x);
+  void adopt_connection(handed_off_connection x);
 
   /// Waits briefly after a hand-off, if callers are connected. A caller that hasn't seen the
   /// hand-off yet can retry a refused call, but not a call whose connection closed.

@@ -25,25 +25,25 @@ constexpr std::size_t call_backlog_bytes_max = std::size_t{16} << 20;
 
 /// The unit of encryption, writing and reading. After each full piece of a large message, the
 /// thread yields the CPU, because consensus may be waiting for it.
-constexpr std::size_t call_piece_bytes = std::size_t{64} << 10;
+constexpr std::size_t io_piece_bytes = std::size_t{64} << 10;
 /// Upper bound on the TLS overhead per piece.
 constexpr std::size_t tls_overhead_bytes = 256;
 /// Maximum reads and writes per event-loop iteration, so that other connections and new events
 /// aren't starved.
-constexpr int call_reads_max = 4;
-constexpr int call_writes_max = 16;
+constexpr int reads_per_iteration_max = 4;
+constexpr int writes_per_iteration_max = 16;
 
-std::size_t size_of(const wire::call<calls::request>& x) {
+std::size_t call_payload_bytes(const wire::call<calls::request>& x) {
   return x.content.input.size() + x.content.key.size();
 }
 
-std::size_t size_of(const wire::call<calls::reply>& x) {
+std::size_t call_payload_bytes(const wire::call<calls::reply>& x) {
   const auto* output = std::get_if<shared_bytes>(&x.content.content);
   return output != nullptr ? output->size() : 0;
 }
 
 template <class T>
-std::size_t size_of(const T&) {
+std::size_t call_payload_bytes(const T&) {
   return 0;
 }
 
@@ -72,18 +72,18 @@ private:
 call_socket::call_socket(std::shared_ptr<boost::asio::io_context> loop, platform::descriptor socket,
                          wire::link link, std::uint64_t clock_ahead_ms)
   : loop_(std::move(loop)),
-    clock_ahead_ms_(clock_ahead_ms),
+    link_clock_offset_ms_(clock_ahead_ms),
     socket_(*loop_, std::move(socket)),
     link_(std::move(link)) {
   // nop
 }
 
 void call_socket::start(callbacks owner, std::uint64_t now_ms) {
-  owner_ = std::move(owner);
-  now_ms_ = last_used_ms_ = peer_alive_ms_ = now_ms;
+  callbacks_ = std::move(owner);
+  now_ms_ = last_used_ms_ = peer_last_alive_ms_ = now_ms;
   {
     const std::lock_guard guard{mutex_};
-    was_open_ = link_.handshake_completed();
+    handshake_completed_ = link_.handshake_completed();
   }
   flush();
   wait_to_read();
@@ -122,22 +122,22 @@ bool call_socket::enqueue(const T& message) {
   if constexpr (std::is_same_v<T, wire::call<calls::request>>)
     ++calls_in_flight_;
   // Large messages aren't copied on this thread.
-  const bool is_long = size_of(message) >= call_piece_bytes;
-  if (!is_long && waiting_.empty() && link_.unwritten_bytes() < encoded_bytes_max
+  const bool is_long = call_payload_bytes(message) >= io_piece_bytes;
+  if (!is_long && send_queue_.empty() && link_.unwritten_bytes() < encoded_bytes_max
       && link_.send(message))
     return true;
-  waiting_bytes_ += size_of(message);
-  waiting_.emplace_back(message);
+  send_queue_bytes_ += call_payload_bytes(message);
+  send_queue_.emplace_back(message);
   return true;
 }
 
-void call_socket::fill_link() {
-  while (!waiting_.empty() && link_.unwritten_bytes() < encoded_bytes_max) {
-    const auto next = std::move(waiting_.front());
-    waiting_.pop_front();
+void call_socket::encode_queued_messages() {
+  while (!send_queue_.empty() && link_.unwritten_bytes() < encoded_bytes_max) {
+    const auto next = std::move(send_queue_.front());
+    send_queue_.pop_front();
     std::visit(
       [this](const auto& x) {
-        waiting_bytes_ -= size_of(x);
+        send_queue_bytes_ -= call_payload_bytes(x);
         if (const auto sent = link_.send(x); !sent)
           link_.close(sent.error()); // Otherwise the caller would wait for a lost message.
       },
@@ -149,7 +149,7 @@ void call_socket::flush() {
   if (deferred_flushes != nullptr)
     defer_flush();
   else if (has_large_backlog())
-    write_in_loop();
+    post_write_to_loop();
   else
     write_all();
 }
@@ -158,7 +158,7 @@ void call_socket::flush_soon() {
   if (deferred_flushes != nullptr)
     defer_flush();
   else
-    write_in_loop();
+    post_write_to_loop();
 }
 
 void call_socket::defer_flush() {
@@ -171,12 +171,12 @@ void call_socket::defer_flush() {
 /// however many callers there are.
 bool call_socket::has_large_backlog() const {
   const std::lock_guard guard{mutex_};
-  return waiting_bytes_ >= call_piece_bytes;
+  return send_queue_bytes_ >= io_piece_bytes;
 }
 
-void call_socket::write_in_loop() {
+void call_socket::post_write_to_loop() {
   const std::lock_guard guard{mutex_};
-  if (is_dropped_ || is_writing_ || std::exchange(write_scheduled_, true))
+  if (is_shut_down_ || is_writing_ || std::exchange(write_scheduled_, true))
     return;
   boost::asio::post(*loop_, [self = shared_from_this()] { self->write_all(); });
 }
@@ -188,41 +188,41 @@ void call_socket::write_all() {
     return;
   is_writing_ = true;
   int pieces = 0;
-  while (pieces < call_writes_max && write_front(lock))
+  while (pieces < writes_per_iteration_max && write_next_piece(lock))
     ++pieces;
   is_writing_ = false;
-  if (is_dropped_)
+  if (is_shut_down_)
     return;
-  if (pieces == call_writes_max && !std::exchange(write_scheduled_, true))
+  if (pieces == writes_per_iteration_max && !std::exchange(write_scheduled_, true))
     boost::asio::post(*loop_, [self = shared_from_this()] { self->write_all(); });
   if (send_buffer_full_)
     boost::asio::post(*loop_, [self = shared_from_this()] { self->wait_to_write(); });
-  if (is_reading_ || waiting_bytes_ + link_.unwritten_bytes() > call_backlog_bytes_max / 2)
+  if (is_reading_ || send_queue_bytes_ + link_.unwritten_bytes() > call_backlog_bytes_max / 2)
     return;
   is_reading_ = true;
   boost::asio::post(*loop_, [self = shared_from_this()] { self->wait_to_read(); });
 }
 
 /// Writes one piece. Returns false if no output is left or the socket accepts no more.
-bool call_socket::write_front(std::unique_lock<std::mutex>& lock) {
-  if (written_ == output_.size()) {
-    fill_link();
-    output_ = link_.take_output(call_piece_bytes - tls_overhead_bytes);
-    written_ = 0;
+bool call_socket::write_next_piece(std::unique_lock<std::mutex>& lock) {
+  if (output_offset_ == output_.size()) {
+    encode_queued_messages();
+    output_ = link_.take_output(io_piece_bytes - tls_overhead_bytes);
+    output_offset_ = 0;
     if (output_.empty())
       return false;
   }
-  const auto* from = output_.data() + written_;
-  const auto size = std::min(output_.size() - written_, call_piece_bytes);
+  const auto* from = output_.data() + output_offset_;
+  const auto size = std::min(output_.size() - output_offset_, io_piece_bytes);
   lock.unlock();
   const auto sent = ::send(socket_.get(), from, size, MSG_NOSIGNAL | MSG_DONTWAIT);
   const auto problem = sent < 0 ? errno : 0;
-  if (sent >= static_cast<ssize_t>(call_piece_bytes - tls_overhead_bytes))
+  if (sent >= static_cast<ssize_t>(io_piece_bytes - tls_overhead_bytes))
     std::this_thread::yield();
   lock.lock();
   if (sent >= 0) {
-    written_ += static_cast<std::size_t>(sent);
-    wrote_while_paused_ = wrote_while_paused_ || !is_reading_;
+    output_offset_ += static_cast<std::size_t>(sent);
+    wrote_while_read_paused_ = wrote_while_read_paused_ || !is_reading_;
     link_.on_bytes_written(static_cast<std::size_t>(sent));
     return true;
   }
@@ -237,7 +237,7 @@ void call_socket::wait_to_write() {
       self->send_buffer_full_ = false;
     }
     self->flush();
-    self->finish_if_closed();
+    self->shut_down_if_link_closed();
   });
 }
 
@@ -249,9 +249,9 @@ void call_socket::wait_to_read() {
 }
 
 void call_socket::read_some() {
-  static thread_local std::array<char, call_piece_bytes> buffer;
+  static thread_local std::array<char, io_piece_bytes> buffer;
   bool is_lost = false;
-  for (int i = 0; i < call_reads_max && !is_closed_; ++i) {
+  for (int i = 0; i < reads_per_iteration_max && !is_closed_; ++i) {
     const auto got = ::recv(socket_.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
     const bool waits = got < 0 && platform::is_temporary(errno);
     is_lost = got <= 0 && !waits;
@@ -260,7 +260,7 @@ void call_socket::read_some() {
     std::vector<wire::message> messages;
     {
       const std::lock_guard guard{mutex_};
-      link_.on_bytes_received({buffer.data(), static_cast<std::size_t>(got)}, link_ms());
+      link_.on_bytes_received({buffer.data(), static_cast<std::size_t>(got)}, link_clock_ms());
       messages = link_.take_messages();
       calls_in_flight_ -= std::min(calls_in_flight_, messages.size());
     }
@@ -277,13 +277,13 @@ void call_socket::read_some() {
     const std::lock_guard guard{mutex_};
     link_.on_connection_lost();
   }
-  finish_if_closed();
+  shut_down_if_link_closed();
   {
     const std::lock_guard guard{mutex_};
     // Keep reading while replies are outstanding, however much output is queued. Otherwise both
     // sides could wait for each other to read.
     is_reading_ = calls_in_flight_ > 0
-                  || waiting_bytes_ + link_.unwritten_bytes() <= call_backlog_bytes_max;
+                  || send_queue_bytes_ + link_.unwritten_bytes() <= call_backlog_bytes_max;
     if (!is_reading_)
       return;
   }
@@ -291,19 +291,19 @@ void call_socket::read_some() {
 }
 
 void call_socket::deliver(std::vector<wire::message> messages) {
-  if (!was_open_) {
+  if (!handshake_completed_) {
     {
       const std::lock_guard guard{mutex_};
-      was_open_ = link_.handshake_completed();
+      handshake_completed_ = link_.handshake_completed();
     }
-    if (was_open_ && owner_.on_open)
-      owner_.on_open();
+    if (handshake_completed_ && callbacks_.on_open)
+      callbacks_.on_open();
   }
   if (messages.empty())
     return;
   last_used_ms_ = now_ms_;
-  if (owner_.on_messages)
-    owner_.on_messages(std::move(messages));
+  if (callbacks_.on_messages)
+    callbacks_.on_messages(std::move(messages));
 }
 
 void call_socket::tick(std::uint64_t now_ms) {
@@ -311,15 +311,15 @@ void call_socket::tick(std::uint64_t now_ms) {
   {
     const std::lock_guard guard{mutex_};
     // No heartbeats arrive while reading is paused, but a peer that consumes output is alive.
-    const bool wrote_while_paused = std::exchange(wrote_while_paused_, false);
+    const bool wrote_while_paused = std::exchange(wrote_while_read_paused_, false);
     if (wrote_while_paused)
-      read_paused_ms_ += now_ms - peer_alive_ms_;
+      read_paused_ms_ += now_ms - peer_last_alive_ms_;
     if (wrote_while_paused || is_reading_)
-      peer_alive_ms_ = now_ms;
-    link_.tick(link_ms());
+      peer_last_alive_ms_ = now_ms;
+    link_.tick(link_clock_ms());
   }
   flush();
-  finish_if_closed();
+  shut_down_if_link_closed();
 }
 
 // -- closing --------------------------------------------------------------------------------------
@@ -330,7 +330,7 @@ void call_socket::close(error reason) {
     link_.close(std::move(reason));
   }
   flush();
-  finish_if_closed();
+  shut_down_if_link_closed();
 }
 
 void call_socket::close_if_idle(std::uint64_t for_ms) {
@@ -342,21 +342,21 @@ void call_socket::close_if_idle(std::uint64_t for_ms) {
     link_.close({});
   }
   flush();
-  finish_if_closed();
+  shut_down_if_link_closed();
 }
 
-void call_socket::drop() {
+void call_socket::shut_down_silently() {
   is_closed_ = true;
-  const auto unused = std::exchange(owner_, {});
+  const auto unused = std::exchange(callbacks_, {});
   {
     const std::lock_guard guard{mutex_};
-    is_dropped_ = true;
+    is_shut_down_ = true;
   }
   // The descriptor stays open, because another thread may be writing.
   ::shutdown(socket_.get(), SHUT_RDWR);
 }
 
-void call_socket::finish_if_closed() {
+void call_socket::shut_down_if_link_closed() {
   if (is_closed_)
     return;
   error reason;
@@ -366,8 +366,8 @@ void call_socket::finish_if_closed() {
       return;
     reason = link_.close_reason();
   }
-  const auto owner = std::exchange(owner_, {});
-  drop();
+  const auto owner = std::exchange(callbacks_, {});
+  shut_down_silently();
   if (owner.on_closed)
     owner.on_closed(reason);
 }

@@ -47,7 +47,7 @@ public:
   /// Closes the connection if it has been idle for `for_ms` and no call is in flight.
   void close_if_idle(std::uint64_t for_ms);
   /// Shuts the socket down without invoking any more callbacks.
-  void drop();
+  void shut_down_silently();
 
   bool is_open() const;
   wire::hello peer() const;
@@ -62,53 +62,53 @@ public:
   void flush_soon() override;
 
 private:
-  using outgoing = std::variant<wire::call<calls::request>, wire::call<calls::reply>,
-                                wire::call_refused, calls::open_channel>;
+  using outgoing_message = std::variant<wire::call<calls::request>, wire::call<calls::reply>,
+                                        wire::call_refused, calls::open_channel>;
 
   template <class T>
   bool enqueue(const T& message);
   bool has_large_backlog() const;
   void defer_flush();
-  void write_in_loop();
+  void post_write_to_loop();
   void write_all();
-  void fill_link();
-  bool write_front(std::unique_lock<std::mutex>& lock);
+  void encode_queued_messages();
+  bool write_next_piece(std::unique_lock<std::mutex>& lock);
   void wait_to_read();
   void wait_to_write();
   void read_some();
   void deliver(std::vector<wire::message> messages);
-  void finish_if_closed();
+  void shut_down_if_link_closed();
   /// Returns the current time on the link's clock.
-  std::uint64_t link_ms() const noexcept {
-    return now_ms_ + clock_ahead_ms_ - read_paused_ms_;
+  std::uint64_t link_clock_ms() const noexcept {
+    return now_ms_ + link_clock_offset_ms_ - read_paused_ms_;
   }
 
   const std::shared_ptr<boost::asio::io_context> loop_;
-  const std::uint64_t clock_ahead_ms_;
+  const std::uint64_t link_clock_offset_ms_;
   platform::watched_socket socket_;
-  callbacks owner_;
+  callbacks callbacks_;
   std::uint64_t now_ms_ = 0; ///< The event loop's time at the last event.
   /// When the peer was last known to be alive; used while reading is paused.
-  std::uint64_t peer_alive_ms_ = 0;
+  std::uint64_t peer_last_alive_ms_ = 0;
   /// Total time that reading was paused while the peer was alive.
   std::uint64_t read_paused_ms_ = 0;
   std::uint64_t last_used_ms_ = 0; ///< When the last message arrived, not counting heartbeats.
-  bool was_open_ = false;
+  bool handshake_completed_ = false;
   bool is_closed_ = false;
 
   mutable std::mutex mutex_; ///< Guards the members below.
   wire::link link_;
-  std::deque<outgoing> waiting_; ///< Messages that wait for buffer space in the link.
-  std::size_t waiting_bytes_ = 0;
+  std::deque<outgoing_message> send_queue_; ///< Messages that wait for buffer space in the link.
+  std::size_t send_queue_bytes_ = 0;
   std::size_t calls_in_flight_ = 0; ///< Sent calls that await a reply.
   std::string output_;              ///< The buffer being written; `written_` bytes are done.
-  std::size_t written_ = 0;
-  bool is_writing_ = false;         ///< A thread is in `write_all`.
-  bool send_buffer_full_ = false;   ///< The kernel's send buffer is full.
-  bool is_reading_ = true;          ///< False while backpressure pauses reading.
-  bool wrote_while_paused_ = false; ///< The kernel accepted output while reading was paused.
-  bool write_scheduled_ = false;    ///< A write is posted to the event loop.
-  bool is_dropped_ = false; ///< The event loop may have stopped, so nothing may be posted to it.
+  std::size_t output_offset_ = 0;
+  bool is_writing_ = false;              ///< A thread is in `write_all`.
+  bool send_buffer_full_ = false;        ///< The kernel's send buffer is full.
+  bool is_reading_ = true;               ///< False while backpressure pauses reading.
+  bool wrote_while_read_paused_ = false; ///< The kernel accepted output while reading was paused.
+  bool write_scheduled_ = false;         ///< A write is posted to the event loop.
+  bool is_shut_down_ = false; ///< The event loop may have stopped, so nothing may be posted to it.
 };
 
 } // namespace quorate::network

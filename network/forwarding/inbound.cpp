@@ -14,9 +14,9 @@ namespace quorate::network {
 namespace {
 
 /// Longer than any caller waits for one attempt.
-constexpr std::uint64_t forwarded_ms_max = 60'000;
+constexpr std::uint64_t forwarded_request_timeout_ms = 60'000;
 /// The connect timeout is short, because the peer may know another reachable node.
-constexpr std::uint64_t connect_ms_max = 1'000;
+constexpr std::uint64_t forward_connect_timeout_ms = 1'000;
 
 bool is_store_request(const wire::enclosed_request& x) {
   const auto request_kind = static_cast<wire::kind>(x.kind);
@@ -49,7 +49,7 @@ bool inbound_connection_actor::unwrap_or_forward(wire::message& message) {
 
 /// Forwards the request with the peer's authenticated role and name.
 void inbound_connection_actor::forward(wire::call<wire::forward_request>& call) {
-  if (is_store_request(call.content.request) && !may_use_store(call.id))
+  if (is_store_request(call.content.request) && !admit_store_client(call.id))
     return;
   if (!reserve_request_slot(call.id))
     return;
@@ -72,7 +72,8 @@ void inbound_connection_actor::forward(wire::call_id id, const std::string& addr
                                        wire::forwarded_request content) {
   auto out = std::make_shared<actors::client_requests>();
   out->all.push_back({actors::client_id{}, id.value, std::move(content),
-                      now_ms() + forwarded_ms_max, now_ms() + connect_ms_max});
+                      now_ms() + forwarded_request_timeout_ms,
+                      now_ms() + forward_connect_timeout_ms});
   request(process_.hub, caf::infinite, actors::find_peer{address})
     .then(
       [this, id, out](const caf::actor& node) {

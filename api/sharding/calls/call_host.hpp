@@ -48,7 +48,7 @@ private:
 };
 
 /// Thread safety: all methods may be called from any thread.
-class call_host final : public network::call_events,
+class call_host final : public network::call_event_listener,
                         public std::enable_shared_from_this<call_host> {
 public:
   struct settings {

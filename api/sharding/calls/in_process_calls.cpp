@@ -32,10 +32,10 @@ public:
     return true;
   }
   bool send(const wire::call<calls::reply>& x) override {
-    return deliver([x](network::call_events& to) { to.on_replies({x}); });
+    return deliver([x](network::call_event_listener& to) { to.on_replies({x}); });
   }
   bool send(const wire::call_refused& x) override {
-    return deliver([x](network::call_events& to) { to.on_replies({x}); });
+    return deliver([x](network::call_event_listener& to) { to.on_replies({x}); });
   }
   void flush() override {
     // nop
@@ -64,7 +64,7 @@ private:
 } // namespace
 
 void in_process_callee_registry::add(const std::string& process,
-                                     std::weak_ptr<network::call_events> events,
+                                     std::weak_ptr<network::call_event_listener> events,
                                      std::shared_ptr<callback_queue> queue) {
   const std::lock_guard guard{mutex_};
   for (auto next = callees_.begin(); next != callees_.end();)
@@ -91,7 +91,7 @@ void in_process_transport::connect(const std::string& address, const std::string
     });
   };
   if (target.delivery_queue == nullptr || target.listener.expired())
-    return tell([address](network::call_events& mine) {
+    return tell([address](network::call_event_listener& mine) {
       mine.on_closed(address, make_error(errc::unreachable, "The process has stopped."));
     });
   const auto sender_id = callees_->next_caller_id();
@@ -106,7 +106,7 @@ void in_process_transport::connect(const std::string& address, const std::string
     open_connections_[address] = std::make_shared<in_process_connection>(self, std::move(target),
                                                                          sender_id);
   }
-  tell([address](network::call_events& mine) { mine.on_open(address); });
+  tell([address](network::call_event_listener& mine) { mine.on_open(address); });
 }
 
 std::shared_ptr<network::call_connection> in_process_transport::find(

@@ -20,11 +20,11 @@ namespace quorate::api {
 class in_process_callee_registry {
 public:
   /// Registers a process. `queue` delivers its incoming events in order.
-  void add(const std::string& process, std::weak_ptr<network::call_events> events,
+  void add(const std::string& process, std::weak_ptr<network::call_event_listener> events,
            std::shared_ptr<callback_queue> queue);
 
   struct callee {
-    std::weak_ptr<network::call_events> listener;
+    std::weak_ptr<network::call_event_listener> listener;
     std::shared_ptr<callback_queue> delivery_queue; ///< Null if the process is unknown.
   };
   callee find(const std::string& process) const;
