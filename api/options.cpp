@@ -43,7 +43,7 @@ constexpr std::uint64_t backoff_ms_max = 100;
 
 /// Asked once: a process may have a hundred thousand nodes, and the system answers by files.
 std::uint64_t memory_for_data() {
-  static const auto out = machine::default_memory_limit(platform::process_memory_bytes());
+  static const auto out = machine::default_memory_limit(platform::process_memory_limit_bytes());
   return out;
 }
 

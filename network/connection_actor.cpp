@@ -200,7 +200,7 @@ void connection_actor::lost(int error_number) {
   if (link_)
     link_->on_connection_lost();
   else
-    connect_failure_ = make_error(errc::unreachable, platform::message_of(error_number) + '.');
+    connect_failure_ = make_error(errc::unreachable, platform::errno_message(error_number) + '.');
   socket_ = nullptr; // It closes itself.
   flush_soon();
 }

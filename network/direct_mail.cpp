@@ -37,7 +37,7 @@ public:
   bool perform_io() {
     std::array<char, 4'096> buffer{};
     const auto received = ::recv(socket_.get(), buffer.data(), buffer.size(), 0);
-    if (received == 0 || (received < 0 && !platform::is_temporary(errno)))
+    if (received == 0 || (received < 0 && !platform::is_retryable_errno(errno)))
       return false;
     if (received > 0)
       link_.on_bytes_received({buffer.data(), static_cast<std::size_t>(received)}, 0);
@@ -50,7 +50,7 @@ public:
       return true;
     const auto sent = ::send(socket_.get(), output_.data(), output_.size(), MSG_NOSIGNAL);
     if (sent < 0)
-      return platform::is_temporary(errno);
+      return platform::is_retryable_errno(errno);
     output_.erase(0, static_cast<std::size_t>(sent));
     return true;
   }

@@ -101,7 +101,7 @@ void stream_socket::handle_event(operation op) {
         lose(failure_);
       return;
     }
-    if (const auto failure = platform::connect_failure(fd()); failure != 0)
+    if (const auto failure = platform::connect_errno(fd()); failure != 0)
       return lose(failure);
     connecting_ = false;
     resume();
@@ -110,7 +110,7 @@ void stream_socket::handle_event(operation op) {
       write_some();
     return;
   case operation::propagate_error:
-    return lose(platform::connect_failure(fd()));
+    return lose(platform::connect_errno(fd()));
   }
 }
 

@@ -40,7 +40,7 @@ result<std::string> content_of(const char* option, const std::string& path, tls_
   const platform::descriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
   struct stat facts {};
   if (!file.is_open() || ::fstat(file.get(), &facts) != 0)
-    return unusable(option, path, "can't be read: " + platform::message_of(errno));
+    return unusable(option, path, "can't be read: " + platform::errno_message(errno));
   if (!S_ISREG(facts.st_mode))
     return unusable(option, path, "isn't a regular file");
   std::string out;
@@ -50,7 +50,7 @@ result<std::string> content_of(const char* option, const std::string& path, tls_
     if (got == 0)
       break;
     if (got < 0)
-      return unusable(option, path, "can't be read: " + platform::message_of(errno));
+      return unusable(option, path, "can't be read: " + platform::errno_message(errno));
     out.append(piece.data(), static_cast<std::size_t>(got));
     if (out.size() > limits::pem_bytes_max)
       return unusable(option, path,

@@ -21,20 +21,20 @@ struct armed_hook {
 
 /// Uses the initial-exec TLS model, because other models may allocate on first access, which is
 /// unsafe in a signal handler.
-[[gnu::tls_model("initial-exec")]] thread_local armed_hook hook_of_thread{};
+[[gnu::tls_model("initial-exec")]] thread_local armed_hook current_thread_hook{};
 
-std::array<struct sigaction, NSIG> previous_actions{};
+std::array<struct sigaction, NSIG> previous_signal_actions{};
 
-void run_hook_of_thread() {
-  if (const auto hook = std::exchange(hook_of_thread, {}); hook.function != nullptr)
+void run_current_thread_hook() {
+  if (const auto hook = std::exchange(current_thread_hook, {}); hook.function != nullptr)
     hook.function(hook.context);
 }
 
 void on_fatal_signal(int number, siginfo_t* info, void* context) {
   const int saved_errno = errno;
-  run_hook_of_thread();
+  run_current_thread_hook();
   errno = saved_errno;
-  const auto& previous = previous_actions[static_cast<std::size_t>(number)];
+  const auto& previous = previous_signal_actions[static_cast<std::size_t>(number)];
   const bool is_handler = previous.sa_handler != SIG_DFL && previous.sa_handler != SIG_IGN;
   const bool is_fault = info->si_code > 0; // The kernel doesn't let a process ignore a fault.
   if (is_handler && (previous.sa_flags & SA_RESETHAND) != 0)
@@ -54,8 +54,8 @@ bool install_handlers() {
   action.sa_sigaction = on_fatal_signal;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK;
   for (const int number : fatal_signals)
-    sigaction(number, &action, &previous_actions[static_cast<std::size_t>(number)]);
-  return std::atexit(run_hook_of_thread) == 0;
+    sigaction(number, &action, &previous_signal_actions[static_cast<std::size_t>(number)]);
+  return std::atexit(run_current_thread_hook) == 0;
 }
 
 /// After a stack overflow, the handler needs another stack.
@@ -90,11 +90,11 @@ private:
 crash_hook::crash_hook(callback function, void* context) {
   [[maybe_unused]] static const bool is_installed = install_handlers();
   thread_local const alternate_stack stack;
-  hook_of_thread = {function, context};
+  current_thread_hook = {function, context};
 }
 
 crash_hook::~crash_hook() {
-  hook_of_thread = {};
+  current_thread_hook = {};
 }
 
 } // namespace quorate::platform

@@ -26,21 +26,21 @@ const sockaddr* as_sockaddr(const socket_address& address) {
   return reinterpret_cast<const sockaddr*>(&address.storage);
 }
 
-struct look_up_result {
+struct address_lookup_result {
   socket_addresses addresses;
-  int failure = 0; ///< The return value of `getaddrinfo`.
+  int getaddrinfo_error = 0; ///< The return value of `getaddrinfo`.
 };
 
-look_up_result look_up(const endpoint& target, int flags) {
+address_lookup_result look_up_addresses(const endpoint& target, int flags) {
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = flags | AI_NUMERICSERV;
   addrinfo* found = nullptr;
-  look_up_result out;
-  out.failure = ::getaddrinfo(target.host.empty() ? nullptr : target.host.c_str(),
-                              std::to_string(target.port).c_str(), &hints, &found);
-  if (out.failure != 0)
+  address_lookup_result out;
+  out.getaddrinfo_error = ::getaddrinfo(target.host.empty() ? nullptr : target.host.c_str(),
+                                        std::to_string(target.port).c_str(), &hints, &found);
+  if (out.getaddrinfo_error != 0)
     return out;
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{found, &::freeaddrinfo};
   for (const auto* entry = found; entry != nullptr; entry = entry->ai_next) {
@@ -52,9 +52,11 @@ look_up_result look_up(const endpoint& target, int flags) {
   return out;
 }
 
-result<socket_addresses> addresses_or_error(const std::string& address, look_up_result found) {
-  if (found.failure != 0)
-    return make_error(errc::address_unusable, address + ": " + ::gai_strerror(found.failure) + '.');
+result<socket_addresses> addresses_or_error(const std::string& address,
+                                            address_lookup_result found) {
+  if (found.getaddrinfo_error != 0)
+    return make_error(errc::address_unusable,
+                      address + ": " + ::gai_strerror(found.getaddrinfo_error) + '.');
   return std::move(found.addresses);
 }
 
@@ -84,14 +86,14 @@ descriptor open_socket(const socket_address& address) {
 
 /// Returns the addresses to bind, in order of preference. An empty host yields the dual-stack
 /// wildcard, and then the IPv4 wildcard for systems without IPv6.
-look_up_result addresses_to_listen_on(const endpoint& target) {
+address_lookup_result addresses_to_listen_on(const endpoint& target) {
   if (target.host.empty()) {
-    auto all = look_up({"::", target.port}, AI_PASSIVE | AI_NUMERICHOST);
-    const auto ipv4 = look_up({"0.0.0.0", target.port}, AI_PASSIVE | AI_NUMERICHOST);
+    auto all = look_up_addresses({"::", target.port}, AI_PASSIVE | AI_NUMERICHOST);
+    const auto ipv4 = look_up_addresses({"0.0.0.0", target.port}, AI_PASSIVE | AI_NUMERICHOST);
     all.addresses.insert(all.addresses.end(), ipv4.addresses.begin(), ipv4.addresses.end());
     return all;
   }
-  auto found = look_up(target, AI_PASSIVE);
+  auto found = look_up_addresses(target, AI_PASSIVE);
   // `localhost` resolves to two addresses. Prefer IPv4, because users often connect to 127.0.0.1.
   if (are_loopback(found.addresses))
     std::stable_partition(found.addresses.begin(), found.addresses.end(),
@@ -126,7 +128,7 @@ int try_listen(int socket, const socket_address& address) {
   return 0;
 }
 
-error cannot_listen(const std::string& address, const std::string& reason) {
+error make_listen_error(const std::string& address, const std::string& reason) {
   return make_error(errc::address_unusable, "Can't listen on " + address + ": " + reason + '.');
 }
 
@@ -141,18 +143,19 @@ result<socket_addresses> parse_address(const std::string& address) {
   const auto at = parse_endpoint(address);
   if (!at)
     return at.error();
-  return addresses_or_error(address, look_up(*at, AI_NUMERICHOST));
+  return addresses_or_error(address, look_up_addresses(*at, AI_NUMERICHOST));
 }
 
 result<socket_addresses> resolve_address(const std::string& address) {
   const auto target = parse_endpoint(address);
   if (!target)
     return target.error();
-  auto found = look_up(*target, AI_ADDRCONFIG);
+  auto found = look_up_addresses(*target, AI_ADDRCONFIG);
   // AI_ADDRCONFIG omits ::1 if only the loopback interface has IPv6, but a server may listen there.
-  const bool may_be_incomplete = found.failure != 0 ? found.failure != EAI_AGAIN
-                                                    : are_loopback(found.addresses);
-  return addresses_or_error(address, may_be_incomplete ? look_up(*target, 0) : std::move(found));
+  const bool may_be_incomplete = found.getaddrinfo_error != 0 ? found.getaddrinfo_error != EAI_AGAIN
+                                                              : are_loopback(found.addresses);
+  return addresses_or_error(address,
+                            may_be_incomplete ? look_up_addresses(*target, 0) : std::move(found));
 }
 
 bool is_local_address(const std::string& address) {
@@ -160,7 +163,7 @@ bool is_local_address(const std::string& address) {
   if (!at)
     return true; // Callers must not wait for a malformed address to appear.
   at->port = 0;
-  const auto found = look_up(*at, AI_PASSIVE);
+  const auto found = look_up_addresses(*at, AI_PASSIVE);
   return std::any_of(found.addresses.begin(), found.addresses.end(), [](const auto& candidate) {
     const auto socket = open_socket(candidate);
     return !socket.is_open() || ::bind(socket.get(), as_sockaddr(candidate), candidate.size) == 0
@@ -173,8 +176,8 @@ result<descriptor> listen_on(const std::string& address) {
   if (!at)
     return make_error(errc::invalid_argument, at.error().message);
   const auto found = addresses_to_listen_on(*at);
-  if (found.failure != 0)
-    return cannot_listen(address, ::gai_strerror(found.failure));
+  if (found.getaddrinfo_error != 0)
+    return make_listen_error(address, ::gai_strerror(found.getaddrinfo_error));
   int problem = EADDRNOTAVAIL;
   for (const auto& candidate : found.addresses) {
     auto socket = open_socket(candidate);
@@ -184,7 +187,7 @@ result<descriptor> listen_on(const std::string& address) {
     if (!is_address_unavailable(problem))
       break;
   }
-  return cannot_listen(address, message_of(problem));
+  return make_listen_error(address, errno_message(problem));
 }
 
 result<descriptor> accept_connection(int listener) {
@@ -197,7 +200,7 @@ result<descriptor> accept_connection(int listener) {
     const auto problem = errno;
     if (is_resource_exhaustion(problem))
       return make_error(errc::overloaded,
-                        "The process can't open more files: " + message_of(problem) + '.');
+                        "The process can't open more files: " + errno_message(problem) + '.');
     // After an interrupt or an aborted connection, try the next pending connection.
     if (problem != EINTR && problem != ECONNABORTED && problem != EPROTO)
       return descriptor{};
@@ -217,20 +220,20 @@ void enable_dead_peer_detection(int socket) noexcept {
 result<descriptor> begin_connect(const socket_address& address) {
   auto socket = open_socket(address);
   if (!socket.is_open())
-    return make_error(errc::unreachable, "Can't open a socket: " + message_of(errno) + '.');
+    return make_error(errc::unreachable, "Can't open a socket: " + errno_message(errno) + '.');
   set_option(socket.get(), IPPROTO_TCP, TCP_NODELAY, 1);
   if (::connect(socket.get(), as_sockaddr(address), address.size) == 0 || errno == EINPROGRESS)
     return socket;
-  return make_error(errc::unreachable, message_of(errno) + '.');
+  return make_error(errc::unreachable, errno_message(errno) + '.');
 }
 
-int connect_failure(int socket) {
+int connect_errno(int socket) {
   int problem = 0;
   socklen_t size = sizeof problem;
   return ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &problem, &size) == 0 ? problem : errno;
 }
 
-bool is_temporary(int error_number) noexcept {
+bool is_retryable_errno(int error_number) noexcept {
   return error_number == EAGAIN || error_number == EWOULDBLOCK || error_number == EINTR;
 }
 
@@ -252,7 +255,7 @@ std::string peer_host(int socket) {
            : std::string{};
 }
 
-std::string message_of(int error_number) {
+std::string errno_message(int error_number) {
   return std::generic_category().message(error_number);
 }
 

@@ -52,10 +52,10 @@ void enable_dead_peer_detection(int socket) noexcept;
 result<descriptor> begin_connect(const socket_address& address);
 
 /// Returns the `errno` value of a completed non-blocking connect, or 0 on success.
-int connect_failure(int socket);
+int connect_errno(int socket);
 
 /// Returns whether a system call failed only because it would have blocked or was interrupted.
-bool is_temporary(int error_number) noexcept;
+bool is_retryable_errno(int error_number) noexcept;
 
 /// Returns the socket's local IP address and port.
 endpoint local_endpoint(int socket);
@@ -64,6 +64,6 @@ endpoint local_endpoint(int socket);
 std::string peer_host(int socket);
 
 /// Returns the system's description of an `errno` value.
-std::string message_of(int error_number);
+std::string errno_message(int error_number);
 
 } // namespace quorate::platform

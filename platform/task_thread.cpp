@@ -10,8 +10,8 @@ void task_thread::run_after(std::chrono::milliseconds delay, task next) {
   const std::lock_guard guard{mutex_};
   if (stopped_)
     return;
-  pending_.emplace(clock::now() + delay, std::move(next));
-  changed_.notify_one();
+  pending_tasks_.emplace(clock::now() + delay, std::move(next));
+  tasks_changed_.notify_one();
   if (thread_.joinable())
     return;
   const signal_blocker held;
@@ -21,15 +21,15 @@ void task_thread::run_after(std::chrono::milliseconds delay, task next) {
 void task_thread::run_tasks() {
   std::unique_lock lock{mutex_};
   while (!stopped_) {
-    if (pending_.empty()) {
-      changed_.wait(lock);
+    if (pending_tasks_.empty()) {
+      tasks_changed_.wait(lock);
       continue;
     }
-    if (const auto due = pending_.begin()->first; due > clock::now()) {
-      changed_.wait_until(lock, due);
+    if (const auto due = pending_tasks_.begin()->first; due > clock::now()) {
+      tasks_changed_.wait_until(lock, due);
       continue;
     }
-    auto next = pending_.extract(pending_.begin());
+    auto next = pending_tasks_.extract(pending_tasks_.begin());
     lock.unlock();
     next.mapped()();
     next = {}; // Destroyed without the lock, because its captures' destructors may add tasks.
@@ -43,10 +43,10 @@ void task_thread::stop() {
   {
     const std::lock_guard guard{mutex_};
     stopped_ = true;
-    dropped.swap(pending_);
+    dropped.swap(pending_tasks_);
     worker.swap(thread_);
   }
-  changed_.notify_all();
+  tasks_changed_.notify_all();
   if (worker.joinable())
     worker.join();
 }

@@ -42,8 +42,8 @@ private:
   void run_tasks();
 
   std::mutex mutex_; ///< Guards the following members.
-  std::condition_variable changed_;
-  std::multimap<clock::time_point, task> pending_; ///< Keyed by due time.
+  std::condition_variable tasks_changed_;
+  std::multimap<clock::time_point, task> pending_tasks_; ///< Keyed by due time.
   std::thread thread_;
   bool stopped_ = false;
 };

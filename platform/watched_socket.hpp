@@ -41,15 +41,15 @@ public:
   /// Calls `callback` once the socket is readable. Does nothing if a read wait is already pending.
   template <class Callback>
   void when_readable(Callback callback) {
-    wait(socket_.wait_read, waits_to_read_, std::move(callback));
+    wait(socket_.wait_read, has_pending_read_wait_, std::move(callback));
   }
   /// Calls `callback` once the socket is writable. Does nothing if a write wait is already pending.
   template <class Callback>
   void when_writable(Callback callback) {
-    wait(socket_.wait_write, waits_to_write_, std::move(callback));
+    wait(socket_.wait_write, has_pending_write_wait_, std::move(callback));
   }
-  bool waits_to_write() const noexcept {
-    return waits_to_write_;
+  bool has_pending_write_wait() const noexcept {
+    return has_pending_write_wait_;
   }
 
 private:
@@ -67,8 +67,8 @@ private:
   }
 
   socket socket_;
-  bool waits_to_read_ = false;
-  bool waits_to_write_ = false;
+  bool has_pending_read_wait_ = false;
+  bool has_pending_write_wait_ = false;
 };
 
 } // namespace quorate::platform

@@ -40,7 +40,7 @@ channel::progress channel::receive(std::string& input) {
   const auto before = input.size();
   std::string encrypted;
   const auto count = read_piece(socket_, secure_ ? encrypted : input);
-  if (count < 0 && !platform::is_temporary(errno))
+  if (count < 0 && !platform::is_retryable_errno(errno))
     return progress::broken;
   input_closed_ = input_closed_ || count == 0;
   if (!secure_)
@@ -95,7 +95,7 @@ channel::progress channel::flush_plain() {
     message.msg_iovlen = count;
     const auto sent = ::sendmsg(socket_, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
     if (sent < 0)
-      return platform::is_temporary(errno) ? made : progress::broken;
+      return platform::is_retryable_errno(errno) ? made : progress::broken;
     made = progress::some;
     unsent_offset_ += static_cast<std::size_t>(sent);
     while (!unsent_.empty() && unsent_offset_ >= unsent_.front().bytes.size()) {
@@ -135,7 +135,7 @@ channel::progress channel::flush_encrypted() {
     const auto sent = ::send(socket_, encrypted_.data() + encrypted_offset_,
                              encrypted_.size() - encrypted_offset_, MSG_NOSIGNAL | MSG_DONTWAIT);
     if (sent < 0)
-      return platform::is_temporary(errno) ? made : progress::broken;
+      return platform::is_retryable_errno(errno) ? made : progress::broken;
     made = progress::some;
     encrypted_offset_ += static_cast<std::size_t>(sent);
     if (encrypted_offset_ < encrypted_.size())

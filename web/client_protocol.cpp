@@ -33,7 +33,7 @@ client_protocol detect_protocol(int socket) noexcept {
   const int wanted = needs_more ? static_cast<int>(preface.size()) : 1;
   if (count > 0)
     ::setsockopt(socket, SOL_SOCKET, SO_RCVLOWAT, &wanted, sizeof wanted);
-  if (needs_more || (count < 0 && platform::is_temporary(errno)))
+  if (needs_more || (count < 0 && platform::is_retryable_errno(errno)))
     return client_protocol::undecided;
   return received == preface ? client_protocol::http_2 : client_protocol::http_1;
 }

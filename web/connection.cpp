@@ -308,7 +308,7 @@ void connection::flush() {
   if (channel_.has_output()) {
     // Write progress restarts the write timeout.
     if ((is_handling() || state() == connection_state::writing)
-        && (progress == channel::progress::some || !socket_.waits_to_write()))
+        && (progress == channel::progress::some || !socket_.has_pending_write_wait()))
       set_state(state(), context_.options.limits.write_timeout);
     return wait_to_write();
   }

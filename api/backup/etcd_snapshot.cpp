@@ -161,7 +161,7 @@ result<etcd_snapshot> verify_and_import_snapshot(const snapshot_file& file,
     return database.error();
   const auto limit = options.memory_limit_bytes != 0
                        ? options.memory_limit_bytes
-                       : machine::default_memory_limit(platform::process_memory_bytes());
+                       : machine::default_memory_limit(platform::process_memory_limit_bytes());
   auto found = etcd::import_snapshot(*database, {limit, options.nothing_followed});
   if (!found)
     return found.error();

@@ -120,7 +120,7 @@ void grpc_connection::reset_stream(std::int32_t stream_id) {
 /// Schedules a flush after the server thread's current tasks, so that ready responses share one
 /// write.
 void grpc_connection::schedule_flush() {
-  if (flush_scheduled_ || socket_.waits_to_write() || is_closed_)
+  if (flush_scheduled_ || socket_.has_pending_write_wait() || is_closed_)
     return;
   flush_scheduled_ = true;
   boost::asio::post(server_.loop, [me = self()] {

@@ -270,8 +270,8 @@ private:
     const auto known = dialed_connections_.find(address);
     if (known == dialed_connections_.end() || known->second.connecting_socket != socket)
       return;
-    if (const auto problem = platform::connect_failure(socket->get()); problem != 0)
-      return try_next_address(address, platform::message_of(problem) + '.');
+    if (const auto problem = platform::connect_errno(socket->get()); problem != 0)
+      return try_next_address(address, platform::errno_message(problem) + '.');
     auto& connection = known->second;
     connection.connecting_socket = nullptr;
     const auto now = now_ms();

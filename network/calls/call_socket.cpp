@@ -253,7 +253,7 @@ void call_socket::read_some() {
   bool is_lost = false;
   for (int i = 0; i < reads_per_iteration_max && !is_closed_; ++i) {
     const auto got = ::recv(socket_.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
-    const bool waits = got < 0 && platform::is_temporary(errno);
+    const bool waits = got < 0 && platform::is_retryable_errno(errno);
     is_lost = got <= 0 && !waits;
     if (got <= 0)
       break;
