@@ -17,7 +17,7 @@ namespace quorate::service {
 
 namespace {
 
-constexpr int exit_wrong_options = 2;
+constexpr int exit_invalid_options = 2;
 /// The timeout of one attempt to join. Attempts are repeated indefinitely.
 constexpr std::chrono::seconds join_attempt_timeout{1};
 
@@ -66,8 +66,8 @@ public:
   }
 
   caf::actor_system& actor_system() {
-    std::call_once(actors_started_, [this] { actors_ = make_actor_system(); });
-    return *actors_;
+    std::call_once(actor_system_started_, [this] { actor_system_ = make_actor_system(); });
+    return *actor_system_;
   }
 
   void on_end(std::function<void()> stop) {
@@ -96,8 +96,8 @@ private:
   std::mutex mutex_; ///< Guards `has_finished_`.
   bool has_finished_ = false;
   std::thread shutdown_waiter_;
-  std::once_flag actors_started_;
-  std::shared_ptr<caf::actor_system> actors_;
+  std::once_flag actor_system_started_;
+  std::shared_ptr<caf::actor_system> actor_system_;
 };
 
 quorate::node& application::node() noexcept {
@@ -145,8 +145,8 @@ int run_application(int argc, const char* const* argv,
   const std::vector<std::string> args(argv + (argc > 0 ? 1 : 0), argv + argc);
   const auto settings = read_application_options(args, custom_options);
   if (!settings)
-    return fail(settings.error(), exit_wrong_options);
-  if (settings->shows_help) {
+    return fail(settings.error(), exit_invalid_options);
+  if (settings->help_requested) {
     std::cout << "usage: " << program << " --name NAME [OPTIONS]\n\n"
               << describe_application_options(custom_options);
     return EXIT_SUCCESS;
@@ -160,7 +160,7 @@ int run_application(int argc, const char* const* argv,
   process.main_function = [&](quorate::node& node, node_service& services) -> result<void> {
     if (!wait_until_joined(node, shutdown))
       return {};
-    application::state impl{node, services, shutdown, settings->custom};
+    application::state impl{node, services, shutdown, settings->custom_option_values};
     application self{impl};
     auto done = service_main(self);
     impl.finish();
@@ -171,7 +171,7 @@ int run_application(int argc, const char* const* argv,
     return EXIT_SUCCESS;
   return fail(outcome.failure, outcome.failure.code == errc::invalid_argument
                                    && outcome.status == node_process_outcome::kind::start_failed
-                                 ? exit_wrong_options
+                                 ? exit_invalid_options
                                  : EXIT_FAILURE);
 }
 

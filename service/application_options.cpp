@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::size_t help_column = 30;
 
-std::string variable_of(const std::string& option) {
+std::string env_variable_name(const std::string& option) {
   std::string out = "QUORATE_";
   for (const char each : option)
     out += each == '-' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(each)));
@@ -32,8 +32,8 @@ std::optional<option_info> find_option(const std::string& name) {
   return std::nullopt;
 }
 
-error unknown_option(const std::string& name,
-                     const std::vector<application_option>& custom_options) {
+error unknown_option_error(const std::string& name,
+                           const std::vector<application_option>& custom_options) {
   std::vector<std::string> names{"config", "help"};
   for (const auto& each : custom_options)
     names.push_back(each.name);
@@ -52,9 +52,9 @@ bool needs_value(const std::string& name) {
 }
 
 template <class Options>
-result<Options> read_list(const std::vector<parsed_argument>& given, const std::string& text,
-                          const std::string& file, Options presets,
-                          const environment_lookup& lookup) {
+result<Options> resolve_option_values(const std::vector<parsed_argument>& given,
+                                      const std::string& text, const std::string& file,
+                                      Options presets, const environment_lookup& lookup) {
   option_list<Options> list{std::move(presets)};
   for (const auto& known : option_list<Options>::all()) {
     std::vector<std::string> values;
@@ -123,16 +123,16 @@ result<application_settings> read_application_options(
     if (option.is_value_missing)
       return make_error(errc::invalid_argument, "'" + option.text + "' needs a value.");
     if (option.name == "help")
-      out.shows_help = true;
+      out.help_requested = true;
     else if (option.name == "config")
       file = *option.value;
     else if (std::any_of(custom_options.begin(), custom_options.end(),
                          [&](const auto& x) { return x.name == option.name; }))
       on_line[option.name] = option.value.value_or("true");
     else if (!find_option(option.name))
-      return unknown_option(option.name, custom_options);
+      return unknown_option_error(option.name, custom_options);
   }
-  if (out.shows_help)
+  if (out.help_requested)
     return out;
   std::string text;
   if (!file.empty()) {
@@ -144,20 +144,21 @@ result<application_settings> read_application_options(
   const auto in_file = extract_custom_options(text, custom_options);
   for (const auto& option : custom_options) {
     const auto argument = on_line.find(option.name);
-    const auto variable = lookup(variable_of(option.name)).value_or("");
+    const auto variable = lookup(env_variable_name(option.name)).value_or("");
     const auto written = in_file.find(option.name);
-    out.custom[option.name] = argument != on_line.end()  ? argument->second
-                              : !variable.empty()        ? variable
-                              : written != in_file.end() ? written->second
-                                                         : option.preset;
-    if (out.custom[option.name].empty())
+    out.custom_option_values[option.name] = argument != on_line.end()  ? argument->second
+                                            : !variable.empty()        ? variable
+                                            : written != in_file.end() ? written->second
+                                                                       : option.preset;
+    if (out.custom_option_values[option.name].empty())
       return make_error(errc::invalid_argument,
                         "--" + option.name + " is required: " + option.help);
   }
-  auto node = read_list<node_options>(given, text, file, {}, lookup);
+  auto node = resolve_option_values<node_options>(given, text, file, {}, lookup);
   if (!node)
     return node.error();
-  auto process = read_list<process_options>(given, text, file, presets_beside(*node), lookup);
+  auto process = resolve_option_values<process_options>(given, text, file, presets_beside(*node),
+                                                        lookup);
   if (!process)
     return process.error();
   if (process->etcd != "off")
@@ -177,7 +178,7 @@ std::string describe_application_options(const std::vector<application_option>& 
   for (const auto& each : custom_options)
     add(each.name, each.help
                      + (each.preset.empty() ? " Required." : " Default: " + each.preset + '.')
-                     + " [" + variable_of(each.name) + ']');
+                     + " [" + env_variable_name(each.name) + ']');
   out += "\n"
          "Node and process options:\n";
   add("config", "A configuration file with lines of the form name = value. [QUORATE_CONFIG]");

@@ -16,8 +16,8 @@ namespace quorate::service {
 struct application_settings {
   node_options node;
   process_options process;
-  std::map<std::string, std::string> custom;
-  bool shows_help = false;
+  std::map<std::string, std::string> custom_option_values;
+  bool help_requested = false;
 };
 
 /// Reads all options. The command line overrides environment variables, which override the file

@@ -11,25 +11,25 @@ namespace quorate::service {
 
 namespace {
 
-json fields_of(const slow_request_log_filter::line& line) {
+json to_log_fields(const slow_request_log_filter::line& line) {
   json out{{"event", "slow"}};
   if (const auto& request = line.slowest; request.number != 0) {
     out["what"] = request.what;
     if (!request.key.empty())
       out["key"] = request.key;
     out[request.answered ? "took_ms" : "waits_ms"] = request.took_ms;
-    out["where"] = slowest_part_of(request);
+    out["where"] = slowest_phase_of(request);
     out["queue_ms"] = request.queue_ms;
     out["disk_ms"] = request.disk_ms;
     out["quorum_ms"] = request.quorum_ms;
     if (request.outcome != errc::none)
       out["code"] = text_of(to_string(request.outcome));
   }
-  out["others"] = line.other_count;
+  out["others"] = line.other_slow_request_count;
   return out;
 }
 
-json fields_of(const audit_record& record) {
+json to_log_fields(const audit_record& record) {
   json fields{{"event", record.kind == audit_kind::auth_change ? "auth_change"
                         : record.kind == audit_kind::denied    ? "denied"
                                                                : "backup"}};
@@ -59,8 +59,8 @@ json fields_of(const audit_record& record) {
 
 } // namespace
 
-std::vector<diagnostics_log::line> diagnostics_log::update(const node_troubles& diagnostics,
-                                                           clock::time_point now) {
+std::vector<diagnostics_log::line> diagnostics_log::make_lines_for_changes(
+  const node_troubles& diagnostics, clock::time_point now) {
   if (diagnostics.founders != std::exchange(bootstrap_node_count_, diagnostics.founders)
       && diagnostics.founders > 1)
     write(
@@ -70,18 +70,19 @@ std::vector<diagnostics_log::line> diagnostics_log::update(const node_troubles& 
        {"nodes", diagnostics.founders},
        {"why", "These nodes have just bootstrapped a new cluster, because their disks were empty. "
                "If a cluster existed before, stop them and check their volumes."}});
-  update_members(diagnostics, now);
-  update_delays(diagnostics, now);
-  update_conditions(diagnostics);
-  update_audit(diagnostics.audit);
-  return std::exchange(pending_, {});
+  log_member_reachability(diagnostics, now);
+  log_waits_and_slow_requests(diagnostics, now);
+  log_changed_warnings(diagnostics);
+  log_new_audit_records(diagnostics.audit);
+  return std::exchange(pending_lines_, {});
 }
 
 void diagnostics_log::write(log_level level, json fields) {
-  pending_.push_back({level, std::move(fields)});
+  pending_lines_.push_back({level, std::move(fields)});
 }
 
-void diagnostics_log::update_members(const node_troubles& diagnostics, clock::time_point now) {
+void diagnostics_log::log_member_reachability(const node_troubles& diagnostics,
+                                              clock::time_point now) {
   const auto before = std::exchange(unreachable_since_, {});
   for (const auto& member : diagnostics.members) {
     const auto write_member = [&](log_level level, const char* event, clock::time_point since) {
@@ -108,22 +109,23 @@ void diagnostics_log::update_members(const node_troubles& diagnostics, clock::ti
   }
 }
 
-void diagnostics_log::update_delays(const node_troubles& diagnostics, clock::time_point now) {
-  const auto wait = waits_.update(diagnostics.waits_for, now);
+void diagnostics_log::log_waits_and_slow_requests(const node_troubles& diagnostics,
+                                                  clock::time_point now) {
+  const auto wait = wait_reason_log_filter_.next_line_to_log(diagnostics.waits_for, now);
   if (wait && wait->reason.code == errc::none)
-    write(log_level::info, {{"event", "goes_on"}, {"waited_s", wait->waited.count()}});
+    write(log_level::info, {{"event", "goes_on"}, {"waited_s", wait->wait_duration.count()}});
   else if (wait)
     write(log_level::warn, {{"event", "waiting"},
                             {"code", text_of(to_string(wait->reason.code))},
                             {"why", wait->reason.message}});
-  if (const auto slow = slow_.update(diagnostics, now))
-    write(log_level::warn, fields_of(*slow));
-  for (const auto& procedure : procedures_.update(diagnostics, now))
+  if (const auto slow = slow_request_filter_.next_line_to_log(diagnostics, now))
+    write(log_level::warn, to_log_fields(*slow));
+  for (const auto& procedure : procedure_filter_.slow_procedures_to_log(diagnostics, now))
     write(log_level::warn, {{"event", "slow_procedure"},
                             {"procedure", procedure.name},
                             {"slow_runs", procedure.slow_runs},
                             {"longest_ms", procedure.longest_ms}});
-  for (const auto& procedure : procedures_.new_faults(diagnostics))
+  for (const auto& procedure : procedure_filter_.faulty_procedures_to_log(diagnostics))
     write(log_level::err, {{"event", "faulty_procedure"},
                            {"procedure", procedure.name},
                            {"node", procedure.node},
@@ -131,9 +133,9 @@ void diagnostics_log::update_delays(const node_troubles& diagnostics, clock::tim
                            {"calls", procedure.calls}});
 }
 
-void diagnostics_log::update_conditions(const node_troubles& diagnostics) {
+void diagnostics_log::log_changed_warnings(const node_troubles& diagnostics) {
   if (diagnostics.other_cluster.message
-        != std::exchange(other_cluster_, diagnostics.other_cluster.message)
+        != std::exchange(last_duplicate_cluster_warning_, diagnostics.other_cluster.message)
       && diagnostics.other_cluster.code != errc::none)
     write(log_level::err, {{"event", "other_cluster"},
                            {"code", text_of(to_string(diagnostics.other_cluster.code))},
@@ -148,14 +150,15 @@ void diagnostics_log::update_conditions(const node_troubles& diagnostics) {
     write(log_level::warn, {{"event", "few_files"}, {"why", diagnostics.few_files.message}});
 }
 
-void diagnostics_log::update_audit(const std::vector<audit_record>& records) {
+void diagnostics_log::log_new_audit_records(const std::vector<audit_record>& records) {
   for (const auto& record : records) {
-    if (record.number <= audit_number_)
+    if (record.number <= last_audit_record_number_)
       continue;
-    if (const auto missed = record.number - audit_number_ - 1; missed != 0)
+    if (const auto missed = record.number - last_audit_record_number_ - 1; missed != 0)
       write(log_level::warn, {{"event", "audit_gap"}, {"left_out", missed}});
-    audit_number_ = record.number;
-    write(record.kind == audit_kind::denied ? log_level::warn : log_level::info, fields_of(record));
+    last_audit_record_number_ = record.number;
+    write(record.kind == audit_kind::denied ? log_level::warn : log_level::info,
+          to_log_fields(record));
   }
 }
 

@@ -25,28 +25,29 @@ public:
   };
 
   /// A wait gets a line once it has lasted for `wait_threshold`.
-  explicit diagnostics_log(clock::duration wait_threshold) : waits_(wait_threshold) {
+  explicit diagnostics_log(clock::duration wait_threshold)
+    : wait_reason_log_filter_(wait_threshold) {
     // nop
   }
 
   /// Returns the lines for the changes since the previous sample.
-  std::vector<line> update(const node_troubles& diagnostics, clock::time_point now);
+  std::vector<line> make_lines_for_changes(const node_troubles& diagnostics, clock::time_point now);
 
 private:
   void write(log_level level, json fields);
-  void update_members(const node_troubles& diagnostics, clock::time_point now);
-  void update_delays(const node_troubles& diagnostics, clock::time_point now);
-  void update_conditions(const node_troubles& diagnostics);
-  void update_audit(const std::vector<audit_record>& records);
+  void log_member_reachability(const node_troubles& diagnostics, clock::time_point now);
+  void log_waits_and_slow_requests(const node_troubles& diagnostics, clock::time_point now);
+  void log_changed_warnings(const node_troubles& diagnostics);
+  void log_new_audit_records(const std::vector<audit_record>& records);
 
-  std::vector<line> pending_;
-  wait_log_filter waits_;
-  slow_request_log_filter slow_;
-  procedure_log_filter procedures_;
+  std::vector<line> pending_lines_;
+  wait_log_filter wait_reason_log_filter_;
+  slow_request_log_filter slow_request_filter_;
+  procedure_log_filter procedure_filter_;
   // The state that was logged last.
   std::map<node_id, clock::time_point> unreachable_since_;
-  std::uint64_t audit_number_ = 0;
-  std::string other_cluster_;
+  std::uint64_t last_audit_record_number_ = 0;
+  std::string last_duplicate_cluster_warning_;
   std::uint64_t bootstrap_node_count_ = 0;
   bool low_file_limit_logged_ = false;
   std::vector<std::string> stuck_shards_;

@@ -115,12 +115,14 @@ public:
       hung_before = std::exchange(disk_hangs_, hangs);
       crowded_before = std::exchange(memory_crowded_, crowded);
       before = std::move(status_);
-      shard_changes = shard_lines_.update(status);
+      shard_changes = shard_lines_.next_lines_to_log(status);
       status_ = status;
       status_->counters.clear();
     }
     for (const auto& line : shard_changes)
-      write(level::info, {{"event", "shards"}, {"shards", line.shards}, {"held", line.owned}});
+      write(
+        level::info,
+        {{"event", "shards"}, {"shards", line.shard_set_name}, {"held", line.owned_shard_count}});
     if (status.leader && (!before || before->leader != status.leader)) {
       json fields{{"event", "leader"}, {"leader", to_string(status.leader)}};
       if (auto name = name_of(status.leader))
@@ -168,7 +170,7 @@ public:
     std::lock_guard<std::mutex> guard{mutex_};
     for (const auto& member : troubles.members)
       names_[member.id] = member.name;
-    for (const auto& line : trouble_lines_.update(troubles, clock::now()))
+    for (const auto& line : trouble_lines_.make_lines_for_changes(troubles, clock::now()))
       write(line.level, line.fields);
   }
 

@@ -16,8 +16,8 @@ public:
   using clock = std::chrono::steady_clock;
 
   log_backoff(clock::duration shortest, clock::duration longest)
-    : shortest_(shortest),
-      longest_(longest),
+    : interval_min_(shortest),
+      interval_max_(longest),
       interval_(shortest) {
     // nop
   }
@@ -28,13 +28,13 @@ public:
 
   void record_write(clock::time_point now) {
     const bool is_same_problem = last_write_ && now - *last_write_ < 2 * interval_;
-    interval_ = is_same_problem ? std::min(2 * interval_, longest_) : shortest_;
+    interval_ = is_same_problem ? std::min(2 * interval_, interval_max_) : interval_min_;
     last_write_ = now;
   }
 
 private:
-  const clock::duration shortest_;
-  const clock::duration longest_;
+  const clock::duration interval_min_;
+  const clock::duration interval_max_;
   clock::duration interval_;
   std::optional<clock::time_point> last_write_;
 };

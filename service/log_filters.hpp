@@ -24,24 +24,24 @@ public:
   using clock = log_backoff::clock;
 
   /// Waits shorter than `threshold` aren't logged.
-  explicit wait_log_filter(clock::duration threshold) : threshold_(threshold) {
+  explicit wait_log_filter(clock::duration threshold) : logged_wait_duration_min_(threshold) {
     // nop
   }
 
   struct line {
-    error reason;                ///< `none` when the wait is over.
-    std::chrono::seconds waited; ///< The duration of the wait so far.
+    error reason;                       ///< `none` when the wait is over.
+    std::chrono::seconds wait_duration; ///< The duration of the wait so far.
   };
 
   /// Takes the node's current wait reason (`none` if it isn't waiting), and returns a line if one
   /// is due.
-  std::optional<line> update(const error& reason, clock::time_point now);
+  std::optional<line> next_line_to_log(const error& reason, clock::time_point now);
 
 private:
-  const clock::duration threshold_;
+  const clock::duration logged_wait_duration_min_;
   log_backoff backoff_{std::chrono::seconds{5}, std::chrono::minutes{10}};
-  std::optional<clock::time_point> since_;
-  error logged_;
+  std::optional<clock::time_point> waiting_since_;
+  error last_logged_reason_;
 };
 
 /// Decides when to log slow requests.
@@ -52,16 +52,16 @@ public:
   using clock = log_backoff::clock;
 
   struct line {
-    slow_request slowest;          ///< The slowest of the recent requests since the previous line.
-    std::uint64_t other_count = 0; ///< The number of other slow requests.
+    slow_request slowest; ///< The slowest of the recent requests since the previous line.
+    std::uint64_t other_slow_request_count = 0; ///< The number of other slow requests.
   };
 
   /// Returns the line to write, if there is one.
-  std::optional<line> update(const node_troubles& diagnostics, clock::time_point now);
+  std::optional<line> next_line_to_log(const node_troubles& diagnostics, clock::time_point now);
 
 private:
   log_backoff backoff_{std::chrono::seconds{10}, std::chrono::minutes{10}};
-  std::uint64_t logged_total_ = 0; ///< `node_troubles::slow_total` at the last line.
+  std::uint64_t logged_slow_request_count_ = 0; ///< `node_troubles::slow_total` at the last line.
 };
 
 /// Decides when to log slow or faulty procedures.
@@ -71,14 +71,15 @@ class procedure_log_filter {
 public:
   using clock = log_backoff::clock;
 
-  std::vector<slow_procedure> update(const node_troubles& diagnostics, clock::time_point now);
+  std::vector<slow_procedure> slow_procedures_to_log(const node_troubles& diagnostics,
+                                                     clock::time_point now);
   /// The procedures with faulty calls that haven't been logged yet.
-  std::vector<faulty_procedure> new_faults(const node_troubles& diagnostics);
+  std::vector<faulty_procedure> faulty_procedures_to_log(const node_troubles& diagnostics);
 
 private:
   log_backoff backoff_{std::chrono::seconds{10}, std::chrono::minutes{10}};
-  std::map<std::string, std::uint64_t> logged_runs_;
-  std::map<std::string, std::uint64_t> logged_faults_;
+  std::map<std::string, std::uint64_t> logged_slow_run_counts_;
+  std::map<std::string, std::uint64_t> logged_fault_counts_;
 };
 
 /// Decides when to log the number of shards that the process owns.
@@ -87,18 +88,18 @@ private:
 class shard_log_filter {
 public:
   struct line {
-    std::string shards; ///< The name of the shard set.
-    std::uint64_t owned = 0;
+    std::string shard_set_name; ///< The name of the shard set.
+    std::uint64_t owned_shard_count = 0;
   };
 
   /// Returns a line for each set whose number of owned shards has changed.
-  std::vector<line> update(const node_status& status);
+  std::vector<line> next_lines_to_log(const node_status& status);
 
 private:
-  std::map<std::string, std::uint64_t> owned_counts_;
+  std::map<std::string, std::uint64_t> owned_shard_count_by_set_;
 };
 
 /// Where a request spent most of its time: `queue`, `disk` or `quorum`.
-const char* slowest_part_of(const slow_request& request);
+const char* slowest_phase_of(const slow_request& request);
 
 } // namespace quorate::service

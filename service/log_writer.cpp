@@ -39,13 +39,13 @@ private:
   std::function<void(std::string_view)> callback_;
 };
 
-std::shared_ptr<spdlog::sinks::sink> sink_of(const log_options& options) {
+std::shared_ptr<spdlog::sinks::sink> make_log_sink(const log_options& options) {
   if (options.to)
     return std::make_shared<function_sink>(options.to);
   return std::make_shared<spdlog::sinks::stderr_sink_mt>();
 }
 
-std::unique_ptr<spdlog::formatter> formatter_of(const log_options& options) {
+std::unique_ptr<spdlog::formatter> make_log_formatter(const log_options& options) {
   const std::string pattern = options.format == log_format::json_lines
                                 ? R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%l",%v})"
                                 : "time=%Y-%m-%dT%H:%M:%S.%eZ level=%l %v";
@@ -53,7 +53,7 @@ std::unique_ptr<spdlog::formatter> formatter_of(const log_options& options) {
                                                      options.to ? "" : "\n");
 }
 
-spdlog::level::level_enum level_of(log_level level) {
+spdlog::level::level_enum to_spdlog_level(log_level level) {
   switch (level) {
   case log_level::info:
     return spdlog::level::info;
@@ -70,8 +70,8 @@ class log_writer::impl {
 public:
   explicit impl(const log_options& options)
     : pending_lines(options.waiting_max),
-      logger_("quorate", sink_of(options)) {
-    logger_.set_formatter(formatter_of(options));
+      logger_("quorate", make_log_sink(options)) {
+    logger_.set_formatter(make_log_formatter(options));
     // Standard error may be a file with a buffer of its own.
     logger_.flush_on(spdlog::level::info);
     thread_ = std::thread{[this] { run(); }};
@@ -113,7 +113,8 @@ log_writer::log_writer(const log_options& options) : impl_(std::make_unique<impl
 log_writer::~log_writer() = default;
 
 void log_writer::write(log_level level, std::string text) {
-  impl_->pending_lines.enqueue_nowait({spdlog::log_clock::now(), level_of(level), std::move(text)});
+  impl_->pending_lines.enqueue_nowait(
+    {spdlog::log_clock::now(), to_spdlog_level(level), std::move(text)});
 }
 
 std::uint64_t log_writer::dropped_count() const {

@@ -115,7 +115,8 @@ public:
     if (options_.http.empty() || http_ || stopped_)
       return {};
     auto made = http_server::start(
-      options_.http, routes(), {{"/live", [this](const auto& exchange) { live_->open(exchange); }}},
+      options_.http, routes(),
+      {{"/live", [this](const auto& exchange) { live_->open_event_stream(exchange); }}},
       options_.limits, guard_of_pages());
     if (!made) {
       if (!options_.waits_for_address || platform::is_local_address(options_.http))
@@ -245,17 +246,19 @@ private:
     return out;
   }
 
-  feed_sources sources_of_page() {
-    feed_sources out;
+  dashboard_data_sources sources_of_page() {
+    dashboard_data_sources out;
     out.status = [this] { return status_->get(options_.age_max); };
     if (sources_.members && sources_.store)
-      out.cluster = [this] { return fetch_overview(*sources_.members, *sources_.store, shards_); };
+      out.fetch_cluster_overview = [this] {
+        return fetch_overview(*sources_.members, *sources_.store, shards_);
+      };
     out.members = [this] {
       const std::lock_guard guard{mutex_};
       return members_;
     };
     out.version = sources_.version;
-    out.waits_for = [this] { return waits_for(); };
+    out.wait_reason = [this] { return waits_for(); };
     out.certificate_expires_s = sources_.certificate_expires_s;
     out.http_address_of = sources_.http_of;
     return out;
@@ -317,7 +320,7 @@ private:
   }
 
   http_response snapshot() {
-    auto text = live_->snapshot();
+    auto text = live_->poll_state_json();
     return text.empty()
              ? http_response{503, "application/json",
                              error_json(503, "The node hasn't reported its status in time.")}

@@ -32,7 +32,7 @@ log_options log_options_of(const process_options& from) {
   return out;
 }
 
-service_options options_of_service(const node_process& config, shutdown_request& shutdown) {
+service_options make_service_options(const node_process& config, shutdown_request& shutdown) {
   service_options out;
   if (config.process.http != "off")
     out.monitor.http = config.process.http;
@@ -71,7 +71,7 @@ public:
   startup_signal_guard(shutdown_request& shutdown, const node_process& config, node* self)
     : shutdown_(shutdown) {
     shutdown_.set_fallback_handler([log_config = log_options_of(config.process),
-                                    exit_code = config.exit_code,
+                                    exit_code = config.exit_code_for_error,
                                     self](const shutdown_request::reason& cause) {
       auto log = service_log::make(log_config);
       if (log)
@@ -95,7 +95,8 @@ private:
 };
 
 /// Starts the node, and retries after transient errors. Returns nullopt if shutdown is requested.
-std::optional<result<node>> start(const node_process& config, shutdown_request& shutdown) {
+std::optional<result<node>> start_node_with_retry(const node_process& config,
+                                                  shutdown_request& shutdown) {
   const startup_signal_guard signal_guard{shutdown, config, nullptr};
   std::optional<service_log> log;
   for (;;) {
@@ -179,14 +180,14 @@ result<std::shared_ptr<void>> start_queue_server(const node_process& config, nod
 node_process_outcome run(const node_process& config, shutdown_request& shutdown) {
   using kind = node_process_outcome::kind;
   platform::raise_file_limit();
-  auto found = start(config, shutdown);
+  auto found = start_node_with_retry(config, shutdown);
   if (!found)
     return {};
   if (!*found)
     return {kind::start_failed, found->error()};
   auto& self = **found;
   std::optional<startup_signal_guard> signal_guard{std::in_place, shutdown, config, &self};
-  auto services = node_service::start(self, options_of_service(config, shutdown));
+  auto services = node_service::start(self, make_service_options(config, shutdown));
   if (!services)
     return {kind::start_failed, services.error()};
   auto extra_server = start_optional_server(config, self, *services, shutdown);
@@ -214,8 +215,8 @@ node_process_outcome run(const node_process& config, shutdown_request& shutdown)
   services->log().stopped(stopped);
   if (!main_result)
     return {kind::main_failed, main_result.error()};
-  if (cause.halted != errc::none)
-    return {kind::halted, make_error(cause.halted)};
+  if (cause.halt_error_code != errc::none)
+    return {kind::halted, make_error(cause.halt_error_code)};
   return stopped ? node_process_outcome{}
                  : node_process_outcome{kind::stop_failed, stopped.error()};
 }

@@ -27,7 +27,7 @@ struct node_process {
   /// The process's main function. If empty, the process waits for shutdown.
   std::function<result<void>(quorate::node& self, node_service& services)> main_function;
   /// Maps an error to an exit code, for a shutdown while the main thread is blocked on DNS.
-  std::function<int(errc cause)> exit_code;
+  std::function<int(errc cause)> exit_code_for_error;
 };
 
 /// The reason why `run` returned.

@@ -55,7 +55,7 @@ namespace {
 /// If no thread picks up a signal within this time, the main thread is presumed blocked on DNS.
 constexpr std::chrono::seconds acknowledge_timeout{2};
 
-const char* name_of(int number) {
+const char* name_of_signal(int number) {
   switch (number) {
   case SIGINT:
     return "SIGINT";
@@ -85,12 +85,12 @@ shutdown_request::shutdown_request() : state_(std::make_shared<state>()) {
       if (sigwait(&taken, &signal) != 0)
         continue;
       if (signal != SIGTERM && signal != SIGINT) {
-        shared->notify_reload(name_of(signal));
+        shared->notify_reload(name_of_signal(signal));
         continue;
       }
       if (std::exchange(is_stopping, true))
         std::_Exit(128 + signal);
-      shared->request({name_of(signal), errc::none});
+      shared->request({name_of_signal(signal), errc::none});
       if (!shared->is_acknowledged_within(acknowledge_timeout))
         // This thread must stay free for a second signal.
         std::thread{[shared] { shared->run_fallback_and_exit(); }}.detach();

@@ -25,7 +25,7 @@ public:
 
   struct reason {
     std::string name; ///< `SIGTERM`, `SIGINT` or `halted`.
-    errc halted = errc::none;
+    errc halt_error_code = errc::none;
   };
 
   reason wait();

@@ -140,7 +140,7 @@ int run_node(const std::string& subcommand, const serve_options& options,
   process.node = options.node;
   process.process = options.process;
   process.version = QUORATE_VERSION;
-  process.exit_code = exit_code_of;
+  process.exit_code_for_error = exit_code_of;
   if (auto socket_name = process_environment("NOTIFY_SOCKET").value_or(""); !socket_name.empty())
     process.main_function = [socket_name, &shutdown](node& self, service::node_service& services) {
       notify_systemd_when_ready(socket_name, self, services.log(), shutdown);

@@ -26,8 +26,8 @@ result<std::uint64_t> measure_read_latency(client& store) {
 }
 
 /// Sends all requests before waiting for the first reply.
-std::map<node_id, explanation> explain(membership_client& members,
-                                       const std::vector<node_row>& rows) {
+std::map<node_id, explanation> fetch_node_explanations(membership_client& members,
+                                                       const std::vector<node_row>& rows) {
   std::vector<std::future<result<explanation>>> replies;
   for (const auto& row : rows)
     if (replies.size() < explained_nodes_max)
@@ -51,7 +51,7 @@ result<cluster_overview> fetch_overview(membership_client& members, client& stor
   auto page = members.find_nodes(all);
   if (!page)
     return page.error();
-  out.page = std::move(*page);
+  out.node_list = std::move(*page);
   history_filter newest;
   newest.count_max = transitions_shown_max;
   auto history = members.history(newest);
@@ -62,14 +62,14 @@ result<cluster_overview> fetch_overview(membership_client& members, client& stor
   if (!plan)
     return plan.error();
   out.plan = std::move(*plan);
-  out.explanations = explain(members, out.page.nodes.rows);
+  out.node_state_explanations = fetch_node_explanations(members, out.node_list.nodes.rows);
   if (const auto took = measure_read_latency(store))
-    out.read_us = *took;
+    out.read_latency_us = *took;
   const auto take = [&out](auto& target, const auto& listed, const std::string& subject) {
     if (listed)
       target = *listed;
     else if (listed.error().code != errc::feature_level_too_low)
-      out.omissions.push_back(subject + " can't be listed: " + listed.error().message);
+      out.fetch_errors.push_back(subject + " can't be listed: " + listed.error().message);
   };
   take(out.shards, shards.fetch(store), "Shards");
   take(out.queues, list_queues(store), "Queues");

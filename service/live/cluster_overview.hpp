@@ -20,15 +20,15 @@ namespace quorate::service {
 
 /// Thread safety: a plain value.
 struct cluster_overview {
-  nodes_page page;                 ///< All members and learners, and some of the other nodes.
+  nodes_page node_list;            ///< All members and learners, and some of the other nodes.
   std::vector<transition> history; ///< The latest transitions, oldest first.
   membership_plan plan;
   health_report health;
-  std::map<node_id, explanation> explanations; ///< Why each node has its state.
-  std::vector<shard_summary> shards;           ///< One summary per shard set.
+  std::map<node_id, explanation> node_state_explanations; ///< Why each node has its state.
+  std::vector<shard_summary> shards;                      ///< One summary per shard set.
   std::vector<queue_info> queues;
-  std::optional<std::uint64_t> read_us; ///< How long a linearizable read took.
-  std::vector<std::string> omissions;   ///< A message for each part that couldn't be read.
+  std::optional<std::uint64_t> read_latency_us; ///< How long a linearizable read took.
+  std::vector<std::string> fetch_errors;        ///< A message for each part that couldn't be read.
   std::chrono::steady_clock::time_point requested_at;
 };
 

@@ -14,22 +14,22 @@ using std::chrono::steady_clock;
 /// The update interval. A failed member shows as unresponsive after two intervals.
 constexpr std::chrono::milliseconds update_interval{500};
 /// The maximum age of the cached overview before the leader is queried again.
-constexpr std::chrono::milliseconds cluster_age_max{250};
+constexpr std::chrono::milliseconds overview_age_max{250};
 /// How long to wait for the leader before showing its previous reply.
-constexpr std::chrono::milliseconds overview_timeout{450};
+constexpr std::chrono::milliseconds cluster_overview_timeout{450};
 /// How long snapshots keep being prepared after a request, so that the next poll is served
 /// immediately.
-constexpr std::chrono::seconds snapshot_prefetch_duration{15};
+constexpr std::chrono::seconds state_json_prefetch_duration{15};
 /// The maximum age of a snapshot that is served.
-constexpr std::chrono::milliseconds snapshot_age_max{1'500};
+constexpr std::chrono::milliseconds state_json_age_max{1'500};
 /// The timeout of a snapshot request that has to query the node and its leader first.
-constexpr std::chrono::milliseconds snapshot_timeout{2'000};
+constexpr std::chrono::milliseconds dashboard_poll_timeout{2'000};
 
-std::string event(const char* name, const json& data) {
+std::string format_sse_event(const char* name, const json& data) {
   return std::string{"event: "} + name + "\ndata: " + written(data) + "\n\n";
 }
 
-std::uint64_t lag_of(const cluster_overview& cluster) {
+std::uint64_t largest_member_lag(const cluster_overview& cluster) {
   std::uint64_t out = 0;
   for (const auto& member : cluster.health.nodes)
     out = std::max(out, member.lacks);
@@ -38,12 +38,13 @@ std::uint64_t lag_of(const cluster_overview& cluster) {
 
 } // namespace
 
-live_feed::live_feed(feed_sources from)
+live_feed::live_feed(dashboard_data_sources from)
   : sources_(std::move(from)),
-    pages_(sources_.http_address_of) {
-  if (sources_.cluster)
-    cluster_.emplace(sources_.cluster,
-                     sampler_options{std::chrono::milliseconds{0}, overview_timeout});
+    dashboard_addresses_(sources_.http_address_of) {
+  if (sources_.fetch_cluster_overview)
+    overview_sampler_.emplace(
+      sources_.fetch_cluster_overview,
+      sampler_options{std::chrono::milliseconds{0}, cluster_overview_timeout});
   thread_ = std::thread{[this] { run(); }};
 }
 
@@ -56,13 +57,13 @@ void live_feed::stop() {
     const std::lock_guard guard{mutex_};
     stopped_ = true;
     viewers_changed_.notify_all();
-    snapshot_changed_.notify_all();
+    state_json_changed_.notify_all();
   }
   if (thread_.joinable())
     thread_.join();
 }
 
-void live_feed::open(const web::exchange_ptr& exchange) {
+void live_feed::open_event_stream(const web::exchange_ptr& exchange) {
   auto added = std::make_shared<viewer>();
   added->exchange = exchange;
   {
@@ -91,39 +92,39 @@ void live_feed::open(const web::exchange_ptr& exchange) {
   });
 }
 
-std::string live_feed::snapshot() {
+std::string live_feed::poll_state_json() {
   std::unique_lock lock{mutex_};
-  snapshot_requested_at_ = steady_clock::now();
+  last_dashboard_poll_at_ = steady_clock::now();
   viewers_changed_.notify_all();
-  const bool made = snapshot_changed_.wait_for(lock, snapshot_timeout,
-                                               [this] { return stopped_ || has_fresh_snapshot(); });
-  return made && !stopped_ ? snapshot_ : std::string{};
+  const bool made = state_json_changed_.wait_for(
+    lock, dashboard_poll_timeout, [this] { return stopped_ || has_fresh_state_json(); });
+  return made && !stopped_ ? cached_state_json_ : std::string{};
 }
 
-bool live_feed::needs_snapshots() const {
-  return snapshot_requested_at_
-         && steady_clock::now() - *snapshot_requested_at_ < snapshot_prefetch_duration;
+bool live_feed::was_polled_recently() const {
+  return last_dashboard_poll_at_
+         && steady_clock::now() - *last_dashboard_poll_at_ < state_json_prefetch_duration;
 }
 
-bool live_feed::has_fresh_snapshot() const {
-  return snapshot_made_at_ && steady_clock::now() - *snapshot_made_at_ <= snapshot_age_max;
+bool live_feed::has_fresh_state_json() const {
+  return state_json_built_at_ && steady_clock::now() - *state_json_built_at_ <= state_json_age_max;
 }
 
 void live_feed::add_sample(const node_status& status) {
   const auto now = steady_clock::now();
-  if (!samples_.is_due(now))
+  if (!samples_.is_sample_due(now))
     return;
-  auto sample = event("sample", sample_json(samples_.add(status, now)));
+  auto sample = format_sse_event("sample", sample_json(samples_.add(status, now)));
   const std::lock_guard guard{mutex_};
-  sample_event_ = std::move(sample);
+  unsent_sample_event_ = std::move(sample);
 }
 
 void live_feed::run() {
   std::unique_lock lock{mutex_};
   while (!stopped_) {
-    if (viewers_.empty() && !needs_snapshots()) {
-      viewers_changed_.wait(lock,
-                            [this] { return stopped_ || !viewers_.empty() || needs_snapshots(); });
+    if (viewers_.empty() && !was_polled_recently()) {
+      viewers_changed_.wait(
+        lock, [this] { return stopped_ || !viewers_.empty() || was_polled_recently(); });
       continue;
     }
     const auto next = steady_clock::now() + update_interval;
@@ -135,7 +136,7 @@ void live_feed::run() {
 }
 
 /// Returns how long this node has known the current leader.
-std::chrono::milliseconds live_feed::leader_age(node_id leader) {
+std::chrono::milliseconds live_feed::time_since_leader_change(node_id leader) {
   const auto now = steady_clock::now();
   if (std::exchange(leader_, leader) != leader)
     leader_since_ = now;
@@ -150,8 +151,8 @@ json live_feed::current_state() {
     return nullptr;
   dashboard_inputs facts;
   facts.node = &**status;
-  facts.leader_age = leader_age((*status)->leader);
-  facts.waits_for = sources_.waits_for ? sources_.waits_for() : error{};
+  facts.time_since_leader_change = time_since_leader_change((*status)->leader);
+  facts.wait_reason = sources_.wait_reason ? sources_.wait_reason() : error{};
   if (sources_.certificate_expires_s)
     if (const auto when = sources_.certificate_expires_s())
       facts.certificate_remaining_s = *when
@@ -160,26 +161,28 @@ json live_feed::current_state() {
                                           .count();
   facts.members = sources_.members();
   facts.version = sources_.version;
-  if (cluster_) {
-    cluster_->get(cluster_age_max);
-    if (auto newest = cluster_->newest(); newest && *newest)
+  if (overview_sampler_) {
+    overview_sampler_->get(overview_age_max);
+    if (auto newest = overview_sampler_->newest(); newest && *newest)
       overview_ = std::move(newest);
   }
   if (overview_) {
     const auto now = steady_clock::now();
     facts.cluster = &**overview_;
-    facts.cluster_age = std::chrono::duration_cast<std::chrono::milliseconds>(
+    facts.overview_age = std::chrono::duration_cast<std::chrono::milliseconds>(
       now - facts.cluster->requested_at);
-    facts.pages = pages_.find(facts.cluster->page.nodes.rows, (*status)->id, now);
-    if (!is_stale(facts))
-      samples_.set_cluster_values(facts.cluster->read_us, lag_of(*facts.cluster));
+    facts.dashboard_addresses = dashboard_addresses_.find(facts.cluster->node_list.nodes.rows,
+                                                          (*status)->id, now);
+    if (!is_overview_stale(facts))
+      samples_.set_read_latency_and_lag(facts.cluster->read_latency_us,
+                                        largest_member_lag(*facts.cluster));
   }
-  return live_json(facts);
+  return dashboard_state_json(facts);
 }
 
 void live_feed::send_events() {
   auto state = current_state();
-  const auto state_event = state.is_null() ? std::string{} : event("now", state);
+  const auto state_event = state.is_null() ? std::string{} : format_sse_event("now", state);
   std::vector<std::pair<std::shared_ptr<viewer>, std::string>> sends;
   {
     const std::lock_guard guard{mutex_};
@@ -187,28 +190,29 @@ void live_feed::send_events() {
                                   [](const auto& watcher) { return watcher->is_disconnected; }),
                    viewers_.end());
     for (const auto& watcher : viewers_) {
-      if (watcher->busy) {
+      if (watcher->is_sending) {
         watcher->needs_all_samples = true;
         continue;
       }
-      watcher->busy = true;
-      sends.emplace_back(watcher, watcher->needs_all_samples ? event("begin", samples_.series())
-                                                             : sample_event_);
+      watcher->is_sending = true;
+      sends.emplace_back(watcher, watcher->needs_all_samples
+                                    ? format_sse_event("begin", samples_.time_series_json())
+                                    : unsent_sample_event_);
       watcher->needs_all_samples = false;
     }
-    sample_event_.clear();
-    if (needs_snapshots()) {
+    unsent_sample_event_.clear();
+    if (was_polled_recently()) {
       if (!state.is_null())
-        state["series"] = samples_.series();
-      snapshot_ = state.is_null() ? std::string{} : written(state);
-      snapshot_made_at_ = steady_clock::now();
-      snapshot_changed_.notify_all();
+        state["series"] = samples_.time_series_json();
+      cached_state_json_ = state.is_null() ? std::string{} : written(state);
+      state_json_built_at_ = steady_clock::now();
+      state_json_changed_.notify_all();
     }
   }
   for (auto& [watcher, samples] : sends)
     watcher->exchange->send_chunk(samples + state_event, [watcher = watcher, this](bool sent) {
       const std::lock_guard guard{mutex_};
-      watcher->busy = false;
+      watcher->is_sending = false;
       watcher->is_disconnected |= !sent;
     });
 }

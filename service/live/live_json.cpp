@@ -16,29 +16,29 @@ namespace {
 
 /// The maximum number of waiting nodes shown, and of parked nodes. The rest are only counted.
 constexpr std::size_t idle_nodes_shown_max = 24;
-constexpr std::size_t steps_shown_max = 2;
+constexpr std::size_t next_transitions_shown_max = 2;
 /// The maximum number of shard sets shown. `quorate shards` lists all of them.
-constexpr std::size_t sets_shown_max = 16;
+constexpr std::size_t shard_sets_shown_max = 16;
 constexpr std::size_t processes_shown_max = 64;
 /// `quorate queue ls` shows all queues.
 constexpr std::size_t queues_shown_max = 64;
 /// The age at which the leader's report is stale. It is normally refreshed twice a second.
-constexpr std::chrono::seconds stale_after{3};
+constexpr std::chrono::seconds overview_stale_age{3};
 
-json guards_json(const std::vector<guard_report>& guards) {
+json transition_guards_json(const std::vector<guard_report>& guards) {
   auto out = json::array();
   for (const auto& report : guards)
     out.push_back({{"guard", report.guard}, {"holds", report.holds}, {"value", report.value}});
   return out;
 }
 
-json steps_json(const explanation& explained) {
+json next_transitions_json(const explanation& explained) {
   auto out = json::array();
   for (const auto& step : explained.next)
-    if (out.size() < steps_shown_max)
+    if (out.size() < next_transitions_shown_max)
       out.push_back({{"event", text_of(to_string(step.event))},
                      {"to", step.to},
-                     {"guards", guards_json(step.guards)}});
+                     {"guards", transition_guards_json(step.guards)}});
   return out;
 }
 
@@ -49,9 +49,9 @@ const member_health* health_of(const cluster_overview& cluster, node_id node) {
 }
 
 /// Returns a node's JSON with null health fields.
-json plain_node_json(const dashboard_inputs& inputs, const node_row& row) {
+json node_json_without_health(const dashboard_inputs& inputs, const node_row& row) {
   const auto& record = row.record;
-  const auto page = inputs.pages.find(record.id);
+  const auto page = inputs.dashboard_addresses.find(record.id);
   return {{"id", to_string(record.id)},
           {"name", record.name},
           {"address", record.address},
@@ -62,19 +62,19 @@ json plain_node_json(const dashboard_inputs& inputs, const node_row& row) {
           {"answers", nullptr},
           {"silent_ms", nullptr},
           {"lacks", nullptr},
-          {"page", page != inputs.pages.end() ? json(page->second) : json(nullptr)},
+          {"page", page != inputs.dashboard_addresses.end() ? json(page->second) : json(nullptr)},
           {"why", ""},
           {"next", json::array()}};
 }
 
 json node_json(const dashboard_inputs& inputs, const node_row& row) {
-  auto out = plain_node_json(inputs, row);
-  if (is_stale(inputs))
+  auto out = node_json_without_health(inputs, row);
+  if (is_overview_stale(inputs))
     return out;
-  const auto& explanations = inputs.cluster->explanations;
+  const auto& explanations = inputs.cluster->node_state_explanations;
   if (const auto explained = explanations.find(row.record.id); explained != explanations.end()) {
     out["why"] = explained->second.summary;
-    out["next"] = steps_json(explained->second);
+    out["next"] = next_transitions_json(explained->second);
   }
   if (const auto* health = health_of(*inputs.cluster, row.record.id)) {
     // The health check doesn't wait for learners, so a recent heartbeat counts as a reply.
@@ -94,7 +94,7 @@ json node_json(const dashboard_inputs& inputs, const member_contact& member) {
   row.record.address = member.address;
   row.record.state = member.voter ? node_state::member : node_state::auto_join;
   row.role = member.voter ? node_role::voter : node_role::learner;
-  auto out = plain_node_json(inputs, row);
+  auto out = node_json_without_health(inputs, row);
   if (member.reachable) {
     out["answers"] = *member.reachable;
     out["silent_ms"] = member.silent_ms;
@@ -103,7 +103,7 @@ json node_json(const dashboard_inputs& inputs, const member_contact& member) {
 }
 
 /// Replaces the voters and learners in `state` by those of the node's local view.
-void use_local_members(json& state, const dashboard_inputs& inputs) {
+void apply_local_member_view(json& state, const dashboard_inputs& inputs) {
   auto nodes = json::array();
   std::size_t voters = 0;
   for (const auto& member : inputs.members) {
@@ -120,19 +120,19 @@ void use_local_members(json& state, const dashboard_inputs& inputs) {
     state["cluster"]["members"] = voters;
 }
 
-bool is_idle(const node_row& x) {
+bool is_outside_consensus(const node_row& x) {
   return x.record.state != node_state::member && x.role == node_role::outsider;
 }
 
 json nodes_json(const dashboard_inputs& inputs, std::size_t& parked, std::size_t& waiting) {
   const auto& cluster = *inputs.cluster;
   auto out = json::array();
-  parked = cluster.page.parked;
-  waiting = cluster.page.waiting;
+  parked = cluster.node_list.parked;
+  waiting = cluster.node_list.waiting;
   std::size_t parked_shown = 0;
   std::size_t waiting_shown = 0;
-  for (const auto& row : cluster.page.nodes.rows) {
-    if (is_idle(row)) {
+  for (const auto& row : cluster.node_list.nodes.rows) {
+    if (is_outside_consensus(row)) {
       const bool is_parked = row.record.state == node_state::standby;
       auto& shown = is_parked ? parked_shown : waiting_shown;
       auto& hidden = is_parked ? parked : waiting;
@@ -146,20 +146,20 @@ json nodes_json(const dashboard_inputs& inputs, std::size_t& parked, std::size_t
   return out;
 }
 
-std::string node_name_in(const cluster_overview& cluster, node_id node) {
-  for (const auto& row : cluster.page.nodes.rows)
+std::string find_node_name(const cluster_overview& cluster, node_id node) {
+  for (const auto& row : cluster.node_list.nodes.rows)
     if (row.record.id == node)
       return row.record.name;
   return node ? "id:" + std::to_string(node.value) : std::string{};
 }
 
-json history_json(const cluster_overview& cluster, std::chrono::milliseconds age) {
+json membership_history_json(const cluster_overview& cluster, std::chrono::milliseconds age) {
   auto out = json::array();
-  const auto now = cluster.page.nodes.log_time_ms + static_cast<std::uint64_t>(age.count());
+  const auto now = cluster.node_list.nodes.log_time_ms + static_cast<std::uint64_t>(age.count());
   for (auto i = cluster.history.rbegin(); i != cluster.history.rend(); ++i)
     out.push_back({{"version", i->version.value},
                    {"event", text_of(to_string(i->event))},
-                   {"node", node_name_in(cluster, i->node)},
+                   {"node", find_node_name(cluster, i->node)},
                    {"from", i->from},
                    {"to", i->to},
                    {"by", text_of(to_string(i->by))},
@@ -169,7 +169,7 @@ json history_json(const cluster_overview& cluster, std::chrono::milliseconds age
 }
 
 json cluster_json(const dashboard_inputs& inputs) {
-  const auto& nodes = inputs.cluster->page.nodes;
+  const auto& nodes = inputs.cluster->node_list.nodes;
   // Members of 0.1.0 don't support the health check, so their health is unknown.
   const auto* health = inputs.cluster->health.leader ? &inputs.cluster->health : nullptr;
   std::size_t voters = 0;
@@ -177,25 +177,25 @@ json cluster_json(const dashboard_inputs& inputs) {
     voters += row.role == node_role::voter ? 1 : 0;
   return {{"name", nodes.cluster_name},
           {"leader", id_json(inputs.node->leader)},
-          {"leads_ms", inputs.leader_age.count()},
+          {"leads_ms", inputs.time_since_leader_change.count()},
           {"target", nodes.policy.target_members},
           {"members", voters},
-          {"tolerance", is_stale(inputs) ? 0 : failure_tolerance(nodes, health)}};
+          {"tolerance", is_overview_stale(inputs) ? 0 : failure_tolerance(nodes, health)}};
 }
 
 json shards_json(const std::vector<shard_summary>& all) {
   auto out = json::array();
   for (const auto& set : all) {
-    if (out.size() == sets_shown_max)
+    if (out.size() == shard_sets_shown_max)
       break;
     auto processes = json::array();
-    for (const auto& [name, held] : set.owners)
+    for (const auto& [name, held] : set.shard_count_by_process)
       if (processes.size() < processes_shown_max)
         processes.push_back({{"name", name}, {"held", held}});
     out.push_back({{"name", set.name},
-                   {"count", set.count},
-                   {"moving", set.moving},
-                   {"waiting", set.waiting},
+                   {"count", set.shard_count},
+                   {"moving", set.moving_count},
+                   {"waiting", set.unowned_count},
                    {"processes", std::move(processes)}});
   }
   return out;
@@ -244,7 +244,7 @@ json entities_json(const node_status& status) {
   auto out = json::array();
   for (auto& [name, values] : sets) {
     values["name"] = name;
-    if (out.size() < sets_shown_max)
+    if (out.size() < shard_sets_shown_max)
       out.push_back(std::move(values));
   }
   return out;
@@ -257,15 +257,15 @@ json counter_or_null(const node_status& status, const char* name) {
   return nullptr;
 }
 
-std::string problem_message(const dashboard_inputs& inputs) {
+std::string local_node_problem_message(const dashboard_inputs& inputs) {
   if (inputs.node->halted.code != errc::none)
     return "This node has halted: " + inputs.node->halted.message;
   if (disk_hangs(*inputs.node))
     return "This node's disk is stuck.";
-  return inputs.waits_for.code != errc::none ? inputs.waits_for.message : std::string{};
+  return inputs.wait_reason.code != errc::none ? inputs.wait_reason.message : std::string{};
 }
 
-json self_json(const dashboard_inputs& inputs) {
+json local_node_json(const dashboard_inputs& inputs) {
   const auto taken = memory_taken(*inputs.node);
   return {{"name", inputs.node->name},
           {"address", inputs.node->address},
@@ -274,7 +274,7 @@ json self_json(const dashboard_inputs& inputs) {
           {"free_memory", taken > 0 ? json(std::max(0.0, 1 - taken)) : json(nullptr)},
           {"certificate_s",
            inputs.certificate_remaining_s ? json(*inputs.certificate_remaining_s) : json(nullptr)},
-          {"trouble", problem_message(inputs)},
+          {"trouble", local_node_problem_message(inputs)},
           {"cluster", inputs.node->cluster_name},
           {"has_leader", static_cast<bool>(inputs.node->leader)},
           {"version", inputs.version},
@@ -284,15 +284,16 @@ json self_json(const dashboard_inputs& inputs) {
 
 } // namespace
 
-bool is_stale(const dashboard_inputs& inputs) {
-  return inputs.cluster == nullptr || !inputs.node->leader || inputs.cluster_age > stale_after;
+bool is_overview_stale(const dashboard_inputs& inputs) {
+  return inputs.cluster == nullptr || !inputs.node->leader
+         || inputs.overview_age > overview_stale_age;
 }
 
-json live_json(const dashboard_inputs& inputs) {
+json dashboard_state_json(const dashboard_inputs& inputs) {
   std::size_t parked = 0;
   std::size_t waiting = 0;
   json out{{"schema", schema_name("live")},
-           {"self", self_json(inputs)},
+           {"self", local_node_json(inputs)},
            {"cluster", nullptr},
            {"plan", ""},
            {"nodes", json::array()},
@@ -302,23 +303,23 @@ json live_json(const dashboard_inputs& inputs) {
            {"shards", json::array()},
            {"queues", json::array()},
            {"entities", entities_json(*inputs.node)},
-           {"stale", is_stale(inputs)},
+           {"stale", is_overview_stale(inputs)},
            {"age_ms", nullptr},
            {"omissions", json::array()}};
   if (inputs.cluster != nullptr) {
-    out["age_ms"] = inputs.cluster_age.count();
-    out["omissions"] = inputs.cluster->omissions;
+    out["age_ms"] = inputs.overview_age.count();
+    out["omissions"] = inputs.cluster->fetch_errors;
     out["cluster"] = cluster_json(inputs);
-    out["plan"] = is_stale(inputs) ? "" : inputs.cluster->plan.summary;
+    out["plan"] = is_overview_stale(inputs) ? "" : inputs.cluster->plan.summary;
     out["nodes"] = nodes_json(inputs, parked, waiting);
     out["parked"] = parked;
     out["waiting"] = waiting;
-    out["history"] = history_json(*inputs.cluster, inputs.cluster_age);
+    out["history"] = membership_history_json(*inputs.cluster, inputs.overview_age);
     out["shards"] = shards_json(inputs.cluster->shards);
     out["queues"] = queues_json(inputs.cluster->queues);
   }
-  if (is_stale(inputs) && !inputs.members.empty())
-    use_local_members(out, inputs);
+  if (is_overview_stale(inputs) && !inputs.members.empty())
+    apply_local_member_view(out, inputs);
   return out;
 }
 

@@ -20,21 +20,23 @@ namespace quorate::service {
 struct dashboard_inputs {
   const node_status* node = nullptr;         ///< Required.
   const cluster_overview* cluster = nullptr; ///< Null until the leader has replied.
-  error waits_for;
-  std::chrono::milliseconds leader_age{0}; ///< How long this node has known the leader.
+  error wait_reason;
+  std::chrono::milliseconds time_since_leader_change{0}; ///< How long this node has known the
+                                                         ///< leader.
   /// Seconds until the node's certificate expires.
   std::optional<std::int64_t> certificate_remaining_s;
-  std::map<node_id, std::string> pages; ///< The known dashboard addresses of other nodes.
-  std::chrono::milliseconds cluster_age{0};
+  std::map<node_id, std::string> dashboard_addresses; ///< The known dashboard addresses of other
+                                                      ///< nodes.
+  std::chrono::milliseconds overview_age{0};
   std::vector<member_contact> members; ///< The node's local view, which needs no leader.
   std::string version;
 };
 
 /// Returns whether the leader's report is missing or outdated. Its health data is then replaced by
 /// the node's local view.
-bool is_stale(const dashboard_inputs& inputs);
+bool is_overview_stale(const dashboard_inputs& inputs);
 
 /// Node names aren't HTML-escaped, because the dashboard inserts them as text.
-json live_json(const dashboard_inputs& inputs);
+json dashboard_state_json(const dashboard_inputs& inputs);
 
 } // namespace quorate::service

@@ -15,10 +15,10 @@
 namespace quorate::service {
 
 /// Thread safety: not thread-safe. The destructor waits for in-flight requests.
-class page_addresses {
+class dashboard_address_cache {
 public:
   /// `lookup` returns a node's HTTP address, and may block for a second or two. It may be empty.
-  explicit page_addresses(std::function<result<std::string>(const node_record&)> lookup);
+  explicit dashboard_address_cache(std::function<result<std::string>(const node_record&)> lookup);
 
   /// Returns the cached `host:port` of all members and learners except `self`. Requests missing
   /// addresses in the background.
@@ -28,11 +28,11 @@ public:
 private:
   struct entry {
     std::string address; ///< The last known address, kept while the node is unresponsive.
-    std::chrono::steady_clock::time_point requested;
+    std::chrono::steady_clock::time_point requested_at;
     std::future<result<std::string>> reply;
   };
 
-  void request(const node_record& node, std::chrono::steady_clock::time_point now);
+  void refresh_address_if_due(const node_record& node, std::chrono::steady_clock::time_point now);
 
   const std::function<result<std::string>(const node_record&)> lookup_;
   std::map<node_id, entry> entries_;

@@ -17,12 +17,13 @@ namespace quorate::service {
 
 /// Values that aren't known are empty, and leave a gap in the plot.
 struct live_sample {
-  std::optional<double> writes;          ///< Cluster-wide writes per second.
-  std::optional<double> reads;           ///< Reads per second that this node served.
-  std::optional<std::uint64_t> read_us;  ///< How long a linearizable read took.
-  std::optional<std::uint64_t> sync_us;  ///< The median latency of disk syncs.
-  std::optional<std::uint64_t> lag;      ///< How many entries the slowest member is behind.
-  std::optional<std::uint64_t> write_us; ///< The mean latency of the writes that this node served.
+  std::optional<double> writes_per_second;       ///< Cluster-wide writes per second.
+  std::optional<double> reads_per_second;        ///< Reads per second that this node served.
+  std::optional<std::uint64_t> read_latency_us;  ///< How long a linearizable read took.
+  std::optional<std::uint64_t> sync_latency_us;  ///< The median latency of disk syncs.
+  std::optional<std::uint64_t> replication_lag;  ///< How many entries the slowest member is behind.
+  std::optional<std::uint64_t> write_latency_us; ///< The mean latency of the writes that this node
+                                                 ///< served.
 };
 
 json sample_json(const live_sample& x);
@@ -33,28 +34,28 @@ public:
   static constexpr std::size_t samples_max = 600;
 
   /// Sets the next sample's values that are only measured while a dashboard is open.
-  void set_cluster_values(std::optional<std::uint64_t> read_us, std::uint64_t lag);
+  void set_read_latency_and_lag(std::optional<std::uint64_t> read_us, std::uint64_t lag);
   /// Returns whether the current second has no sample yet.
-  bool is_due(std::chrono::steady_clock::time_point now) const;
+  bool is_sample_due(std::chrono::steady_clock::time_point now) const;
   /// Returns the new sample. Seconds without a sample become a gap.
   live_sample add(const node_status& status, std::chrono::steady_clock::time_point now);
 
   /// Returns all samples as one array per metric, oldest first.
-  json series() const;
+  json time_series_json() const;
 
 private:
-  struct counts {
+  struct counter_totals {
     std::chrono::steady_clock::time_point time;
     std::uint64_t revision = 0;
     std::uint64_t reads = 0;
-    std::vector<std::uint64_t> syncs; ///< One count per histogram bucket.
+    std::vector<std::uint64_t> sync_latency_buckets; ///< One count per histogram bucket.
     std::uint64_t writes = 0;
     std::uint64_t write_us = 0;
   };
 
   mutable std::mutex mutex_;
-  std::optional<counts> previous_counts_;
-  live_sample next_;
+  std::optional<counter_totals> previous_counts_;
+  live_sample next_sample_;
   std::deque<live_sample> samples_;
 };
 

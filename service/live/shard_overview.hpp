@@ -15,13 +15,14 @@ namespace quorate::service {
 
 struct shard_summary {
   std::string name;
-  std::size_t count = 0;
-  std::size_t moving = 0;                                  ///< Shards being handed off.
-  std::size_t waiting = 0;                                 ///< Shards without an owner.
-  std::vector<std::pair<std::string, std::size_t>> owners; ///< Shards per process, in join order.
+  std::size_t shard_count = 0;
+  std::size_t moving_count = 0;  ///< Shards being handed off.
+  std::size_t unowned_count = 0; ///< Shards without an owner.
+  std::vector<std::pair<std::string, std::size_t>> shard_count_by_process; ///< Shards per process,
+                                                                           ///< in join order.
 };
 
-shard_summary summarize(const shard_set& from);
+shard_summary summarize_shard_set(const shard_set& from);
 
 /// Caches the summaries for two seconds, because a refresh may read thousands of shards.
 ///
@@ -32,8 +33,8 @@ public:
   const result<std::vector<shard_summary>>& fetch(const client& from);
 
 private:
-  result<std::vector<shard_summary>> newest_{std::vector<shard_summary>{}};
-  std::optional<std::chrono::steady_clock::time_point> read_at_;
+  result<std::vector<shard_summary>> cached_summaries_{std::vector<shard_summary>{}};
+  std::optional<std::chrono::steady_clock::time_point> last_fetch_time_;
 };
 
 } // namespace quorate::service

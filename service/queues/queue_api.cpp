@@ -47,8 +47,9 @@ public:
       fail("The body must be a JSON object in UTF-8.");
   }
 
-  std::string text(const std::string& name, const std::optional<std::string>& fallback = {}) {
-    const auto* found = take(name);
+  std::string read_string(const std::string& name,
+                          const std::optional<std::string>& fallback = {}) {
+    const auto* found = consume_field(name);
     if (found != nullptr ? !found->is_string() : !fallback)
       fail("The field '" + name + "' must be a string.");
     return found != nullptr && found->is_string() ? found->get<std::string>()
@@ -56,9 +57,9 @@ public:
   }
 
   /// Reads a string field, and decodes it if the field `NAME_encoding` is `base64`.
-  std::string bytes(const std::string& name, const std::optional<std::string>& fallback = {}) {
-    auto typed = text(name, fallback);
-    const auto encoding = text(name + "_encoding", "utf-8");
+  std::string read_bytes(const std::string& name, const std::optional<std::string>& fallback = {}) {
+    auto typed = read_string(name, fallback);
+    const auto encoding = read_string(name + "_encoding", "utf-8");
     if (encoding == "utf-8")
       return typed;
     auto decoded = web::from_base64(typed);
@@ -67,9 +68,9 @@ public:
     return decoded;
   }
 
-  std::int64_t number(const std::string& name, std::int64_t fallback, std::int64_t lowest,
-                      std::int64_t highest) {
-    const auto* found = take(name);
+  std::int64_t read_integer(const std::string& name, std::int64_t fallback, std::int64_t lowest,
+                            std::int64_t highest) {
+    const auto* found = consume_field(name);
     if (found == nullptr)
       return fallback;
     if (found->is_number_integer() && found->get<double>() >= static_cast<double>(lowest)
@@ -80,14 +81,14 @@ public:
     return fallback;
   }
 
-  std::chrono::milliseconds duration(const std::string& name,
-                                     std::chrono::milliseconds fallback = {},
-                                     std::int64_t highest_ms = duration_ms_max) {
-    return std::chrono::milliseconds{number(name, fallback.count(), 0, highest_ms)};
+  std::chrono::milliseconds read_duration(const std::string& name,
+                                          std::chrono::milliseconds fallback = {},
+                                          std::int64_t highest_ms = duration_ms_max) {
+    return std::chrono::milliseconds{read_integer(name, fallback.count(), 0, highest_ms)};
   }
 
-  bool flag(const std::string& name) {
-    const auto* found = take(name);
+  bool read_bool(const std::string& name) {
+    const auto* found = consume_field(name);
     if (found != nullptr && !found->is_boolean())
       fail("The field '" + name + "' must be true or false.");
     return found != nullptr && *found == true;
@@ -101,24 +102,24 @@ public:
   result<void> finish() {
     if (object_.is_object())
       for (const auto& field : object_.items())
-        if (read_fields_.count(field.key()) == 0)
+        if (consumed_fields_.count(field.key()) == 0)
           fail("The request has no field '" + field.key().substr(0, 100) + "'.");
     return first_error_.empty() ? result<void>{} : make_error(errc::invalid_argument, first_error_);
   }
 
 private:
-  const nlohmann::json* take(const std::string& name) {
-    read_fields_.insert(name);
+  const nlohmann::json* consume_field(const std::string& name) {
+    consumed_fields_.insert(name);
     const auto found = object_.find(name);
     return found != object_.end() && !found->is_null() ? &*found : nullptr;
   }
 
   nlohmann::json object_;
-  std::set<std::string> read_fields_;
+  std::set<std::string> consumed_fields_;
   std::string first_error_;
 };
 
-void put_encoded(json& object, const std::string& name, const std::string& bytes) {
+void set_utf8_or_base64_field(json& object, const std::string& name, const std::string& bytes) {
   const json text(bytes);
   // The two error handlers differ exactly for invalid UTF-8.
   const bool is_utf8 = written(text) == text.dump(-1, ' ', false, json::error_handler_t::ignore);
@@ -132,7 +133,7 @@ struct queue_claim {
   claim_handle handle;
 };
 
-std::string to_opaque_text(const queue_claim& claim) {
+std::string encode_claim(const queue_claim& claim) {
   const auto& handle = claim.handle;
   return std::to_string(handle.lease.value) + '.' + std::to_string(handle.token.value) + '.'
          + std::to_string(handle.deadline_ms) + '.' + web::to_base64(claim.queue) + '.'
@@ -140,7 +141,7 @@ std::string to_opaque_text(const queue_claim& claim) {
 }
 
 queue_claim read_claim(field_reader& fields) {
-  const auto text = fields.text("claim");
+  const auto text = fields.read_string("claim");
   std::istringstream in{text};
   queue_claim out;
   char dot = 0;
@@ -150,7 +151,7 @@ queue_claim read_claim(field_reader& fields) {
     std::getline(in, *part, '.');
     *part = web::from_base64(*part);
   }
-  if (to_opaque_text(out) != text)
+  if (encode_claim(out) != text)
     fields.fail("The field 'claim' must be the string that /v1/claim has returned.");
   return out;
 }
@@ -158,10 +159,10 @@ queue_claim read_claim(field_reader& fields) {
 work_options read_retry_policy(field_reader& fields) {
   work_options out;
   out.attempts_max = static_cast<std::uint32_t>(
-    fields.number("attempts", out.attempts_max, 1, std::numeric_limits<std::int32_t>::max()));
-  out.first_pause = fields.duration("first_backoff_ms", out.first_pause);
-  out.longest_pause = fields.duration("longest_backoff_ms", out.longest_pause);
-  out.failed_retention = fields.duration("keep_failed_ms", out.failed_retention);
+    fields.read_integer("attempts", out.attempts_max, 1, std::numeric_limits<std::int32_t>::max()));
+  out.first_pause = fields.read_duration("first_backoff_ms", out.first_pause);
+  out.longest_pause = fields.read_duration("longest_backoff_ms", out.longest_pause);
+  out.failed_retention = fields.read_duration("keep_failed_ms", out.failed_retention);
   return out;
 }
 
@@ -178,7 +179,7 @@ web::response error_reply(const error& failure) {
   return {status, "application/json", error_json(failure), {}};
 }
 
-web::response claim_reply(const result<bool>& still_exists) {
+web::response claim_update_response(const result<bool>& still_exists) {
   if (!still_exists)
     return error_reply(still_exists.error());
   if (*still_exists)
@@ -192,17 +193,17 @@ web::response claim_reply(const result<bool>& still_exists) {
 
 // -- the requests ---------------------------------------------------------------------------------
 
-web::response enqueue_request(const client& store, field_reader& fields) {
+web::response handle_enqueue(const client& store, field_reader& fields) {
   using limits = std::numeric_limits<std::int32_t>;
-  queue target{store, fields.bytes("queue")};
-  const auto name = fields.bytes("name");
-  const auto value = fields.bytes("value", "");
+  queue target{store, fields.read_bytes("queue")};
+  const auto name = fields.read_bytes("name");
+  const auto value = fields.read_bytes("value", "");
   job_options options;
   options.priority = static_cast<std::int32_t>(
-    fields.number("priority", 0, limits::min(), limits::max()));
-  options.delay = fields.duration("delay_ms");
-  options.timeout = fields.duration("timeout_ms");
-  if (const auto at = fields.duration("at_ms", {}, 2 * duration_ms_max); at.count() != 0)
+    fields.read_integer("priority", 0, limits::min(), limits::max()));
+  options.delay = fields.read_duration("delay_ms");
+  options.timeout = fields.read_duration("timeout_ms");
+  if (const auto at = fields.read_duration("at_ms", {}, 2 * duration_ms_max); at.count() != 0)
     options.run_at = std::chrono::system_clock::time_point{at};
   if (const auto valid = fields.finish(); !valid)
     return error_reply(valid.error());
@@ -210,17 +211,17 @@ web::response enqueue_request(const client& store, field_reader& fields) {
   return added ? json_response({{"added", *added}}) : error_reply(added.error());
 }
 
-web::response claim_request(const client& store, field_reader& fields,
-                            const std::function<bool()>& is_awaited) {
-  const auto name = fields.bytes("queue");
+web::response handle_claim(const client& store, field_reader& fields,
+                           const std::function<bool()>& is_client_waiting) {
+  const auto name = fields.read_bytes("queue");
   claim_options options;
-  options.worker = fields.text("worker", "http");
+  options.worker = fields.read_string("worker", "http");
   options.ttl = std::chrono::milliseconds{
-    fields.number("ttl_ms", options.ttl.count(), 1'000, day_ms)};
-  options.wait = fields.duration("wait_ms", {}, claim_wait_ms_max);
-  options.crashes_max = static_cast<std::uint32_t>(
-    fields.number("crashes", options.crashes_max, 1, std::numeric_limits<std::int32_t>::max()));
-  options.keep_waiting = is_awaited;
+    fields.read_integer("ttl_ms", options.ttl.count(), 1'000, day_ms)};
+  options.wait = fields.read_duration("wait_ms", {}, claim_wait_ms_max);
+  options.crashes_max = static_cast<std::uint32_t>(fields.read_integer(
+    "crashes", options.crashes_max, 1, std::numeric_limits<std::int32_t>::max()));
+  options.keep_waiting = is_client_waiting;
   if (const auto valid = fields.finish(); !valid)
     return error_reply(valid.error());
   const auto claimed = queue{store, name}.claim(options);
@@ -230,48 +231,48 @@ web::response claim_request(const client& store, field_reader& fields,
     return json_response({{"job", nullptr}});
   const auto& content = (*claimed)->content;
   json out;
-  put_encoded(out, "name", content.name);
-  put_encoded(out, "value", content.value);
+  set_utf8_or_base64_field(out, "name", content.name);
+  set_utf8_or_base64_field(out, "value", content.value);
   out["attempt"] = content.attempt;
   out["token"] = content.token.value;
   out["timeout_ms"] = content.timeout.count();
-  out["claim"] = to_opaque_text({name, (*claimed)->handle});
+  out["claim"] = encode_claim({name, (*claimed)->handle});
   return json_response({{"job", std::move(out)}});
 }
 
-web::response update_claim_request(const client& store, const std::string& path,
-                                   field_reader& fields) {
+web::response handle_claim_update(const client& store, const std::string& path,
+                                  field_reader& fields) {
   const auto claim = read_claim(fields);
   const auto options = read_retry_policy(fields);
   result<std::string> outcome = std::string{};
   if (path == "/v1/complete") {
-    outcome = fields.bytes("result", "");
+    outcome = fields.read_bytes("result", "");
   } else if (path == "/v1/fail") {
-    const auto code = fields.flag("permanent") ? errc::job_rejected : errc::invalid_argument;
-    outcome = make_error(code, fields.bytes("error"));
+    const auto code = fields.read_bool("permanent") ? errc::job_rejected : errc::invalid_argument;
+    outcome = make_error(code, fields.read_bytes("error"));
   }
   if (outcome && outcome->size() > std::size_t{1} << 20)
     return error_reply(make_error(errc::value_too_large, "A job's result is limited to 1 MiB."));
   if (const auto valid = fields.finish(); !valid)
     return error_reply(valid.error());
   queue target{store, claim.queue};
-  return claim_reply(path == "/v1/heartbeat"
-                       ? target.heartbeat(claim.handle, options)
-                       : target.complete(claim.handle, std::move(outcome), options));
+  return claim_update_response(path == "/v1/heartbeat"
+                                 ? target.heartbeat(claim.handle, options)
+                                 : target.complete(claim.handle, std::move(outcome), options));
 }
 
 } // namespace
 
 web::response handle_queue_request(const client& store, const std::string& path,
                                    const std::string& body,
-                                   const std::function<bool()>& is_awaited) {
+                                   const std::function<bool()>& is_client_waiting) {
   field_reader fields{body};
   if (path == "/v1/enqueue")
-    return enqueue_request(store, fields);
+    return handle_enqueue(store, fields);
   if (path == "/v1/claim")
-    return claim_request(store, fields, is_awaited);
+    return handle_claim(store, fields, is_client_waiting);
   if (path == "/v1/heartbeat" || path == "/v1/complete" || path == "/v1/fail")
-    return update_claim_request(store, path, fields);
+    return handle_claim_update(store, path, fields);
   return {404,
           "application/json",
           error_json(404, "The paths are /v1/enqueue, /v1/claim, /v1/heartbeat, /v1/complete and "

@@ -16,6 +16,6 @@ namespace quorate::service {
 /// `is_awaited` returns true.
 web::response handle_queue_request(const client& store, const std::string& path,
                                    const std::string& body,
-                                   const std::function<bool()>& is_awaited);
+                                   const std::function<bool()>& is_client_waiting);
 
 } // namespace quorate::service

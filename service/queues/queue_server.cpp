@@ -20,7 +20,7 @@ namespace {
 /// Each request has a thread. Waiting claims have a lower limit, so that they can't block the
 /// heartbeats and results of running jobs.
 constexpr std::size_t queue_requests_max = 1'024;
-constexpr std::size_t waiting_claims_max = 768;
+constexpr std::size_t waiting_job_claims_max = 768;
 /// Large enough for a value of 1 MiB in which JSON escapes every byte.
 constexpr std::size_t queue_body_bytes_max = std::size_t{7} << 20;
 
@@ -32,7 +32,7 @@ web::response json_error_response(int status, const std::string& message) {
 
 class queue_server::state {
 public:
-  explicit state(client store) : store_(std::move(store)), guard_(access_control{store_}) {}
+  explicit state(client store) : store_(std::move(store)), authorizer_(access_control{store_}) {}
   state(const state&) = delete;
   state& operator=(const state&) = delete;
   ~state() {
@@ -79,7 +79,8 @@ private:
     requests_.remove_if([](const std::future<void>& each) {
       return each.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
     });
-    if (requests_.size() >= (request.path == "/v1/claim" ? waiting_claims_max : queue_requests_max))
+    if (requests_.size()
+        >= (request.path == "/v1/claim" ? waiting_job_claims_max : queue_requests_max))
       return exchange->respond(
         json_error_response(503, "Too many requests are in progress at this node."));
     try {
@@ -93,17 +94,17 @@ private:
 
   void handle(const web::exchange_ptr& exchange) {
     const auto& request = exchange->request();
-    if (auto refusal = guard_.check_access(request, clearance::any_user))
+    if (auto refusal = authorizer_.check_access(request, clearance::any_user))
       return exchange->respond(std::move(*refusal));
     const auto is_disconnected = std::make_shared<std::atomic<bool>>(false);
     exchange->on_disconnect([is_disconnected] { *is_disconnected = true; });
-    exchange->respond(handle_queue_request(store_.on_behalf_of(guard_.identify(request)),
+    exchange->respond(handle_queue_request(store_.on_behalf_of(authorizer_.identify(request)),
                                            request.path, request.body,
                                            [&] { return !*is_disconnected && !is_stopping_; }));
   }
 
   const client store_;
-  web::http_authorizer guard_;
+  web::http_authorizer authorizer_;
   std::atomic<bool> is_stopping_{false};
   std::list<std::future<void>> requests_; ///< Used only by the server's thread, until it exits.
   std::optional<web::server> server_;

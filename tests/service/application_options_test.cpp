@@ -41,8 +41,8 @@ TEST_F(application_options, combine_with_node_options) {
   EXPECT_EQ(settings->node.name, "n1");
   EXPECT_EQ(settings->node.work_lease, std::chrono::seconds{3});
   EXPECT_TRUE(settings->node.insecure);
-  EXPECT_EQ(settings->custom.at("web"), ":80");
-  EXPECT_EQ(settings->custom.at("team-name"), "a");
+  EXPECT_EQ(settings->custom_option_values.at("web"), ":80");
+  EXPECT_EQ(settings->custom_option_values.at("team-name"), "a");
 }
 
 TEST_F(application_options, prefer_arguments_to_variables_to_files) {
@@ -52,17 +52,17 @@ TEST_F(application_options, prefer_arguments_to_variables_to_files) {
   ASSERT_TRUE(settings) << to_string(settings.error());
   EXPECT_EQ(settings->node.name, "n1");
   EXPECT_EQ(settings->process.http, "127.0.0.1:1");
-  EXPECT_EQ(settings->custom.at("web"), "variable");
-  EXPECT_EQ(settings->custom.at("team-name"), "in file");
-  EXPECT_EQ(read({"--web", "line"})->custom.at("web"), "line");
+  EXPECT_EQ(settings->custom_option_values.at("web"), "variable");
+  EXPECT_EQ(settings->custom_option_values.at("team-name"), "in file");
+  EXPECT_EQ(read({"--web", "line"})->custom_option_values.at("web"), "line");
 }
 
 TEST_F(application_options, accept_single_dashes_and_values_that_look_like_options) {
   const auto settings = read({"-name", "n1", "--web", "--", "-team-name=a=b", "--insecure=false"});
   ASSERT_TRUE(settings) << to_string(settings.error());
   EXPECT_EQ(settings->node.name, "n1");
-  EXPECT_EQ(settings->custom.at("web"), "--");
-  EXPECT_EQ(settings->custom.at("team-name"), "a=b");
+  EXPECT_EQ(settings->custom_option_values.at("web"), "--");
+  EXPECT_EQ(settings->custom_option_values.at("team-name"), "a=b");
   EXPECT_FALSE(settings->node.insecure);
   for (const auto* invalid : {"", "-", "--", "--=x", "---insecure"})
     EXPECT_FALSE(read({"--name", "n1", invalid})) << invalid;
@@ -79,7 +79,7 @@ TEST_F(application_options, report_invalid_arguments) {
 }
 
 TEST_F(application_options, appear_in_the_help_text) {
-  EXPECT_TRUE(read({"--help"})->shows_help);
+  EXPECT_TRUE(read({"--help"})->help_requested);
   const auto text = describe_application_options(custom_options_);
   EXPECT_NE(text.find("--team-name"), std::string::npos);
   EXPECT_NE(text.find("[QUORATE_TEAM_NAME]"), std::string::npos);

@@ -23,7 +23,8 @@ struct sampled_diagnostics : testing::Test {
 
   std::vector<std::string> next_second() {
     std::vector<std::string> texts;
-    for (const auto& line : lines.update(diagnostics, now += std::chrono::seconds{1}))
+    for (const auto& line :
+         lines.make_lines_for_changes(diagnostics, now += std::chrono::seconds{1}))
       texts.push_back(log_text(line.fields, log_format::text));
     return texts;
   }

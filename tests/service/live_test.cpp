@@ -31,8 +31,8 @@ nlohmann::json validated(const json& x) {
 
 cluster_overview overview_of_table() {
   cluster_overview out;
-  out.page.nodes = good_table();
-  for (const auto& row : out.page.nodes.rows)
+  out.node_list.nodes = good_table();
+  for (const auto& row : out.node_list.nodes.rows)
     if (row.role != node_role::outsider)
       out.health.nodes.push_back({row.record.id, row.role == node_role::voter, true, 0, 3});
   return out;
@@ -42,8 +42,8 @@ TEST(the_live_page, shows_a_node_without_a_cluster) {
   const auto status = good_status();
   dashboard_inputs facts;
   facts.node = &status;
-  facts.waits_for = make_error(errc::no_leader, "No seed answers.");
-  const auto sent = validated(live_json(facts));
+  facts.wait_reason = make_error(errc::no_leader, "No seed answers.");
+  const auto sent = validated(dashboard_state_json(facts));
   EXPECT_TRUE(sent["cluster"].is_null());
   EXPECT_EQ(sent["self"]["trouble"], "No seed answers.");
 }
@@ -56,7 +56,7 @@ TEST(the_live_page, shows_unresponsive_nodes_and_the_leader) {
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
-  const auto sent = validated(live_json(facts));
+  const auto sent = validated(dashboard_state_json(facts));
   int silent = 0;
   int leaders = 0;
   for (const auto& node : sent["nodes"]) {
@@ -70,17 +70,18 @@ TEST(the_live_page, shows_unresponsive_nodes_and_the_leader) {
 TEST(the_live_page, counts_failures_as_the_metrics_do) {
   const auto status = good_status();
   auto overview = overview_of_table();
-  for (auto& row : overview.page.nodes.rows)
+  for (auto& row : overview.node_list.nodes.rows)
     row.record.lost = false;
   overview.health.leader = status.id;
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
-  EXPECT_EQ(validated(live_json(facts))["cluster"]["tolerance"], 1);
+  EXPECT_EQ(validated(dashboard_state_json(facts))["cluster"]["tolerance"], 1);
   overview.health.nodes.back().written = false;
-  EXPECT_EQ(validated(live_json(facts))["cluster"]["tolerance"], 1) << "a learner has no vote";
+  EXPECT_EQ(validated(dashboard_state_json(facts))["cluster"]["tolerance"], 1)
+    << "a learner has no vote";
   overview.health.nodes.front().written = false;
-  EXPECT_EQ(validated(live_json(facts))["cluster"]["tolerance"], 0);
+  EXPECT_EQ(validated(dashboard_state_json(facts))["cluster"]["tolerance"], 0);
 }
 
 TEST(the_live_page, does_not_call_a_lagging_learner_unresponsive) {
@@ -90,7 +91,7 @@ TEST(the_live_page, does_not_call_a_lagging_learner_unresponsive) {
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
-  const auto learner = validated(live_json(facts))["nodes"].at(3);
+  const auto learner = validated(dashboard_state_json(facts))["nodes"].at(3);
   EXPECT_EQ(learner["role"], "learner");
   EXPECT_EQ(learner["answers"], true);
 }
@@ -101,8 +102,8 @@ TEST(the_live_page, takes_no_health_from_a_stale_report) {
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
-  facts.cluster_age = std::chrono::seconds{20};
-  const auto sent = validated(live_json(facts));
+  facts.overview_age = std::chrono::seconds{20};
+  const auto sent = validated(dashboard_state_json(facts));
   EXPECT_EQ(sent["stale"], true);
   EXPECT_EQ(sent["age_ms"], 20'000);
   ASSERT_EQ(sent["nodes"].size(), 5U);
@@ -116,7 +117,7 @@ TEST(the_live_page, shows_members_without_any_report_from_a_leader) {
   dashboard_inputs facts;
   facts.node = &status;
   facts.members = {{node_id{2}, "db2", "db2:1", true, false, 900}};
-  const auto node = validated(live_json(facts))["nodes"].at(0);
+  const auto node = validated(dashboard_state_json(facts))["nodes"].at(0);
   EXPECT_EQ(node["name"], "db2");
   EXPECT_EQ(node["answers"], false);
 }
@@ -125,9 +126,10 @@ TEST(the_live_page, shows_the_entity_counters_that_the_node_has) {
   auto status = good_status();
   dashboard_inputs facts;
   facts.node = &status;
-  EXPECT_EQ(validated(live_json(facts))["entities"].size(), 0U);
+  EXPECT_EQ(validated(dashboard_state_json(facts))["entities"].size(), 0U);
   status.counters.push_back({"entities_active", "carts", 7});
-  EXPECT_EQ(validated(live_json(facts))["entities"].dump(), R"([{"active":7,"name":"carts"}])");
+  EXPECT_EQ(validated(dashboard_state_json(facts))["entities"].dump(),
+            R"([{"active":7,"name":"carts"}])");
 }
 
 TEST(a_sample_history, has_one_sample_per_second_with_its_write_latency) {
@@ -135,17 +137,17 @@ TEST(a_sample_history, has_one_sample_per_second_with_its_write_latency) {
   node_status status;
   std::chrono::steady_clock::time_point now;
   history.add(status, now);
-  EXPECT_FALSE(history.is_due(now + std::chrono::milliseconds{500}));
-  EXPECT_TRUE(history.is_due(now + std::chrono::seconds{1}));
+  EXPECT_FALSE(history.is_sample_due(now + std::chrono::milliseconds{500}));
+  EXPECT_TRUE(history.is_sample_due(now + std::chrono::seconds{1}));
   status.counters = {{"kv_write_us_bucket", "inf", 4}, {"kv_write_us_total", "", 1'000}};
   history.add(status, now + std::chrono::seconds{3});
-  EXPECT_EQ(history.series()["write_us"].dump(), "[null,null,null,250]");
+  EXPECT_EQ(history.time_series_json()["write_us"].dump(), "[null,null,null,250]");
 }
 
 TEST(the_live_page, gets_the_addresses_of_other_nodes_pages) {
   const auto table = good_table();
   std::atomic<int> lookups{0};
-  page_addresses pages{[&](const node_record& other) -> result<std::string> {
+  dashboard_address_cache pages{[&](const node_record& other) -> result<std::string> {
     ++lookups;
     if (other.id == node_id{2})
       return std::string{"10.0.0.2:7401"};
@@ -163,18 +165,18 @@ TEST(the_live_page, gets_the_addresses_of_other_nodes_pages) {
 TEST(the_live_page, truncates_a_long_list_of_waiting_nodes) {
   const auto status = good_status();
   auto overview = overview_of_table();
-  const auto before = overview.page.nodes.rows.size();
+  const auto before = overview.node_list.nodes.rows.size();
   for (std::uint32_t i = 0; i < 100; ++i) {
     node_row row;
     row.record.id = node_id{1'000 + i};
     row.record.name = "spare" + std::to_string(i);
-    overview.page.nodes.rows.push_back(row);
+    overview.node_list.nodes.rows.push_back(row);
   }
-  overview.page.waiting = 5'000;
+  overview.node_list.waiting = 5'000;
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
-  const auto sent = validated(live_json(facts));
+  const auto sent = validated(dashboard_state_json(facts));
   EXPECT_LE(sent["nodes"].size(), before + 24);
   EXPECT_GE(sent["waiting"].get<int>(), 5'000 - 24);
 }
@@ -186,11 +188,11 @@ TEST(the_live_page, shows_the_shard_count_of_each_process) {
   feeds.shards = {{"n1", "n1", {}}, {"n1", "n2", {}}, {"n2", "n2", {}}, {"", "n2", {}}};
   node_status status;
   cluster_overview cluster;
-  cluster.shards = {summarize(feeds)};
+  cluster.shards = {summarize_shard_set(feeds)};
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &cluster;
-  const auto sent = validated(live_json(facts))["shards"][0];
+  const auto sent = validated(dashboard_state_json(facts))["shards"][0];
   EXPECT_EQ(sent["count"], 4);
   EXPECT_EQ(sent["moving"], 1);
   EXPECT_EQ(sent["waiting"], 1);
@@ -202,16 +204,16 @@ TEST(a_sample_history, has_rates_per_second_and_keeps_ten_minutes) {
   sample_history history;
   auto status = good_status();
   std::chrono::steady_clock::time_point now;
-  EXPECT_FALSE(history.add(status, now).writes) << "nothing to compare with";
+  EXPECT_FALSE(history.add(status, now).writes_per_second) << "nothing to compare with";
   status.store.value += 300;
   now += std::chrono::seconds{2};
-  EXPECT_EQ(history.add(status, now).writes, 150.0);
+  EXPECT_EQ(history.add(status, now).writes_per_second, 150.0);
   status.store.value = 0;
   now += std::chrono::seconds{1};
-  EXPECT_FALSE(history.add(status, now).writes) << "another life of the node";
+  EXPECT_FALSE(history.add(status, now).writes_per_second) << "another life of the node";
   for (int i = 0; i < 1'000; ++i)
     history.add(status, now += std::chrono::seconds{1});
-  EXPECT_EQ(history.series()["writes"].size(), sample_history::samples_max);
+  EXPECT_EQ(history.time_series_json()["writes"].size(), sample_history::samples_max);
 }
 
 TEST(the_live_page, serves_a_snapshot_for_polling) {

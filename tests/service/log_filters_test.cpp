@@ -22,7 +22,7 @@ struct wait_logging : testing::Test {
   int count_lines(const error& reason, std::chrono::seconds time) {
     int count = 0;
     for (const auto end = now + time; now < end; now += seconds{1})
-      count += lines.update(reason, now) ? 1 : 0;
+      count += lines.next_line_to_log(reason, now) ? 1 : 0;
     return count;
   }
 };
@@ -34,15 +34,15 @@ TEST_F(wait_logging, ignores_short_waits) {
 
 TEST_F(wait_logging, reports_the_reason_and_the_end_of_a_wait) {
   EXPECT_EQ(count_lines(no_seed, seconds{2}), 0);
-  const auto waiting = lines.update(no_seed, now);
+  const auto waiting = lines.next_line_to_log(no_seed, now);
   ASSERT_TRUE(waiting);
   EXPECT_EQ(waiting->reason.message, no_seed.message);
   now += seconds{60};
-  const auto over = lines.update({}, now);
+  const auto over = lines.next_line_to_log({}, now);
   ASSERT_TRUE(over);
   EXPECT_EQ(over->reason.code, errc::none);
-  EXPECT_EQ(over->waited, seconds{62});
-  EXPECT_FALSE(lines.update({}, now));
+  EXPECT_EQ(over->wait_duration, seconds{62});
+  EXPECT_FALSE(lines.next_line_to_log({}, now));
 }
 
 TEST_F(wait_logging, reports_each_reason_once) {
@@ -80,15 +80,15 @@ struct slow_request_logging : testing::Test {
 };
 
 TEST_F(slow_request_logging, names_the_slowest_and_counts_the_others) {
-  EXPECT_FALSE(lines.update(diagnostics, now));
+  EXPECT_FALSE(lines.next_line_to_log(diagnostics, now));
   add_slow_request(700);
   add_slow_request(1'900);
   add_slow_request(900);
-  const auto found = lines.update(diagnostics, now);
+  const auto found = lines.next_line_to_log(diagnostics, now);
   ASSERT_TRUE(found);
   EXPECT_EQ(found->slowest.took_ms, 1'900u);
-  EXPECT_EQ(found->other_count, 2u);
-  EXPECT_FALSE(lines.update(diagnostics, now + hours{1}));
+  EXPECT_EQ(found->other_slow_request_count, 2u);
+  EXPECT_FALSE(lines.next_line_to_log(diagnostics, now + hours{1}));
 }
 
 TEST_F(slow_request_logging, writes_few_lines_whatever_the_load) {
@@ -98,9 +98,9 @@ TEST_F(slow_request_logging, writes_few_lines_whatever_the_load) {
     for (int k = 0; k < 10; ++k)
       add_slow_request(600);
     diagnostics.slow.erase(diagnostics.slow.begin(), diagnostics.slow.end() - 10);
-    if (const auto found = lines.update(diagnostics, now)) {
+    if (const auto found = lines.next_line_to_log(diagnostics, now)) {
       ++count;
-      logged += 1 + found->other_count;
+      logged += 1 + found->other_slow_request_count;
     }
   }
   EXPECT_LE(count, 12) << "in an hour";
@@ -111,11 +111,11 @@ TEST_F(slow_request_logging, names_the_slowest_phase) {
   slow_request request;
   request.disk_ms = 400;
   request.quorum_ms = 300;
-  EXPECT_STREQ(slowest_part_of(request), "disk");
+  EXPECT_STREQ(slowest_phase_of(request), "disk");
   request.quorum_ms = 500;
-  EXPECT_STREQ(slowest_part_of(request), "quorum");
+  EXPECT_STREQ(slowest_phase_of(request), "quorum");
   request.queue_ms = 600;
-  EXPECT_STREQ(slowest_part_of(request), "queue");
+  EXPECT_STREQ(slowest_phase_of(request), "queue");
 }
 
 } // namespace
