@@ -11,43 +11,44 @@ namespace quorate::storage {
 
 namespace {
 
-constexpr auto mark_name = "durable_mark";
+constexpr auto durable_mark_file_name = "durable_mark";
 
 } // namespace
 
-rocksdb::IOStatus rocksdb_engine::parts::try_writing(std::uint64_t bytes) {
+rocksdb::IOStatus rocksdb_engine::parts::probe_disk_writable(std::uint64_t bytes) {
   constexpr auto probe = "probe";
   std::unique_ptr<rocksdb::FSWritableFile> made;
-  if (auto s = files->NewWritableFile(path(probe), {}, &made, nullptr); !s.ok())
+  if (auto s = file_system->NewWritableFile(path(probe), {}, &made, nullptr); !s.ok())
     return s;
   static constexpr std::array<char, 65'536> zeros{};
   rocksdb::IOStatus written;
   while (bytes > 0 && written.ok()) {
     const auto count = std::min<std::uint64_t>(bytes, zeros.size());
-    written = made->Append({zeros.data(), count}, default_io, nullptr);
+    written = made->Append({zeros.data(), count}, default_io_options, nullptr);
     bytes -= count;
     if (bytes == 0 && written.ok()) // Some file systems report a full disk only on sync.
-      written = made->Sync(default_io, nullptr);
+      written = made->Sync(default_io_options, nullptr);
   }
   made.reset();
-  auto removed = files->DeleteFile(path(probe), default_io, nullptr);
+  auto removed = file_system->DeleteFile(path(probe), default_io_options, nullptr);
   return written.ok() ? removed : written;
 }
 
 result<void> rocksdb_engine::parts::sync_directory_at(const std::string& directory_path) {
   std::unique_ptr<rocksdb::FSDirectory> opened;
-  if (auto s = files->NewDirectory(directory_path, default_io, &opened, nullptr); !s.ok())
-    return write_failure("opening " + directory_path, s);
-  if (auto s = opened->Fsync(default_io, nullptr); !s.ok())
-    return write_failure("syncing " + directory_path, s);
+  if (auto s = file_system->NewDirectory(directory_path, default_io_options, &opened, nullptr);
+      !s.ok())
+    return make_write_error("opening " + directory_path, s);
+  if (auto s = opened->Fsync(default_io_options, nullptr); !s.ok())
+    return make_write_error("syncing " + directory_path, s);
   return {};
 }
 
-result<void> rocksdb_engine::parts::open_mark() {
+result<void> rocksdb_engine::parts::open_durable_mark_file() {
   const auto table_there = exists(std::string{database_directory} + "/CURRENT");
   if (!table_there)
     return table_there.error();
-  const auto mark_there = exists(mark_name);
+  const auto mark_there = exists(durable_mark_file_name);
   if (!mark_there)
     return mark_there.error();
   const bool fresh = !*table_there;
@@ -59,20 +60,25 @@ result<void> rocksdb_engine::parts::open_mark() {
           "storage.");
   std::unique_ptr<rocksdb::FSWritableFile> made;
   if (!*mark_there)
-    if (auto s = files->NewWritableFile(path(mark_name), {}, &made, nullptr); !s.ok())
-      return write_failure("making the durable mark", s);
+    if (auto s = file_system->NewWritableFile(path(durable_mark_file_name), {}, &made, nullptr);
+        !s.ok())
+      return make_write_error("making the durable mark", s);
   made.reset();
-  if (auto s = files->NewRandomRWFile(path(mark_name), {}, &mark, nullptr); !s.ok())
-    return read_failure("the durable mark of " + directory, s);
+  if (auto s = file_system->NewRandomRWFile(path(durable_mark_file_name), {}, &durable_mark_file,
+                                            nullptr);
+      !s.ok())
+    return make_read_error("the durable mark of " + directory, s);
   if (!fresh)
     return {};
-  if (auto s = mark->Fsync(default_io, nullptr); !s.ok())
-    return write_failure("syncing the durable mark", s);
+  if (auto s = durable_mark_file->Fsync(default_io_options, nullptr); !s.ok())
+    return make_write_error("syncing the durable mark", s);
   // Files are durable only if their directory entries are, so create the database directory now,
   // and sync both the data directory and its parent. If the parent is inaccessible, this process
   // didn't create the data directory.
-  if (auto s = files->CreateDirIfMissing(path(database_directory), default_io, nullptr); !s.ok())
-    return write_failure("making " + path(database_directory), s);
+  if (auto s = file_system->CreateDirIfMissing(path(database_directory), default_io_options,
+                                               nullptr);
+      !s.ok())
+    return make_write_error("making " + path(database_directory), s);
   static_cast<void>(sync_directory_at(path("..")));
   return sync_directory();
 }
@@ -80,87 +86,94 @@ result<void> rocksdb_engine::parts::open_mark() {
 // -- plain files ----------------------------------------------------------------------------------
 
 result<void> rocksdb_engine::make_file(const std::string& name) {
-  const auto s = parts_->files->NewWritableFile(parts_->path(name), {}, &parts_->current_file,
-                                                nullptr);
+  const auto s = parts_->file_system->NewWritableFile(parts_->path(name), {},
+                                                      &parts_->file_being_written, nullptr);
   if (!s.ok())
-    return write_failure("making " + parts_->path(name), s);
+    return make_write_error("making " + parts_->path(name), s);
   return {};
 }
 
 result<void> rocksdb_engine::reuse_file(const std::string& name, const std::string& old) {
-  const auto s = parts_->files->ReuseWritableFile(parts_->path(name), parts_->path(old), {},
-                                                  &parts_->current_file, nullptr);
+  const auto s = parts_->file_system->ReuseWritableFile(parts_->path(name), parts_->path(old), {},
+                                                        &parts_->file_being_written, nullptr);
   if (!s.ok())
-    return write_failure("making " + parts_->path(name), s);
+    return make_write_error("making " + parts_->path(name), s);
   return {};
 }
 
 result<void> rocksdb_engine::append_file(std::string_view bytes) {
-  QUORATE_CHECK(parts_->current_file != nullptr);
-  if (auto s = parts_->current_file->Append(slice(bytes), default_io, nullptr); !s.ok())
-    return write_failure("writing a file in " + parts_->directory, s);
+  QUORATE_CHECK(parts_->file_being_written != nullptr);
+  if (auto s = parts_->file_being_written->Append(slice(bytes), default_io_options, nullptr);
+      !s.ok())
+    return make_write_error("writing a file in " + parts_->directory, s);
   return {};
 }
 
 result<void> rocksdb_engine::sync_file() {
-  QUORATE_CHECK(parts_->current_file != nullptr);
-  if (auto s = parts_->current_file->Sync(default_io, nullptr); !s.ok())
-    return write_failure("syncing a file in " + parts_->directory, s);
+  QUORATE_CHECK(parts_->file_being_written != nullptr);
+  if (auto s = parts_->file_being_written->Sync(default_io_options, nullptr); !s.ok())
+    return make_write_error("syncing a file in " + parts_->directory, s);
   return {};
 }
 
 result<void> rocksdb_engine::finish_file() {
-  QUORATE_CHECK(parts_->current_file != nullptr);
-  if (auto s = parts_->current_file->Fsync(default_io, nullptr); !s.ok())
-    return write_failure("syncing a file in " + parts_->directory, s);
-  if (auto s = std::exchange(parts_->current_file, nullptr)->Close(default_io, nullptr); !s.ok())
-    return write_failure("closing a file in " + parts_->directory, s);
+  QUORATE_CHECK(parts_->file_being_written != nullptr);
+  if (auto s = parts_->file_being_written->Fsync(default_io_options, nullptr); !s.ok())
+    return make_write_error("syncing a file in " + parts_->directory, s);
+  if (auto s = std::exchange(parts_->file_being_written, nullptr)
+                 ->Close(default_io_options, nullptr);
+      !s.ok())
+    return make_write_error("closing a file in " + parts_->directory, s);
   return parts_->sync_directory();
 }
 
 void rocksdb_engine::drop_file() {
-  parts_->current_file.reset();
+  parts_->file_being_written.reset();
 }
 
 result<std::optional<std::string>> rocksdb_engine::read_file(const std::string& name) const {
   const auto path = parts_->path(name);
   std::unique_ptr<rocksdb::FSSequentialFile> file;
   std::uint64_t size = 0;
-  auto s = parts_->files->NewSequentialFile(path, {}, &file, nullptr);
+  auto s = parts_->file_system->NewSequentialFile(path, {}, &file, nullptr);
   if (s.IsPathNotFound())
     return std::optional<std::string>{};
   if (s.ok())
-    s = parts_->files->GetFileSize(path, default_io, &size, nullptr);
+    s = parts_->file_system->GetFileSize(path, default_io_options, &size, nullptr);
   std::string out; // Sized up front; RocksDB's helper would grow it in 8 KiB steps.
   base::reserve_in_large_pages(out, size);
   out.resize(size);
   std::size_t done = 0;
   for (rocksdb::Slice read{"?"}; s.ok() && !read.empty() && done < size; done += read.size()) {
-    s = file->Read(size - done, default_io, &read, out.data() + done, nullptr);
+    s = file->Read(size - done, default_io_options, &read, out.data() + done, nullptr);
     if (s.ok() && read.data() != out.data() + done) // `Read` may return its own buffer.
       std::copy_n(read.data(), read.size(), out.data() + done);
   }
   if (!s.ok())
-    return read_failure(path, s);
+    return make_read_error(path, s);
   out.resize(done);
   return std::optional{std::move(out)};
 }
 
 result<std::vector<std::string>> rocksdb_engine::list_files() const {
   std::vector<std::string> out;
-  if (auto s = parts_->files->GetChildren(parts_->directory, default_io, &out, nullptr); !s.ok())
-    return read_failure(parts_->directory, s);
+  if (auto s = parts_->file_system->GetChildren(parts_->directory, default_io_options, &out,
+                                                nullptr);
+      !s.ok())
+    return make_read_error(parts_->directory, s);
   return out;
 }
 
 std::uint64_t rocksdb_engine::file_bytes(const std::string& name) const {
   std::uint64_t out = 0;
-  parts_->files->GetFileSize(parts_->path(name), default_io, &out, nullptr).PermitUncheckedError();
+  parts_->file_system->GetFileSize(parts_->path(name), default_io_options, &out, nullptr)
+    .PermitUncheckedError();
   return out;
 }
 
 void rocksdb_engine::remove_file(const std::string& name) {
-  parts_->files->DeleteFile(parts_->path(name), default_io, nullptr).PermitUncheckedError();
+  parts_->file_system->DeleteFile(parts_->path(name), default_io_options, nullptr)
+    .PermitUncheckedError();
 }
 
 // -- the durable mark -----------------------------------------------------------------------------
@@ -169,18 +182,21 @@ result<std::string> rocksdb_engine::read_mark() const {
   constexpr std::size_t bytes_max = 8'192; // The file holds only two slots.
   std::string out(bytes_max, '\0');
   rocksdb::Slice found;
-  if (auto s = parts_->mark->Read(0, out.size(), default_io, &found, out.data(), nullptr); !s.ok())
-    return read_failure("the durable mark", s);
+  if (auto s = parts_->durable_mark_file->Read(0, out.size(), default_io_options, &found,
+                                               out.data(), nullptr);
+      !s.ok())
+    return make_read_error("the durable mark", s);
   return std::string{view(found)};
 }
 
 result<void> rocksdb_engine::write_mark(std::uint64_t offset, std::string_view bytes, bool synced) {
-  if (auto s = parts_->mark->Write(offset, slice(bytes), default_io, nullptr); !s.ok())
-    return write_failure("writing the durable mark", s);
+  if (auto s = parts_->durable_mark_file->Write(offset, slice(bytes), default_io_options, nullptr);
+      !s.ok())
+    return make_write_error("writing the durable mark", s);
   if (!synced)
     return {};
-  if (auto s = parts_->mark->Sync(default_io, nullptr); !s.ok())
-    return write_failure("syncing the durable mark", s);
+  if (auto s = parts_->durable_mark_file->Sync(default_io_options, nullptr); !s.ok())
+    return make_write_error("syncing the durable mark", s);
   return {};
 }
 

@@ -25,7 +25,7 @@
 namespace quorate::storage {
 
 inline constexpr auto database_directory = "table";
-inline const rocksdb::IOOptions default_io;
+inline const rocksdb::IOOptions default_io_options;
 
 inline rocksdb::Slice slice(std::string_view x) {
   return {x.data(), x.size()};
@@ -65,7 +65,7 @@ error descriptor_limit_error(const std::string& subject, const Status& status) {
 }
 
 template <class Status>
-error read_failure(const std::string& subject, const Status& status) {
+error make_read_error(const std::string& subject, const Status& status) {
   if (is_out_of_descriptors(status))
     return descriptor_limit_error(subject, status);
   if (is_out_of_space(status))
@@ -82,7 +82,7 @@ error read_failure(const std::string& subject, const Status& status) {
 }
 
 template <class Status>
-error write_failure(const std::string& subject, const Status& status) {
+error make_write_error(const std::string& subject, const Status& status) {
   if (is_out_of_descriptors(status))
     return descriptor_limit_error(subject, status);
   if (is_out_of_space(status))
@@ -93,7 +93,7 @@ error write_failure(const std::string& subject, const Status& status) {
 }
 
 /// The refill period of the rate limiter for SST writes.
-inline constexpr std::int64_t refill_us = 10'000;
+inline constexpr std::int64_t rate_limiter_refill_us = 10'000;
 
 class rocksdb_engine::parts {
 public:
@@ -102,17 +102,17 @@ public:
     : config(std::move(from)),
       directory(config.directory),
       threads(std::move(with)),
-      files(std::move(on)) {
+      file_system(std::move(on)) {
     // nop
   }
   parts(const parts&) = delete;
   parts& operator=(const parts&) = delete;
   ~parts() {
-    current_file.reset();
-    mark.reset();
+    file_being_written.reset();
+    durable_mark_file.reset();
     db.reset();
     if (lock != nullptr)
-      files->UnlockFile(lock, default_io, nullptr).PermitUncheckedError();
+      file_system->UnlockFile(lock, default_io_options, nullptr).PermitUncheckedError();
   }
 
   std::string path(const std::string& name) const {
@@ -124,7 +124,7 @@ public:
   /// Creates the data directory if it is missing, and locks it.
   result<void> lock_directory();
   /// Probes the disk by writing and deleting a scratch file of `bytes` bytes.
-  rocksdb::IOStatus try_writing(std::uint64_t bytes = 0);
+  rocksdb::IOStatus probe_disk_writable(std::uint64_t bytes = 0);
   result<void> sync_directory() {
     return sync_directory_at(directory);
   }
@@ -133,22 +133,22 @@ public:
   /// Opens the durable mark; call before `open_database`. The mark is created first, so a database
   /// without a mark indicates data loss, whereas a mark without a database indicates an interrupted
   /// first start.
-  result<void> open_mark();
+  result<void> open_durable_mark_file();
   rocksdb::Status open_database();
 
   const settings config;
   const std::string directory;
   const std::shared_ptr<rocksdb_threads> threads;
-  std::shared_ptr<rocksdb::FileSystem> files;
+  std::shared_ptr<rocksdb::FileSystem> file_system;
   std::unique_ptr<rocksdb::Env> env;
   rocksdb::FileLock* lock = nullptr;
   std::unique_ptr<rocksdb::DB> db;
-  std::unique_ptr<rocksdb::FSRandomRWFile> mark;
-  std::unique_ptr<rocksdb::FSWritableFile> current_file;
-  rocksdb::WriteBatch batch;
-  flush_rate rate;
+  std::unique_ptr<rocksdb::FSRandomRWFile> durable_mark_file;
+  std::unique_ptr<rocksdb::FSWritableFile> file_being_written;
+  rocksdb::WriteBatch pending_batch;
+  flush_rate flush_rate_tracker;
   const std::shared_ptr<rocksdb::RateLimiter> flush_limiter = std::make_shared<rate_limiter>(
-    flush_rate::bytes_per_second_min, refill_us);
+    flush_rate::bytes_per_second_min, rate_limiter_refill_us);
 };
 
 } // namespace quorate::storage

@@ -18,8 +18,8 @@ using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 
-IOStatus errno_status(const std::string& path, int why) {
-  return IOStatus::IOError(path, std::generic_category().message(why));
+IOStatus errno_status(const std::string& path, int error_number) {
+  return IOStatus::IOError(path, std::generic_category().message(error_number));
 }
 
 /// Owns a file descriptor, and closes it on destruction.
@@ -46,9 +46,9 @@ private:
   int fd_;
 };
 
-class held_lock final : public rocksdb::FileLock {
+class held_file_lock final : public rocksdb::FileLock {
 public:
-  explicit held_lock(scoped_fd on) : file_(std::move(on)) {
+  explicit held_file_lock(scoped_fd on) : file_(std::move(on)) {
     // nop
   }
 
@@ -57,20 +57,20 @@ private:
 };
 
 /// The ownership and modes to apply when the data belongs to another user.
-struct owner {
+struct file_ownership {
   uid_t user = 0;
   gid_t group = 0;
   mode_t file_mode = 0;
   mode_t directory_mode = 0;
 };
 
-constexpr mode_t for_group_and_others = S_IRWXG | S_IRWXO;
+constexpr mode_t group_and_other_bits = S_IRWXG | S_IRWXO;
 
 /// Restricts a world-accessible mode to the owner. Keeps group-only access, which may be
 /// deliberate, for example for backups.
-mode_t private_mode(mode_t mode) {
-  mode &= S_IRWXU | for_group_and_others;
-  return (mode & S_IRWXO) != 0 ? mode & ~for_group_and_others : mode;
+mode_t mode_without_world_access(mode_t mode) {
+  mode &= S_IRWXU | group_and_other_bits;
+  return (mode & S_IRWXO) != 0 ? mode & ~group_and_other_bits : mode;
 }
 
 /// Removes world access from the directory's files. Best effort: fails for files of other users.
@@ -82,7 +82,7 @@ void remove_world_access(const std::string& directory) {
     struct stat found {};
     if (file.fd() >= 0 && ::fstat(file.fd(), &found) == 0 && S_ISREG(found.st_mode)
         && (found.st_mode & S_IRWXO) != 0)
-      static_cast<void>(::fchmod(file.fd(), private_mode(found.st_mode)));
+      static_cast<void>(::fchmod(file.fd(), mode_without_world_access(found.st_mode)));
   }
 }
 
@@ -96,7 +96,7 @@ std::string parent_directory(const std::string& directory) {
 /// Returns the data's owner, if that is another user. Prefers the owner of the durable mark, which
 /// a node creates first and never replaces, because the directory may belong to the user who
 /// mounted it.
-std::optional<owner> foreign_owner(const std::string& directory) {
+std::optional<file_ownership> data_owner_if_other_user(const std::string& directory) {
   struct stat top {};
   struct stat mark {};
   const bool is_there = ::stat(directory.c_str(), &top) == 0;
@@ -104,19 +104,21 @@ std::optional<owner> foreign_owner(const std::string& directory) {
     return std::nullopt;
   const auto self = ::geteuid();
   if (::stat((directory + "/durable_mark").c_str(), &mark) == 0)
-    return mark.st_uid != self ? std::optional{owner{
-             mark.st_uid, mark.st_gid, private_mode(mark.st_mode), private_mode(top.st_mode)}}
-                               : std::nullopt;
+    return mark.st_uid != self
+             ? std::optional{file_ownership{mark.st_uid, mark.st_gid,
+                                            mode_without_world_access(mark.st_mode),
+                                            mode_without_world_access(top.st_mode)}}
+             : std::nullopt;
   if (self != 0 || top.st_uid == self)
     return std::nullopt; // A new node keeps the files that it creates.
-  return owner{top.st_uid, top.st_gid, S_IRUSR | S_IWUSR, S_IRWXU};
+  return file_ownership{top.st_uid, top.st_gid, S_IRUSR | S_IWUSR, S_IRWXU};
 }
 
 class host_file_system final : public rocksdb::FileSystemWrapper {
 public:
   explicit host_file_system(const std::string& directory)
     : FileSystemWrapper(rocksdb::FileSystem::Default()),
-      owner_(foreign_owner(directory)) {
+      data_owner_(data_owner_if_other_user(directory)) {
     // nop
   }
 
@@ -128,7 +130,7 @@ public:
 
   IOStatus LockFile(const std::string& path, const IOOptions&, rocksdb::FileLock** out,
                     IODebugContext*) override {
-    give_to_owner(path, O_WRONLY | O_CREAT);
+    chown_to_data_owner(path, O_WRONLY | O_CREAT);
     scoped_fd file{path, O_RDWR | O_CREAT};
     if (file.fd() < 0)
       return errno_status(path, errno);
@@ -137,13 +139,13 @@ public:
     whole.l_whence = SEEK_SET;
     if (::fcntl(file.fd(), F_OFD_SETLK, &whole) != 0)
       return errno_status(path, errno);
-    *out = new held_lock{std::move(file)};
+    *out = new held_file_lock{std::move(file)};
     // Version 0.1.0 created world-readable files.
     remove_world_access(path.substr(0, path.rfind('/')));
     return IOStatus::OK();
   }
   IOStatus UnlockFile(rocksdb::FileLock* lock, const IOOptions&, IODebugContext*) override {
-    const std::unique_ptr<held_lock> owned{static_cast<held_lock*>(lock)};
+    const std::unique_ptr<held_file_lock> owned{static_cast<held_file_lock*>(lock)};
     return IOStatus::OK();
   }
 
@@ -173,7 +175,7 @@ public:
   IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                            std::unique_ptr<rocksdb::FSWritableFile>* out,
                            IODebugContext* debug) override {
-    give_to_owner(path, O_WRONLY | O_CREAT);
+    chown_to_data_owner(path, O_WRONLY | O_CREAT);
     // Create the file first, because RocksDB would make it world-readable. An existing file keeps
     // its mode.
     const scoped_fd made{path, O_WRONLY | O_CREAT};
@@ -195,7 +197,7 @@ public:
                      IODebugContext* debug) override {
     if (::mkdir(path.c_str(), S_IRWXU) != 0)
       return target()->CreateDir(path, options, debug); // Lets RocksDB report the error.
-    give_to_owner(path, O_RDONLY | O_DIRECTORY);
+    chown_to_data_owner(path, O_RDONLY | O_DIRECTORY);
     return IOStatus::OK();
   }
   IOStatus CreateDirIfMissing(const std::string& path, const IOOptions& options,
@@ -208,27 +210,28 @@ public:
 private:
   /// Gives a new file to the data's owner before anything is written. Never follows symlinks. Best
   /// effort: without root, only group and mode can change.
-  void give_to_owner(const std::string& path, int flags) const {
-    if (!owner_)
+  void chown_to_data_owner(const std::string& path, int flags) const {
+    if (!data_owner_)
       return;
     const scoped_fd file{path, flags | O_NOFOLLOW};
     struct stat found {};
-    if (file.fd() < 0 || ::fstat(file.fd(), &found) != 0 || found.st_uid == owner_->user
+    if (file.fd() < 0 || ::fstat(file.fd(), &found) != 0 || found.st_uid == data_owner_->user
         || found.st_uid != ::geteuid())
       return;
-    const auto mode = (flags & O_DIRECTORY) != 0 ? owner_->directory_mode : owner_->file_mode;
-    if (::fchown(file.fd(), owner_->user, owner_->group) != 0
-        && ::fchown(file.fd(), static_cast<uid_t>(-1), owner_->group) != 0)
+    const auto mode = (flags & O_DIRECTORY) != 0 ? data_owner_->directory_mode
+                                                 : data_owner_->file_mode;
+    if (::fchown(file.fd(), data_owner_->user, data_owner_->group) != 0
+        && ::fchown(file.fd(), static_cast<uid_t>(-1), data_owner_->group) != 0)
       return; // This user isn't in the owner's group.
     static_cast<void>(::fchmod(file.fd(), mode));
   }
 
-  std::optional<owner> owner_; ///< Empty unless another user owns the data.
+  std::optional<file_ownership> data_owner_; ///< Empty unless another user owns the data.
 };
 
 } // namespace
 
-std::shared_ptr<rocksdb::FileSystem> host_files(const std::string& directory) {
+std::shared_ptr<rocksdb::FileSystem> make_host_file_system(const std::string& directory) {
   return std::make_shared<host_file_system>(directory);
 }
 

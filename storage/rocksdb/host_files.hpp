@@ -22,7 +22,7 @@ struct statvfs; // NOLINT: the system's own name
 namespace quorate::storage {
 
 /// Returns the file system for the given data directory.
-std::shared_ptr<rocksdb::FileSystem> host_files(const std::string& directory);
+std::shared_ptr<rocksdb::FileSystem> make_host_file_system(const std::string& directory);
 
 /// Returns the bytes available to unprivileged users, or nullopt if unknown.
 std::optional<std::uint64_t> free_bytes_of(const struct statvfs& found);

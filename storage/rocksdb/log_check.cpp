@@ -21,7 +21,7 @@ namespace {
 using rocksdb::Slice;
 using rocksdb::Status;
 
-std::string_view bytes_in(const Slice& x) {
+std::string_view to_string_view(const Slice& x) {
   return {x.data(), x.size()};
 }
 
@@ -35,11 +35,11 @@ std::optional<std::uint64_t> write_number_of(std::string_view record) {
 class write_number_reader final : public rocksdb::WriteBatch::Handler {
 public:
   Status PutCF(std::uint32_t, const Slice& key, const Slice& value) override {
-    if (bytes_in(key) != last_write_key)
+    if (to_string_view(key) != last_write_key)
       return Status::OK();
-    if (const auto number = write_number_of(bytes_in(value))) {
-      first = first != 0 ? first : *number;
-      last = *number;
+    if (const auto number = write_number_of(to_string_view(value))) {
+      first_write_number = first_write_number != 0 ? first_write_number : *number;
+      last_write_number = *number;
     }
     return Status::OK();
   }
@@ -50,8 +50,8 @@ public:
     return Status::OK();
   }
 
-  std::uint64_t first = 0; ///< Zero if the batch has no number.
-  std::uint64_t last = 0;
+  std::uint64_t first_write_number = 0; ///< Zero if the batch has no number.
+  std::uint64_t last_write_number = 0;
 };
 
 bool is_sst_file(std::string_view name) {
@@ -61,7 +61,7 @@ bool is_sst_file(std::string_view name) {
 
 /// Returns the write number in an SST file; zero if it has none or a crash left it incomplete;
 /// nullopt if it is currently unreadable.
-std::optional<std::uint64_t> last_write_in(rocksdb::Env* env, const std::string& file) {
+std::optional<std::uint64_t> last_write_number_in_sst(rocksdb::Env* env, const std::string& file) {
   rocksdb::Options options;
   options.env = env;
   rocksdb::SstFileReader reader{options};
@@ -72,8 +72,9 @@ std::optional<std::uint64_t> last_write_in(rocksdb::Env* env, const std::string&
   at->Seek(Slice{last_write_key.data(), last_write_key.size()});
   if (!at->Valid())
     return at->status().ok() ? std::optional<std::uint64_t>{0} : std::nullopt;
-  return bytes_in(at->key()) == last_write_key ? write_number_of(bytes_in(at->value())).value_or(0)
-                                               : 0;
+  return to_string_view(at->key()) == last_write_key
+           ? write_number_of(to_string_view(at->value())).value_or(0)
+           : 0;
 }
 
 } // namespace
@@ -86,8 +87,8 @@ rocksdb_log_check::rocksdb_log_check(rocksdb::Env* env, const std::string& direc
   for (const auto& name : names) {
     if (!is_sst_file(name))
       continue;
-    const auto last = last_write_in(env, folder + name);
-    can_check_ = can_check_ && last;
+    const auto last = last_write_number_in_sst(env, folder + name);
+    all_ssts_readable_ = all_ssts_readable_ && last;
     last_write_number_ = std::max(last_write_number_, last.value_or(0));
   }
 }
@@ -100,12 +101,12 @@ rocksdb::WalFilter::WalProcessingOption rocksdb_log_check::LogRecordFound(
   unsigned long long, const std::string&, const rocksdb::WriteBatch& batch, rocksdb::WriteBatch*,
   bool*) {
   write_number_reader found;
-  if (!can_check_ || !batch.Iterate(&found).ok() || found.first == 0)
+  if (!all_ssts_readable_ || !batch.Iterate(&found).ok() || found.first_write_number == 0)
     return WalProcessingOption::kContinueProcessing; // No evidence of a gap.
-  found_gap_ = found_gap_ || found.first > last_write_number_ + 1;
+  found_gap_ = found_gap_ || found.first_write_number > last_write_number_ + 1;
   if (found_gap_)
     return WalProcessingOption::kCorruptedRecord;
-  last_write_number_ = std::max(last_write_number_, found.last);
+  last_write_number_ = std::max(last_write_number_, found.last_write_number);
   return WalProcessingOption::kContinueProcessing;
 }
 

@@ -30,7 +30,7 @@ public:
 
 private:
   std::uint64_t last_write_number_ = 0; ///< Zero if no write was found.
-  bool can_check_ = true;               ///< False if an SST file is unreadable.
+  bool all_ssts_readable_ = true;       ///< False if an SST file is unreadable.
   bool found_gap_ = false;
 };
 

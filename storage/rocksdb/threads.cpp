@@ -36,8 +36,8 @@ namespace {
 
 class engine_env final : public rocksdb::EnvWrapper {
 public:
-  engine_env(std::unique_ptr<rocksdb::Env> of, std::shared_ptr<rocksdb_threads> threads)
-    : EnvWrapper(std::move(of)),
+  engine_env(std::unique_ptr<rocksdb::Env> base_env, std::shared_ptr<rocksdb_threads> threads)
+    : EnvWrapper(std::move(base_env)),
       threads_(std::move(threads)) {
     // Bypass the legacy `Env` file interface, which reports less precise errors.
     file_system_ = target()->GetFileSystem();
@@ -47,15 +47,16 @@ public:
     return "quorate's host";
   }
 
-  void Schedule(void (*what)(void*), void* with, Priority of, void*, void (*)(void*)) override {
-    threads_->pool(of).SubmitJob([what, with] { what(with); });
+  void Schedule(void (*function)(void*), void* argument, Priority priority, void*,
+                void (*)(void*)) override {
+    threads_->pool(priority).SubmitJob([function, argument] { function(argument); });
   }
   /// Cancels nothing: a queued job still runs, and detects that it is obsolete.
   int UnSchedule(void*, Priority) override {
     return 0;
   }
-  unsigned int GetThreadPoolQueueLen(Priority of) const override {
-    return threads_->pool(of).GetQueueLen();
+  unsigned int GetThreadPoolQueueLen(Priority priority) const override {
+    return threads_->pool(priority).GetQueueLen();
   }
   int ReserveThreads(int, Priority) override {
     return 0;
@@ -66,8 +67,8 @@ public:
   void SetBackgroundThreads(int, Priority) override {
     // nop
   }
-  int GetBackgroundThreads(Priority of) override {
-    return of == HIGH || of == LOW ? 1 : 0;
+  int GetBackgroundThreads(Priority priority) override {
+    return priority == HIGH || priority == LOW ? 1 : 0;
   }
   void IncBackgroundThreadsIfNeeded(int, Priority) override {
     // nop

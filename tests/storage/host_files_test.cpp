@@ -153,7 +153,8 @@ public:
     std::set<std::string> names;
   };
 
-  explicit sync_recording_files(const std::string& on) : FileSystemWrapper(host_files(on)) {
+  explicit sync_recording_files(const std::string& on)
+    : FileSystemWrapper(make_host_file_system(on)) {
     // nop
   }
   const char* Name() const override {
