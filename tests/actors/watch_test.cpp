@@ -19,9 +19,9 @@ namespace {
 
 using updates = result<std::vector<watch_update>>;
 
-class event_loop_watch : public testing::Test {
+class callback_based_watch : public testing::Test {
 public:
-  event_loop_watch() {
+  callback_based_watch() {
     local_cluster_options options;
     options.nodes = 1;
     auto started = local_cluster::start(options);
@@ -41,44 +41,44 @@ public:
   std::optional<quorate::client> client;
 };
 
-std::future<updates> next_of(watch& x) {
+std::future<updates> request_next_updates(watch& x) {
   auto promise = std::make_shared<std::promise<updates>>();
   auto out = promise->get_future();
   x.next([promise](updates all) { promise->set_value(std::move(all)); });
   return out;
 }
 
-TEST_F(event_loop_watch, delivers_available_updates) {
+TEST_F(callback_based_watch, delivers_available_updates) {
   auto jobs = start_watch("job/");
-  auto waits = next_of(jobs);
-  EXPECT_EQ(waits.wait_for(std::chrono::milliseconds{50}), std::future_status::timeout);
+  auto pending_updates = request_next_updates(jobs);
+  EXPECT_EQ(pending_updates.wait_for(std::chrono::milliseconds{50}), std::future_status::timeout);
   ASSERT_TRUE(client->put("job/1", "a"));
-  const auto first = waits.get();
+  const auto first = pending_updates.get();
   ASSERT_TRUE(first && first->size() == 1);
   EXPECT_EQ(first->front().events.at(0).now.value, "a");
 }
 
-TEST_F(event_loop_watch, reports_progress_up_to_a_requested_revision) {
+TEST_F(callback_based_watch, reports_progress_up_to_a_requested_revision) {
   auto jobs = start_watch("job/");
   const auto written = client->put("other", "a");
   ASSERT_TRUE(written);
-  auto waits = next_of(jobs);
+  auto pending_updates = request_next_updates(jobs);
   jobs.report_at(*written);
-  const auto progress = waits.get();
+  const auto progress = pending_updates.get();
   ASSERT_TRUE(progress && progress->size() == 1);
   EXPECT_TRUE(progress->front().events.empty());
   EXPECT_GE(progress->front().at, *written);
 }
 
-TEST_F(event_loop_watch, rejects_a_second_next_while_one_is_pending) {
+TEST_F(callback_based_watch, rejects_a_second_next_while_one_is_pending) {
   auto jobs = start_watch("job/");
-  auto first = next_of(jobs);
-  EXPECT_EQ(next_of(jobs).get().error().code, errc::invalid_argument);
+  auto first = request_next_updates(jobs);
+  EXPECT_EQ(request_next_updates(jobs).get().error().code, errc::invalid_argument);
   ASSERT_TRUE(client->put("job/1", "a"));
   EXPECT_TRUE(first.get());
 }
 
-TEST_F(event_loop_watch, watched_map_reports_staleness_and_resumes_after_an_outage) {
+TEST_F(callback_based_watch, watched_map_reports_staleness_and_resumes_after_an_outage) {
   auto copy = watched_map::start(*client, prefix("flag/"));
   ASSERT_TRUE(copy);
   ASSERT_TRUE(cluster->kill("n1"));
@@ -92,7 +92,7 @@ TEST_F(event_loop_watch, watched_map_reports_staleness_and_resumes_after_an_outa
   EXPECT_EQ(copy->get("flag/dark")->value, "on");
 }
 
-TEST_F(event_loop_watch, watched_map_supports_waiting_for_changes_and_prefix_reads) {
+TEST_F(callback_based_watch, watched_map_supports_waiting_for_changes_and_prefix_reads) {
   ASSERT_TRUE(client->put("flag/a/1", "x"));
   const auto copy = watched_map::start(*client, prefix("flag/"));
   ASSERT_TRUE(copy);
@@ -107,11 +107,11 @@ TEST_F(event_loop_watch, watched_map_supports_waiting_for_changes_and_prefix_rea
   EXPECT_EQ(copy->all().size(), 2U);
 }
 
-TEST_F(event_loop_watch, reports_cluster_shutdown) {
+TEST_F(callback_based_watch, reports_cluster_shutdown) {
   auto jobs = start_watch("job/");
-  auto waits = next_of(jobs);
+  auto pending_updates = request_next_updates(jobs);
   cluster.reset();
-  EXPECT_EQ(waits.get().error().code, errc::shutting_down);
+  EXPECT_EQ(pending_updates.get().error().code, errc::shutting_down);
 }
 
 } // namespace

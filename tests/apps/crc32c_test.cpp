@@ -8,7 +8,7 @@
 namespace quorate::app {
 namespace {
 
-std::uint32_t sum_of(std::string_view bytes, std::uint32_t before = 0) {
+std::uint32_t checksum_of(std::string_view bytes, std::uint32_t before = 0) {
   return crc32c(before, bytes.data(), bytes.size());
 }
 
@@ -16,10 +16,10 @@ std::uint32_t sum_of(std::string_view bytes, std::uint32_t before = 0) {
 TEST(crc32c, matches_the_standard_test_vectors) {
   if (!has_crc32c())
     GTEST_SKIP() << "this processor has no instruction for it";
-  EXPECT_EQ(sum_of("123456789"), 0xe3069283U);
-  EXPECT_EQ(sum_of(std::string(32, '\0')), 0x8a9136aaU);
-  EXPECT_EQ(sum_of(std::string(32, '\xff')), 0x62a8ab43U);
-  EXPECT_EQ(sum_of(""), 0U);
+  EXPECT_EQ(checksum_of("123456789"), 0xe3069283U);
+  EXPECT_EQ(checksum_of(std::string(32, '\0')), 0x8a9136aaU);
+  EXPECT_EQ(checksum_of(std::string(32, '\xff')), 0x62a8ab43U);
+  EXPECT_EQ(checksum_of(""), 0U);
 }
 
 TEST(crc32c, can_be_computed_incrementally) {
@@ -27,7 +27,8 @@ TEST(crc32c, can_be_computed_incrementally) {
     GTEST_SKIP() << "this processor has no instruction for it";
   constexpr std::string_view all = "a record of the log, of an odd length";
   for (std::size_t cut = 0; cut <= all.size(); ++cut)
-    EXPECT_EQ(sum_of(all.substr(cut), sum_of(all.substr(0, cut))), sum_of(all)) << cut;
+    EXPECT_EQ(checksum_of(all.substr(cut), checksum_of(all.substr(0, cut))), checksum_of(all))
+      << cut;
 }
 
 } // namespace

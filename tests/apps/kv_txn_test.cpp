@@ -14,23 +14,23 @@ namespace {
 
 using testing::HasSubstr;
 
-result<txn> read_lines(const std::string& text) {
+result<txn> parse_txn_text(const std::string& text) {
   static const auto table = all_verbs({});
   return parse_txn(text, table);
 }
 
 TEST(txn_lines, have_comparisons_and_two_branches) {
-  const auto parsed = read_lines("# A comment is no part.\n"
-                                 "version(job/7) = 0\n"
-                                 "mod(\"a b\") != \"17\"\n"
-                                 "value('a)') > x\n"
-                                 "lease(k)=7F\r\n"
-                                 "create(job/ --prefix) < 9\n"
-                                 "\n"
-                                 "put job/7 \"n\\x001\" --previous\n"
-                                 "del waiting/ --prefix\n"
-                                 "\n"
-                                 "get job/7 --limit 3\n");
+  const auto parsed = parse_txn_text("# A comment is no part.\n"
+                                     "version(job/7) = 0\n"
+                                     "mod(\"a b\") != \"17\"\n"
+                                     "value('a)') > x\n"
+                                     "lease(k)=7F\r\n"
+                                     "create(job/ --prefix) < 9\n"
+                                     "\n"
+                                     "put job/7 \"n\\x001\" --previous\n"
+                                     "del waiting/ --prefix\n"
+                                     "\n"
+                                     "get job/7 --limit 3\n");
   ASSERT_TRUE(parsed) << parsed.error().message;
   ASSERT_EQ(parsed->when.size(), 5U);
   EXPECT_EQ(parsed->when[0].field, compared_field::version);
@@ -53,7 +53,7 @@ TEST(txn_lines, have_comparisons_and_two_branches) {
 }
 
 TEST(txn_lines, start_with_an_empty_line_if_there_are_no_comparisons) {
-  const auto parsed = read_lines("\xef\xbb\xbf\nput a b\n\n\n\n");
+  const auto parsed = parse_txn_text("\xef\xbb\xbf\nput a b\n\n\n\n");
   ASSERT_TRUE(parsed) << parsed.error().message;
   EXPECT_TRUE(parsed->when.empty());
   EXPECT_EQ(parsed->then.size(), 1U);
@@ -61,7 +61,7 @@ TEST(txn_lines, start_with_an_empty_line_if_there_are_no_comparisons) {
 
 TEST(txn_lines, report_syntax_errors) {
   const auto refused = [](const std::string& text, const char* message) {
-    const auto parsed = read_lines(text);
+    const auto parsed = parse_txn_text(text);
     ASSERT_FALSE(parsed) << text;
     EXPECT_THAT(parsed.error().message, HasSubstr(message));
   };

@@ -52,7 +52,7 @@ TEST(kv_lock, passes_the_token_and_returns_the_commands_exit_code) {
 }
 
 /// Runs a command that waits for `name` while another client holds it.
-outcome run_while_held(const std::string& name, const std::vector<std::string>& command) {
+outcome run_while_lock_is_held(const std::string& name, const std::vector<std::string>& command) {
   command_cluster quorate{1};
   auto store = quorate.nodes().client();
   const auto held = store.lock(name);
@@ -61,20 +61,20 @@ outcome run_while_held(const std::string& name, const std::vector<std::string>& 
 }
 
 TEST(kv_lock, times_out_while_another_client_holds_the_lock) {
-  const auto late = run_while_held("job", {"kv", "lock", "job", "--wait", "200ms", "true"});
+  const auto late = run_while_lock_is_held("job", {"kv", "lock", "job", "--wait", "200ms", "true"});
   EXPECT_EQ(late.code, exit_failed) << late;
   EXPECT_THAT(late.err, HasSubstr("another client holds the lock"));
 }
 
 TEST(kv_elect, times_out_while_another_client_leads) {
-  const auto late = run_while_held("scheduler",
-                                   {"kv", "elect", "scheduler", "n2", "--wait", "200ms"});
+  const auto late = run_while_lock_is_held("scheduler",
+                                           {"kv", "elect", "scheduler", "n2", "--wait", "200ms"});
   EXPECT_EQ(late.code, exit_failed) << late;
   EXPECT_THAT(late.err, HasSubstr("another client holds the lock"));
 }
 
 /// Runs `kv lock job` with this command, and takes the lock away while it runs.
-outcome run_until_lost(const std::vector<std::string>& command) {
+outcome run_and_lose_lock(const std::vector<std::string>& command) {
   command_cluster quorate{1};
   auto store = quorate.nodes().client();
   auto running = std::async(std::launch::async, [&] {
@@ -91,13 +91,13 @@ outcome run_until_lost(const std::vector<std::string>& command) {
 }
 
 TEST(kv_lock, terminates_the_command_when_the_lock_is_lost) {
-  const auto ended = run_until_lost({"sleep", "60"});
+  const auto ended = run_and_lose_lock({"sleep", "60"});
   EXPECT_EQ(ended.code, 128 + 15) << ended;
   EXPECT_THAT(ended.err, HasSubstr("'job' is lost"));
 }
 
 TEST(kv_lock, never_exits_with_0_after_losing_the_lock) {
-  const auto ended = run_until_lost(
+  const auto ended = run_and_lose_lock(
     {"sh", "-c", "trap 'exit 0' TERM; while :; do sleep 0.01; done"});
   EXPECT_NE(ended.code, exit_ok) << "'kv lock job -- this && that' would go on";
 }

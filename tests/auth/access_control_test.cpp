@@ -29,17 +29,17 @@ local_cluster cluster_with_copy_procedure() {
 }
 
 /// Ann may read and write `shop/`.
-class with_auth_enabled : public testing::Test {
+class auth_enabled_test : public testing::Test {
 protected:
-  with_auth_enabled() {
+  auth_enabled_test() {
     EXPECT_EQ(access.enable().error().code, errc::unknown_user);
     EXPECT_TRUE(
       access.add_user("root") && access.grant_role("root", "root") && access.add_role("shop")
       && access.grant("shop", {access_mode::read_write, prefix("shop/")}) && access.add_user("ann")
-      && access.grant_role("ann", "shop") && trusted.put("secret", "s") && access.enable());
+      && access.grant_role("ann", "shop") && trusted_client.put("secret", "s") && access.enable());
   }
 
-  token_state find(const std::string& token) const {
+  token_state look_up_token(const std::string& token) const {
     std::promise<token_state> found;
     access.find_token(token,
                       [&found](const result<token_state>& x) { found.set_value(x.value()); });
@@ -47,44 +47,45 @@ protected:
   }
 
   local_cluster nodes = cluster_with_copy_procedure();
-  client trusted = nodes.client();
-  access_control access{trusted};
-  client ann = trusted.on_behalf_of({proof::certificate, "ann", 0, false});
+  client trusted_client = nodes.client();
+  access_control access{trusted_client};
+  client client_as_ann = trusted_client.on_behalf_of({proof::certificate, "ann", 0, false});
 };
 
-TEST_F(with_auth_enabled, a_user_can_access_only_permitted_keys) {
-  EXPECT_TRUE(ann.put("shop/a", "1"));
-  EXPECT_EQ(ann.range(prefix("shop/")).value().entries.size(), 1U);
-  EXPECT_EQ(ann.put("secret", "mine").error().code, errc::not_authorised);
-  EXPECT_EQ(ann.get("secret").error().code, errc::not_authorised);
-  EXPECT_EQ(ann.range(prefix("")).error().code, errc::not_authorised);
-  EXPECT_EQ(ann.watch(prefix("")).error().code, errc::not_authorised);
-  EXPECT_EQ(ann.compact(revision{1}).error().code, errc::not_authorised);
-  EXPECT_EQ(backup::save(ann, [](std::string_view) { return result<void>{}; }).error().code,
-            errc::not_authorised);
-  EXPECT_TRUE(ann.lock("shop/door"));
-  EXPECT_EQ(ann.lock("door").error().code, errc::not_authorised);
+TEST_F(auth_enabled_test, a_user_can_access_only_permitted_keys) {
+  EXPECT_TRUE(client_as_ann.put("shop/a", "1"));
+  EXPECT_EQ(client_as_ann.range(prefix("shop/")).value().entries.size(), 1U);
+  EXPECT_EQ(client_as_ann.put("secret", "mine").error().code, errc::not_authorised);
+  EXPECT_EQ(client_as_ann.get("secret").error().code, errc::not_authorised);
+  EXPECT_EQ(client_as_ann.range(prefix("")).error().code, errc::not_authorised);
+  EXPECT_EQ(client_as_ann.watch(prefix("")).error().code, errc::not_authorised);
+  EXPECT_EQ(client_as_ann.compact(revision{1}).error().code, errc::not_authorised);
+  EXPECT_EQ(
+    backup::save(client_as_ann, [](std::string_view) { return result<void>{}; }).error().code,
+    errc::not_authorised);
+  EXPECT_TRUE(client_as_ann.lock("shop/door"));
+  EXPECT_EQ(client_as_ann.lock("door").error().code, errc::not_authorised);
   ASSERT_TRUE(access.disable());
-  EXPECT_EQ(ann.get("secret").value()->value, "s");
+  EXPECT_EQ(client_as_ann.get("secret").value()->value, "s");
 }
 
-TEST_F(with_auth_enabled, a_procedure_has_the_permissions_of_its_caller) {
-  EXPECT_EQ(ann.call("copy", "secret").error().code, errc::not_authorised);
-  EXPECT_FALSE(trusted.get("shop/copy").value());
-  EXPECT_TRUE(ann.call("copy", "shop/a"));
-  EXPECT_EQ(trusted.call("copy", "secret").value().answer, "s");
+TEST_F(auth_enabled_test, a_procedure_has_the_permissions_of_its_caller) {
+  EXPECT_EQ(client_as_ann.call("copy", "secret").error().code, errc::not_authorised);
+  EXPECT_FALSE(trusted_client.get("shop/copy").value());
+  EXPECT_TRUE(client_as_ann.call("copy", "shop/a"));
+  EXPECT_EQ(trusted_client.call("copy", "secret").value().answer, "s");
 }
 
-TEST_F(with_auth_enabled, revoking_a_permission_cancels_the_watch_before_later_events) {
-  auto watching = ann.watch(prefix("shop/")).value();
-  ASSERT_TRUE(access.add_role("unrelated") && trusted.put("shop/before", "1"));
+TEST_F(auth_enabled_test, revoking_a_permission_cancels_the_watch_before_later_events) {
+  auto watching = client_as_ann.watch(prefix("shop/")).value();
+  ASSERT_TRUE(access.add_role("unrelated") && trusted_client.put("shop/before", "1"));
   EXPECT_TRUE(watching.next());
-  ASSERT_TRUE(access.revoke("shop", prefix("shop/")) && trusted.put("shop/after", "2"));
+  ASSERT_TRUE(access.revoke("shop", prefix("shop/")) && trusted_client.put("shop/after", "2"));
   EXPECT_EQ(watching.next().error().code, errc::not_authorised);
 }
 
-TEST_F(with_auth_enabled, a_user_can_read_its_own_roles_but_not_administer_auth) {
-  const access_control as_ann{ann};
+TEST_F(auth_enabled_test, a_user_can_read_its_own_roles_but_not_administer_auth) {
+  const access_control as_ann{client_as_ann};
   EXPECT_THAT(as_ann.roles_of("ann").value(), ElementsAre("shop"));
   EXPECT_EQ(as_ann.permissions_of("shop").value().at(0).keys.to, "shop0");
   EXPECT_EQ(as_ann.users().error().code, errc::not_authorised);
@@ -94,7 +95,7 @@ TEST_F(with_auth_enabled, a_user_can_read_its_own_roles_but_not_administer_auth)
             errc::not_authorised);
 }
 
-TEST_F(with_auth_enabled, changing_a_password_invalidates_its_tokens) {
+TEST_F(auth_enabled_test, changing_a_password_invalidates_its_tokens) {
   EXPECT_EQ(access.check_password("ann", "").error().code, errc::wrong_password);
   ASSERT_TRUE(access.set_password("ann", password_hash::of("open sesame").value()));
   EXPECT_EQ(access.check_password("ann", "open").error().code, errc::wrong_password);
@@ -102,14 +103,15 @@ TEST_F(with_auth_enabled, changing_a_password_invalidates_its_tokens) {
             errc::wrong_password);
   const auto holder = access.check_password("ann", "open sesame").value();
   const auto token = access.issue_token(holder, std::chrono::minutes{5}).value();
-  EXPECT_EQ(find(token).holder.user, "ann");
-  EXPECT_TRUE(trusted.on_behalf_of(holder).put("shop/a", "1"));
+  EXPECT_EQ(look_up_token(token).holder.user, "ann");
+  EXPECT_TRUE(trusted_client.on_behalf_of(holder).put("shop/a", "1"));
   ASSERT_TRUE(access.set_password("ann", {}));
-  EXPECT_EQ(find(token).holder.by, proof::invalid);
-  EXPECT_EQ(trusted.on_behalf_of(holder).put("shop/a", "2").error().code, errc::invalid_token);
+  EXPECT_EQ(look_up_token(token).holder.by, proof::invalid);
+  EXPECT_EQ(trusted_client.on_behalf_of(holder).put("shop/a", "2").error().code,
+            errc::invalid_token);
 }
 
-TEST_F(with_auth_enabled, accepts_a_password_hash_from_etcd) {
+TEST_F(auth_enabled_test, accepts_a_password_hash_from_etcd) {
   // The hash of "secret" from Go's bcrypt, which etcd uses.
   ASSERT_TRUE(access.set_password(
     "ann",

@@ -30,7 +30,7 @@ public:
     first.kind = raft::entry_kind::membership;
     first.config = std::make_shared<const raft::configuration>(bootstrap.config);
     state.apply(first);
-    session = open({});
+    session = open_session({});
     for (const change& each :
          {change{operation::add_user, "root"}, change{operation::grant_role, "root", "root"},
           change{operation::add_user, "ann", {}, "hash"}, change{operation::add_role, {}, "shop"},
@@ -38,14 +38,14 @@ public:
       apply(each);
   }
 
-  kv::session_id open(const principal& caller) {
+  kv::session_id open_session(const principal& caller) {
     return std::get<kv::session_opened>(apply_entry(kv::make_open_session_entry(), caller)).session;
   }
   errc apply(change request, const principal& caller = {}) {
     const auto entry = kv::make_auth_entry({session, ++sequence_, 1, std::move(request)});
     return std::get<kv::change_result>(apply_entry(entry, caller)).outcome;
   }
-  errc grant_to(const std::string& role, mode allows, kv::key_range keys) {
+  errc grant_permission(const std::string& role, mode allows, kv::key_range keys) {
     return apply({operation::grant_keys, {}, role, {}, {allows, std::move(keys)}});
   }
   errc execute(kv::change request, const principal& caller = {}) {
@@ -87,11 +87,11 @@ inline kv::txn single_step_txn(kv::txn_step step) {
   return {{{{}, {std::move(step)}, {}}}};
 }
 
-inline kv::put_step put_of(std::string key, lease_id lease = {}, bool previous = false) {
+inline kv::put_step make_put_step(std::string key, lease_id lease = {}, bool previous = false) {
   return {std::move(key), "v", lease, false, false, previous};
 }
 
-inline kv::range_query query_of(kv::key_range keys) {
+inline kv::range_query make_range_query(kv::key_range keys) {
   kv::range_query out;
   out.keys = std::move(keys);
   return out;

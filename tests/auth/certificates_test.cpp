@@ -13,9 +13,9 @@ namespace quorate::network {
 namespace {
 
 /// One node; the user `billing` has the role `billing`, which allows nothing yet.
-class a_client_with_a_certificate : public testing::Test {
+class client_certificate_test : public testing::Test {
 protected:
-  a_client_with_a_certificate() {
+  client_certificate_test() {
     EXPECT_TRUE(member.provision(quick_policy())
                 && member.wait_until_joined(std::chrono::minutes{1}));
     EXPECT_TRUE(access.add_user("root") && access.grant_role("root", "root")
@@ -23,7 +23,7 @@ protected:
                 && access.grant_role("billing", "billing"));
   }
 
-  node start() const {
+  node start_node() const {
     auto options = options_of("n1");
     options.tls = files.make(certificate_role::node, "n1");
     return node::start(options).value();
@@ -33,23 +33,23 @@ protected:
     to.tls = files.make(certificate_role::client, name);
     return remote_cluster::connect(to).value();
   }
-  void grant(const std::vector<permission>& all) const {
+  void grant_to_billing_role(const std::vector<permission>& all) const {
     for (const auto& each : all)
       ASSERT_TRUE(access.grant("billing", each));
   }
 
   const certificate_files files;
-  node member = start();
+  node member = start_node();
   access_control access{member.client()};
 };
 
-TEST_F(a_client_with_a_certificate, acts_as_its_certificate_user_and_cannot_impersonate) {
+TEST_F(client_certificate_test, acts_as_its_certificate_user_and_cannot_impersonate) {
   auto outside = connect("billing");
   auto billing = outside.client();
   EXPECT_TRUE(billing.put("other", "while rights are off"));
   EXPECT_EQ(access_control{billing}.grant_role("billing", "root").error().code,
             errc::not_authorised);
-  grant({{access_mode::read_write, prefix("bills/")}});
+  grant_to_billing_role({{access_mode::read_write, prefix("bills/")}});
   ASSERT_TRUE(access.enable());
   EXPECT_TRUE(billing.put("bills/1", "x"));
   EXPECT_EQ(billing.get("other").error().code, errc::not_authorised);
@@ -60,8 +60,8 @@ TEST_F(a_client_with_a_certificate, acts_as_its_certificate_user_and_cannot_impe
   EXPECT_EQ(connect("stranger").client().put("bills/1", "y").error().code, errc::not_authorised);
 }
 
-TEST_F(a_client_with_a_certificate, can_call_shards_only_with_read_permission) {
-  grant(permissions_for_shards("carts"));
+TEST_F(client_certificate_test, can_call_shards_only_with_read_permission) {
+  grant_to_billing_role(permissions_for_shards("carts"));
   ASSERT_TRUE(access.enable());
   shard_callbacks callbacks;
   callbacks.on_call = [](incoming_call x) { x.answer("for " + std::string{x.caller()}); };
@@ -81,8 +81,8 @@ TEST_F(a_client_with_a_certificate, can_call_shards_only_with_read_permission) {
   EXPECT_TRUE(wait_until([&] { return static_cast<bool>(carts.call("k", "")); }));
 }
 
-TEST_F(a_client_with_a_certificate, uses_the_queue_that_it_was_granted) {
-  grant(permissions_for_queue("mails"));
+TEST_F(client_certificate_test, uses_the_queue_that_it_was_granted) {
+  grant_to_billing_role(permissions_for_queue("mails"));
   ASSERT_TRUE(access.enable());
   auto outside = connect("billing");
   queue mails{outside.client(), "mails"};
@@ -96,7 +96,7 @@ TEST_F(a_client_with_a_certificate, uses_the_queue_that_it_was_granted) {
             errc::not_authorised);
 }
 
-TEST_F(a_client_with_a_certificate, sees_status_and_members_but_no_more) {
+TEST_F(client_certificate_test, sees_status_and_members_but_no_more) {
   ASSERT_TRUE(access.enable());
   auto outside = connect("stranger");
   EXPECT_EQ(outside.membership().nodes().value().rows.size(), 1U);
@@ -106,10 +106,10 @@ TEST_F(a_client_with_a_certificate, sees_status_and_members_but_no_more) {
 }
 
 /// `billing` and `shop` have a queue each.
-class two_confined_users : public a_client_with_a_certificate {
+class two_restricted_users_test : public client_certificate_test {
 protected:
-  two_confined_users() {
-    grant(permissions_for_queue("bills"));
+  two_restricted_users_test() {
+    grant_to_billing_role(permissions_for_queue("bills"));
     EXPECT_TRUE(access.add_user("shop") && access.add_role("shop")
                 && access.grant_role("shop", "shop"));
     for (const auto& each : permissions_for_queue("mails"))
@@ -124,38 +124,43 @@ protected:
     to.work_lease = std::chrono::seconds{2};
     return remote_cluster::connect(to).value();
   }
-  static txn put_entry(const std::string& process, lease_id lease) {
+  static txn make_presence_put_txn(const std::string& process, lease_id lease) {
     txn out;
-    out.then = {put_request{entries + process, "forged", lease}};
+    out.then = {put_request{presence_prefix + process, "forged", lease}};
     return out;
   }
 
-  static inline const std::string entries = "_quorate/1/process/";
+  static inline const std::string presence_prefix = "_quorate/1/process/";
 };
 
-TEST_F(two_confined_users, change_only_their_own_presence_entries) {
+TEST_F(two_restricted_users_test, change_only_their_own_presence_entries) {
   auto billing = connect_process("billing", "b1");
   const auto announced = presence::announce(billing.client(), "10.0.0.1:80", {}).value();
-  const auto lease_of_billing = member.client().range(only(entries + "b1"))->entries.at(0).lease;
+  const auto
+    lease_of_billing = member.client().range(only(presence_prefix + "b1"))->entries.at(0).lease;
   auto outside = connect_process("shop", "s1");
   auto shop = outside.client();
   const auto lease = shop.grant(std::chrono::minutes{1}).value().id;
 
-  EXPECT_EQ(shop.put(entries + "b1", "forged").error().code, errc::not_authorised);
-  EXPECT_EQ(shop.erase(entries + "b1").error().code, errc::not_authorised);
+  EXPECT_EQ(shop.put(presence_prefix + "b1", "forged").error().code, errc::not_authorised);
+  EXPECT_EQ(shop.erase(presence_prefix + "b1").error().code, errc::not_authorised);
   EXPECT_EQ(shop.revoke(lease_of_billing).error().code, errc::not_authorised);
   for (const char* name : {"b1", "n1", "billing"}) // A process, a node, and another user.
-    EXPECT_EQ(shop.run(put_entry(name, lease)).error().code, errc::not_authorised) << name;
+    EXPECT_EQ(shop.run(make_presence_put_txn(name, lease)).error().code, errc::not_authorised)
+      << name;
   for (const char* key : {"b1/announced", "n1/announced", "s2/other"})
-    EXPECT_EQ(shop.run(put_entry(key, lease)).error().code, errc::not_authorised) << key;
-  EXPECT_EQ(shop.run(put_entry("s2", {})).error().code, errc::not_authorised) << "without a lease";
-  EXPECT_EQ(shop.run(put_entry("s2", lease_of_billing)).error().code, errc::not_authorised);
-  EXPECT_TRUE(shop.run(put_entry("s2", lease)));
-  EXPECT_TRUE(shop.run(put_entry("s2", lease)));
+    EXPECT_EQ(shop.run(make_presence_put_txn(key, lease)).error().code, errc::not_authorised)
+      << key;
+  EXPECT_EQ(shop.run(make_presence_put_txn("s2", {})).error().code, errc::not_authorised)
+    << "without a lease";
+  EXPECT_EQ(shop.run(make_presence_put_txn("s2", lease_of_billing)).error().code,
+            errc::not_authorised);
+  EXPECT_TRUE(shop.run(make_presence_put_txn("s2", lease)));
+  EXPECT_TRUE(shop.run(make_presence_put_txn("s2", lease)));
   EXPECT_TRUE(shop.revoke(lease));
 }
 
-TEST_F(two_confined_users, repair_entries_that_a_wider_role_has_damaged) {
+TEST_F(two_restricted_users_test, repair_entries_that_a_wider_role_has_damaged) {
   auto billing = connect_process("billing", "b1");
   const auto announced = presence::announce(billing.client(), "10.0.0.1:80", {}).value();
   ASSERT_FALSE(may_change_other_processes(access.permissions_of("shop").value()));
@@ -164,14 +169,15 @@ TEST_F(two_confined_users, repair_entries_that_a_wider_role_has_damaged) {
   auto outside = connect_process("shop", "s1");
   auto shop = outside.client();
   const auto is_repaired = [&] {
-    const auto found = shop.range(only(entries + "b1")).value().entries;
+    const auto found = shop.range(only(presence_prefix + "b1")).value().entries;
     return !found.empty() && found[0].value == "10.0.0.1:80" && found[0].lease;
   };
-  ASSERT_TRUE(shop.put(entries + "b1", "without a lease"));
+  ASSERT_TRUE(shop.put(presence_prefix + "b1", "without a lease"));
   EXPECT_TRUE(wait_until(is_repaired));
-  ASSERT_TRUE(shop.erase(entries + "b1"));
+  ASSERT_TRUE(shop.erase(presence_prefix + "b1"));
   EXPECT_TRUE(wait_until(is_repaired));
-  ASSERT_TRUE(shop.run(put_entry("b1", shop.grant(std::chrono::minutes{1}).value().id)));
+  ASSERT_TRUE(
+    shop.run(make_presence_put_txn("b1", shop.grant(std::chrono::minutes{1}).value().id)));
   EXPECT_TRUE(wait_until(is_repaired));
 }
 

@@ -33,8 +33,8 @@ public:
     first_node_options node;
     node.name = "n1";
     node.storage = storage_id{31, 32};
-    node.cluster = new_fingerprint;
-    auto batch = make_restore_batch(source.header(), source.image(), node);
+    node.cluster = restored_cluster_fingerprint;
+    auto batch = make_restore_batch(backup_source.header(), backup_source.snapshot_bytes(), node);
     EXPECT_TRUE(batch) << to_string(batch.error());
     if (auto done = store.write(std::move(*batch)); !done)
       return done;
@@ -43,7 +43,7 @@ public:
     return store.close();
   }
 
-  storage::recovered read() {
+  storage::recovered load_storage() {
     storage::rocksdb_store store{options_};
     auto found = store.load();
     EXPECT_TRUE(found) << to_string(found.error());
@@ -51,7 +51,7 @@ public:
   }
 
   std::shared_ptr<simulated_disk> disk = std::make_shared<simulated_disk>();
-  const saved_store source;
+  const sample_backup backup_source;
 
 private:
   storage::rocksdb_store::options options_;
@@ -59,17 +59,17 @@ private:
 
 /// Expects the storage to be fully restored, or to be empty and accept another restore.
 void expect_empty_or_restored(crashable_restore& target, bool acknowledged) {
-  auto found = target.read();
+  auto found = target.load_storage();
   EXPECT_EQ(found.damage.code, errc::none) << to_string(found.damage);
   if (!found.identity) {
     EXPECT_FALSE(acknowledged);
     EXPECT_EQ(found.image, nullptr);
     ASSERT_TRUE(target.restore()) << "it can be tried again";
-    found = target.read();
+    found = target.load_storage();
   }
   ASSERT_TRUE(found.identity);
-  EXPECT_EQ(found.identity->cluster, new_fingerprint);
-  EXPECT_TRUE(find_earlier_restoration(target.source.header(), found));
+  EXPECT_EQ(found.identity->cluster, restored_cluster_fingerprint);
+  EXPECT_TRUE(find_earlier_restoration(target.backup_source.header(), found));
 }
 
 void inject_crash(crashable_restore& target, int crash_kind) {

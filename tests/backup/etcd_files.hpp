@@ -15,9 +15,9 @@
 namespace quorate::backup {
 
 /// Maps bucket name to key to value.
-using database = std::map<std::string, std::map<std::string, std::string>>;
+using bolt_contents = std::map<std::string, std::map<std::string, std::string>>;
 
-inline std::string file_of(const bolt::bucket_generators& all, std::size_t page_bytes) {
+inline std::string encode_bolt_file(const bolt::bucket_generators& all, std::size_t page_bytes) {
   std::string out;
   const auto written = bolt::write(all, bolt::compute_layout(all, page_bytes), [&out](auto bytes) {
     out += bytes;
@@ -27,25 +27,25 @@ inline std::string file_of(const bolt::bucket_generators& all, std::size_t page_
   return out;
 }
 
-inline std::string file_of(const database& from, std::size_t page_bytes = 4'096) {
+inline std::string encode_bolt_file(const bolt_contents& from, std::size_t page_bytes = 4'096) {
   bolt::bucket_generators contents;
   for (const auto& bucket : from)
     contents[bucket.first] = [&bucket](const bolt::record_sink& put) {
       for (const auto& [key, value] : bucket.second)
         put(key, value);
     };
-  return file_of(contents, page_bytes);
+  return encode_bolt_file(contents, page_bytes);
 }
 
 inline std::string export_to_etcd(const machine::machine& from, std::size_t page_bytes = 4'096) {
   const auto image = from.encode_snapshot();
   const auto outline = machine::view_snapshot(image);
   QUORATE_CHECK(outline, "error", to_string(outline.error()));
-  return file_of(etcd::buckets_of(*outline, log_index{9}, 0), page_bytes);
+  return encode_bolt_file(etcd::buckets_of(*outline, log_index{9}, 0), page_bytes);
 }
 
 /// `file` must outlive the reader.
-inline result<bolt::reader> reader_of(std::string_view file) {
+inline result<bolt::reader> open_bolt_reader(std::string_view file) {
   const bolt::byte_source from = [file](std::uint64_t offset, std::size_t count, std::string& to) {
     QUORATE_CHECK(offset <= file.size() && count <= file.size() - offset, "offset", offset);
     to += file.substr(offset, count);
@@ -55,9 +55,10 @@ inline result<bolt::reader> reader_of(std::string_view file) {
   return layout ? bolt::reader::open(from, *layout) : layout.error();
 }
 
-inline result<etcd::import_result> imported_from(std::string_view file,
-                                                 const etcd::import_options& options = {0, true}) {
-  auto from = reader_of(file);
+inline result<etcd::import_result> import_etcd_file(std::string_view file,
+                                                    const etcd::import_options& options = {0,
+                                                                                           true}) {
+  auto from = open_bolt_reader(file);
   return from ? etcd::import_snapshot(*from, options) : from.error();
 }
 

@@ -20,7 +20,7 @@ namespace {
 namespace names = etcd::names;
 
 /// Returns all records at revision `at` (0: current), encoded for comparison.
-std::string keys_at(const kv::store& in, std::uint64_t at = 0) {
+std::string encoded_records_at(const kv::store& in, std::uint64_t at = 0) {
   kv::range_query query;
   query.at_revision = revision{at};
   const auto found = in.range(query);
@@ -46,7 +46,7 @@ kv::change random_change(base::random& rng, const kv::store& store) {
   return out;
 }
 
-machine::machine random_state(std::uint64_t seed) {
+machine::machine make_random_machine(std::uint64_t seed) {
   base::random rng{seed};
   kv::store out;
   out.enable_history();
@@ -59,7 +59,7 @@ machine::machine random_state(std::uint64_t seed) {
 }
 
 /// Lists the keys of all events from revision `first` on, in order.
-std::string events_from(const kv::store& in, revision first) {
+std::string describe_events_since(const kv::store& in, revision first) {
   std::string out;
   for (auto i = in.events().first_at_or_after(first); i != in.events().end_event_number(); ++i)
     out += in.events().event_at(i).key->first + (in.events().event_at(i).is_deletion ? "-" : "+");
@@ -67,31 +67,31 @@ std::string events_from(const kv::store& in, revision first) {
 }
 
 /// Builds a database as etcd would write it.
-struct etcd_data {
+struct etcd_database_builder {
   void put(std::uint64_t at, const std::string& key, const std::string& value,
            std::uint64_t lease = 0) {
     records[names::keys]
            [etcd::encode_record(etcd::revision_key{revision{at}})] = etcd::encode_record(
              etcd::key_value{key, revision{at}, revision{at}, 1, value, lease_id{lease}});
   }
-  void compact(const char* meta_key, std::uint64_t to) {
+  void set_compaction_revision(const char* meta_key, std::uint64_t to) {
     records[names::meta][meta_key] = etcd::encode_record(etcd::revision_key{revision{to}});
   }
-  void add(const etcd::user& x) {
+  void add_user(const etcd::user& x) {
     records[names::users][x.name] = etcd::encode_record(x);
   }
-  result<etcd::import_result> import(const etcd::import_options& how = {0, true}) const {
-    return imported_from(file_of(records), how);
+  result<etcd::import_result> import(const etcd::import_options& options = {0, true}) const {
+    return import_etcd_file(encode_bolt_file(records), options);
   }
 
-  database records{{names::keys, {}}, {names::meta, {}}};
+  bolt_contents records{{names::keys, {}}, {names::meta, {}}};
 };
 
 TEST(an_etcd_snapshot, round_trips_every_readable_revision) {
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     SCOPED_TRACE(seed);
-    const auto state = random_state(seed);
-    const auto back = imported_from(export_to_etcd(state, 256));
+    const auto state = make_random_machine(seed);
+    const auto back = import_etcd_file(export_to_etcd(state, 256));
     ASSERT_TRUE(back) << to_string(back.error());
     const auto& original = state.store();
     const auto& imported_store = back->state.store();
@@ -99,10 +99,10 @@ TEST(an_etcd_snapshot, round_trips_every_readable_revision) {
     ASSERT_EQ(imported_store.oldest_revision_in_memory(), original.oldest_revision_in_memory());
     for (auto at = original.oldest_revision_in_memory().value;
          at <= original.current_revision().value; ++at)
-      ASSERT_EQ(keys_at(imported_store, at), keys_at(original, at)) << at;
+      ASSERT_EQ(encoded_records_at(imported_store, at), encoded_records_at(original, at)) << at;
     const revision after_compaction{original.oldest_revision_in_memory().value + 1};
-    EXPECT_EQ(events_from(imported_store, after_compaction),
-              events_from(original, after_compaction));
+    EXPECT_EQ(describe_events_since(imported_store, after_compaction),
+              describe_events_since(original, after_compaction));
     EXPECT_EQ(imported_store.leases().hash(), original.leases().hash());
     EXPECT_EQ(base::decode<kv::store>(base::encode(imported_store)).value().state_hash(),
               imported_store.state_hash());
@@ -110,27 +110,28 @@ TEST(an_etcd_snapshot, round_trips_every_readable_revision) {
 }
 
 TEST(an_etcd_snapshot, gives_the_same_keys_without_its_history) {
-  const saved_store from;
-  const auto back = imported_from(export_to_etcd(from.state), {0, false}).value();
-  EXPECT_EQ(keys_at(back.state.store()), keys_at(from.state.store()));
-  EXPECT_EQ(back.state.store().oldest_revision_in_memory(), from.state.store().current_revision());
+  const sample_backup from;
+  const auto back = import_etcd_file(export_to_etcd(from.state_machine), {0, false}).value();
+  EXPECT_EQ(encoded_records_at(back.state.store()), encoded_records_at(from.state_machine.store()));
+  EXPECT_EQ(back.state.store().oldest_revision_in_memory(),
+            from.state_machine.store().current_revision());
   EXPECT_EQ(back.state.store().leases().find(lease_id{7})->keys.size(), 1U);
 }
 
 TEST(an_etcd_snapshot, takes_its_revision_from_a_compaction_newer_than_all_keys) {
   for (const auto* meta_key : {names::finished_compaction, names::scheduled_compaction}) {
-    etcd_data etcd;
+    etcd_database_builder etcd;
     etcd.put(2, "a", "1");
-    etcd.compact(meta_key, 40);
+    etcd.set_compaction_revision(meta_key, 40);
     EXPECT_EQ(etcd.import()->state.store().current_revision(), revision{40}) << meta_key;
   }
 }
 
 TEST(an_etcd_snapshot, may_have_had_its_revision_bumped) {
-  etcd_data etcd;
+  etcd_database_builder etcd;
   etcd.put(2, "a", "1");
   etcd.records[names::keys][etcd::encode_record(etcd::revision_key{revision{1'002}})] = "";
-  etcd.compact(names::scheduled_compaction, 1'002);
+  etcd.set_compaction_revision(names::scheduled_compaction, 1'002);
   etcd.put(1'003, "b", "2");
   const auto found = etcd.import().value();
   EXPECT_EQ(found.state.store().size(), 2U);
@@ -138,7 +139,7 @@ TEST(an_etcd_snapshot, may_have_had_its_revision_bumped) {
 }
 
 TEST(an_etcd_snapshot, keeps_a_key_whose_lease_is_missing) {
-  etcd_data etcd;
+  etcd_database_builder etcd;
   etcd.put(2, "a", "1", 77);
   const auto found = etcd.import().value();
   EXPECT_EQ(found.keys_with_missing_lease, 1U);
@@ -147,7 +148,7 @@ TEST(an_etcd_snapshot, keeps_a_key_whose_lease_is_missing) {
 }
 
 TEST(an_etcd_snapshot, imports_as_much_history_as_memory_allows) {
-  etcd_data etcd;
+  etcd_database_builder etcd;
   for (std::uint64_t at = 2; at <= 2'000; ++at)
     etcd.put(at, "a", std::string(1'000, 'v'));
   const auto found = etcd.import({800'000, true}).value();
@@ -159,7 +160,7 @@ TEST(an_etcd_snapshot, imports_as_much_history_as_memory_allows) {
 }
 
 TEST(an_etcd_snapshot, reports_the_revision_that_exceeds_a_limit) {
-  etcd_data etcd;
+  etcd_database_builder etcd;
   etcd.put(2, "a", std::string(10'000, 'v'));
   etcd.put(3, "b", std::string(10'000, 'v'));
   EXPECT_EQ(etcd.import({30'000, false}).error().code, errc::memory_full);
@@ -170,16 +171,17 @@ TEST(an_etcd_snapshot, reports_the_revision_that_exceeds_a_limit) {
 }
 
 TEST(an_etcd_snapshot, rejects_a_bolt_database_without_etcd_buckets) {
-  const auto refusal = imported_from(file_of(database{{"logs", {{"1", "entry"}}}})).error();
+  const auto refusal = import_etcd_file(encode_bolt_file(bolt_contents{{"logs", {{"1", "entry"}}}}))
+                         .error();
   EXPECT_THAT(refusal.message, testing::HasSubstr("not etcd's"));
 }
 
 TEST(an_etcd_snapshot, round_trips_users_roles_and_permissions) {
   using auth::mode;
-  etcd_data etcd;
+  etcd_database_builder etcd;
   etcd.records[names::auth] = {{names::auth_enabled, "\1"},
                                {names::auth_revision, etcd::encode_big_endian(500)}};
-  etcd.add({"app", "hash", {"gone", "shop"}});
+  etcd.add_user({"app", "hash", {"gone", "shop"}});
   etcd.records[names::roles]["shop"] = etcd::encode_record(
     etcd::role{"shop",
                {{mode::read, kv::single_key("a")},
@@ -187,8 +189,8 @@ TEST(an_etcd_snapshot, round_trips_users_roles_and_permissions) {
                 {mode::read, {"z", "b"}},
                 {mode::read, {"x", ""}}}});
   EXPECT_THAT(etcd.import().error().message, testing::HasSubstr("no user root"));
-  etcd.add({"root", "", {"root"}});
-  const auto back = imported_from(export_to_etcd(etcd.import()->state)).value();
+  etcd.add_user({"root", "", {"root"}});
+  const auto back = import_etcd_file(export_to_etcd(etcd.import()->state)).value();
   const principal app{proof::certificate, "app", 0};
   EXPECT_TRUE(back.state.authorizer_for(app).check_key_access(mode::read, "a"));
   EXPECT_TRUE(back.state.authorizer_for(app).check_key_access(mode::write, "a"));
@@ -202,14 +204,15 @@ TEST(an_etcd_snapshot, round_trips_users_roles_and_permissions) {
 }
 
 TEST(an_etcd_snapshot, advances_revisions_by_its_age_if_quorate_saved_it) {
-  const auto image = saved_store{}.image();
+  const auto image = sample_backup{}.snapshot_bytes();
   const auto outline = machine::view_snapshot(image).value();
   file_header about;
   about.is_etcd_snapshot = true;
-  about.created_ms = imported_from(
-                       file_of(etcd::buckets_of(outline, log_index{9}, saved_ms), 4'096))
+  about.created_ms = import_etcd_file(
+                       encode_bolt_file(etcd::buckets_of(outline, log_index{9}, backup_created_ms),
+                                        4'096))
                        ->saved_at_ms;
-  EXPECT_EQ(restore_revision_jump(about, saved_ms + 1'000),
+  EXPECT_EQ(restore_revision_jump(about, backup_created_ms + 1'000),
             machine::recovery_revision_jump + 1'000'000);
 }
 

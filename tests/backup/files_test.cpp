@@ -24,9 +24,9 @@ using testing::HasSubstr;
 
 constexpr std::chrono::seconds wait_timeout{30};
 
-class a_saved_cluster : public testing::Test {
+class a_backed_up_cluster : public testing::Test {
 public:
-  local_cluster_options options(std::uint32_t nodes) const {
+  local_cluster_options make_cluster_options(std::uint32_t nodes) const {
     local_cluster_options out;
     out.cluster_name = "orders";
     out.nodes = nodes;
@@ -34,7 +34,7 @@ public:
     out.disk_reserve_bytes = 0;
     return out;
   }
-  static local_cluster start(const local_cluster_options& with) {
+  static local_cluster start_cluster(const local_cluster_options& with) {
     auto cluster = local_cluster::start(with);
     EXPECT_TRUE(cluster) << to_string(cluster.error());
     return std::move(*cluster);
@@ -46,10 +46,10 @@ public:
   }
 
   const temporary_directory temp_dir;
-  const std::string file = temp_dir / "orders.backup";
+  const std::string backup_path = temp_dir / "orders.backup";
 };
 
-void expect_same(const std::vector<key_value>& a, const std::vector<key_value>& b) {
+void expect_same_key_values(const std::vector<key_value>& a, const std::vector<key_value>& b) {
   ASSERT_EQ(a.size(), b.size());
   for (std::size_t i = 0; i < a.size(); ++i) {
     EXPECT_EQ(a[i].key, b[i].key);
@@ -60,11 +60,11 @@ void expect_same(const std::vector<key_value>& a, const std::vector<key_value>& 
   }
 }
 
-TEST_F(a_saved_cluster, is_restored_after_losing_all_disks) {
+TEST_F(a_backed_up_cluster, is_restored_after_losing_all_disks) {
   std::vector<key_value> before;
   backup::contents saved;
   {
-    auto cluster = start(options(3));
+    auto cluster = start_cluster(make_cluster_options(3));
     ASSERT_TRUE(cluster.wait_for_members(3, wait_timeout));
     auto client = cluster.client();
     for (int i = 0; i < 300; ++i)
@@ -79,41 +79,42 @@ TEST_F(a_saved_cluster, is_restored_after_losing_all_disks) {
       for (int i = 0; !done; ++i)
         EXPECT_TRUE(writer.put("late " + std::to_string(i), "x"));
     }};
-    const auto kept = backup::save(client, file);
+    const auto kept = backup::save(client, backup_path);
     done = true;
     load.join();
     ASSERT_TRUE(kept) << to_string(kept.error());
     saved = *kept;
   }
-  EXPECT_EQ(fs::status(file).permissions(), fs::perms::owner_read | fs::perms::owner_write);
-  EXPECT_FALSE(fs::exists(file + ".partial"));
-  const auto whole = backup::verify(file);
+  EXPECT_EQ(fs::status(backup_path).permissions(), fs::perms::owner_read | fs::perms::owner_write);
+  EXPECT_FALSE(fs::exists(backup_path + ".partial"));
+  const auto whole = backup::verify(backup_path);
   ASSERT_TRUE(whole) << to_string(whole.error());
   EXPECT_EQ(whole->store, saved.store);
   EXPECT_GE(whole->keys, 205U);
   fs::remove_all(temp_dir / "data");
   fs::create_directory(temp_dir / "data");
 
-  const auto made = backup::restore(file, temp_dir / "data/n1", {"n1", "n1", "", false});
+  const auto made = backup::restore(backup_path, temp_dir / "data/n1", {"n1", "n1", "", false});
   ASSERT_TRUE(made) << to_string(made.error());
   EXPECT_TRUE(made->changed);
   EXPECT_NE(made->cluster, saved.cluster);
-  const auto again = backup::restore(file, temp_dir / "data/n1", {"n1", "n1", "", false});
+  const auto again = backup::restore(backup_path, temp_dir / "data/n1", {"n1", "n1", "", false});
   ASSERT_TRUE(again) << to_string(again.error());
   EXPECT_FALSE(again->changed);
   EXPECT_FALSE(again->has_begun);
   EXPECT_EQ(again->cluster, made->cluster);
-  const auto elsewhere = backup::restore(file, temp_dir / "data/n1", {"n2", "n2", "", false});
+  const auto elsewhere = backup::restore(backup_path, temp_dir / "data/n1",
+                                         {"n2", "n2", "", false});
   ASSERT_FALSE(elsewhere) << "n2 wouldn't start there";
   EXPECT_EQ(elsewhere.error().code, errc::storage_not_empty);
   EXPECT_THAT(elsewhere.error().message, HasSubstr("restored for node n1"));
 
-  auto cluster = start(options(3)); // Two nodes start with empty disks.
+  auto cluster = start_cluster(make_cluster_options(3)); // Two nodes start with empty disks.
   const auto grown = cluster.wait_for_members(3, wait_timeout);
   ASSERT_TRUE(grown) << to_string(grown.error());
   EXPECT_EQ(grown->cluster, made->cluster);
   EXPECT_EQ(grown->cluster_name, "orders");
-  expect_same(read_all_keys(cluster), before);
+  expect_same_key_values(read_all_keys(cluster), before);
   auto client = cluster.client();
   watch_options from_then;
   from_then.from = revision{saved.store.value + 1}; // Resume right after the backup.
@@ -130,103 +131,103 @@ TEST_F(a_saved_cluster, is_restored_after_losing_all_disks) {
   EXPECT_GT(*put, made->store);
 }
 
-TEST_F(a_saved_cluster, is_not_restored_over_another_nodes_data) {
-  const auto with = options(1);
+TEST_F(a_backed_up_cluster, is_not_restored_over_another_nodes_data) {
+  const auto with = make_cluster_options(1);
   {
-    auto cluster = start(with);
+    auto cluster = start_cluster(with);
     ASSERT_TRUE(cluster.client().put("key 1", "v"));
-    ASSERT_TRUE(backup::save(cluster.client(), file));
-    const auto in_use = backup::restore(file, temp_dir / "data/n1", {"n1", "n1", "", false});
+    ASSERT_TRUE(backup::save(cluster.client(), backup_path));
+    const auto in_use = backup::restore(backup_path, temp_dir / "data/n1", {"n1", "n1", "", false});
     ASSERT_FALSE(in_use);
     EXPECT_EQ(in_use.error().code, errc::storage_locked) << to_string(in_use.error());
   }
-  const auto taken = backup::restore(file, temp_dir / "data/n1", {"n1", "n1", "", false});
+  const auto taken = backup::restore(backup_path, temp_dir / "data/n1", {"n1", "n1", "", false});
   ASSERT_FALSE(taken);
   EXPECT_EQ(taken.error().code, errc::storage_not_empty) << to_string(taken.error());
-  auto cluster = start(with);
+  auto cluster = start_cluster(with);
   EXPECT_EQ(read_all_keys(cluster).size(), 1U);
 }
 
 /// Models a freshly installed service that is waiting to join a cluster.
-TEST_F(a_saved_cluster, can_be_restored_over_an_unprovisioned_node) {
+TEST_F(a_backed_up_cluster, can_be_restored_over_an_unprovisioned_node) {
   {
-    auto cluster = start(options(1));
+    auto cluster = start_cluster(make_cluster_options(1));
     ASSERT_TRUE(cluster.client().put("key 1", "v"));
-    ASSERT_TRUE(backup::save(cluster.client(), file));
+    ASSERT_TRUE(backup::save(cluster.client(), backup_path));
   }
   fs::remove_all(temp_dir / "data");
   {
-    auto waits = options(1);
+    auto waits = make_cluster_options(1);
     waits.bootstrap = false;
-    auto cluster = start(waits);
+    auto cluster = start_cluster(waits);
     ASSERT_TRUE(cluster.status("n1"));
     std::this_thread::sleep_for(std::chrono::milliseconds{300}); // Let the node write its marker.
   }
-  const auto made = backup::restore(file, temp_dir / "data/n1", {"n1", "n1", "", true});
+  const auto made = backup::restore(backup_path, temp_dir / "data/n1", {"n1", "n1", "", true});
   ASSERT_TRUE(made) << to_string(made.error());
-  auto cluster = start(options(1));
+  auto cluster = start_cluster(make_cluster_options(1));
   EXPECT_EQ(read_all_keys(cluster).size(), 1U);
   EXPECT_EQ(cluster.status("n1")->cluster, made->cluster);
 }
 
-TEST_F(a_saved_cluster, reports_the_offset_of_corruption_in_its_backup) {
+TEST_F(a_backed_up_cluster, reports_the_offset_of_corruption_in_its_backup) {
   {
-    auto cluster = start(options(1));
+    auto cluster = start_cluster(make_cluster_options(1));
     ASSERT_TRUE(cluster.client().put("key 1", std::string(10'000, 'v')));
-    ASSERT_TRUE(backup::save(cluster.client(), file));
+    ASSERT_TRUE(backup::save(cluster.client(), backup_path));
   }
   std::string bytes;
   {
-    std::ifstream in{file, std::ios::binary};
+    std::ifstream in{backup_path, std::ios::binary};
     bytes.assign(std::istreambuf_iterator<char>{in}, {});
   }
   const auto size = bytes.size();
   bytes[size / 2] = static_cast<char>(bytes[size / 2] ^ 1);
-  std::ofstream{file, std::ios::binary} << bytes;
-  EXPECT_TRUE(backup::describe(file)) << "its head is whole";
+  std::ofstream{backup_path, std::ios::binary} << bytes;
+  EXPECT_TRUE(backup::describe(backup_path)) << "its head is whole";
   for (const auto& refused :
-       {backup::verify(file).error(),
-        backup::restore(file, temp_dir / "new", {"n1", "n1", "", false}).error()}) {
+       {backup::verify(backup_path).error(),
+        backup::restore(backup_path, temp_dir / "new", {"n1", "n1", "", false}).error()}) {
     EXPECT_EQ(refused.code, errc::malformed);
-    EXPECT_THAT(refused.message, HasSubstr(file + ": Byte "));
+    EXPECT_THAT(refused.message, HasSubstr(backup_path + ": Byte "));
   }
   EXPECT_FALSE(fs::exists(temp_dir / "new"));
-  fs::resize_file(file, size / 2);
-  EXPECT_THAT(backup::verify(file).error().message,
+  fs::resize_file(backup_path, size / 2);
+  EXPECT_THAT(backup::verify(backup_path).error().message,
               HasSubstr("ends at byte " + std::to_string(size / 2)));
   EXPECT_EQ(backup::verify(temp_dir / "none").error().code, errc::storage_unreadable);
 }
 
-TEST_F(a_saved_cluster, aborts_the_backup_after_its_timeout) {
-  auto cluster = start(options(1));
+TEST_F(a_backed_up_cluster, aborts_the_backup_after_its_timeout) {
+  auto cluster = start_cluster(make_cluster_options(1));
   ASSERT_TRUE(cluster.kill("n1"));
   backup::save_options settings;
   settings.at_most = std::chrono::milliseconds{300}; // The client's own timeout is 10 s.
   const auto begin = std::chrono::steady_clock::now();
-  const auto done = backup::save(cluster.client(), file, settings);
+  const auto done = backup::save(cluster.client(), backup_path, settings);
   ASSERT_FALSE(done);
   EXPECT_EQ(done.error().code, errc::deadline_exceeded);
   EXPECT_LT(std::chrono::steady_clock::now() - begin, std::chrono::seconds{5});
 }
 
-TEST_F(a_saved_cluster, keeps_the_old_backup_until_the_new_backup_is_complete) {
-  auto with = options(1);
+TEST_F(a_backed_up_cluster, keeps_the_old_backup_until_the_new_backup_is_complete) {
+  auto with = make_cluster_options(1);
   with.deadline = std::chrono::seconds{2};
-  auto cluster = start(with);
+  auto cluster = start_cluster(with);
   ASSERT_TRUE(cluster.client().put("key 1", "v"));
-  std::ofstream{file} << "older";
+  std::ofstream{backup_path} << "older";
   ASSERT_TRUE(cluster.kill("n1"));
-  ASSERT_FALSE(backup::save(cluster.client(), file));
-  EXPECT_EQ(fs::file_size(file), 5U);
-  EXPECT_FALSE(fs::exists(file + ".partial"));
+  ASSERT_FALSE(backup::save(cluster.client(), backup_path));
+  EXPECT_EQ(fs::file_size(backup_path), 5U);
+  EXPECT_FALSE(fs::exists(backup_path + ".partial"));
   ASSERT_TRUE(cluster.restart("n1"));
   ASSERT_TRUE(cluster.wait_for_members(1, wait_timeout));
   const auto nowhere = backup::save(cluster.client(), temp_dir / "missing/file");
   ASSERT_FALSE(nowhere);
   EXPECT_EQ(nowhere.error().code, errc::storage_unreadable) << to_string(nowhere.error());
-  const auto saved = backup::save(cluster.client(), file);
+  const auto saved = backup::save(cluster.client(), backup_path);
   ASSERT_TRUE(saved) << to_string(saved.error());
-  EXPECT_TRUE(backup::verify(file));
+  EXPECT_TRUE(backup::verify(backup_path));
 }
 
 } // namespace

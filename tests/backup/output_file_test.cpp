@@ -22,17 +22,17 @@ namespace {
 namespace fs = std::filesystem;
 using testing::HasSubstr;
 
-std::string content_of(const std::string& path) {
+std::string read_file_content(const std::string& path) {
   std::ifstream in{path, std::ios::binary};
   return {std::istreambuf_iterator<char>{in}, {}};
 }
 
-std::size_t entries_in(const std::string& folder) {
+std::size_t count_directory_entries(const std::string& folder) {
   return static_cast<std::size_t>(
     std::distance(fs::directory_iterator{folder}, fs::directory_iterator{}));
 }
 
-result<void> write_whole(const std::string& name, const std::string& bytes) {
+result<void> write_and_finish(const std::string& name, const std::string& bytes) {
   output_file to{name};
   if (auto done = to.write(bytes); !done)
     return done;
@@ -48,21 +48,21 @@ TEST(an_output_file, uses_a_separate_temporary_file_per_writer) {
     output_file other{temp_dir / "daily"};
     ASSERT_TRUE(other.write("half of another"));
     ASSERT_TRUE(first.write("whole"));
-    EXPECT_EQ(content_of(temp_dir / "daily"), "older");
+    EXPECT_EQ(read_file_content(temp_dir / "daily"), "older");
     ASSERT_TRUE(first.finish());
     ASSERT_TRUE(other.write(", which fails"));
   }
-  EXPECT_EQ(content_of(temp_dir / "daily"), "one, and whole");
-  EXPECT_EQ(entries_in(temp_dir.path()), 1U);
+  EXPECT_EQ(read_file_content(temp_dir / "daily"), "one, and whole");
+  EXPECT_EQ(count_directory_entries(temp_dir.path()), 1U);
 }
 
 TEST(an_output_file, removes_the_partial_file_of_a_killed_writer) {
   const temporary_directory temp_dir;
   std::ofstream{temp_dir / "daily.partial-abcdef"} << "left";
   std::ofstream{temp_dir / "weekly.partial-abcdef"} << "another's";
-  ASSERT_TRUE(write_whole(temp_dir / "daily", "whole"));
+  ASSERT_TRUE(write_and_finish(temp_dir / "daily", "whole"));
   EXPECT_FALSE(fs::exists(temp_dir / "daily.partial-abcdef"));
-  EXPECT_EQ(entries_in(temp_dir.path()), 2U);
+  EXPECT_EQ(count_directory_entries(temp_dir.path()), 2U);
 }
 
 TEST(an_output_file, follows_symlinks) {
@@ -71,15 +71,15 @@ TEST(an_output_file, follows_symlinks) {
   std::ofstream{temp_dir / "disk/monday"} << "older";
   fs::create_symlink("disk/monday", temp_dir / "latest");
   fs::create_symlink(temp_dir / "latest", temp_dir / "best");
-  ASSERT_TRUE(write_whole(temp_dir / "best", "whole"));
+  ASSERT_TRUE(write_and_finish(temp_dir / "best", "whole"));
   EXPECT_TRUE(fs::is_symlink(temp_dir / "best"));
   EXPECT_TRUE(fs::is_symlink(temp_dir / "latest"));
-  EXPECT_EQ(content_of(temp_dir / "disk/monday"), "whole");
+  EXPECT_EQ(read_file_content(temp_dir / "disk/monday"), "whole");
   fs::create_symlink("disk/tuesday", temp_dir / "next"); // A dangling link.
-  ASSERT_TRUE(write_whole(temp_dir / "next", "new"));
+  ASSERT_TRUE(write_and_finish(temp_dir / "next", "new"));
   EXPECT_TRUE(fs::is_symlink(temp_dir / "next"));
-  EXPECT_EQ(content_of(temp_dir / "disk/tuesday"), "new");
-  EXPECT_EQ(entries_in(temp_dir / "disk"), 2U);
+  EXPECT_EQ(read_file_content(temp_dir / "disk/tuesday"), "new");
+  EXPECT_EQ(count_directory_entries(temp_dir / "disk"), 2U);
 }
 
 TEST(an_output_file, writes_to_a_descriptor_at_its_current_offset) {
@@ -95,7 +95,7 @@ TEST(an_output_file, writes_to_a_descriptor_at_its_current_offset) {
     EXPECT_TRUE(to.finish());
   }
   ::close(file);
-  EXPECT_EQ(content_of(temp_dir / "out"), "before whole");
+  EXPECT_EQ(read_file_content(temp_dir / "out"), "before whole");
   EXPECT_TRUE(fs::is_symlink(temp_dir / "stdout"));
 }
 
@@ -103,8 +103,8 @@ TEST(an_output_file, streams_to_a_pipe) {
   const temporary_directory temp_dir;
   ASSERT_EQ(::mkfifo((temp_dir / "pipe").c_str(), S_IRUSR | S_IWUSR), 0);
   std::string received;
-  std::thread reader{[&] { received = content_of(temp_dir / "pipe"); }};
-  EXPECT_TRUE(write_whole(temp_dir / "pipe", "whole"));
+  std::thread reader{[&] { received = read_file_content(temp_dir / "pipe"); }};
+  EXPECT_TRUE(write_and_finish(temp_dir / "pipe", "whole"));
   reader.join();
   EXPECT_EQ(received, "whole");
   EXPECT_TRUE(fs::is_fifo(temp_dir / "pipe"));
@@ -113,22 +113,22 @@ TEST(an_output_file, streams_to_a_pipe) {
 TEST(an_output_file, rejects_a_directory) {
   const temporary_directory temp_dir;
   for (const auto& name : {temp_dir.path(), temp_dir / "missing/", temp_dir / ""}) {
-    const auto done = write_whole(name, "x");
+    const auto done = write_and_finish(name, "x");
     ASSERT_FALSE(done) << name;
     EXPECT_THAT(done.error().message, HasSubstr("name a file in it")) << name;
   }
-  EXPECT_FALSE(write_whole(temp_dir / "missing/file", "x"));
-  EXPECT_FALSE(write_whole("", "x"));
-  EXPECT_EQ(entries_in(temp_dir.path()), 0U);
+  EXPECT_FALSE(write_and_finish(temp_dir / "missing/file", "x"));
+  EXPECT_FALSE(write_and_finish("", "x"));
+  EXPECT_EQ(count_directory_entries(temp_dir.path()), 0U);
 }
 
 TEST(an_output_file, preserves_group_permissions) {
   const temporary_directory temp_dir;
-  ASSERT_TRUE(write_whole(temp_dir / "daily", "1"));
+  ASSERT_TRUE(write_and_finish(temp_dir / "daily", "1"));
   EXPECT_EQ(fs::status(temp_dir / "daily").permissions(),
             fs::perms::owner_read | fs::perms::owner_write);
   fs::permissions(temp_dir / "daily", fs::perms::group_read, fs::perm_options::add);
-  ASSERT_TRUE(write_whole(temp_dir / "daily", "2"));
+  ASSERT_TRUE(write_and_finish(temp_dir / "daily", "2"));
   EXPECT_EQ(fs::status(temp_dir / "daily").permissions(),
             fs::perms::owner_read | fs::perms::owner_write | fs::perms::group_read);
 }
@@ -136,8 +136,8 @@ TEST(an_output_file, preserves_group_permissions) {
 TEST(an_output_file, supports_a_name_of_maximum_length) {
   const temporary_directory temp_dir;
   const std::string name(255, 'n');
-  EXPECT_TRUE(write_whole(temp_dir / name, "whole"));
-  EXPECT_EQ(content_of(temp_dir / name), "whole");
+  EXPECT_TRUE(write_and_finish(temp_dir / name, "whole"));
+  EXPECT_EQ(read_file_content(temp_dir / name), "whole");
 }
 
 } // namespace

@@ -21,13 +21,13 @@ first_node_options make_first_node() {
   out.name = "n1";
   out.address = "10.0.0.1:7400";
   out.storage = storage_id{31, 32};
-  out.cluster = new_fingerprint;
+  out.cluster = restored_cluster_fingerprint;
   out.boot_nonce = 33;
-  out.now_ms = saved_ms + an_hour_ms;
+  out.now_ms = backup_created_ms + an_hour_ms;
   return out;
 }
 
-storage::recovered disk_of(const storage::write_batch& batch) {
+storage::recovered disk_after_batch(const storage::write_batch& batch) {
   storage::recovered out;
   out.identity = batch.identity;
   out.state = *batch.state;
@@ -35,13 +35,13 @@ storage::recovered disk_of(const storage::write_batch& batch) {
   return out;
 }
 
-machine::machine state_of(const storage::write_batch& batch) {
+machine::machine load_machine_from_batch(const storage::write_batch& batch) {
   auto out = machine::machine::load(batch.image->image.view(), batch.image->last);
   EXPECT_TRUE(out) << to_string(out.error());
   return std::move(out).value();
 }
 
-kv::record record_of(const machine::machine& in, const std::string& key) {
+kv::record read_key_record(const machine::machine& in, const std::string& key) {
   kv::range_query query;
   query.keys = {key, key + '\0'};
   const auto found = in.store().range(query);
@@ -50,14 +50,14 @@ kv::record record_of(const machine::machine& in, const std::string& key) {
 }
 
 TEST(a_restored_cluster, has_the_same_keys_revisions_versions_and_leases) {
-  const saved_store from;
-  const auto batch = make_restore_batch(from.header(), from.image(), make_first_node());
+  const sample_backup from;
+  const auto batch = make_restore_batch(from.header(), from.snapshot_bytes(), make_first_node());
   ASSERT_TRUE(batch) << to_string(batch.error());
-  const auto state = state_of(*batch);
+  const auto state = load_machine_from_batch(*batch);
   EXPECT_EQ(state.store().size(), 3U);
   for (const auto* key : {"a", "b", "held"}) {
-    const auto was = record_of(from.state, key);
-    const auto is = record_of(state, key);
+    const auto was = read_key_record(from.state_machine, key);
+    const auto is = read_key_record(state, key);
     EXPECT_EQ(is.value, was.value);
     EXPECT_EQ(is.create_revision, was.create_revision);
     EXPECT_EQ(is.mod_revision, was.mod_revision);
@@ -65,53 +65,57 @@ TEST(a_restored_cluster, has_the_same_keys_revisions_versions_and_leases) {
     EXPECT_EQ(is.lease, was.lease);
   }
   EXPECT_EQ(state.store().leases().size(), 1U);
-  EXPECT_EQ(state.log_time_ms(), from.state.log_time_ms());
+  EXPECT_EQ(state.log_time_ms(), from.state_machine.log_time_ms());
 }
 
 TEST(a_restored_cluster, has_a_new_fingerprint_and_one_member) {
-  const saved_store from;
-  const auto batch = make_restore_batch(from.header(), from.image(), make_first_node());
+  const sample_backup from;
+  const auto batch = make_restore_batch(from.header(), from.snapshot_bytes(), make_first_node());
   ASSERT_TRUE(batch);
-  EXPECT_EQ(batch->identity->cluster, new_fingerprint);
+  EXPECT_EQ(batch->identity->cluster, restored_cluster_fingerprint);
   EXPECT_EQ(batch->identity->storage, (storage_id{31, 32}));
   EXPECT_EQ(batch->identity->id, node_id{1});
-  const auto nodes = state_of(*batch).nodes();
-  EXPECT_EQ(nodes.identity().cluster, new_fingerprint);
+  const auto nodes = load_machine_from_batch(*batch).nodes();
+  EXPECT_EQ(nodes.identity().cluster, restored_cluster_fingerprint);
   EXPECT_EQ(nodes.identity().name, "home");
   ASSERT_EQ(nodes.rows().size(), 1U);
   EXPECT_EQ(nodes.find(node_id{1})->address, "10.0.0.1:7400");
   EXPECT_EQ(batch->image->config, nodes.configuration());
-  EXPECT_EQ(nodes.policy(), from.state.nodes().policy());
+  EXPECT_EQ(nodes.policy(), from.state_machine.nodes().policy());
   EXPECT_EQ(nodes.feature_level(), from.header().source_metadata.feature_level);
   EXPECT_THAT(nodes.history().back().why, HasSubstr("restored from a backup of cluster home"));
   auto named = make_first_node();
   named.cluster_name = "staging";
   EXPECT_EQ(
-    state_of(*make_restore_batch(from.header(), from.image(), named)).nodes().identity().name,
+    load_machine_from_batch(*make_restore_batch(from.header(), from.snapshot_bytes(), named))
+      .nodes()
+      .identity()
+      .name,
     "staging");
 }
 
 TEST(a_restored_cluster, raises_its_target_to_the_initial_node_count) {
-  const saved_store from;
+  const sample_backup from;
   for (const auto& [count, target] : {std::pair{1U, 3U}, {4U, 5U}, {5U, 5U}}) {
     auto first = make_first_node();
     first.initial_node_count = count;
-    const auto state = state_of(*make_restore_batch(from.header(), from.image(), first));
+    const auto state = load_machine_from_batch(
+      *make_restore_batch(from.header(), from.snapshot_bytes(), first));
     EXPECT_EQ(state.nodes().policy().target_members, target);
   }
 }
 
 /// Clients that saw writes after the backup must not confuse them with the new cluster's writes.
 TEST(a_restored_cluster, starts_above_any_revision_that_clients_may_have_seen) {
-  const saved_store from;
-  const auto batch = make_restore_batch(from.header(), from.image(), make_first_node());
-  const auto state = state_of(*batch);
+  const sample_backup from;
+  const auto batch = make_restore_batch(from.header(), from.snapshot_bytes(), make_first_node());
+  const auto state = load_machine_from_batch(*batch);
   EXPECT_EQ(state.store().current_revision(),
             revision_after_restore(from.header(), make_first_node()));
   EXPECT_GT(state.store().current_revision().value,
-            from.state.store().current_revision().value + an_hour_ms * 1'000);
+            from.state_machine.store().current_revision().value + an_hour_ms * 1'000);
   EXPECT_EQ(state.store().oldest_revision_in_memory(), state.store().current_revision());
-  EXPECT_GT(batch->image->last.index.value, from.state.applied().index.value + an_hour_ms);
+  EXPECT_GT(batch->image->last.index.value, from.state_machine.applied().index.value + an_hour_ms);
   EXPECT_EQ(state.sessions().size(), 0U);
   auto later = make_first_node();
   later.now_ms += 1;
@@ -119,24 +123,26 @@ TEST(a_restored_cluster, starts_above_any_revision_that_clients_may_have_seen) {
   auto early = make_first_node();
   early.now_ms = 0; // A clock that isn't set.
   EXPECT_GT(revision_after_restore(from.header(), early).value,
-            from.state.store().current_revision().value + 1'000'000);
+            from.state_machine.store().current_revision().value + 1'000'000);
 }
 
 TEST(a_restored_cluster, keeps_revisions_and_history_without_later_writes) {
-  const saved_store from;
+  const sample_backup from;
   auto node = make_first_node();
   node.no_writes_since_backup = true;
-  const auto state = state_of(*make_restore_batch(from.header(), from.image(), node));
-  EXPECT_EQ(state.store().current_revision(), from.state.store().current_revision());
+  const auto state = load_machine_from_batch(
+    *make_restore_batch(from.header(), from.snapshot_bytes(), node));
+  EXPECT_EQ(state.store().current_revision(), from.state_machine.store().current_revision());
   EXPECT_EQ(state.store().oldest_revision_in_memory(),
-            from.state.store().oldest_revision_in_memory());
-  EXPECT_EQ(state.store().state_hash(), from.state.store().state_hash());
-  EXPECT_EQ(state.store().history_bytes(), from.state.store().history_bytes());
+            from.state_machine.store().oldest_revision_in_memory());
+  EXPECT_EQ(state.store().state_hash(), from.state_machine.store().state_hash());
+  EXPECT_EQ(state.store().history_bytes(), from.state_machine.store().history_bytes());
 }
 
 TEST(a_backup, is_recognized_on_a_disk_that_was_restored_from_it) {
-  const saved_store from;
-  auto disk = disk_of(*make_restore_batch(from.header(), from.image(), make_first_node()));
+  const sample_backup from;
+  auto disk = disk_after_batch(
+    *make_restore_batch(from.header(), from.snapshot_bytes(), make_first_node()));
   auto found = find_earlier_restoration(from.header(), disk);
   ASSERT_TRUE(found);
   EXPECT_EQ(found->cluster_name, "home");
@@ -150,20 +156,20 @@ TEST(a_backup, is_recognized_on_a_disk_that_was_restored_from_it) {
 }
 
 TEST(a_backup, is_refused_if_its_content_does_not_match_its_header) {
-  const saved_store from;
+  const sample_backup from;
   auto about = from.header();
   ++about.source_metadata.state_hash;
-  const auto other = make_restore_batch(about, from.image(), make_first_node());
+  const auto other = make_restore_batch(about, from.snapshot_bytes(), make_first_node());
   ASSERT_FALSE(other);
   EXPECT_EQ(other.error().code, errc::malformed);
   EXPECT_FALSE(make_restore_batch(from.header(), "no image", make_first_node()));
   about = from.header();
   about.source_metadata.feature_level = 99;
-  EXPECT_EQ(make_restore_batch(about, from.image(), make_first_node()).error().code,
+  EXPECT_EQ(make_restore_batch(about, from.snapshot_bytes(), make_first_node()).error().code,
             errc::feature_level_too_low);
   auto nameless = make_first_node();
   nameless.name.clear();
-  EXPECT_EQ(make_restore_batch(from.header(), from.image(), nameless).error().code,
+  EXPECT_EQ(make_restore_batch(from.header(), from.snapshot_bytes(), nameless).error().code,
             errc::invalid_argument);
 }
 

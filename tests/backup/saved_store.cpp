@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::uint64_t log_time_ms = 1'000'000;
 
-std::string empty_image() {
+std::string make_empty_snapshot() {
   kv::store store;
   store.enable_history();
   std::string out;
@@ -31,7 +31,7 @@ std::string empty_image() {
   return out;
 }
 
-kv::txn put(const std::string& key, const std::string& value, lease_id lease = {}) {
+kv::txn make_put_txn(const std::string& key, const std::string& value, lease_id lease = {}) {
   kv::put_step step;
   step.key = key;
   step.value = value;
@@ -41,7 +41,7 @@ kv::txn put(const std::string& key, const std::string& value, lease_id lease = {
   return out;
 }
 
-kv::txn erase(const std::string& key) {
+kv::txn make_erase_txn(const std::string& key) {
   kv::erase_step step;
   step.keys = {key, key + '\0'};
   kv::txn out;
@@ -51,44 +51,45 @@ kv::txn erase(const std::string& key) {
 
 } // namespace
 
-saved_store::saved_store()
-  : state(machine::machine::load(empty_image(), {log_index{50}, term{5}}).value()) {
+sample_backup::sample_backup()
+  : state_machine(machine::machine::load(make_empty_snapshot(), {log_index{50}, term{5}}).value()) {
   raft::entry entry;
   entry.index = log_index{51};
   entry.entry_term = term{6};
   entry.kind = raft::entry_kind::command;
   entry.payload = kv::make_open_session_entry();
-  session_ = std::get<kv::session_opened>(state.apply(entry)).session;
-  apply_change(put("a", "1"));
+  session_ = std::get<kv::session_opened>(state_machine.apply(entry)).session;
+  apply_change(make_put_txn("a", "1"));
   apply_change(kv::lease_grant{lease_id{7}, 5'000});
-  apply_change(put("held", "by lease 7", lease_id{7}));
-  apply_change(put("gone", "soon"));
-  apply_change(put("a", "2"));
-  apply_change(erase("gone"));
-  apply_change(put("b", std::string(300, 'b')));
+  apply_change(make_put_txn("held", "by lease 7", lease_id{7}));
+  apply_change(make_put_txn("gone", "soon"));
+  apply_change(make_put_txn("a", "2"));
+  apply_change(make_erase_txn("gone"));
+  apply_change(make_put_txn("b", std::string(300, 'b')));
 }
 
-void saved_store::apply_change(kv::change request) {
+void sample_backup::apply_change(kv::change request) {
   raft::entry entry;
-  entry.index = log_index{state.applied().index.value + 1};
+  entry.index = log_index{state_machine.applied().index.value + 1};
   entry.entry_term = term{6};
   entry.kind = raft::entry_kind::command;
-  entry.payload = kv::make_change_request({session_, ++sequence_, sequence_, std::move(request)})
+  entry.payload = kv::make_change_request(
+                    {session_, ++last_write_sequence_, last_write_sequence_, std::move(request)})
                     .command;
   entry.log_time_ms = log_time_ms + entry.index.value;
-  state.apply(entry);
+  state_machine.apply(entry);
 }
 
-file_header saved_store::header() const {
+file_header sample_backup::header() const {
   file_header out;
-  out.created_ms = saved_ms;
-  out.image_bytes = image().size();
-  out.source_metadata = state.snapshot_metadata();
+  out.created_ms = backup_created_ms;
+  out.image_bytes = snapshot_bytes().size();
+  out.source_metadata = state_machine.snapshot_metadata();
   return out;
 }
 
-std::string saved_store::file(std::size_t part_bytes) const {
-  const auto all = image();
+std::string sample_backup::encode_backup_file(std::size_t part_bytes) const {
+  const auto all = snapshot_bytes();
   part_writer writer;
   auto out = writer.encode_header(header());
   for (std::string_view left{all}; !left.empty();

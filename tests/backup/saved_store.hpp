@@ -10,29 +10,29 @@
 namespace quorate::backup {
 
 /// The fingerprint of the restored cluster.
-inline constexpr fingerprint new_fingerprint{21, 22};
-inline constexpr std::uint64_t saved_ms = 1'700'000'000'000;
+inline constexpr fingerprint restored_cluster_fingerprint{21, 22};
+inline constexpr std::uint64_t backup_created_ms = 1'700'000'000'000;
 
 /// Three members and a parked node. Key `a` was written twice and `b` once, `gone` was deleted, and
 /// `held` is attached to lease 7.
-class saved_store {
+class sample_backup {
 public:
-  saved_store();
+  sample_backup();
 
   file_header header() const;
-  std::string image() const {
-    return state.encode_snapshot();
+  std::string snapshot_bytes() const {
+    return state_machine.encode_snapshot();
   }
   /// Returns the backup file, with parts of `part_bytes` bytes.
-  std::string file(std::size_t part_bytes = 100) const;
+  std::string encode_backup_file(std::size_t part_bytes = 100) const;
 
-  machine::machine state;
+  machine::machine state_machine;
 
 private:
   void apply_change(kv::change request);
 
   kv::session_id session_{};
-  std::uint64_t sequence_ = 0;
+  std::uint64_t last_write_sequence_ = 0;
 };
 
 } // namespace quorate::backup

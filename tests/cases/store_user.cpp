@@ -18,7 +18,7 @@ using namespace quorate;
 
 std::mutex output_mutex;
 std::atomic<bool> is_stopping{false};
-std::atomic<std::uint64_t> written{0};
+std::atomic<std::uint64_t> items_written{0};
 
 [[noreturn]] void exit_with_failure(const std::string& message) {
   const std::lock_guard guard{output_mutex};
@@ -33,25 +33,25 @@ T value_or_exit(result<T> x, const char* operation) {
   return std::move(x).value();
 }
 
-std::string name_of(std::uint64_t number) {
+std::string item_key(std::uint64_t number) {
   auto digits = std::to_string(number);
   return "item/" + std::string(12 - digits.size(), '0') + digits;
 }
 
 /// Writes each item together with the item count, in a transaction that checks the previous count.
-void write(client store) {
+void write_items(client store) {
   for (std::uint64_t i = 1; !is_stopping; ++i) {
     txn next;
     next.when = {i == 1 ? is_absent("count") : has_value("count", std::to_string(i - 1))};
-    next.then = {put_request{name_of(i), std::string(2'000, 'v')},
+    next.then = {put_request{item_key(i), std::string(2'000, 'v')},
                  put_request{"count", std::to_string(i)}};
     const auto done = value_or_exit(store.run(next), "a transaction");
     if (!done.succeeded)
       exit_with_failure("transaction " + std::to_string(i)
                         + " finds another count: it ran twice, or never");
     if (i > 500)
-      value_or_exit(store.erase(erase_request{only(name_of(i - 500))}), "an erasure");
-    written = i;
+      value_or_exit(store.erase(erase_request{only(item_key(i - 500))}), "an erasure");
+    items_written = i;
   }
 }
 
@@ -62,13 +62,13 @@ void watch_items(client store) {
   options.from = revision{1};
   auto items = value_or_exit(store.watch(prefix("item/"), options), "a watch");
   std::uint64_t last = 0;
-  while (!is_stopping || last < written) {
+  while (!is_stopping || last < items_written) {
     const auto update = value_or_exit(items.next(std::chrono::seconds{1}), "the next update");
     if (!update)
       continue;
     for (const auto& event : update->events)
-      if (event.now.key != name_of(++last))
-        exit_with_failure("the watch tells of " + event.now.key + " where " + name_of(last)
+      if (event.now.key != item_key(++last))
+        exit_with_failure("the watch tells of " + event.now.key + " where " + item_key(last)
                           + " is due");
   }
 }
@@ -109,7 +109,7 @@ void check_watched_map(client store) {
   }
 }
 
-void compact(client store) {
+void compact_periodically(client store) {
   while (!is_stopping) {
     const auto now = value_or_exit(store.status(), "the status");
     if (now.current.value > now.readable.value + 500)
@@ -132,12 +132,12 @@ int main(int argc, char** argv) {
   to.deadline = std::chrono::minutes{1};
   auto cluster = value_or_exit(remote_cluster::connect(to), "the connection");
   std::vector<std::thread> threads;
-  for (auto* use : {write, watch_items, read_ranges, check_watched_map, compact})
+  for (auto* use : {write_items, watch_items, read_ranges, check_watched_map, compact_periodically})
     threads.emplace_back(use, cluster.client());
   for (std::string line; std::getline(std::cin, line) && line != "end";)
-    std::cout << written << std::endl;
+    std::cout << items_written << std::endl;
   is_stopping = true;
   for (auto& each : threads)
     each.join();
-  std::cout << "right: " << written << " transactions" << std::endl;
+  std::cout << "right: " << items_written << " transactions" << std::endl;
 }

@@ -13,9 +13,9 @@
 namespace quorate::client_side {
 namespace {
 
-const error no_connection = make_error(errc::unreachable, "Connection refused.");
+const error connection_refused_error = make_error(errc::unreachable, "Connection refused.");
 
-kv::reply leader_at(const std::string& address) {
+kv::reply redirect_reply_to(const std::string& address) {
   auto err = make_error(errc::not_leader);
   err.leader = node_id{2};
   err.leader_address = address;
@@ -25,7 +25,7 @@ kv::reply leader_at(const std::string& address) {
 class caller_with_one_reachable_node : public ::testing::Test {
 protected:
   explicit caller_with_one_reachable_node(std::vector<std::string> nodes = {"port"})
-    : subject_(options(std::move(nodes)), base::random{7}) {
+    : caller_under_test_(options(std::move(nodes)), base::random{7}) {
     // nop
   }
 
@@ -36,71 +36,72 @@ protected:
     return x;
   }
 
-  void read(std::uint64_t id) {
-    subject_.submit(call_id{id}, kv::read_request{"x", kv::consistency::linearizable}, now_ms_);
+  void submit_read(std::uint64_t id) {
+    caller_under_test_.submit(call_id{id}, kv::read_request{"x", kv::consistency::linearizable},
+                              now_ms_);
   }
 
   outgoing_request next_request() {
     for (int i = 0; i < 10; ++i) {
-      auto effects = subject_.take_effects();
+      auto effects = caller_under_test_.take_effects();
       for (auto& x : effects.requests)
         requests_.push_back(std::move(x));
       for (auto& x : effects.finished_calls)
-        finished_.push_back(std::move(x));
+        finished_calls_.push_back(std::move(x));
       if (!requests_.empty()) {
         auto out = std::move(requests_.front());
         requests_.erase(requests_.begin());
         return out;
       }
-      const auto due = subject_.next_due_ms();
+      const auto due = caller_under_test_.next_due_ms();
       if (!due)
         break;
       now_ms_ = std::max(now_ms_, *due);
-      subject_.tick(now_ms_);
+      caller_under_test_.tick(now_ms_);
     }
     ADD_FAILURE() << "nobody is asked";
     return {};
   }
 
   void reply(const outgoing_request& to, reply_content content) {
-    subject_.on_reply(to.attempt_id, std::move(content), now_ms_);
+    caller_under_test_.on_reply(to.attempt_id, std::move(content), now_ms_);
   }
 
   /// Redirects the caller to an unreachable leader, and returns its next request.
-  outgoing_request find_the_leader() {
+  outgoing_request redirect_to_unreachable_leader() {
     auto first = next_request();
     EXPECT_EQ(first.address, "port");
-    reply(first, leader_at("db1"));
+    reply(first, redirect_reply_to("db1"));
     auto second = next_request();
     EXPECT_EQ(second.address, "db1");
     EXPECT_EQ(second.forward_to, "");
     EXPECT_NE(second.connect_deadline_ms, 0U) << "another node could forward it";
-    reply(second, no_connection);
+    reply(second, connection_refused_error);
     return next_request();
   }
 
-  caller subject_;
+  caller caller_under_test_;
   std::uint64_t now_ms_ = 1'000;
   std::vector<outgoing_request> requests_;
-  std::vector<finished_call> finished_;
+  std::vector<finished_call> finished_calls_;
 };
 
 TEST_F(caller_with_one_reachable_node, forwards_requests_to_an_unreachable_leader) {
-  read(1);
-  const auto third = find_the_leader();
+  submit_read(1);
+  const auto third = redirect_to_unreachable_leader();
   EXPECT_EQ(third.address, "port");
   EXPECT_EQ(third.forward_to, "db1");
   reply(third, kv::reply{kv::read_result{}});
-  EXPECT_EQ(subject_.take_effects().finished_calls.size(), 1U);
-  read(2);
+  EXPECT_EQ(caller_under_test_.take_effects().finished_calls.size(), 1U);
+  submit_read(2);
   const auto next = next_request();
   EXPECT_EQ(next.address, "port") << "it remembers that";
   EXPECT_EQ(next.forward_to, "db1");
 }
 
 TEST_F(caller_with_one_reachable_node, keeps_session_and_sequence_when_retrying_a_forwarded_write) {
-  subject_.submit(call_id{1}, kv::put{"x", "1", {}}, now_ms_);
-  reply(find_the_leader(), kv::reply{kv::session_opened{kv::session_id{40}}});
+  caller_under_test_.submit(call_id{1}, kv::put{"x", "1", {}}, now_ms_);
+  reply(redirect_to_unreachable_leader(), kv::reply{kv::session_opened{kv::session_id{40}}});
   const auto write_in = [](const outgoing_request& x) {
     const auto& asked = std::get<kv::request>(x.content);
     return kv::read_write_request(std::get<kv::write_request>(asked)).value();
@@ -114,10 +115,10 @@ TEST_F(caller_with_one_reachable_node, keeps_session_and_sequence_when_retrying_
 }
 
 TEST_F(caller_with_one_reachable_node, returns_to_a_direct_connection_once_it_works) {
-  read(1);
-  reply(find_the_leader(), kv::reply{kv::read_result{}});
+  submit_read(1);
+  reply(redirect_to_unreachable_leader(), kv::reply{kv::read_result{}});
   now_ms_ += forwarding_routes::backoff_ms_min;
-  read(2);
+  submit_read(2);
   const auto trial = next_request();
   EXPECT_EQ(trial.address, "db1");
   EXPECT_EQ(trial.forward_to, "");
@@ -125,18 +126,18 @@ TEST_F(caller_with_one_reachable_node, returns_to_a_direct_connection_once_it_wo
   EXPECT_EQ(call.forward_to, "db1") << "no call waits for the outcome";
   reply(call, kv::reply{kv::read_result{}});
   reply(trial, kv::reply{kv::read_result{}});
-  read(3);
+  submit_read(3);
   const auto direct = next_request();
   EXPECT_EQ(direct.address, "db1");
   EXPECT_EQ(direct.forward_to, "");
 }
 
 TEST_F(caller_with_one_reachable_node, follows_a_change_between_unreachable_leaders) {
-  read(1);
-  reply(find_the_leader(), leader_at("db2"));
+  submit_read(1);
+  reply(redirect_to_unreachable_leader(), redirect_reply_to("db2"));
   auto next = next_request();
   EXPECT_EQ(next.address, "db2");
-  reply(next, no_connection);
+  reply(next, connection_refused_error);
   next = next_request();
   EXPECT_EQ(next.address, "port");
   EXPECT_EQ(next.forward_to, "db2");
@@ -147,23 +148,24 @@ TEST_F(caller_with_one_reachable_node, follows_a_change_between_unreachable_lead
 }
 
 TEST_F(caller_with_one_reachable_node, forwards_snapshot_requests_to_the_required_node) {
-  subject_.submit(call_id{1}, kv::store_request{kv::image_request{kv::image_id{7}, "", 0}},
-                  now_ms_);
+  caller_under_test_.submit(call_id{1},
+                            kv::store_request{kv::image_request{kv::image_id{7}, "", 0}}, now_ms_);
   reply(next_request(), kv::store_reply{kv::image_part{}});
-  subject_.submit(call_id{2}, kv::store_request{kv::image_request{kv::image_id{7}, "db3", 100}},
-                  now_ms_);
+  caller_under_test_.submit(
+    call_id{2}, kv::store_request{kv::image_request{kv::image_id{7}, "db3", 100}}, now_ms_);
   const auto direct = next_request();
   EXPECT_EQ(direct.address, "db3");
-  reply(direct, no_connection);
+  reply(direct, connection_refused_error);
   const auto second = next_request();
   EXPECT_EQ(second.address, "port");
   EXPECT_EQ(second.forward_to, "db3");
 }
 
 TEST_F(caller_with_one_reachable_node, fails_immediately_if_a_node_is_too_old_for_forwarding) {
-  read(1);
-  reply(find_the_leader(), make_error(errc::feature_level_too_low, "The node db1 runs 0.2.0."));
-  const auto done = subject_.take_effects().finished_calls;
+  submit_read(1);
+  reply(redirect_to_unreachable_leader(),
+        make_error(errc::feature_level_too_low, "The node db1 runs 0.2.0."));
+  const auto done = caller_under_test_.take_effects().finished_calls;
   ASSERT_EQ(done.size(), 1U);
   const auto& failure = std::get<error>(done[0].content);
   EXPECT_EQ(failure.code, errc::feature_level_too_low);
@@ -178,29 +180,29 @@ protected:
 };
 
 TEST_F(caller_with_two_reachable_nodes, switches_forwarder_when_the_first_dies) {
-  read(1);
-  const auto third = find_the_leader();
+  submit_read(1);
+  const auto third = redirect_to_unreachable_leader();
   EXPECT_EQ(third.address, "port");
-  subject_.on_disconnect("port", now_ms_);
+  caller_under_test_.on_disconnect("port", now_ms_);
   auto next = next_request();
   while (next.address != "other") { // The leader itself, or the port again.
-    reply(next, no_connection);
+    reply(next, connection_refused_error);
     next = next_request();
   }
-  reply(next, leader_at("db1"));
+  reply(next, redirect_reply_to("db1"));
   next = next_request();
   EXPECT_EQ(next.address, "other");
   EXPECT_EQ(next.forward_to, "db1");
 }
 
 TEST_F(caller_with_two_reachable_nodes, retries_a_failed_node_if_the_other_knows_no_leader) {
-  read(1);
+  submit_read(1);
   auto next = next_request();
   for (int i = 0;
        i < 50 && !(next.address == "port" && now_ms_ > 1'000 + forwarding_routes::backoff_ms_min);
        ++i) {
     if (next.address == "port")
-      reply(next, no_connection);
+      reply(next, connection_refused_error);
     else
       reply(next, kv::reply{make_error(errc::unprovisioned)});
     next = next_request();

@@ -16,9 +16,9 @@
 namespace quorate::client_side {
 namespace {
 
-class a_lock_queue : public ::testing::Test {
+class lock_queue_test : public ::testing::Test {
 protected:
-  a_lock_queue() {
+  lock_queue_test() {
     store_.enable_history();
   }
 
@@ -28,18 +28,18 @@ protected:
     return lock_queue_entry{name, lease_id{lease}};
   }
 
-  lock_queue_entry::next_step enter(lock_queue_entry& entry, const char* value = "") {
+  lock_queue_entry::next_step join_queue(lock_queue_entry& entry, const char* value = "") {
     const auto done = store_.execute(entry.make_enqueue_txn(value));
     EXPECT_EQ(done.outcome, errc::none);
-    return query_until_decided(entry, entry.on_reply(done.results, done.at_revision));
+    return query_until_position_known(entry, entry.on_reply(done.results, done.at_revision));
   }
 
-  lock_queue_entry::next_step query(lock_queue_entry& entry) {
-    return query_until_decided(entry, lock_queue_entry::query_again{});
+  lock_queue_entry::next_step query_position(lock_queue_entry& entry) {
+    return query_until_position_known(entry, lock_queue_entry::query_again{});
   }
 
-  lock_queue_entry::next_step query_until_decided(lock_queue_entry& entry,
-                                                  lock_queue_entry::next_step next) {
+  lock_queue_entry::next_step query_until_position_known(lock_queue_entry& entry,
+                                                         lock_queue_entry::next_step next) {
     while (std::holds_alternative<lock_queue_entry::query_again>(next)) {
       const auto found = store_.range(entry.predecessor_query());
       if (!found) {
@@ -51,7 +51,7 @@ protected:
     return next;
   }
 
-  void revoke(std::uint64_t lease) {
+  void revoke_lease(std::uint64_t lease) {
     EXPECT_EQ(store_.execute(kv::lease_revocation{lease_id{lease}}).outcome, errc::none);
   }
 
@@ -63,9 +63,9 @@ protected:
   kv::store store_;
 };
 
-TEST_F(a_lock_queue, grants_the_lock_to_the_first_entry) {
+TEST_F(lock_queue_test, grants_the_lock_to_the_first_entry) {
   auto first = make_entry(0x1f);
-  const auto next = enter(first);
+  const auto next = join_queue(first);
   ASSERT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(next));
   EXPECT_EQ(first.key(), "job/1f");
   EXPECT_EQ(first.create_revision(), store_.current_revision());
@@ -73,70 +73,70 @@ TEST_F(a_lock_queue, grants_the_lock_to_the_first_entry) {
             store_.current_revision().value + 1);
 }
 
-TEST_F(a_lock_queue, makes_each_entry_wait_for_its_predecessor) {
+TEST_F(lock_queue_test, makes_each_entry_wait_for_its_predecessor) {
   auto first = make_entry(9);
   auto second = make_entry(3);
   auto third = make_entry(5);
-  enter(first);
-  EXPECT_EQ(predecessor_key(enter(second)), first.key());
-  EXPECT_EQ(predecessor_key(enter(third)), second.key());
-  revoke(3); // The second waiter gives up.
-  EXPECT_EQ(predecessor_key(query(third)), first.key());
-  revoke(9);
-  EXPECT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(query(third)));
+  join_queue(first);
+  EXPECT_EQ(predecessor_key(join_queue(second)), first.key());
+  EXPECT_EQ(predecessor_key(join_queue(third)), second.key());
+  revoke_lease(3); // The second waiter gives up.
+  EXPECT_EQ(predecessor_key(query_position(third)), first.key());
+  revoke_lease(9);
+  EXPECT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(query_position(third)));
   EXPECT_GT(third.create_revision(), first.create_revision());
 }
 
-TEST_F(a_lock_queue, enqueues_idempotently) {
+TEST_F(lock_queue_test, enqueues_idempotently) {
   auto first = make_entry(1);
   auto second = make_entry(2);
-  enter(first);
+  join_queue(first);
   static_cast<void>(store_.execute(second.make_enqueue_txn(""))); // The reply is lost.
   const auto since = store_.current_revision();
   auto third = make_entry(3);
-  enter(third);
-  EXPECT_EQ(predecessor_key(enter(second)), first.key());
+  join_queue(third);
+  EXPECT_EQ(predecessor_key(join_queue(second)), first.key());
   EXPECT_EQ(second.create_revision(), since);
 }
 
-TEST_F(a_lock_queue, keeps_the_position_when_the_value_changes) {
+TEST_F(lock_queue_test, keeps_the_position_when_the_value_changes) {
   auto first = make_entry(1);
-  enter(first, "one");
+  join_queue(first, "one");
   auto second = make_entry(2);
-  enter(second);
+  join_queue(second);
   const auto created = first.create_revision();
   lock_queue_entry again{"job", lease_id{1}};
-  EXPECT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(enter(again, "other")));
+  EXPECT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(join_queue(again, "other")));
   EXPECT_EQ(again.create_revision(), created);
   EXPECT_EQ(store_.get(again.key()).value, shared_bytes{"other"});
 }
 
-TEST_F(a_lock_queue, reports_a_deleted_entry_as_lost) {
+TEST_F(lock_queue_test, reports_a_deleted_entry_as_lost) {
   auto first = make_entry(1);
   auto second = make_entry(2);
-  enter(first);
-  enter(second);
-  revoke(2);
-  EXPECT_TRUE(std::holds_alternative<lock_queue_entry::entry_lost>(query(second)));
+  join_queue(first);
+  join_queue(second);
+  revoke_lease(2);
+  EXPECT_TRUE(std::holds_alternative<lock_queue_entry::entry_lost>(query_position(second)));
 }
 
-TEST_F(a_lock_queue, ignores_locks_with_nested_names) {
+TEST_F(lock_queue_test, ignores_locks_with_nested_names) {
   for (std::uint64_t i = 1; i <= 30; ++i) {
     auto other = make_entry(i, "job/inner");
-    enter(other);
+    join_queue(other);
   }
   static_cast<void>(store_.execute(kv::txn{{{{}, {kv::put_step{"job/config", "x", {}}}, {}}}}));
   auto first = make_entry(100);
-  EXPECT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(enter(first)));
+  EXPECT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(join_queue(first)));
   for (std::uint64_t i = 31; i <= 60; ++i) {
     auto other = make_entry(i, "job/inner");
-    enter(other);
+    join_queue(other);
   }
   auto second = make_entry(101);
-  EXPECT_EQ(predecessor_key(enter(second)), first.key());
+  EXPECT_EQ(predecessor_key(join_queue(second)), first.key());
 }
 
-TEST_F(a_lock_queue, grants_the_lock_exclusively_and_in_order) {
+TEST_F(lock_queue_test, grants_the_lock_exclusively_and_in_order) {
   base::random rng{11};
   std::map<std::uint64_t, lock_queue_entry> entries; // By lease id, which is the order of arrival.
   std::uint64_t last = 0;
@@ -145,12 +145,12 @@ TEST_F(a_lock_queue, grants_the_lock_exclusively_and_in_order) {
   for (int step = 0; step < 3'000; ++step) {
     if (entries.empty() || (entries.size() < 12 && rng.chance(50))) {
       const auto id = ++last;
-      enter(entries.emplace(id, make_entry(id)).first->second);
+      join_queue(entries.emplace(id, make_entry(id)).first->second);
       continue;
     }
     int holders = 0;
     for (auto& [id, entry] : entries)
-      if (std::holds_alternative<lock_queue_entry::lock_grant>(query(entry))) {
+      if (std::holds_alternative<lock_queue_entry::lock_grant>(query_position(entry))) {
         ++holders;
         EXPECT_EQ(id, entries.begin()->first) << "whoever came first";
         EXPECT_GE(entry.create_revision(), highest);
@@ -160,7 +160,7 @@ TEST_F(a_lock_queue, grants_the_lock_exclusively_and_in_order) {
     ASSERT_EQ(holders, 1);
     auto leaves = entries.begin();
     std::advance(leaves, rng.chance(60) ? 0 : static_cast<int>(rng.below(entries.size())));
-    revoke(leaves->first);
+    revoke_lease(leaves->first);
     entries.erase(leaves);
   }
   EXPECT_GT(grants, 300);

@@ -15,9 +15,9 @@
 namespace quorate::client_side {
 namespace {
 
-class a_range_cache : public ::testing::Test {
+class range_cache_test : public ::testing::Test {
 protected:
-  a_range_cache() {
+  range_cache_test() {
     store_.enable_history();
     for (int i = 0; i < 10; ++i)
       put("k" + std::to_string(i), "old");
@@ -28,7 +28,7 @@ protected:
   }
 
   /// Reads one page of one or two records.
-  std::vector<range_cache::change> read() {
+  std::vector<range_cache::change> read_one_page() {
     const auto request = std::get<kv::range_request>(cache_.next_read_request());
     constexpr std::size_t two_records = 8;
     auto found = store_.range(request.query, two_records);
@@ -37,10 +37,10 @@ protected:
     return cache_.on_read_reply(
       kv::store_reply{kv::range_reply{std::move(*found), store_.current_revision()}});
   }
-  std::size_t read_all() {
+  std::size_t read_all_pages() {
     std::size_t answers = 0;
     for (; cache_.needs_read(); ++answers)
-      read();
+      read_one_page();
     return answers;
   }
 
@@ -60,13 +60,13 @@ protected:
   range_cache cache_{kv::prefix_range("k")};
 };
 
-TEST_F(a_range_cache, reads_all_pages_at_one_revision) {
-  read();
+TEST_F(range_cache_test, reads_all_pages_at_one_revision) {
+  read_one_page();
   ASSERT_TRUE(cache_.needs_read()) << "that was all";
   EXPECT_EQ(cache_.records().size(), 0U) << "a part of it is nothing to show";
   const auto first = store_.current_revision();
   put("k9", "new");
-  EXPECT_GT(read_all(), 1U);
+  EXPECT_GT(read_all_pages(), 1U);
   EXPECT_EQ(cache_.current_revision(), first);
   EXPECT_EQ(cache_.records().size(), 10U);
   EXPECT_EQ(cache_.records().at("k9").value.view(), "old");
@@ -75,8 +75,8 @@ TEST_F(a_range_cache, reads_all_pages_at_one_revision) {
   EXPECT_EQ(cache_.records().at("k9").value.view(), "new");
 }
 
-TEST_F(a_range_cache, reports_missed_changes_after_a_reload) {
-  read_all();
+TEST_F(range_cache_test, reports_missed_changes_after_a_reload) {
+  read_all_pages();
   const auto watch = cache_.watch_generation();
   EXPECT_NE(watch, 0U);
   put("k1", "new");
@@ -85,18 +85,18 @@ TEST_F(a_range_cache, reports_missed_changes_after_a_reload) {
   EXPECT_EQ(cache_.watch_generation(), 0U);
   std::vector<range_cache::change> changes;
   while (cache_.needs_read())
-    changes = read();
+    changes = read_one_page();
   ASSERT_EQ(changes.size(), 2U);
   EXPECT_EQ(changes[0].key, "k1");
   EXPECT_FALSE(changes[1].current);
   EXPECT_NE(cache_.watch_generation(), watch) << "it is another watch";
 }
 
-TEST_F(a_range_cache, restarts_the_read_after_a_compaction_between_pages) {
-  read();
+TEST_F(range_cache_test, restarts_the_read_after_a_compaction_between_pages) {
+  read_one_page();
   put("k0", "new");
   store_.execute(kv::change{kv::compaction{store_.current_revision()}});
-  read_all();
+  read_all_pages();
   EXPECT_EQ(cache_.current_revision(), store_.current_revision());
   EXPECT_EQ(cache_.records().at("k0").value.view(), "new");
 }

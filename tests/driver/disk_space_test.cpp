@@ -8,58 +8,59 @@ namespace {
 
 using testing::ElementsAre;
 
-raft::replica node(std::uint32_t id) {
+raft::replica make_replica(std::uint32_t id) {
   return {node_id{id}, storage_id{id, id}};
 }
 
 class the_disks_of_three_voters : public testing::Test {
 public:
   the_disks_of_three_voters() {
-    active.voters = {node(1), node(2), node(3)};
-    active.learners = {node(4)};
+    active_config.voters = {make_replica(1), make_replica(2), make_replica(3)};
+    active_config.learners = {make_replica(4)};
   }
-  bool committable() const {
-    return subject.quorum_has_enough_space(active, node_id{1});
+  bool has_quorum_with_space() const {
+    return space_tracker.quorum_has_enough_space(active_config, node_id{1});
   }
 
-  raft::configuration active;
-  disk_space subject;
+  raft::configuration active_config;
+  disk_space space_tracker;
 };
 
 TEST_F(the_disks_of_three_voters, have_space_until_a_peer_reports_otherwise) {
-  EXPECT_TRUE(subject.all_have_enough_space());
-  EXPECT_TRUE(committable());
-  subject.set_peer_space(active, node(2), disk_room::low);
-  EXPECT_FALSE(subject.all_have_enough_space());
-  EXPECT_FALSE(subject.has_enough_space(node_id{2}));
-  subject.set_peer_space(active, node(2), disk_room::enough);
-  EXPECT_TRUE(subject.all_have_enough_space());
+  EXPECT_TRUE(space_tracker.all_have_enough_space());
+  EXPECT_TRUE(has_quorum_with_space());
+  space_tracker.set_peer_space(active_config, make_replica(2), disk_room::low);
+  EXPECT_FALSE(space_tracker.all_have_enough_space());
+  EXPECT_FALSE(space_tracker.has_enough_space(node_id{2}));
+  space_tracker.set_peer_space(active_config, make_replica(2), disk_room::enough);
+  EXPECT_TRUE(space_tracker.all_have_enough_space());
 }
 
 TEST_F(the_disks_of_three_voters, allow_commits_while_a_majority_has_space) {
-  subject.set_peer_space(active, node(2), disk_room::low);
-  subject.set_peer_space(active, node(4), disk_room::none);
-  EXPECT_TRUE(committable()) << "one of three voters";
-  subject.set_local_space(disk_room::low, 0);
-  EXPECT_FALSE(committable());
-  EXPECT_THAT(subject.voters_low_on_space(active, node_id{1}), ElementsAre(node_id{1}, node_id{2}));
+  space_tracker.set_peer_space(active_config, make_replica(2), disk_room::low);
+  space_tracker.set_peer_space(active_config, make_replica(4), disk_room::none);
+  EXPECT_TRUE(has_quorum_with_space()) << "one of three voters";
+  space_tracker.set_local_space(disk_room::low, 0);
+  EXPECT_FALSE(has_quorum_with_space());
+  EXPECT_THAT(space_tracker.voters_low_on_space(active_config, node_id{1}),
+              ElementsAre(node_id{1}, node_id{2}));
 }
 
 TEST_F(the_disks_of_three_voters, need_space_in_both_halves_of_a_joint_configuration) {
-  active.outgoing = active.voters;
-  active.voters = {node(1), node(4), node(5)};
-  subject.set_peer_space(active, node(2), disk_room::low);
-  subject.set_peer_space(active, node(3), disk_room::low);
-  EXPECT_FALSE(committable());
+  active_config.outgoing = active_config.voters;
+  active_config.voters = {make_replica(1), make_replica(4), make_replica(5)};
+  space_tracker.set_peer_space(active_config, make_replica(2), disk_room::low);
+  space_tracker.set_peer_space(active_config, make_replica(3), disk_room::low);
+  EXPECT_FALSE(has_quorum_with_space());
 }
 
 TEST_F(the_disks_of_three_voters, ignore_peers_outside_the_configuration) {
-  subject.set_peer_space(active, node(9), disk_room::none);
-  EXPECT_TRUE(subject.all_have_enough_space()) << "a stranger's word";
-  subject.set_peer_space(active, node(3), disk_room::none);
-  active.voters.pop_back();
-  subject.prune_removed_peers(active);
-  EXPECT_TRUE(subject.all_have_enough_space());
+  space_tracker.set_peer_space(active_config, make_replica(9), disk_room::none);
+  EXPECT_TRUE(space_tracker.all_have_enough_space()) << "a stranger's word";
+  space_tracker.set_peer_space(active_config, make_replica(3), disk_room::none);
+  active_config.voters.pop_back();
+  space_tracker.prune_removed_peers(active_config);
+  EXPECT_TRUE(space_tracker.all_have_enough_space());
 }
 
 TEST(a_leader_without_space, retries_the_handover_with_exponential_backoff) {

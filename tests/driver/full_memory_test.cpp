@@ -13,16 +13,16 @@ namespace {
 
 class a_store_at_its_memory_limit : public testing::Test {
 public:
-  static constexpr std::uint64_t limit = 100'000;
+  static constexpr std::uint64_t memory_limit_bytes = 100'000;
 
   a_store_at_its_memory_limit() {
-    c.defaults.memory_limit_bytes = limit;
-    c.found(3);
+    sim_cluster.defaults.memory_limit_bytes = memory_limit_bytes;
+    sim_cluster.found(3);
     const auto opened = send(kv::request{kv::open_session_request{}});
     session_ = std::get<kv::session_opened>(opened).session;
   }
   kv::reply send(kv::request request) {
-    const auto response = c.ask<kv::reply>(c.leader(), std::move(request));
+    const auto response = sim_cluster.ask<kv::reply>(sim_cluster.leader(), std::move(request));
     return response ? *response : kv::reply{make_error(errc::deadline_exceeded)};
   }
   /// Returns the write's error, or `none` on success.
@@ -37,7 +37,7 @@ public:
     return write(kv::put{key, shared_bytes{std::string(bytes, 'v')}, {}});
   }
   /// Puts keys until the store is full, and returns their number.
-  int fill() {
+  int fill_store() {
     for (int i = 0; i < 1'000; ++i)
       if (const auto failure = put("k" + std::to_string(i), 1'000); failure.code != errc::none) {
         EXPECT_EQ(failure.code, errc::memory_full) << to_string(failure);
@@ -46,11 +46,11 @@ public:
     ADD_FAILURE() << "it never ends";
     return 0;
   }
-  node_status status() {
-    return c.world.at(c.leader()).node->status();
+  node_status leader_status() {
+    return sim_cluster.world.at(sim_cluster.leader()).node->status();
   }
 
-  cluster c;
+  cluster sim_cluster;
 
 private:
   kv::session_id session_{};
@@ -59,34 +59,34 @@ private:
 
 TEST_F(a_store_at_its_memory_limit, refuses_only_writes_that_add_data) {
   // Each value is counted twice, plus 300 bytes of overhead per key.
-  EXPECT_NEAR(fill(), limit / 2'300, 3);
+  EXPECT_NEAR(fill_store(), memory_limit_bytes / 2'300, 3);
   EXPECT_EQ(put("k0", 1'000).code, errc::none) << "another value of the same length";
   EXPECT_EQ(put("k0", 1'001).code, errc::memory_full);
-  EXPECT_EQ(c.get("k1").value.value_or(shared_bytes{}).size(), 1'000U) << "reads go on";
+  EXPECT_EQ(sim_cluster.get("k1").value.value_or(shared_bytes{}).size(), 1'000U) << "reads go on";
   for (const auto* key : {"k0", "k1", "k2"})
     EXPECT_EQ(write(kv::erase{key, {}}).code, errc::none);
   EXPECT_EQ(put("new", 1'000).code, errc::none);
-  EXPECT_TRUE(c.settles()) << "all replicas have the same";
+  EXPECT_TRUE(sim_cluster.settles()) << "all replicas have the same";
 }
 
 TEST_F(a_store_at_its_memory_limit, stays_full_after_a_leader_restart) {
-  fill();
-  c.restart(c.leader());
-  ASSERT_TRUE(c.settles());
+  fill_store();
+  sim_cluster.restart(sim_cluster.leader());
+  ASSERT_TRUE(sim_cluster.settles());
   EXPECT_EQ(put("more", 1'000).code, errc::memory_full);
 }
 
 TEST_F(a_store_at_its_memory_limit, reports_its_memory_use) {
-  EXPECT_LT(memory_taken(status()), 0.1);
-  fill();
-  EXPECT_GE(memory_taken(status()), 1);
+  EXPECT_LT(memory_taken(leader_status()), 0.1);
+  fill_store();
+  EXPECT_GE(memory_taken(leader_status()), 1);
 }
 
 TEST_F(a_store_at_its_memory_limit, reports_free_memory_again_after_deletions) {
-  fill();
+  fill_store();
   for (const auto* key : {"k0", "k1"})
     EXPECT_EQ(write(kv::erase{key, {}}).code, errc::none);
-  EXPECT_LT(memory_taken(status()), 1) << "history that still has their values is no reason";
+  EXPECT_LT(memory_taken(leader_status()), 1) << "history that still has their values is no reason";
   EXPECT_EQ(put("more", 1'000).code, errc::none);
 }
 

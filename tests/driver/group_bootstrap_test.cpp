@@ -12,8 +12,8 @@ namespace quorate::driver {
 namespace {
 
 /// Nodes `n0`, `n1`, ... with the same list of initial nodes. None is started yet.
-struct initial_cluster : cluster {
-  explicit initial_cluster(std::size_t count, std::uint64_t seed = 1) : cluster{seed} {
+struct cluster_of_initial_nodes : cluster {
+  explicit cluster_of_initial_nodes(std::size_t count, std::uint64_t seed = 1) : cluster{seed} {
     policy.target_members = static_cast<std::uint32_t>(count | 1U);
     for (std::size_t i = 0; i < count; ++i)
       defaults.initial_nodes.push_back({"n" + std::to_string(i), "n" + std::to_string(i)});
@@ -36,7 +36,7 @@ struct initial_cluster : cluster {
       world.start(i);
   }
 
-  fingerprint cluster_of(std::size_t i) const {
+  fingerprint cluster_fingerprint_of(std::size_t i) const {
     return world.at(i).node->identity().cluster;
   }
   error wait_reason_of(std::size_t i) const {
@@ -55,7 +55,7 @@ struct initial_cluster : cluster {
 };
 
 TEST(initial_nodes, that_start_together_form_one_cluster) {
-  initial_cluster c{3};
+  cluster_of_initial_nodes c{3};
   c.start_all();
   ASSERT_TRUE(c.wait_for_bootstrap(sim::seconds(1))) << c.lines.tail();
   EXPECT_EQ(c.nodes().version(), config_version{1}) << "all are members by the first entry";
@@ -65,7 +65,7 @@ TEST(initial_nodes, that_start_together_form_one_cluster) {
 }
 
 TEST(initial_nodes, elect_a_leader_without_waiting_for_a_timeout) {
-  initial_cluster c{3};
+  cluster_of_initial_nodes c{3};
   for (std::size_t i = 0; i < 3; ++i)
     c.world.at(i).options.tick_ms = 1'000;
   c.start_all();
@@ -74,7 +74,7 @@ TEST(initial_nodes, elect_a_leader_without_waiting_for_a_timeout) {
 
 TEST(initial_nodes, start_in_any_order_and_at_any_time) {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
-    initial_cluster c{3, seed};
+    cluster_of_initial_nodes c{3, seed};
     std::vector<std::size_t> order{0, 1, 2};
     for (std::uint64_t i = 0; i < seed % 6; ++i)
       std::next_permutation(order.begin(), order.end());
@@ -88,7 +88,7 @@ TEST(initial_nodes, start_in_any_order_and_at_any_time) {
 }
 
 TEST(initial_nodes, wait_for_each_other) {
-  initial_cluster c{3};
+  cluster_of_initial_nodes c{3};
   c.world.start(0);
   c.world.start(2);
   c.world.run_for(sim::seconds(5));
@@ -106,7 +106,7 @@ TEST(initial_nodes, wait_for_each_other) {
 
 TEST(initial_nodes, form_one_cluster_despite_crashes) {
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
-    initial_cluster c{3, seed};
+    cluster_of_initial_nodes c{3, seed};
     c.start_all();
     auto rng = c.world.stream(77);
     for (int i = 0; i < 6; ++i) {
@@ -122,7 +122,7 @@ TEST(initial_nodes, form_one_cluster_despite_crashes) {
 
 TEST(initial_nodes, form_one_cluster_despite_a_lost_disk) {
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
-    initial_cluster c{3, seed};
+    cluster_of_initial_nodes c{3, seed};
     c.start_all();
     auto rng = c.world.stream(78);
     c.world.run_for(rng.between(100, 12'000));
@@ -131,18 +131,18 @@ TEST(initial_nodes, form_one_cluster_despite_a_lost_disk) {
     c.world.wipe(victim);
     c.world.run_for(rng.between(100, 12'000));
     c.world.start(victim);
-    ASSERT_TRUE(c.comes_true([&] { return c.world.leader() && c.cluster_of(victim); }))
+    ASSERT_TRUE(c.comes_true([&] { return c.world.leader() && c.cluster_fingerprint_of(victim); }))
       << "seed " << seed << '\n'
       << c.lines.tail();
     std::set<std::pair<std::uint64_t, std::uint64_t>> clusters;
     for (std::size_t i = 0; i < 3; ++i)
-      clusters.insert({c.cluster_of(i).high, c.cluster_of(i).low});
+      clusters.insert({c.cluster_fingerprint_of(i).high, c.cluster_fingerprint_of(i).low});
     EXPECT_EQ(clusters.size(), 1U) << "seed " << seed << '\n' << c.lines.tail();
   }
 }
 
 TEST(initial_nodes, with_different_lists_wait_and_report_the_mismatch) {
-  initial_cluster c{3};
+  cluster_of_initial_nodes c{3};
   auto other = c.options_of(1);
   other.initial_nodes[2].address = "elsewhere";
   c.world.at(1).options = other;
@@ -162,32 +162,35 @@ TEST(initial_nodes, with_different_lists_wait_and_report_the_mismatch) {
 }
 
 TEST(initial_nodes, rejoin_the_existing_cluster_after_losing_a_disk) {
-  initial_cluster c{3};
+  cluster_of_initial_nodes c{3};
   c.start_all();
   ASSERT_TRUE(c.wait_for_bootstrap());
-  const auto before = c.cluster_of(0);
+  const auto before = c.cluster_fingerprint_of(0);
   c.put("k", "v");
   c.world.crash(0, true);
   c.world.wipe(0);
   c.world.start(0);
   ASSERT_TRUE(c.comes_true([&] { return c.id(0) == node_id{4}; })) << c.lines.tail();
-  EXPECT_EQ(c.cluster_of(0), before);
+  EXPECT_EQ(c.cluster_fingerprint_of(0), before);
   EXPECT_EQ(c.get("k").value, "v");
 }
 
 TEST(initial_nodes, bootstrap_a_new_cluster_if_all_disks_are_empty) {
-  initial_cluster c{3};
+  cluster_of_initial_nodes c{3};
   c.start_all();
   ASSERT_TRUE(c.wait_for_bootstrap());
-  const auto before = c.cluster_of(0);
+  const auto before = c.cluster_fingerprint_of(0);
   for (std::size_t i = 0; i < 3; ++i) {
     c.world.crash(i, true);
     c.world.wipe(i);
   }
   c.world.watch_no_more(); // The invariant checks would report the lost data.
   c.start_all();
-  ASSERT_TRUE(c.comes_true([&] { return c.cluster_of(0) && c.cluster_of(1) == c.cluster_of(0); }));
-  EXPECT_NE(c.cluster_of(0), before);
+  ASSERT_TRUE(c.comes_true([&] {
+    return c.cluster_fingerprint_of(0)
+           && c.cluster_fingerprint_of(1) == c.cluster_fingerprint_of(0);
+  }));
+  EXPECT_NE(c.cluster_fingerprint_of(0), before);
   EXPECT_EQ(c.world.at(0).node->bootstrap_node_count(), 3U)
     << "an operator has to look for the disks";
   c.restart(0);
@@ -196,7 +199,7 @@ TEST(initial_nodes, bootstrap_a_new_cluster_if_all_disks_are_empty) {
 }
 
 TEST(a_forced_bootstrap, includes_the_reachable_nodes) {
-  initial_cluster c{3};
+  cluster_of_initial_nodes c{3};
   c.world.start(1);
   c.world.start(2);
   c.world.run_for(sim::seconds(1));
@@ -211,7 +214,7 @@ TEST(a_forced_bootstrap, includes_the_reachable_nodes) {
 }
 
 TEST(a_forced_bootstrap, needs_a_majority) {
-  initial_cluster c{3};
+  cluster_of_initial_nodes c{3};
   c.world.start(1);
   c.world.run_for(sim::seconds(1));
   const auto refused = c.force_bootstrap(1);
@@ -223,7 +226,7 @@ TEST(a_forced_bootstrap, needs_a_majority) {
 }
 
 TEST(a_forced_bootstrap, is_refused_if_a_peer_has_a_cluster) {
-  initial_cluster c{3};
+  cluster_of_initial_nodes c{3};
   c.start_all();
   ASSERT_TRUE(c.wait_for_bootstrap());
   c.world.crash(0, true);
@@ -237,7 +240,7 @@ TEST(a_forced_bootstrap, is_refused_if_a_peer_has_a_cluster) {
 }
 
 TEST(a_single_initial_node, bootstraps_immediately) {
-  initial_cluster c{1};
+  cluster_of_initial_nodes c{1};
   c.start_all();
   EXPECT_TRUE(c.wait_for_bootstrap(sim::ms(500))) << c.lines.tail();
 }

@@ -48,25 +48,25 @@ struct a_single_node : testing::Test {
   std::uint64_t now_ms = 0;
   std::uint64_t seed = 0;
   std::unique_ptr<driver> node;
-  notices tracker;
+  notices notice_tracker;
 };
 
 TEST_F(a_single_node, reports_its_leader_once) {
-  EXPECT_TRUE(tracker.take_changes(*node).empty());
+  EXPECT_TRUE(notice_tracker.take_changes(*node).empty());
   bootstrap();
-  const auto changes = tracker.take_changes(*node);
+  const auto changes = notice_tracker.take_changes(*node);
   ASSERT_EQ(changes.size(), 1U);
   EXPECT_EQ(changes[0].kind, notice_kind::leader);
   EXPECT_EQ(changes[0].leader, node_id{1});
   EXPECT_EQ(changes[0].leader_name, "n1");
   EXPECT_FALSE(is_trouble(changes[0]));
-  EXPECT_TRUE(tracker.take_changes(*node).empty());
+  EXPECT_TRUE(notice_tracker.take_changes(*node).empty());
 }
 
 TEST_F(a_single_node, reports_changes_of_free_disk_space) {
   for (const auto space : {disk_room::low, disk_room::none, disk_room::enough}) {
     node->on_disk_space_changed(space);
-    const auto changes = tracker.take_changes(*node);
+    const auto changes = notice_tracker.take_changes(*node);
     ASSERT_EQ(changes.size(), 1U);
     EXPECT_EQ(changes[0].kind, notice_kind::room);
     EXPECT_EQ(changes[0].room, space);
@@ -76,24 +76,24 @@ TEST_F(a_single_node, reports_changes_of_free_disk_space) {
 
 TEST_F(a_single_node, reports_a_halt_and_no_leader_change_afterwards) {
   bootstrap();
-  tracker.take_changes(*node);
+  notice_tracker.take_changes(*node);
   node->on_persisted({{}, make_error(errc::storage_failed, "the disk is gone.")});
-  const auto changes = tracker.take_changes(*node);
+  const auto changes = notice_tracker.take_changes(*node);
   ASSERT_EQ(changes.size(), 1U);
   EXPECT_EQ(changes[0].kind, notice_kind::halted);
   EXPECT_EQ(changes[0].why.code, errc::storage_failed);
   EXPECT_NE(to_string(changes[0]).find("the disk is gone."), std::string::npos);
-  EXPECT_TRUE(tracker.take_changes(*node).empty());
+  EXPECT_TRUE(notice_tracker.take_changes(*node).empty());
   EXPECT_FALSE(node->status().leader) << "else nobody sees that there is none";
 }
 
 TEST_F(a_single_node, reports_another_cluster_with_the_same_name) {
   bootstrap();
-  tracker.take_changes(*node);
+  notice_tracker.take_changes(*node);
   node->receive({"n2", "n1", discover_reply{{7, 7}, "another"}});
-  EXPECT_TRUE(tracker.take_changes(*node).empty());
+  EXPECT_TRUE(notice_tracker.take_changes(*node).empty());
   node->receive({"n2", "n1", discover_reply{{7, 7}, settings.cluster_name}});
-  const auto changes = tracker.take_changes(*node);
+  const auto changes = notice_tracker.take_changes(*node);
   ASSERT_EQ(changes.size(), 1U);
   EXPECT_EQ(changes[0].kind, notice_kind::other_cluster);
   EXPECT_EQ(changes[0].why.code, errc::foreign_cluster);

@@ -18,7 +18,8 @@ using membership::activate_intent;
 using membership::park_intent;
 
 /// Delivers a delayed message to the node now.
-void deliver_late(cluster& c, std::size_t to, const std::string& from, node_message message) {
+void deliver_delayed_message(cluster& c, std::size_t to, const std::string& from,
+                             node_message message) {
   auto& p = c.world.at(to);
   p.node->receive({from, p.options.address, std::move(message)});
 }
@@ -38,7 +39,7 @@ membership::join_request heartbeat_of(const cluster& c, std::size_t node) {
 // -- a dismissal reply that arrives after re-admission --------------------------------------------
 
 /// Parks a member and re-admits it, then delivers the old reply that confirmed its dismissal.
-void deliver_stale_dismissal() {
+void deliver_stale_demotion_reply() {
   cluster c;
   c.policy.warm_spares = 0;
   c.found(3);
@@ -53,25 +54,25 @@ void deliver_stale_dismissal() {
   ASSERT_TRUE(c.intend(activate_intent{c.id(f)}).changed);
   ASSERT_TRUE(c.settles()) << c.lines.tail();
   ASSERT_EQ(c.position(c.id(f)), "member/voter");
-  deliver_late(c, f, c.world.at(leader).options.address, response);
+  deliver_delayed_message(c, f, c.world.at(leader).options.address, response);
   c.put("key", "value");
   EXPECT_TRUE(c.has_log(f)) << "the leader counts on it";
 }
 
 TEST(a_stale_dismissal, does_not_drop_the_log) {
-  deliver_stale_dismissal();
+  deliver_stale_demotion_reply();
 }
 
 TEST(a_stale_dismissal, detects_the_mutant_that_drops_the_log) {
   planted bug{base::mutant::outdated_answer_retires};
-  EXPECT_THROW(deliver_stale_dismissal(), sim::violation);
+  EXPECT_THROW(deliver_stale_demotion_reply(), sim::violation);
 }
 
 // -- a read-index reply from before the log was dropped -------------------------------------------
 
 /// Builds the leader's reply to the first read-index request of node `to`, with the current commit
 /// index.
-raft::envelope first_read_reply(const cluster& c, std::size_t leader, std::size_t to) {
+raft::envelope make_first_read_index_reply(const cluster& c, std::size_t leader, std::size_t to) {
   const auto& core = *c.world.at(leader).core();
   raft::envelope out;
   out.cluster = c.world.at(leader).node->identity().cluster;
@@ -97,15 +98,15 @@ std::optional<std::string> read_with_stale_read_index_reply() {
   const kv::request read{kv::read_request{"key"}};
   c.put("key", "old");
   EXPECT_TRUE(c.ask<kv::reply>(f, read));
-  const auto late = first_read_reply(c, leader, f);
+  const auto late = make_first_read_index_reply(c, leader, f);
   EXPECT_TRUE(c.intend(park_intent{c.id(f), true}).changed);
   EXPECT_TRUE(c.comes_true([&] { return !c.has_log(f); }));
   EXPECT_TRUE(c.intend(activate_intent{c.id(f)}).changed);
   EXPECT_TRUE(c.settles());
   c.world.net().cut(leader, f);
   c.put("key", "new");
-  c.world.time().after(sim::ms(10),
-                       [&] { deliver_late(c, f, c.world.at(leader).options.address, late); });
+  c.world.time().after(
+    sim::ms(10), [&] { deliver_delayed_message(c, f, c.world.at(leader).options.address, late); });
   const auto response = c.ask<kv::reply>(f, read).value();
   const auto* found = std::get_if<kv::read_result>(&response);
   return found != nullptr ? std::optional{std::string{found->value.value().view()}} : std::nullopt;
@@ -137,7 +138,7 @@ void deliver_stale_heartbeat() {
   const auto version = c.nodes().version();
   const auto gone = c.leader();
   c.world.crash(gone, true);
-  deliver_late(c, c.leader(), old.address, old);
+  deliver_delayed_message(c, c.leader(), old.address, old);
   c.world.run_for(sim::ms(500));
   EXPECT_EQ(c.nodes().version(), version);
 }
@@ -154,7 +155,7 @@ TEST(a_stale_heartbeat, detects_the_mutant_that_restores_the_old_address) {
 // -- more failures than the eviction budget -------------------------------------------------------
 
 /// With two spares available, one member dies and is replaced, and then a second member dies.
-void lose_two_members_within_a_window() {
+void crash_two_in_eviction_window() {
   cluster c;
   c.policy.warm_spares = 2;
   c.policy.eviction_budget = 1;
@@ -169,12 +170,12 @@ void lose_two_members_within_a_window() {
 }
 
 TEST(members_that_die_within_a_window, are_replaced_up_to_the_budget) {
-  lose_two_members_within_a_window();
+  crash_two_in_eviction_window();
 }
 
 TEST(members_that_die_within_a_window, detect_the_mutant_that_ignores_the_budget) {
   planted bug{base::mutant::eviction_budget_unchecked};
-  EXPECT_THROW(lose_two_members_within_a_window(), sim::violation);
+  EXPECT_THROW(crash_two_in_eviction_window(), sim::violation);
 }
 
 // -- the newest node is removed -----------------------------------------------------------------------------

@@ -14,10 +14,10 @@ namespace {
 
 using membership::park_intent;
 
-constexpr auto newest_level = membership::this_build.feature_level;
+constexpr auto newest_feature_level = membership::this_build.feature_level;
 
 /// Restarts the node as a build with the given feature level.
-void restart_at_level(cluster& c, std::size_t node, std::uint16_t feature_level) {
+void restart_at_feature_level(cluster& c, std::size_t node, std::uint16_t feature_level) {
   c.world.crash(node, true);
   c.world.at(node).options.versions.feature_level = feature_level;
   c.world.start(node);
@@ -46,7 +46,7 @@ TEST(upgrade, enables_new_transitions_when_the_last_member_is_upgraded) {
     c.world.start(i);
     c.world.run_for(sim::seconds(2));
   }
-  ASSERT_TRUE(c.comes_true([&] { return c.nodes().feature_level() == newest_level; }))
+  ASSERT_TRUE(c.comes_true([&] { return c.nodes().feature_level() == newest_feature_level; }))
     << c.lines.tail();
   ASSERT_TRUE(c.comes_true([&] { return static_cast<bool>(c.id(standby)); })) << c.lines.tail();
   EXPECT_EQ(c.position(c.id(standby)), "standby/outsider");
@@ -56,13 +56,13 @@ TEST(upgrade, enables_new_transitions_when_the_last_member_is_upgraded) {
 TEST(upgrade, isnt_undone_by_a_member_that_is_started_with_the_old_build) {
   cluster c;
   c.found(3);
-  EXPECT_EQ(c.nodes().feature_level(), newest_level) << "founded at the level of its build";
+  EXPECT_EQ(c.nodes().feature_level(), newest_feature_level) << "founded at the level of its build";
   const auto f = c.follower();
   c.world.crash(f, true);
   c.world.at(f).options.versions.feature_level = 1;
   c.world.start(f);
   ASSERT_TRUE(c.comes_true([&] { return c.halted(f) == errc::feature_level_too_low; }));
-  EXPECT_EQ(c.nodes().feature_level(), newest_level);
+  EXPECT_EQ(c.nodes().feature_level(), newest_feature_level);
   c.world.crash(f, true);
   c.world.at(f).options.versions = membership::this_build;
   c.world.start(f);
@@ -94,7 +94,7 @@ TEST(upgrade, by_replacement_completes_while_another_member_is_down) {
     std::size_t down = 0;
     for (std::size_t i = 0; i < 3; ++i)
       if (i != old) {
-        restart_at_level(c, i, newest_level);
+        restart_at_feature_level(c, i, newest_feature_level);
         ASSERT_TRUE(c.settles()) << sim::unsettled(c.world);
         down = i != c.leader() ? i : down;
       }
@@ -107,7 +107,7 @@ TEST(upgrade, by_replacement_completes_while_another_member_is_down) {
     const auto done = c.intend(
       membership::replace_intent{c.id(old), c.id(fresh), membership::replaced_fate::standby});
     ASSERT_EQ(done.refusal.code, errc::none) << to_string(done.refusal);
-    ASSERT_TRUE(c.comes_true([&] { return c.nodes().feature_level() == newest_level; }))
+    ASSERT_TRUE(c.comes_true([&] { return c.nodes().feature_level() == newest_feature_level; }))
       << c.lines.tail();
     EXPECT_FALSE(c.nodes().is_joint());
     EXPECT_EQ(c.halted(old), errc::none);
@@ -120,21 +120,21 @@ TEST(upgrade, waits_for_a_node_pinned_to_a_lower_level) {
   cluster c;
   c.defaults.versions.feature_level = 2;
   c.found(3);
-  for (const std::uint16_t next : {std::uint16_t{3}, newest_level}) {
+  for (const std::uint16_t next : {std::uint16_t{3}, newest_feature_level}) {
     const auto before = c.nodes().feature_level();
     for (const std::size_t i : {0U, 1U, 2U}) {
       EXPECT_EQ(c.nodes().feature_level(), before);
       EXPECT_EQ(c.world.log().state().store().has_history(), before >= 3);
-      restart_at_level(c, i, next);
+      restart_at_feature_level(c, i, next);
       ASSERT_TRUE(c.settles()) << sim::unsettled(c.world);
     }
     EXPECT_EQ(c.nodes().feature_level(), next);
     EXPECT_TRUE(c.world.log().state().store().has_history());
-    restart_at_level(c, 1, before);
+    restart_at_feature_level(c, 1, before);
     ASSERT_TRUE(c.comes_true([&] { return c.halted(1) == errc::feature_level_too_low; }));
     const auto option = "started with --feature-level " + std::to_string(before);
     EXPECT_NE(c.world.at(1).node->halt_reason().message.find(option), std::string::npos);
-    restart_at_level(c, 1, next);
+    restart_at_feature_level(c, 1, next);
     ASSERT_TRUE(c.settles()) << sim::unsettled(c.world);
   }
 }

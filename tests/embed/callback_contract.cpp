@@ -20,7 +20,7 @@ using namespace std::chrono_literals;
 // -- every call that takes a callback -------------------------------------------------------------
 
 /// A service that holds its mutex while it sends a request, and locks it again in the callback.
-class locking_service {
+class mutex_holding_requester {
 public:
   /// Returns a callback that accepts any reply.
   auto callback() {
@@ -58,12 +58,13 @@ private:
 };
 
 /// Objects that must stay alive until their callbacks have run.
-struct kept_objects {
+struct retained_handles {
   std::vector<watch> watches;
   std::vector<lock> locks;
 };
 
-std::vector<std::function<void()>> all_calls(client& c, locking_service& s, kept_objects& kept) {
+std::vector<std::function<void()>> make_all_async_requests(client& c, mutex_holding_requester& s,
+                                                           retained_handles& kept) {
   const auto keys = prefix("");
   constexpr auto linearizable = read_level::linearizable;
   return {
@@ -92,7 +93,8 @@ std::vector<std::function<void()>> all_calls(client& c, locking_service& s, kept
 }
 
 /// Returns watch calls. Without writes, their callbacks only run if the node has stopped.
-std::vector<std::function<void()>> watch_calls(client& c, locking_service& s, kept_objects& kept) {
+std::vector<std::function<void()>> make_watch_requests(client& c, mutex_holding_requester& s,
+                                                       retained_handles& kept) {
   const auto keys = prefix("");
   return {[&c, &s, &kept, keys] {
             kept.watches.push_back(c.watch(keys, {}, on_watch_update{s.callback()}));
@@ -108,12 +110,12 @@ std::vector<std::function<void()>> watch_calls(client& c, locking_service& s, ke
 }
 
 void send_all_requests(client& c, bool is_stopped) {
-  locking_service s;
-  kept_objects kept;
-  for (const auto& call : all_calls(c, s, kept))
+  mutex_holding_requester s;
+  retained_handles kept;
+  for (const auto& call : make_all_async_requests(c, s, kept))
     s.send_request(call);
   if (is_stopped)
-    for (const auto& call : watch_calls(c, s, kept))
+    for (const auto& call : make_watch_requests(c, s, kept))
       s.send_request(call);
   s.expect_one_reply_each();
 }
@@ -142,7 +144,7 @@ void buffered_updates_are_not_delivered_inline() {
   auto n = start_single_node();
   auto c = n.client();
   auto w = unwrap(c.watch(prefix("")));
-  locking_service s;
+  mutex_holding_requester s;
   for (int i = 0; i < 100; ++i) {
     unwrap(c.put("a", "b"));
     s.send_request([&] { w.next(s.callback()); });
@@ -156,7 +158,7 @@ void buffered_updates_are_not_delivered_inline() {
 
 void callbacks_run_once_on_shutdown() {
   for (int run = 0; run < 20; ++run) {
-    locking_service s;
+    mutex_holding_requester s;
     auto n = std::make_unique<node>(start_single_node());
     std::optional<client> c{n->client()};
     for (int i = 0; i < 300; ++i)
@@ -190,7 +192,7 @@ void callbacks_retry_during_shutdown() {
 }
 
 /// A callback holds the last reference to a node, or to the last client of a destroyed node.
-void hold_the_last_reference() {
+void callback_holds_last_reference() {
   for (int run = 0; run < 20; ++run) {
     auto n = std::make_shared<node>(start_single_node());
     const std::weak_ptr<node> seen = n;
@@ -213,12 +215,12 @@ void hold_the_last_reference() {
 
 } // namespace
 
-programs callback_contract_programs() {
+test_registry callback_contract_tests() {
   return {{"callbacks_run_once_and_never_inline", callbacks_run_once_and_never_inline},
           {"buffered_updates_are_not_delivered_inline", buffered_updates_are_not_delivered_inline},
           {"callbacks_run_once_on_shutdown", callbacks_run_once_on_shutdown},
           {"callbacks_retry_during_shutdown", callbacks_retry_during_shutdown},
-          {"hold_the_last_reference", hold_the_last_reference}};
+          {"hold_the_last_reference", callback_holds_last_reference}};
 }
 
 } // namespace quorate::embed

@@ -113,7 +113,7 @@ void throw_from_all_callbacks() {
 }
 
 /// Destroys the node from a callback, as a service does when its node is removed.
-void destroy_the_node() {
+void destroy_node_in_callback() {
   std::optional<node> n{start_single_node()};
   auto c = n->client();
   std::promise<void> gone;
@@ -150,13 +150,13 @@ void use_cluster_in_storage_factory() {
 
 } // namespace
 
-programs callback_programs() {
+test_registry callback_tests() {
   return {{"create_clients_in_callbacks", create_clients_in_callbacks},
           {"block_in_leader_task", block_in_leader_task},
           {"block_in_subscription", block_in_subscription},
           {"blocking_in_reply_callback_fails", blocking_in_reply_callback_fails},
           {"throw_from_all_callbacks", throw_from_all_callbacks},
-          {"destroy_the_node", destroy_the_node},
+          {"destroy_the_node", destroy_node_in_callback},
           {"use_cluster_in_storage_factory", use_cluster_in_storage_factory}};
 }
 

@@ -20,8 +20,8 @@ namespace {
 
 int run(const std::string& wanted) {
   for (const auto& some :
-       {callback_programs(), shutdown_programs(), memory_programs(), object_programs(),
-        process_programs(), callback_contract_programs(), start_programs()})
+       {callback_tests(), shutdown_tests(), memory_leak_tests(), object_lifetime_tests(),
+        process_environment_tests(), callback_contract_tests(), startup_tests()})
     if (const auto found = some.find(wanted); found != some.end()) {
       found->second();
       return 0;

@@ -19,15 +19,15 @@ std::size_t bytes_in_use() {
 
 /// The tolerated heap growth per object. A leak would cost an actor, a mailbox or about 1,000
 /// bytes; caches, threads and the log grow less, and mostly during warm-up.
-constexpr std::size_t growth_bytes_max = 700;
+constexpr std::size_t heap_growth_per_object_max = 700;
 /// The tolerated growth for objects that write, because the log retains a few entries for each.
-constexpr std::size_t growth_bytes_with_writes_max = 1'500;
+constexpr std::size_t heap_growth_per_writer_max = 1'500;
 
 /// Calls `use` in rounds of `count`, and fails if the heap keeps growing. Waits for memory that is
 /// freed asynchronously.
 template <class Use>
 void expect_no_leak(const char* label, std::size_t count, const Use& use,
-                    std::size_t bytes_max = growth_bytes_max) {
+                    std::size_t bytes_max = heap_growth_per_object_max) {
   const auto use_all = [&] {
     for (std::size_t i = 0; i < count; ++i)
       use();
@@ -85,14 +85,14 @@ void leases_do_not_leak() {
   auto n = start_single_node();
   auto c = n.client();
   expect_no_leak(
-    "a lease", 1'000, [&] { auto dropped = unwrap(c.lease(10s)); }, growth_bytes_with_writes_max);
+    "a lease", 1'000, [&] { auto dropped = unwrap(c.lease(10s)); }, heap_growth_per_writer_max);
   expect_no_leak(
-    "a lock", 1'000, [&] { auto dropped = unwrap(c.lock("l")); }, growth_bytes_with_writes_max);
+    "a lock", 1'000, [&] { auto dropped = unwrap(c.lock("l")); }, heap_growth_per_writer_max);
 }
 
 } // namespace
 
-programs memory_programs() {
+test_registry memory_leak_tests() {
   return {
     {"connections_do_not_leak", connections_do_not_leak},
     {"client_objects_do_not_leak", client_objects_do_not_leak},

@@ -18,90 +18,91 @@ namespace {
 using namespace std::chrono_literals;
 
 /// A type-erased owner of the object under test.
-using object = std::shared_ptr<void>;
+using type_erased_object = std::shared_ptr<void>;
 
-struct object_kind {
+struct callback_owner_factory {
   const char* name;
   /// Creates an object that calls `notify` soon.
-  std::function<object(node&, const std::function<void()>& notify)> make;
+  std::function<type_erased_object(node&, const std::function<void()>& notify)> make;
 };
 
 template <class T>
-object to_object(T x) {
+type_erased_object to_type_erased(T x) {
   return std::make_shared<T>(std::move(x));
 }
 
 /// Watches from revision 1, because a watch that starts after the write would get no event.
-watch_options from_first_revision() {
+watch_options watch_options_from_start() {
   watch_options options;
   options.from = revision{1};
   return options;
 }
 
-object with_lost_lock(client c, const std::function<void()>& notify) {
+type_erased_object make_lock_and_lose_it(client c, const std::function<void()>& notify) {
   lock_options options;
   options.on_lost = [notify](const error&) { notify(); };
   auto held = unwrap(c.lock("lost", options));
   unwrap(c.erase(erase_request{prefix("lost/")}));
-  return to_object(std::move(held));
+  return to_type_erased(std::move(held));
 }
 
-std::vector<object_kind> all_kinds() {
-  return {
-    {"watch::next",
-     [](node& n, const auto& notify) {
-       auto c = n.client();
-       auto made = std::make_shared<watch>(unwrap(c.watch(prefix(""))));
-       made->next([notify](const auto&) { notify(); });
-       c.async_put("a", "b");
-       return object{made};
-     }},
-    {"watch",
-     [](node& n, const auto& notify) {
-       auto c = n.client();
-       auto made = to_object(c.watch(prefix(""), from_first_revision(),
-                                     on_watch_update{[notify](const auto&) { notify(); }}));
-       c.async_put("a", "b");
-       return made;
-     }},
-    {"watched_map",
-     [](node& n, const auto& notify) {
-       auto c = n.client();
-       auto made = to_object(
-         unwrap(watched_map::start(c, prefix(""), [notify](auto&&...) { notify(); })));
-       c.async_put("a", "b");
-       return made;
-     }},
-    {"election_watch",
-     [](node& n, const auto& notify) {
-       return to_object(
-         unwrap(election{n.client(), "e"}.observe([notify](const auto&) { notify(); })));
-     }},
-    {"lease",
-     [](node& n, const auto& notify) {
-       auto c = n.client();
-       auto made = unwrap(c.lease(1s, [notify](const error&) { notify(); }));
-       unwrap(c.revoke(made.id()));
-       return to_object(std::move(made));
-     }},
-    {"lock that is held",
-     [](node& n, const auto& notify) {
-       return to_object(n.client().lock("job", {}, [notify](const auto&) { notify(); }));
-     }},
-    {"lock that is lost",
-     [](node& n, const auto& notify) { return with_lost_lock(n.client(), notify); }},
-    {"membership_subscription",
-     [](node& n, const auto& notify) {
-       return to_object(n.subscribe([notify](const auto&) { notify(); }, {true}));
-     }},
-    {"leader_task", [](node& n, const auto& notify) {
-       return to_object(unwrap(n.run_on_leader({[notify](fencing_token) { notify(); }, [] {}})));
-     }}};
+std::vector<callback_owner_factory> all_callback_owner_factories() {
+  return {{"watch::next",
+           [](node& n, const auto& notify) {
+             auto c = n.client();
+             auto made = std::make_shared<watch>(unwrap(c.watch(prefix(""))));
+             made->next([notify](const auto&) { notify(); });
+             c.async_put("a", "b");
+             return type_erased_object{made};
+           }},
+          {"watch",
+           [](node& n, const auto& notify) {
+             auto c = n.client();
+             auto made = to_type_erased(
+               c.watch(prefix(""), watch_options_from_start(),
+                       on_watch_update{[notify](const auto&) { notify(); }}));
+             c.async_put("a", "b");
+             return made;
+           }},
+          {"watched_map",
+           [](node& n, const auto& notify) {
+             auto c = n.client();
+             auto made = to_type_erased(
+               unwrap(watched_map::start(c, prefix(""), [notify](auto&&...) { notify(); })));
+             c.async_put("a", "b");
+             return made;
+           }},
+          {"election_watch",
+           [](node& n, const auto& notify) {
+             return to_type_erased(
+               unwrap(election{n.client(), "e"}.observe([notify](const auto&) { notify(); })));
+           }},
+          {"lease",
+           [](node& n, const auto& notify) {
+             auto c = n.client();
+             auto made = unwrap(c.lease(1s, [notify](const error&) { notify(); }));
+             unwrap(c.revoke(made.id()));
+             return to_type_erased(std::move(made));
+           }},
+          {"lock that is held",
+           [](node& n, const auto& notify) {
+             return to_type_erased(n.client().lock("job", {}, [notify](const auto&) { notify(); }));
+           }},
+          {"lock that is lost",
+           [](node& n, const auto& notify) { return make_lock_and_lose_it(n.client(), notify); }},
+          {"membership_subscription",
+           [](node& n, const auto& notify) {
+             return to_type_erased(n.subscribe([notify](const auto&) { notify(); }, {true}));
+           }},
+          {"leader_task", [](node& n, const auto& notify) {
+             return to_type_erased(
+               unwrap(n.run_on_leader({[notify](fencing_token) { notify(); }, [] {}})));
+           }}};
 }
 
 void destructor_waits_for_callback() {
   auto n = start_single_node();
-  for (const auto& kind : all_kinds()) {
+  for (const auto& kind : all_callback_owner_factories()) {
     std::atomic<int> running{0};
     std::atomic<bool> is_destroying{false};
     std::atomic<bool> is_destroyed{false};
@@ -123,15 +124,15 @@ void destructor_waits_for_callback() {
 
 void callback_destroys_own_object() {
   auto n = start_single_node();
-  for (const auto& kind : all_kinds()) {
+  for (const auto& kind : all_callback_owner_factories()) {
     std::mutex mutex;
-    object subject;
+    type_erased_object subject;
     std::atomic<bool> first{true};
     std::promise<void> destroyed;
     {
       const std::lock_guard until_made{mutex};
       subject = kind.make(n, [&] {
-        object last;
+        type_erased_object last;
         {
           const std::lock_guard guard{mutex};
           last.swap(subject);
@@ -148,15 +149,15 @@ void callback_destroys_own_object() {
 }
 
 /// Both callbacks are running when the first destructor is called.
-void destroy_each_others_objects() {
+void callbacks_destroy_each_other() {
   auto n = start_single_node();
-  auto kinds = all_kinds();
+  auto kinds = all_callback_owner_factories();
   // Skips `watch::next`, whose callback would block the other object's replies.
   kinds.erase(kinds.begin());
   for (std::size_t i = 0; i < kinds.size(); ++i) {
     const auto& other = kinds[(i + 1) % kinds.size()];
     std::mutex mutex;
-    object objects[2];
+    type_erased_object objects[2];
     std::atomic<int> running{0};
     std::atomic<int> returned{0};
     std::atomic<bool> made{false};
@@ -166,7 +167,7 @@ void destroy_each_others_objects() {
           return;
         ++running;
         EXPECT(wait_until([&] { return running == 2 && made; }));
-        object last;
+        type_erased_object last;
         {
           const std::lock_guard guard{mutex};
           last.swap(objects[index]);
@@ -187,7 +188,7 @@ void destroy_each_others_objects() {
 /// Callbacks are still delivered after a callback calls `pthread_exit`.
 void callbacks_exit_their_threads() {
   auto n = start_single_node();
-  for (const auto& kind : all_kinds()) {
+  for (const auto& kind : all_callback_owner_factories()) {
     std::atomic<int> calls{0};
     const auto x = kind.make(n, [&] {
       ++calls;
@@ -210,10 +211,10 @@ void callbacks_exit_their_threads() {
 
 } // namespace
 
-programs object_programs() {
+test_registry object_lifetime_tests() {
   return {{"destructor_waits_for_callback", destructor_waits_for_callback},
           {"callback_destroys_own_object", callback_destroys_own_object},
-          {"destroy_each_others_objects", destroy_each_others_objects},
+          {"destroy_each_others_objects", callbacks_destroy_each_other},
           {"callbacks_exit_their_threads", callbacks_exit_their_threads}};
 }
 

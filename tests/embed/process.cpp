@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 /// The service blocks SIGTERM only after all library threads have started.
 void service_receives_signals() {
   const directory dir;
-  auto options = quick_options();
+  auto options = fast_node_options();
   options.data_dir = dir.path() + "/data";
   auto n = start_single_node(options);
   const auto events = n.subscribe([](const membership_event&) {}, {true});
@@ -49,7 +49,7 @@ void change_working_directory() {
   const directory dir;
   std::filesystem::create_directories(dir.path() + "/elsewhere");
   std::filesystem::current_path(dir.path());
-  auto options = quick_options();
+  auto options = fast_node_options();
   options.data_dir = "data";
   options.snapshot_entries = 100;
   options.snapshot_log_ratio = 0;
@@ -83,7 +83,7 @@ void report_descriptor_exhaustion() {
   const directory dir;
   for (const rlim_t more : {0, 1, 2, 5, 10})
     with_file_limit(more, [&] {
-      EXPECT(!node::start(quick_options()));
+      EXPECT(!node::start(fast_node_options()));
       EXPECT(!local_cluster::start());
       remote_options to;
       to.addresses = {"127.0.0.1:1"};
@@ -100,7 +100,7 @@ void report_thread_exhaustion() {
   rlimit few = before;
   few.rlim_cur = rlim_t{2} << 30;
   EXPECT(::setrlimit(RLIMIT_AS, &few) == 0);
-  auto options = quick_options();
+  auto options = fast_node_options();
   options.worker_threads = 1'000;
   EXPECT(fails_with(node::start(options), errc::overloaded));
   EXPECT(::setrlimit(RLIMIT_AS, &before) == 0);
@@ -110,7 +110,7 @@ void report_thread_exhaustion() {
 
 } // namespace
 
-programs process_programs() {
+test_registry process_environment_tests() {
   return {{"service_receives_signals", service_receives_signals},
           {"change_working_directory", change_working_directory},
           {"report_descriptor_exhaustion", report_descriptor_exhaustion},

@@ -15,15 +15,15 @@
 namespace quorate::embed {
 
 /// Test programs by name. Each returns on success, or prints the failed check and exits with 1.
-using programs = std::map<std::string, std::function<void()>>;
+using test_registry = std::map<std::string, std::function<void()>>;
 
-programs callback_programs();
-programs shutdown_programs();
-programs memory_programs();
-programs object_programs();
-programs process_programs();
-programs callback_contract_programs();
-programs start_programs();
+test_registry callback_tests();
+test_registry shutdown_tests();
+test_registry memory_leak_tests();
+test_registry object_lifetime_tests();
+test_registry process_environment_tests();
+test_registry callback_contract_tests();
+test_registry startup_tests();
 
 #define EXPECT(...)                                                                                \
   ((__VA_ARGS__) ? void() : ::quorate::embed::fail_check(__FILE__, __LINE__, #__VA_ARGS__))
@@ -50,7 +50,7 @@ bool fails_with(const result<T>& x, errc code) {
 
 /// Returns how long `f` takes.
 template <class F>
-std::chrono::milliseconds time_of(const F& f) {
+std::chrono::milliseconds measure_duration(const F& f) {
   const auto began = std::chrono::steady_clock::now();
   f();
   return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now()
@@ -58,7 +58,7 @@ std::chrono::milliseconds time_of(const F& f) {
 }
 
 /// Returns options with a fast tick, and a deadline that these programs never reach.
-inline node_options quick_options(const std::string& name = "n1") {
+inline node_options fast_node_options(const std::string& name = "n1") {
   node_options options;
   options.name = name;
   options.cluster_name = "embedded";
@@ -71,7 +71,7 @@ inline node_options quick_options(const std::string& name = "n1") {
 }
 
 /// Starts and bootstraps a single-node cluster.
-inline node start_single_node(const node_options& options = quick_options()) {
+inline node start_single_node(const node_options& options = fast_node_options()) {
   auto out = unwrap(node::start(options));
   unwrap(out.provision());
   return out;

@@ -18,7 +18,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // Well below the 30 s deadlines, but enough for slow machines.
-constexpr auto prompt_reply_limit = 5s;
+constexpr auto immediate_reply_timeout = 5s;
 
 void requests_fail_after_stop() {
   auto n = start_single_node();
@@ -26,7 +26,7 @@ void requests_fail_after_stop() {
   auto m = n.membership();
   unwrap(c.put("a", "b"));
   EXPECT(n.stop());
-  EXPECT(time_of([&] {
+  EXPECT(measure_duration([&] {
            EXPECT(fails_with(c.get("a"), errc::shutting_down));
            EXPECT(fails_with(c.get("a", read_level::local), errc::shutting_down));
            EXPECT(fails_with(c.put("a", "c"), errc::shutting_down));
@@ -35,7 +35,7 @@ void requests_fail_after_stop() {
            EXPECT(fails_with(n.membership().plan(), errc::shutting_down));
            EXPECT(fails_with(n.status(), errc::shutting_down));
          })
-         < prompt_reply_limit);
+         < immediate_reply_timeout);
 }
 
 /// Runs `f` in a forked child. Returns the exit code, or the negated signal number.
@@ -55,7 +55,7 @@ int run_in_child(const F& f) {
 
 /// Writes at full speed, and calls `exit` while writes are in flight.
 void exit_while_writing(const std::string& dir, int run) {
-  auto options = quick_options();
+  auto options = fast_node_options();
   options.data_dir = dir;
   options.snapshot_entries = 50;
   options.snapshot_log_ratio = 0;
@@ -103,7 +103,7 @@ std::size_t thread_count() {
 
 /// Writes large values, to make the storage engine flush table files.
 void write_large_values(const std::string& dir, int puts) {
-  auto options = quick_options();
+  auto options = fast_node_options();
   options.data_dir = dir;
   options.snapshot_entries = 100;
   options.snapshot_log_ratio = 0;
@@ -130,7 +130,7 @@ int fork_under_load(node& n, const std::function<void()>& child_main) {
       unwrap(c.put("a", std::string(2'000, 'x')));
   }};
   int exit_code = 0;
-  EXPECT(time_of([&] { exit_code = run_in_child(child_main); }) < prompt_reply_limit);
+  EXPECT(measure_duration([&] { exit_code = run_in_child(child_main); }) < immediate_reply_timeout);
   stop = true;
   busy.join();
   return exit_code;
@@ -141,7 +141,7 @@ int fork_under_load(node& n, const std::function<void()>& child_main) {
 void forked_child_can_exit() {
   const directory dir;
   for (const auto& data : {std::string{}, dir.path() + "/data"}) {
-    auto options = quick_options();
+    auto options = fast_node_options();
     options.data_dir = data;
     auto n = start_single_node(options);
     static std::optional<watch> static_watch;
@@ -176,7 +176,7 @@ void exit_with_static_objects() {
       static std::optional<client> static_client;
       static std::optional<node> n;
       static std::atomic<bool> called{false};
-      auto options = quick_options();
+      auto options = fast_node_options();
       options.data_dir = run % 2 == 0 ? "" : dir.path();
       n = start_single_node(options);
       static_client = n->client();
@@ -201,7 +201,7 @@ void exit_with_static_objects() {
 
 } // namespace
 
-programs shutdown_programs() {
+test_registry shutdown_tests() {
   return {{"requests_fail_after_stop", requests_fail_after_stop},
           {"exit_code_survives_pending_writes", exit_code_survives_pending_writes},
           {"exit_from_a_callback", exit_from_a_callback},

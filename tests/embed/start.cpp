@@ -25,7 +25,7 @@ public:
       notices_.push_back(x);
     };
   }
-  std::optional<notice> first(notice_kind kind) {
+  std::optional<notice> first_of_kind(notice_kind kind) {
     const std::lock_guard guard{mutex_};
     const auto found = std::find_if(notices_.begin(), notices_.end(),
                                     [kind](const notice& x) { return x.kind == kind; });
@@ -43,19 +43,19 @@ void expect_halted(const node_options& options, errc reason) {
   auto with_recorder = options;
   with_recorder.on_notice = notices.callback();
   auto n = unwrap(node::start(with_recorder));
-  EXPECT(time_of([&] {
+  EXPECT(measure_duration([&] {
            EXPECT(fails_with(n.provision(), reason));
            EXPECT(fails_with(n.wait_until_joined(20s), reason));
            EXPECT(unwrap(n.status()).halted.code == reason);
          })
          < 5s);
-  EXPECT(wait_until([&] { return notices.first(notice_kind::halted).has_value(); }));
-  EXPECT(notices.first(notice_kind::halted)->why.code == reason);
+  EXPECT(wait_until([&] { return notices.first_of_kind(notice_kind::halted).has_value(); }));
+  EXPECT(notices.first_of_kind(notice_kind::halted)->why.code == reason);
 }
 
 void nodes_report_halt_reason() {
   const directory dir;
-  auto options = quick_options();
+  auto options = fast_node_options();
   options.data_dir = dir.path() + "/data";
   {
     auto n = start_single_node(options);
@@ -82,7 +82,9 @@ void provision_requires_a_node() {
   remote_options to;
   to.addresses = {n.address()};
   auto outside = unwrap(remote_cluster::connect(to));
-  EXPECT(time_of([&] { EXPECT(fails_with(outside.provision(""), errc::invalid_argument)); }) < 5s);
+  EXPECT(
+    measure_duration([&] { EXPECT(fails_with(outside.provision(""), errc::invalid_argument)); })
+    < 5s);
 }
 
 /// Returns three addresses that are currently free.
@@ -90,7 +92,7 @@ std::array<std::string, 3> free_addresses() {
   std::array<std::string, 3> out;
   std::vector<node> holders;
   for (auto& each : out) {
-    holders.push_back(unwrap(node::start(quick_options())));
+    holders.push_back(unwrap(node::start(fast_node_options())));
     each = holders.back().address();
   }
   return out;
@@ -104,7 +106,7 @@ void concurrent_bootstrap_forms_one_cluster() {
     for (std::size_t i = 0; i < addresses.size(); ++i)
       starts.push_back(std::async(std::launch::async, [&, i] {
         std::this_thread::sleep_for(std::chrono::milliseconds{(round * i * 3) % 20});
-        auto options = quick_options("n" + std::to_string(i + 1));
+        auto options = fast_node_options("n" + std::to_string(i + 1));
         options.listen = addresses[i];
         options.seeds.assign(addresses.begin(), addresses.end());
         options.tick = 20ms;
@@ -129,10 +131,10 @@ void nodes_report_foreign_cluster() {
   notice_recorder first;
   notice_recorder second;
   const directory dir;
-  auto options = quick_options("n1");
+  auto options = fast_node_options("n1");
   options.on_notice = first.callback();
   auto first_node = start_single_node(options);
-  options = quick_options("n2");
+  options = fast_node_options("n2");
   options.data_dir = dir.path() + "/n2";
   {
     auto other = start_single_node(options);
@@ -142,8 +144,9 @@ void nodes_report_foreign_cluster() {
   options.on_notice = second.callback();
   auto other = unwrap(node::start(options));
   for (auto* notices : {&first, &second}) {
-    EXPECT(wait_until([&] { return notices->first(notice_kind::other_cluster).has_value(); }));
-    const auto reason = notices->first(notice_kind::other_cluster)->why;
+    EXPECT(
+      wait_until([&] { return notices->first_of_kind(notice_kind::other_cluster).has_value(); }));
+    const auto reason = notices->first_of_kind(notice_kind::other_cluster)->why;
     EXPECT(reason.code == errc::foreign_cluster);
     EXPECT(reason.message.find("empty storage") != std::string::npos);
   }
@@ -160,7 +163,7 @@ void transitions_list_moved_nodes() {
     if (const auto* change = std::get_if<transition>(&x))
       seen.push_back(*change);
   });
-  auto options = quick_options("n2");
+  auto options = fast_node_options("n2");
   options.seeds = {n.address()};
   options.heartbeat = 100ms;
   auto other = unwrap(node::start(options));
@@ -174,28 +177,28 @@ void transitions_list_moved_nodes() {
   EXPECT((seen[0].moves == std::vector<node_move>{{node_id{2}, "n2", seen[0].from, seen[0].to}}));
 }
 
-void nodes_report_leader_notice() {
+void node_reports_its_leader() {
   notice_recorder notices;
-  auto options = quick_options();
+  auto options = fast_node_options();
   options.on_notice = notices.callback();
   auto n = start_single_node(options);
-  EXPECT(wait_until([&] { return notices.first(notice_kind::leader).has_value(); }));
-  const auto led = *notices.first(notice_kind::leader);
+  EXPECT(wait_until([&] { return notices.first_of_kind(notice_kind::leader).has_value(); }));
+  const auto led = *notices.first_of_kind(notice_kind::leader);
   EXPECT(led.node == "n1" && led.leader == node_id{1} && led.leader_name == "n1");
   EXPECT(!is_trouble(led) && to_string(led).find("n1") != std::string::npos);
   EXPECT(n.stop());
-  EXPECT(!notices.first(notice_kind::halted));
+  EXPECT(!notices.first_of_kind(notice_kind::halted));
 }
 
 } // namespace
 
-programs start_programs() {
+test_registry startup_tests() {
   return {{"nodes_report_halt_reason", nodes_report_halt_reason},
           {"provision_requires_a_node", provision_requires_a_node},
           {"concurrent_bootstrap_forms_one_cluster", concurrent_bootstrap_forms_one_cluster},
           {"nodes_report_foreign_cluster", nodes_report_foreign_cluster},
           {"transitions_list_moved_nodes", transitions_list_moved_nodes},
-          {"nodes_report_leader_notice", nodes_report_leader_notice}};
+          {"nodes_report_leader_notice", node_reports_its_leader}};
 }
 
 } // namespace quorate::embed

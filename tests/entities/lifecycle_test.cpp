@@ -10,30 +10,32 @@ namespace quorate::entity_tests {
 namespace {
 
 /// An entity whose handlers the test provides.
-class scripted final : public actors::event_actor {
+class scripted_entity final : public actors::event_actor {
 public:
   struct script {
-    std::function<caf::result<int>(scripted&, int)> on_message;
-    std::function<void(scripted&)> on_exit_message = [](scripted& self) { self.quit(); };
+    std::function<caf::result<int>(scripted_entity&, int)> on_message;
+    std::function<void(scripted_entity&)> on_exit_message = [](scripted_entity& self) {
+      self.quit();
+    };
   };
 
-  scripted(caf::actor_config& config, entity identity, script handlers)
+  scripted_entity(caf::actor_config& config, entity identity, script handlers)
     : actors::event_actor(config),
-      me(std::move(identity)),
+      own_entity(std::move(identity)),
       script_(std::move(handlers)) {
     // nop
   }
   void on_exit() override {
-    promises.clear();
+    deferred_reply_promises.clear();
   }
-  caf::result<int> defer() {
-    promises.push_back(make_response_promise());
+  caf::result<int> defer_reply() {
+    deferred_reply_promises.push_back(make_response_promise());
     return caf::delegated<int>{};
   }
 
-  const entity me;
-  std::vector<caf::response_promise> promises;
-  int handled = 0;
+  const entity own_entity;
+  std::vector<caf::response_promise> deferred_reply_promises;
+  int handled_count = 0;
 
 protected:
   caf::behavior make_behavior() override {
@@ -48,80 +50,81 @@ private:
   const script script_;
 };
 
-class an_entity : public ::testing::Test {
+class entity_lifecycle_test : public ::testing::Test {
 protected:
-  an_entity() {
-    options_.on_lost = [this](const std::string&, const error&) { ++lost_; };
+  entity_lifecycle_test() {
+    options_.on_lost = [this](const std::string&, const error&) { ++lost_message_count_; };
   }
-  entities join(const scripted::script& script) {
+  entities join(const scripted_entity::script& script) {
     const auto spawn = [this, script](const entity& me) -> caf::actor {
-      ++spawned_;
-      return service_.host().spawn<scripted>(me, script);
+      ++spawn_count_;
+      return service_.host().spawn<scripted_entity>(me, script);
     };
-    auto set = service_.join_with("scripted", spawn, options_);
+    auto set = service_.join_with_custom_actor("scripted", spawn, options_);
     EXPECT_TRUE(wait_until([&] { return !set.processes().mine().empty(); }));
     return set;
   }
-  static caf::result<int> echo(scripted&, int x) {
+  static caf::result<int> echo(scripted_entity&, int x) {
     return x;
   }
 
   entities_options options_;
-  std::atomic<int> lost_{0};
-  std::atomic<int> spawned_{0};
-  std::atomic<int> seen_{0};
-  service service_;
+  std::atomic<int> lost_message_count_{0};
+  std::atomic<int> spawn_count_{0};
+  std::atomic<int> seen_message_count_{0};
+  entity_test_service service_;
 };
 
-TEST_F(an_entity, that_quits_leaves_its_mailbox_to_the_next_actor_in_order) {
-  const auto set = join({[this](scripted& self, int x) {
-    EXPECT_EQ(x, seen_++);
+TEST_F(entity_lifecycle_test, that_quits_leaves_its_mailbox_to_the_next_actor_in_order) {
+  const auto set = join({[this](scripted_entity& self, int x) {
+    EXPECT_EQ(x, seen_message_count_++);
     self.quit();
     return x;
   }});
   for (int i = 0; i < 500; ++i)
     actors::anon_send(set.at("a"), i);
   EXPECT_EQ(service_.request_and_wait(set.at("a"), 500).value, 500);
-  EXPECT_EQ(lost_, 0);
+  EXPECT_EQ(lost_message_count_, 0);
 }
 
-TEST_F(an_entity, that_delegates_to_a_dead_actor_and_quits_handles_the_message_once) {
+TEST_F(entity_lifecycle_test, that_delegates_to_a_dead_actor_and_quits_handles_the_message_once) {
   const auto dead = service_.host().spawn([] {});
   caf::scoped_actor {
     service_.host()
     } -> wait_for(dead);
-  const auto set = join({[&](scripted& self, int x) -> caf::result<int> {
-    ++seen_;
+  const auto set = join({[&](scripted_entity& self, int x) -> caf::result<int> {
+    ++seen_message_count_;
     self.quit();
     self.make_response_promise().delegate(dead, x);
     return caf::delegated<int>{};
   }});
   EXPECT_EQ(errc_of(service_.request_and_wait(set.at("a"), 1).failure), errc::outcome_unknown);
-  EXPECT_EQ(seen_, 1);
+  EXPECT_EQ(seen_message_count_, 1);
 }
 
-TEST_F(an_entity, that_cannot_start_fails_its_messages_after_a_few_attempts) {
-  const auto set = service_.join_with("broken", [this](const entity& me) -> caf::actor {
-    ++spawned_;
-    if (me.key() == "throws")
-      throw std::runtime_error{"no database"};
-    return service_.host().spawn([] {});
-  });
+TEST_F(entity_lifecycle_test, that_cannot_start_fails_its_messages_after_a_few_attempts) {
+  const auto set = service_.join_with_custom_actor("broken",
+                                                   [this](const entity& me) -> caf::actor {
+                                                     ++spawn_count_;
+                                                     if (me.key() == "throws")
+                                                       throw std::runtime_error{"no database"};
+                                                     return service_.host().spawn([] {});
+                                                   });
   EXPECT_NE(errc_of(service_.request_and_wait(set.at("quits"), 1).failure), errc::none);
-  EXPECT_LE(spawned_, 3);
+  EXPECT_LE(spawn_count_, 3);
   EXPECT_EQ(errc_of(service_.request_and_wait(set.at("throws"), 1).failure),
             errc::invalid_argument);
 }
 
-TEST_F(an_entity, passivates_itself_and_learns_why_it_stops) {
+TEST_F(entity_lifecycle_test, passivates_itself_and_learns_why_it_stops) {
   std::atomic<stop_reason> reason{stop_reason::none};
-  auto set = std::make_optional(join({[](scripted& self, int passivates) {
+  auto set = std::make_optional(join({[](scripted_entity& self, int passivates) {
                                         if (passivates != 0)
-                                          self.me.passivate();
-                                        return ++self.handled;
+                                          self.own_entity.passivate();
+                                        return ++self.handled_count;
                                       },
-                                      [&](scripted& self) {
-                                        reason = self.me.stop_reason();
+                                      [&](scripted_entity& self) {
+                                        reason = self.own_entity.stop_reason();
                                         self.quit();
                                       }}));
   actors::anon_send(set->at("a"), 1);
@@ -132,106 +135,107 @@ TEST_F(an_entity, passivates_itself_and_learns_why_it_stops) {
   EXPECT_EQ(reason, stop_reason::shutdown);
 }
 
-TEST_F(an_entity, that_is_least_recently_used_makes_room_at_the_limit) {
+TEST_F(entity_lifecycle_test, is_passivated_in_lru_order_at_the_actor_limit) {
   options_.actors_max = 2;
-  const auto set = join({[](scripted& self, int) { return ++self.handled; }});
+  const auto set = join({[](scripted_entity& self, int) { return ++self.handled_count; }});
   for (const auto* key : {"a", "b", "a", "c"})
     EXPECT_GT(service_.request_and_wait(set.at(key), 0).value, 0);
   EXPECT_EQ(service_.request_and_wait(set.at("a"), 0).value, 3);
   EXPECT_EQ(service_.request_and_wait(set.at("b"), 0).value, 1);
 }
 
-TEST_F(an_entity, with_a_long_poll_takes_more_messages_and_answers_in_its_exit_handler) {
+TEST_F(entity_lifecycle_test,
+       with_a_long_poll_takes_more_messages_and_answers_in_its_exit_handler) {
   options_.drain_timeout = 10ms;
   auto set = std::make_optional(
-    join({[](scripted& self, int x) { return x == 0 ? self.defer() : x; },
-          [this](scripted& self) {
-            seen_ = static_cast<int>(self.promises.size());
-            self.promises.at(0).deliver(0);
+    join({[](scripted_entity& self, int x) { return x == 0 ? self.defer_reply() : x; },
+          [this](scripted_entity& self) {
+            seen_message_count_ = static_cast<int>(self.deferred_reply_promises.size());
+            self.deferred_reply_promises.at(0).deliver(0);
             self.quit();
           }}));
   actors::anon_send(set->at("room"), 0);
   EXPECT_EQ(service_.request_and_wait(set->at("room"), 7).value, 7);
   set.reset();
-  EXPECT_EQ(seen_, 1);
-  EXPECT_EQ(lost_, 0);
+  EXPECT_EQ(seen_message_count_, 1);
+  EXPECT_EQ(lost_message_count_, 0);
 }
 
-TEST_F(an_entity, that_ignores_its_exit_message_is_killed_and_replaced) {
+TEST_F(entity_lifecycle_test, that_ignores_its_exit_message_is_killed_and_replaced) {
   options_.shards.patience = 1s;
-  const auto set = join({[](scripted& self, int) {
-                           self.me.passivate();
-                           return ++self.handled;
+  const auto set = join({[](scripted_entity& self, int) {
+                           self.own_entity.passivate();
+                           return ++self.handled_count;
                          },
-                         [this](scripted& self) {
-                           if (seen_++ > 0)
+                         [this](scripted_entity& self) {
+                           if (seen_message_count_++ > 0)
                              self.quit();
                          }});
   EXPECT_EQ(service_.request_and_wait(set.at("a"), 0).value, 1);
   EXPECT_EQ(service_.request_and_wait(set.at("a"), 0).value, 1);
 }
 
-TEST_F(an_entity, reports_one_way_messages_whose_handler_throws_or_is_missing) {
+TEST_F(entity_lifecycle_test, reports_one_way_messages_whose_handler_throws_or_is_missing) {
   const auto set = join(
-    {[](scripted&, int) -> caf::result<int> { throw std::runtime_error{"bug"}; }});
+    {[](scripted_entity&, int) -> caf::result<int> { throw std::runtime_error{"bug"}; }});
   actors::anon_send(set.at("a"), 1);
   actors::anon_send(set.at("a"), std::string{"no handler"});
-  EXPECT_TRUE(wait_until([&] { return lost_ == 2; }));
+  EXPECT_TRUE(wait_until([&] { return lost_message_count_ == 2; }));
 }
 
-TEST_F(an_entity, has_the_messages_of_its_exit_handler_reported_if_no_process_is_left) {
-  auto set = std::make_optional(join({echo, [](scripted& self) {
-                                        self.send(self.me.at(self.me.key()), 1);
+TEST_F(entity_lifecycle_test, has_the_messages_of_its_exit_handler_reported_if_no_process_is_left) {
+  auto set = std::make_optional(join({echo, [](scripted_entity& self) {
+                                        self.send(self.own_entity.at(self.own_entity.key()), 1);
                                         self.quit();
                                       }}));
   for (int i = 0; i < 20; ++i)
-    EXPECT_EQ(service_.request_and_wait(set->at(key(i)), i).value, i);
+    EXPECT_EQ(service_.request_and_wait(set->at(numbered_key(i)), i).value, i);
   set.reset();
-  EXPECT_EQ(lost_, 20);
+  EXPECT_EQ(lost_message_count_, 20);
 }
 
-TEST_F(an_entity, never_sees_messages_that_expired_while_it_awaited_the_store) {
+TEST_F(entity_lifecycle_test, never_sees_messages_that_expired_while_it_awaited_the_store) {
   options_.deadline = 1s;
   client::callback<int> resume;
-  const auto set = join({[&](scripted& self, int x) {
+  const auto set = join({[&](scripted_entity& self, int x) {
     if (x == 0)
       resume = await_in(&self, [](const result<int>&) {});
-    return x == 2 ? seen_.load() : ++seen_;
+    return x == 2 ? seen_message_count_.load() : ++seen_message_count_;
   }});
   ASSERT_TRUE(wait_until([&] { return service_.request_and_wait(set.at("hot"), 2).value == 0; }));
   actors::anon_send(set.at("hot"), 0);
-  ASSERT_TRUE(wait_until([&] { return seen_ == 1; }));
+  ASSERT_TRUE(wait_until([&] { return seen_message_count_ == 1; }));
   for (int i = 0; i < 100; ++i)
     actors::anon_send(set.at("hot"), 1);
   EXPECT_TRUE(wait_until([&] { return service_.request_and_wait(set.at("cold"), 2).value == 1; }));
-  ASSERT_TRUE(wait_until([&] { return lost_ >= 100; }));
+  ASSERT_TRUE(wait_until([&] { return lost_message_count_ >= 100; }));
   resume(0);
   EXPECT_TRUE(wait_until([&] { return service_.request_and_wait(set.at("hot"), 2).value > 0; }));
-  EXPECT_LE(seen_, 2) << "only one message waits in the actor's own mailbox";
+  EXPECT_LE(seen_message_count_, 2) << "only one message waits in the actor's own mailbox";
 }
 
-TEST_F(an_entity, reads_and_writes_without_interleaving_by_await_in) {
+TEST_F(entity_lifecycle_test, reads_and_writes_without_interleaving_by_await_in) {
   auto store = service_.store();
-  const auto set = join({[&store](scripted& self, int) {
+  const auto set = join({[&store](scripted_entity& self, int) {
     store.get("count", read_level::linearizable,
               await_in(&self, [&](const result<std::optional<versioned_value>>& found) {
                 const int count = found && *found ? std::stoi((*found)->value) + 1 : 1;
                 store.put("count", std::to_string(count), any,
                           await_in(&self, [&self, count](const result<revision>&) {
-                            self.promises.back().deliver(count);
+                            self.deferred_reply_promises.back().deliver(count);
                           }));
               }));
-    return self.defer();
+    return self.defer_reply();
   }});
   for (int i = 1; i < 50; ++i)
     actors::anon_send(set.at("counter"), 0);
   EXPECT_EQ(service_.request_and_wait(set.at("counter"), 0).value, 50);
 }
 
-TEST_F(an_entity, handles_messages_during_then_in_and_notices_a_dropped_callback) {
+TEST_F(entity_lifecycle_test, handles_messages_during_then_in_and_notices_a_dropped_callback) {
   client::callback<int> pending;
   std::atomic<errc> outcome{errc::none};
-  const auto set = join({[&](scripted& self, int x) {
+  const auto set = join({[&](scripted_entity& self, int x) {
     if (x == 0)
       pending = then_in(&self, [&](const result<int>& done) { outcome = done.error().code; });
     return x;

@@ -19,44 +19,44 @@ inline std::string to_string(sum_error x) {
 namespace quorate::entity_tests {
 
 /// Adds to the sum that the test entity keeps for its key.
-struct add_to {
+struct add_to_sum {
   int summand = 0;
 };
-struct ask_sum {};
-struct add_later { ///< Requests another entity's sum, and adds it.
-  std::string from;
+struct get_sum {};
+struct add_other_entitys_sum { ///< Requests another entity's sum, and adds it.
+  std::string source_key;
 };
-struct fail {
+struct simulate_failure {
   std::string mode;
 };
 
-struct unnamed {}; ///< Not registered in `entity_messages`.
+struct unregistered_message {}; ///< Not registered in `entity_messages`.
 
 template <class Inspector>
-inspected<Inspector, add_to> inspect(Inspector& f, add_to& x) {
+inspected<Inspector, add_to_sum> inspect(Inspector& f, add_to_sum& x) {
   return f.object(x).fields(f.field("summand", x.summand));
 }
 template <class Inspector>
-inspected<Inspector, ask_sum> inspect(Inspector& f, ask_sum& x) {
+inspected<Inspector, get_sum> inspect(Inspector& f, get_sum& x) {
   return f.object(x).fields();
 }
 template <class Inspector>
-inspected<Inspector, add_later> inspect(Inspector& f, add_later& x) {
-  return f.object(x).fields(f.field("from", x.from));
+inspected<Inspector, add_other_entitys_sum> inspect(Inspector& f, add_other_entitys_sum& x) {
+  return f.object(x).fields(f.field("from", x.source_key));
 }
 template <class Inspector>
-inspected<Inspector, fail> inspect(Inspector& f, fail& x) {
+inspected<Inspector, simulate_failure> inspect(Inspector& f, simulate_failure& x) {
   return f.object(x).fields(f.field("how", x.mode));
 }
 
 } // namespace quorate::entity_tests
 
 QUORATE_MESSAGES_AFTER(worker_environment, entity_tests)
-QUORATE_MESSAGE(entity_tests, quorate::entity_tests::add_to)
-QUORATE_MESSAGE(entity_tests, quorate::entity_tests::ask_sum)
-QUORATE_MESSAGE(entity_tests, quorate::entity_tests::add_later)
-QUORATE_MESSAGE(entity_tests, quorate::entity_tests::fail)
-QUORATE_MESSAGE(entity_tests, quorate::entity_tests::unnamed)
+QUORATE_MESSAGE(entity_tests, quorate::entity_tests::add_to_sum)
+QUORATE_MESSAGE(entity_tests, quorate::entity_tests::get_sum)
+QUORATE_MESSAGE(entity_tests, quorate::entity_tests::add_other_entitys_sum)
+QUORATE_MESSAGE(entity_tests, quorate::entity_tests::simulate_failure)
+QUORATE_MESSAGE(entity_tests, quorate::entity_tests::unregistered_message)
 QUORATE_MESSAGE(entity_tests, sum_error)
 QUORATE_MESSAGES_END(entity_tests)
 

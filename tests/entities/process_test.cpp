@@ -25,7 +25,7 @@ node start_single_node(std::chrono::milliseconds deadline = 30s) {
 }
 
 TEST(a_sharded_process, keeps_receiving_calls_after_a_refused_second_join) {
-  service app;
+  entity_test_service app;
   const auto store = app.store();
   shard_callbacks callbacks;
   callbacks.on_call = [](incoming_call call) { call.answer(std::string{"here"}); };
@@ -35,7 +35,7 @@ TEST(a_sharded_process, keeps_receiving_calls_after_a_refused_second_join) {
 }
 
 TEST(a_sharded_process, runs_a_bounded_number_of_handlers) {
-  service app;
+  entity_test_service app;
   std::atomic<int> entered{0};
   std::promise<void> release;
   shard_callbacks callbacks;
@@ -57,7 +57,7 @@ TEST(a_sharded_process, runs_a_bounded_number_of_handlers) {
 }
 
 TEST(a_sharded_process, is_present_only_while_it_announces_itself) {
-  service all;
+  entity_test_service all;
   const auto store = all.store();
   const auto set = shards::join(store, "carts", {}).value();
   const auto observer = presence::announce(all.store(), "observer").value();

@@ -31,23 +31,23 @@ using namespace std::chrono_literals;
 /// Records the activity of all entities, for the test's assertions.
 struct activity_log {
   std::mutex mutex;
-  std::map<std::string, int> sums;  ///< Stands in for persistent state.
-  std::map<std::string, int> alive; ///< Live actors per key.
-  int most_alive = 0;               ///< The most concurrent actors of any key.
-  int activations = 0;
+  std::map<std::string, int> sums_by_key;        ///< Stands in for persistent state.
+  std::map<std::string, int> live_actors_by_key; ///< Live actors per key.
+  int peak_actors_per_key = 0;                   ///< The most concurrent actors of any key.
+  int activation_count = 0;
 
   void on_activated(const std::string& key) {
     const std::lock_guard guard{mutex};
-    ++activations;
-    most_alive = std::max(most_alive, ++alive[key]);
+    ++activation_count;
+    peak_actors_per_key = std::max(peak_actors_per_key, ++live_actors_by_key[key]);
   }
   void on_stopped(const std::string& key) {
     const std::lock_guard guard{mutex};
-    --alive[key];
+    --live_actors_by_key[key];
   }
   int sum_of(const std::string& key) {
     const std::lock_guard guard{mutex};
-    return sums[key];
+    return sums_by_key[key];
   }
 };
 
@@ -66,7 +66,7 @@ public:
   }
   int add(int x) {
     const std::lock_guard guard{log_->mutex};
-    return log_->sums[key_] += x;
+    return log_->sums_by_key[key_] += x;
   }
 
 private:
@@ -78,8 +78,8 @@ class sum_actor final : public actors::event_actor {
 public:
   sum_actor(caf::actor_config& config, entity me, std::shared_ptr<activity_log> in)
     : actors::event_actor(config),
-      me_(std::move(me)),
-      activation_(std::make_unique<activation_guard>(std::move(in), me_.key())) {
+      entity_(std::move(me)),
+      activation_(std::make_unique<activation_guard>(std::move(in), entity_.key())) {
     // nop
   }
 
@@ -90,10 +90,12 @@ public:
 protected:
   caf::behavior make_behavior() override {
     return {
-      [this](const add_to& x) { return activation_->add(x.summand); },
-      [this](const ask_sum&) { return activation_->add(0); },
-      [this](const add_later& x) -> caf::result<int> { return add_sum_of(x.from); },
-      [this](const fail& x) -> caf::result<int> {
+      [this](const add_to_sum& x) { return activation_->add(x.summand); },
+      [this](const get_sum&) { return activation_->add(0); },
+      [this](const add_other_entitys_sum& x) -> caf::result<int> {
+        return add_sum_of(x.source_key);
+      },
+      [this](const simulate_failure& x) -> caf::result<int> {
         if (x.mode == "quit")
           quit();
         if (x.mode == "error")
@@ -108,34 +110,34 @@ private:
   /// Adds another entity's sum. Handles no other message while waiting for it.
   caf::delegated<int> add_sum_of(const std::string& other) {
     const auto promise = std::make_shared<caf::response_promise>(make_response_promise());
-    request(me_.at(other), 20s, ask_sum{})
+    request(entity_.at(other), 20s, get_sum{})
       .await([this, promise](int sum) { promise->deliver(activation_->add(sum)); },
              [promise](const caf::error& failure) { promise->deliver(failure); });
     return {};
   }
 
-  const entity me_;
+  const entity entity_;
   std::unique_ptr<activation_guard> activation_;
 };
 
-inline entity_messages all_messages() {
+inline entity_messages all_message_types() {
   return entity_messages{}
-    .add<add_to>("add")
-    .add<ask_sum>("ask_sum")
-    .add<add_later>("add_later")
-    .add<fail>("fail")
+    .add<add_to_sum>("add")
+    .add<get_sum>("ask_sum")
+    .add<add_other_entitys_sum>("add_later")
+    .add<simulate_failure>("fail")
     .add_errors<sum_error>("sum_error");
 }
 
 /// The reply to a request, or its error.
-struct outcome {
+struct request_outcome {
   int value = -1;
   caf::error failure;
 };
 
-class service {
+class entity_test_service {
 public:
-  service() : host_(with_two_threads(config_)) {
+  entity_test_service() : host_(configure_two_threads(config_)) {
     // nop
   }
 
@@ -144,20 +146,21 @@ public:
     const auto keep = [this](const entity& me) -> caf::actor {
       return host_.spawn<sum_actor>(me, activity);
     };
-    return join_with("sums", keep, options);
+    return join_with_custom_actor("sums", keep, options);
   }
   template <class Actor>
-  entities join_with(const std::string& name, Actor actor, entities_options options = {}) {
+  entities join_with_custom_actor(const std::string& name, Actor actor,
+                                  entities_options options = {}) {
     options.shards.count = 8;
-    auto out = entities::join(cluster_.client(), host_, name, all_messages(), actor, options);
+    auto out = entities::join(cluster_.client(), host_, name, all_message_types(), actor, options);
     if (!out)
       throw std::runtime_error{to_string(out.error())};
     return std::move(*out);
   }
 
   template <class Message>
-  outcome request_and_wait(const caf::actor& receiver, Message message) {
-    outcome out;
+  request_outcome request_and_wait(const caf::actor& receiver, Message message) {
+    request_outcome out;
     caf::scoped_actor self{host_};
     actors::request(self, receiver, 30s, std::move(message))
       .receive([&](int x) { out.value = x; }, [&](const caf::error& x) { out.failure = x; });
@@ -174,7 +177,7 @@ public:
   const std::shared_ptr<activity_log> activity = std::make_shared<activity_log>();
 
 private:
-  static caf::actor_system_config& with_two_threads(caf::actor_system_config& x) {
+  static caf::actor_system_config& configure_two_threads(caf::actor_system_config& x) {
     actors::set_scheduler(x, actors::scheduling::threads, 2);
     return x;
   }
@@ -194,7 +197,7 @@ private:
   local_cluster cluster_ = start_cluster();
 };
 
-inline std::string key(int number) {
+inline std::string numbered_key(int number) {
   return "key/" + std::to_string(number);
 }
 

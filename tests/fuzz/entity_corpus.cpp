@@ -7,7 +7,7 @@ namespace quorate::fuzz {
 
 std::vector<std::string> fields_corpus() {
   std::vector<std::string> out;
-  for (const auto& x : {entity_tests::order{}, entity_tests::full_order()}) {
+  for (const auto& x : {entity_tests::order{}, entity_tests::make_fully_populated_order()}) {
     out.emplace_back();
     fields::write(x, out.back(), std::size_t{1} << 20);
   }

@@ -7,13 +7,13 @@ namespace quorate::fuzz {
 
 /// An accepted snapshot must yield a loadable store, whose keys survive export and re-import.
 void run_etcd(std::string_view bytes) {
-  const auto found = backup::imported_from(bytes);
+  const auto found = backup::import_etcd_file(bytes);
   if (!found)
     return;
   const auto& store = found->state.store();
   const auto loaded = base::decode<kv::store>(base::encode(store));
   QUORATE_CHECK(loaded && loaded->state_hash() == store.state_hash());
-  const auto back = backup::imported_from(backup::export_to_etcd(found->state, 128));
+  const auto back = backup::import_etcd_file(backup::export_to_etcd(found->state, 128));
   QUORATE_CHECK(back, "error", to_string(back.error()));
   QUORATE_CHECK(base::encode(back->state.store().range({}).value())
                 == base::encode(store.range({}).value()));

@@ -18,29 +18,29 @@ namespace quorate::kv {
 namespace {
 
 constexpr fingerprint test_cluster{1, 2};
-constexpr archive_settings small_chunks{60'000, 200};
+constexpr archive_settings small_chunk_settings{60'000, 200};
 
-struct archived_store {
-  explicit archived_store(std::uint64_t seed = 1) : rng(seed) {
-    reference.enable_history();
-    compacted.enable_history();
-    compacted.execute(archiving{});
-    start();
+struct store_with_archive {
+  explicit store_with_archive(std::uint64_t seed = 1) : rng(seed) {
+    reference_store.enable_history();
+    compacted_store.enable_history();
+    compacted_store.execute(archiving{});
+    restart_archive();
   }
 
   /// Simulates a node restart with the current state of `compacted`.
-  void start(const fingerprint& cluster = test_cluster) {
-    local_archive = archive{small_chunks};
+  void restart_archive(const fingerprint& cluster = test_cluster) {
+    local_archive = archive{small_chunk_settings};
     local_archive.open(disk.list());
-    local_archive.start(compacted, cluster);
+    local_archive.start(compacted_store, cluster);
     flush_archive();
   }
 
   void flush_archive() {
-    while (local_archive.is_chunk_due(compacted))
-      local_archive.write_chunk(compacted, now_ms, true);
-    compacted.pin_events_for_archive(local_archive.first_unarchived_event());
-    local_archive.delete_old_chunks(compacted, now_ms);
+    while (local_archive.is_chunk_due(compacted_store))
+      local_archive.write_chunk(compacted_store, now_ms, true);
+    compacted_store.pin_events_for_archive(local_archive.first_unarchived_event());
+    local_archive.delete_old_chunks(compacted_store, now_ms);
     for (const auto& each : local_archive.take_disk_requests())
       disk.execute(each);
   }
@@ -55,7 +55,7 @@ struct archived_store {
   }
 
   /// Some revisions have more events than a chunk.
-  void write(int revisions) {
+  void write_random_revisions(int revisions) {
     for (; revisions > 0; --revisions) {
       txn_block block;
       if (rng.chance(10))
@@ -63,23 +63,25 @@ struct archived_store {
       else
         for (auto i = rng.below(30); i < 30; i += rng.between(1, 20))
           block.then.emplace_back(put_step{std::to_string(i), std::to_string(rng.below(1'000))});
-      reference.execute(txn{{block}});
-      compacted.execute(txn{{block}});
+      reference_store.execute(txn{{block}});
+      compacted_store.execute(txn{{block}});
       if (rng.chance(30))
-        compacted.execute(housekeeping{compacted.compaction_target(rng.below(3'000)), {}});
+        compacted_store.execute(
+          housekeeping{compacted_store.compaction_target(rng.below(3'000)), {}});
       flush_archive();
     }
   }
 
-  result<chunk> chunk_at(const history_position& which) {
-    const auto* name = local_archive.find_chunk(which);
+  result<chunk> chunk_at(const history_position& position) {
+    const auto* name = local_archive.find_chunk(position);
     return chunk::parse(name != nullptr ? disk.read(*name) : shared_bytes{});
   }
 
   range_query random_query() {
     range_query out;
     out.keys = random_range();
-    out.at_revision = revision{rng.between(1, compacted.oldest_revision_in_memory().value - 1)};
+    out.at_revision = revision{
+      rng.between(1, compacted_store.oldest_revision_in_memory().value - 1)};
     out.limit = rng.chance(50) ? 0 : rng.between(1, 8);
     out.sort_by = static_cast<sort_target>(rng.chance(60) ? 1 : rng.between(1, 5));
     out.descending = rng.chance(40);
@@ -87,13 +89,13 @@ struct archived_store {
     out.count_only = rng.chance(10);
     out.with_count = rng.chance(50);
     for (auto* bound : {&out.min_mod_revision, &out.max_mod_revision, &out.max_create_revision})
-      *bound = revision{rng.chance(15) ? rng.below(reference.current_revision().value) : 0};
+      *bound = revision{rng.chance(15) ? rng.below(reference_store.current_revision().value) : 0};
     return out;
   }
 
   /// Runs a watch until it is idle, and returns its encoded events.
-  std::vector<std::string> collect_events(const store& source, const watch_begin& spec,
-                                          std::size_t per_scan) {
+  std::vector<std::string> collect_watch_events(const store& source, const watch_begin& spec,
+                                                std::size_t per_scan) {
     watches registry{per_scan};
     registry.start(watcher_id{1}, spec, source);
     std::vector<std::string> out;
@@ -101,8 +103,8 @@ struct archived_store {
       registry.scan(source);
       for (const auto& each : registry.take_chunk_requests())
         registry.on_chunk_found(std::make_shared<const chunk>(chunk_at(each).value()));
-      for (const auto& news : registry.take_updates())
-        if (const auto* batch = std::get_if<watch_batch>(&news.update)) {
+      for (const auto& notification : registry.take_updates())
+        if (const auto* batch = std::get_if<watch_batch>(&notification.update)) {
           EXPECT_TRUE(!promised || batch->events.at(0).current.mod_revision == promised);
           promised = batch->is_revision_complete ? revision{} : batch->next_revision;
           for (const auto& each : batch->events)
@@ -114,28 +116,28 @@ struct archived_store {
   }
 
   base::random rng;
-  store reference;
-  store compacted;
+  store reference_store;
+  store compacted_store;
   archive_in_memory disk;
-  archive local_archive{small_chunks};
+  archive local_archive{small_chunk_settings};
   std::uint64_t now_ms = 0;
 };
 
 TEST(archive, ranges_match_in_memory_history_during_writes) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    archived_store node{seed};
-    node.write(60);
+    store_with_archive node{seed};
+    node.write_random_revisions(60);
     for (int i = 0; i < 40; ++i) {
       const auto query = node.random_query();
       const std::size_t page_bytes = node.rng.chance(50) ? node.rng.between(1, 300) : 100'000;
-      ASSERT_TRUE(past_range::needs_archive(query, node.compacted));
+      ASSERT_TRUE(past_range::needs_archive(query, node.compacted_store));
       past_range read{query, page_bytes};
-      while (!read.is_complete(node.compacted)) {
-        node.write(node.rng.chance(3) ? 1 : 0);
-        read.add_chunk(node.chunk_at(read.next_event_position()).value(), node.compacted);
+      while (!read.is_complete(node.compacted_store)) {
+        node.write_random_revisions(node.rng.chance(3) ? 1 : 0);
+        read.add_chunk(node.chunk_at(read.next_event_position()).value(), node.compacted_store);
       }
-      ASSERT_EQ(base::encode(read.finish(node.compacted).value()),
-                base::encode(node.reference.range(query, page_bytes).value()))
+      ASSERT_EQ(base::encode(read.finish(node.compacted_store).value()),
+                base::encode(node.reference_store.range(query, page_bytes).value()))
         << "seed " << seed << ", query " << i;
     }
   }
@@ -143,62 +145,62 @@ TEST(archive, ranges_match_in_memory_history_during_writes) {
 
 TEST(archive, watch_events_match_in_memory_history) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    archived_store node{seed};
-    node.write(80);
-    ASSERT_LT(node.compacted.events().end_event_number()
-                - node.compacted.events().first_event_number(),
-              node.reference.events().end_event_number() / 2);
+    store_with_archive node{seed};
+    node.write_random_revisions(80);
+    ASSERT_LT(node.compacted_store.events().end_event_number()
+                - node.compacted_store.events().first_event_number(),
+              node.reference_store.events().end_event_number() / 2);
     for (int i = 0; i < 10; ++i) {
       watch_begin spec{watch_id{1}, node.random_range(), revision{node.rng.between(1, 40)},
                        node.rng.chance(50)};
       spec.include_puts = node.rng.chance(80);
-      ASSERT_EQ(node.collect_events(node.compacted, spec, node.rng.between(1, 9)),
-                node.collect_events(node.reference, spec, 10'000))
+      ASSERT_EQ(node.collect_watch_events(node.compacted_store, spec, node.rng.between(1, 9)),
+                node.collect_watch_events(node.reference_store, spec, 10'000))
         << "seed " << seed << ", watch " << i;
     }
   }
 }
 
 TEST(archive, rewrites_no_chunk_after_a_restart) {
-  archived_store node;
-  node.write(50);
+  store_with_archive node;
+  node.write_random_revisions(50);
   const auto before = node.disk.write_count;
-  node.compacted = store::load(base::encode(node.compacted)).value();
-  node.start();
+  node.compacted_store = store::load(base::encode(node.compacted_store)).value();
+  node.restart_archive();
   EXPECT_EQ(node.disk.write_count, before);
-  node.write(50);
+  node.write_random_revisions(50);
   const watch_begin all{watch_id{1}, {}, revision{1}};
-  EXPECT_EQ(node.collect_events(node.compacted, all, 100),
-            node.collect_events(node.reference, all, 100));
+  EXPECT_EQ(node.collect_watch_events(node.compacted_store, all, 100),
+            node.collect_watch_events(node.reference_store, all, 100));
 }
 
 TEST(archive, drops_compacted_expired_excess_and_foreign_chunks) {
-  archived_store node;
-  node.write(100);
-  ASSERT_EQ(node.compacted.execute(compaction{revision{50}}).outcome, errc::none);
+  store_with_archive node;
+  node.write_random_revisions(100);
+  ASSERT_EQ(node.compacted_store.execute(compaction{revision{50}}).outcome, errc::none);
   node.flush_archive();
   EXPECT_EQ(node.local_archive.find_chunk({revision{30}, 0}), nullptr);
   EXPECT_NE(node.local_archive.find_chunk({revision{50}, 0}), nullptr);
-  EXPECT_EQ(node.compacted.execute(compaction{revision{50}}).outcome, errc::compacted);
+  EXPECT_EQ(node.compacted_store.execute(compaction{revision{50}}).outcome, errc::compacted);
 
   EXPECT_FALSE(node.local_archive.compaction_target(60'000));
   EXPECT_GT(node.local_archive.compaction_target(60'001), revision{90});
 
-  node.disk.bytes_max = node.disk.bytes() / 2;
-  node.start();
-  EXPECT_LE(node.disk.bytes(), node.disk.bytes_max);
-  EXPECT_GT(node.disk.bytes(), node.disk.bytes_max / 2);
-  EXPECT_EQ(node.local_archive.used_bytes(), node.disk.bytes());
+  node.disk.quota_bytes = node.disk.total_file_bytes() / 2;
+  node.restart_archive();
+  EXPECT_LE(node.disk.total_file_bytes(), node.disk.quota_bytes);
+  EXPECT_GT(node.disk.total_file_bytes(), node.disk.quota_bytes / 2);
+  EXPECT_EQ(node.local_archive.used_bytes(), node.disk.total_file_bytes());
   EXPECT_GT(node.local_archive.compaction_target(0), revision{60}) << "a leader leaves some room";
 
-  node.start(fingerprint{3, 4});
+  node.restart_archive(fingerprint{3, 4});
   for (const auto& [where, each] : node.disk.files)
-    EXPECT_EQ(each.name.cluster, (fingerprint{3, 4}));
+    EXPECT_EQ(each.descriptor.cluster, (fingerprint{3, 4}));
 }
 
 TEST(chunks, are_refused_if_truncated_or_modified) {
-  archived_store x;
-  x.write(20);
+  store_with_archive x;
+  x.write_random_revisions(20);
   const std::string good{x.disk.files.begin()->second.content.view()};
   ASSERT_TRUE(chunk::parse(good));
   for (std::size_t i = 0; i < good.size(); ++i) {
@@ -210,16 +212,16 @@ TEST(chunks, are_refused_if_truncated_or_modified) {
 }
 
 TEST(chunk_search, tries_each_peer_for_a_locally_corrupt_chunk) {
-  archived_store node;
-  node.write(30);
+  store_with_archive node;
+  node.write_random_revisions(30);
   const history_position first{revision{2}, 0};
   const auto name = *node.local_archive.find_chunk(first);
   const std::vector peers{node_id{2}, node_id{3}, node_id{4}};
   chunk_search search{node.local_archive, test_cluster, 1'000};
   const auto peer_queried_at = [&](std::uint64_t now_ms) {
     search.advance_searches(peers, now_ms);
-    const auto mail = search.take_results().outgoing_messages;
-    return mail.empty() ? node_id{} : mail.front().recipient;
+    const auto messages = search.take_results().outgoing_messages;
+    return messages.empty() ? node_id{} : messages.front().recipient;
   };
   search.fetch(first);
   EXPECT_EQ(peer_queried_at(0), node_id{});

@@ -9,7 +9,8 @@
 namespace quorate::kv {
 namespace {
 
-shared_bytes change_of(std::vector<txn_step> steps, std::vector<comparison> conditions = {}) {
+shared_bytes encode_txn_command(std::vector<txn_step> steps,
+                                std::vector<comparison> conditions = {}) {
   txn transaction;
   transaction.blocks.push_back({std::move(conditions), std::move(steps), {}});
   return make_change_request({session_id{70'000}, 300, 299, std::move(transaction)}).command;
@@ -22,25 +23,26 @@ put_step make_put_step(std::string key) {
   return out;
 }
 
-TEST(key_of, returns_the_first_written_key) {
+TEST(first_written_key, returns_the_first_written_key) {
   const session_write put_one{session_id{70'000}, 300, 299, put{"fruit", "apple", {}}};
   const session_write erase_one{session_id{1}, 1, 1, erase{"fruit", {}}};
   EXPECT_EQ(first_written_key(make_write_request(put_one).command), "fruit");
   EXPECT_EQ(first_written_key(make_write_request(erase_one).command), "fruit");
-  EXPECT_EQ(first_written_key(change_of({make_put_step("first"), make_put_step("second")})),
-            "first");
+  EXPECT_EQ(
+    first_written_key(encode_txn_command({make_put_step("first"), make_put_step("second")})),
+    "first");
 }
 
-TEST(key_of, is_empty_unless_the_command_starts_with_a_write) {
+TEST(first_written_key, is_empty_unless_the_command_starts_with_a_write) {
   EXPECT_EQ(first_written_key(make_open_session_entry()), "");
   EXPECT_EQ(first_written_key(make_housekeeping_entry({})), "");
-  EXPECT_EQ(first_written_key(change_of({erase_step{}})), "");
-  EXPECT_EQ(first_written_key(change_of({make_put_step("a")}, {comparison{}})), "");
+  EXPECT_EQ(first_written_key(encode_txn_command({erase_step{}})), "");
+  EXPECT_EQ(first_written_key(encode_txn_command({make_put_step("a")}, {comparison{}})), "");
   EXPECT_EQ(first_written_key(shared_bytes{}), "");
 }
 
-TEST(key_of, tolerates_a_truncated_command) {
-  const auto whole = change_of({make_put_step("fruit")});
+TEST(first_written_key, tolerates_a_truncated_command) {
+  const auto whole = encode_txn_command({make_put_step("fruit")});
   for (std::size_t size = 0; size < whole.size(); ++size) {
     const shared_bytes cut{std::string{whole.view().substr(0, size)}};
     const std::string key{first_written_key(cut)};

@@ -17,17 +17,17 @@ store store_with_history() {
   return out;
 }
 
-txn txn_of(std::vector<txn_step> then) {
+txn make_txn(std::vector<txn_step> then) {
   txn out;
   out.blocks.push_back({{}, std::move(then), {}});
   return out;
 }
 
-put_step step_of(std::string key, std::string value) {
+put_step make_plain_put(std::string key, std::string value) {
   return {std::move(key), std::move(value), {}, false, false, false};
 }
 
-range_query query_of(key_range keys, std::uint64_t at = 0) {
+range_query make_range_query(key_range keys, std::uint64_t at = 0) {
   range_query out;
   out.keys = std::move(keys);
   out.at_revision = revision{at};
@@ -55,17 +55,17 @@ TEST(history, starts_at_the_current_revision_in_a_non_empty_store) {
   s.enable_history();
   EXPECT_NE(s.state_hash(), before);
   EXPECT_EQ(s.current_revision(), revision{3});
-  const auto found = s.range(query_of(all_keys));
+  const auto found = s.range(make_range_query(all_keys));
   ASSERT_TRUE(found);
   ASSERT_EQ(found->records.size(), 2u);
   EXPECT_EQ(found->records[0].create_revision, revision{2});
   EXPECT_EQ(found->records[0].version, 1u) << "writes weren't counted before";
   s.apply(put{"a", "3", {}});
-  const auto now = s.range(query_of(single_key("a")))->records.at(0);
+  const auto now = s.range(make_range_query(single_key("a")))->records.at(0);
   EXPECT_EQ(now.create_revision, revision{2});
   EXPECT_EQ(now.version, 2u);
-  EXPECT_EQ(s.range(query_of(all_keys, 3))->records.at(0).value, "2");
-  EXPECT_EQ(s.range(query_of(all_keys, 2)).error().code, errc::compacted);
+  EXPECT_EQ(s.range(make_range_query(all_keys, 3))->records.at(0).value, "2");
+  EXPECT_EQ(s.range(make_range_query(all_keys, 2)).error().code, errc::compacted);
   EXPECT_EQ(s.oldest_event_revision(), revision{4});
 }
 
@@ -85,8 +85,8 @@ TEST(history, skipping_revisions_compacts_all_history) {
   s.apply(put{"a", "1", {}});
   s.skip_revisions(1'000);
   EXPECT_EQ(s.current_revision(), revision{1'002});
-  EXPECT_EQ(s.range(query_of(all_keys, 2)).error().at, revision{1'002});
-  EXPECT_EQ(s.range(query_of(all_keys, 1'002))->records.at(0).mod_revision, revision{2});
+  EXPECT_EQ(s.range(make_range_query(all_keys, 2)).error().at, revision{1'002});
+  EXPECT_EQ(s.range(make_range_query(all_keys, 1'002))->records.at(0).mod_revision, revision{2});
   const auto loaded = store::load(base::encode(s));
   ASSERT_TRUE(loaded) << to_string(loaded.error());
   EXPECT_EQ(loaded->state_hash(), s.state_hash());
@@ -103,8 +103,8 @@ TEST(history, can_be_read_from_the_compacted_revision_on) {
   const auto again = s.execute(compaction{revision{3}});
   EXPECT_EQ(again.outcome, errc::compacted);
   EXPECT_EQ(again.at_revision, revision{3});
-  EXPECT_EQ(s.range(query_of(all_keys, 3))->records.at(0).value, "2");
-  EXPECT_EQ(s.range(query_of(all_keys, 2)).error().at, revision{3});
+  EXPECT_EQ(s.range(make_range_query(all_keys, 3))->records.at(0).value, "2");
+  EXPECT_EQ(s.range(make_range_query(all_keys, 2)).error().at, revision{3});
 }
 
 TEST(history, is_freed_incrementally) {
@@ -156,8 +156,9 @@ TEST(history, stores_an_explicit_size_limit) {
 TEST(a_txn, reads_its_own_writes_and_uses_one_revision) {
   auto s = store_with_history();
   s.apply(put{"b", "old", {}});
-  const auto done = s.execute(txn_of({step_of("a", "1"), query_of(all_keys),
-                                      erase_step{single_key("b"), true}, query_of(all_keys)}));
+  const auto done = s.execute(
+    make_txn({make_plain_put("a", "1"), make_range_query(all_keys),
+              erase_step{single_key("b"), true}, make_range_query(all_keys)}));
   ASSERT_EQ(done.outcome, errc::none);
   EXPECT_EQ(done.at_revision, revision{3});
   const auto& all = done.results.blocks.at(0).steps;
@@ -169,23 +170,23 @@ TEST(a_txn, reads_its_own_writes_and_uses_one_revision) {
 
 TEST(a_txn, that_changes_nothing_takes_no_revision) {
   auto s = store_with_history();
-  EXPECT_EQ(s.execute(txn_of({erase_step{all_keys, false}})).at_revision, revision{1});
-  EXPECT_EQ(s.execute(txn_of({})).at_revision, revision{1});
-  EXPECT_TRUE(s.execute(txn_of({})).results.blocks.at(0).succeeded);
+  EXPECT_EQ(s.execute(make_txn({erase_step{all_keys, false}})).at_revision, revision{1});
+  EXPECT_EQ(s.execute(make_txn({})).at_revision, revision{1});
+  EXPECT_TRUE(s.execute(make_txn({})).results.blocks.at(0).succeeded);
 }
 
 TEST(a_txn, has_no_effect_if_a_step_fails) {
   auto s = store_with_history();
-  auto keeps = step_of("gone", "");
+  auto keeps = make_plain_put("gone", "");
   keeps.keep_value = true;
-  auto leased_put = step_of("b", "1");
+  auto leased_put = make_plain_put("b", "1");
   leased_put.lease = lease_id{7};
   const std::vector<std::pair<txn_step, errc>> impossible{
     {keeps, errc::key_absent},
     {leased_put, errc::lease_unknown},
-    {query_of(all_keys, 9), errc::future_revision}};
+    {make_range_query(all_keys, 9), errc::future_revision}};
   for (const auto& [step, why] : impossible) {
-    EXPECT_EQ(s.execute(txn_of({step_of("a", "1"), step})).outcome, why);
+    EXPECT_EQ(s.execute(make_txn({make_plain_put("a", "1"), step})).outcome, why);
     EXPECT_EQ(s.size(), 0u);
   }
 }
@@ -194,10 +195,10 @@ TEST(a_txn, evaluates_all_comparisons_before_its_first_step) {
   auto s = store_with_history();
   txn transaction;
   transaction.blocks.resize(2);
-  transaction.blocks[0].then = {step_of("a", "1"), block_step{1}};
+  transaction.blocks[0].then = {make_plain_put("a", "1"), block_step{1}};
   transaction.blocks[1].conditions = {
     {single_key("a"), compare_target::version, relation::equal, 0, {}}};
-  transaction.blocks[1].then = {step_of("b", "inner")};
+  transaction.blocks[1].then = {make_plain_put("b", "inner")};
   ASSERT_TRUE(check_txn(transaction));
   const auto done = s.execute(transaction);
   ASSERT_EQ(done.results.blocks.size(), 2u);
@@ -240,26 +241,26 @@ TEST(a_comparison, of_a_range_holds_for_each_of_its_keys) {
 
 TEST(a_txn, changes_a_key_once_at_most) {
   const auto twice = [](std::vector<txn_step> then) {
-    const auto fits = check_txn(txn_of(std::move(then)));
+    const auto fits = check_txn(make_txn(std::move(then)));
     return !fits && fits.error().code == errc::duplicate_key;
   };
-  EXPECT_TRUE(twice({step_of("a", "1"), step_of("a", "2")}));
-  EXPECT_TRUE(twice({step_of("a", "1"), erase_step{{"a", "b"}, false}}));
-  EXPECT_TRUE(twice({erase_step{{"a", "b"}, false}, step_of("a", "1")}));
+  EXPECT_TRUE(twice({make_plain_put("a", "1"), make_plain_put("a", "2")}));
+  EXPECT_TRUE(twice({make_plain_put("a", "1"), erase_step{{"a", "b"}, false}}));
+  EXPECT_TRUE(twice({erase_step{{"a", "b"}, false}, make_plain_put("a", "1")}));
   // As in etcd, a delete without an end may overlap a put.
-  EXPECT_FALSE(twice({step_of("a", "1"), erase_step{all_keys, false}}));
-  EXPECT_FALSE(twice({erase_step{all_keys, false}, step_of("a", "1")}));
+  EXPECT_FALSE(twice({make_plain_put("a", "1"), erase_step{all_keys, false}}));
+  EXPECT_FALSE(twice({erase_step{all_keys, false}, make_plain_put("a", "1")}));
   EXPECT_FALSE(twice({erase_step{all_keys, false}, erase_step{single_key("a"), false}}));
-  EXPECT_FALSE(twice({step_of("a", "1"), step_of("b", "1")}));
+  EXPECT_FALSE(twice({make_plain_put("a", "1"), make_plain_put("b", "1")}));
 
   txn both; // Only one of the branches is taken.
   both.blocks.resize(2);
   both.blocks[0].then = {block_step{1}};
-  both.blocks[0].otherwise = {step_of("a", "1")};
-  both.blocks[1].then = {step_of("a", "1")};
-  both.blocks[1].otherwise = {step_of("a", "2")};
+  both.blocks[0].otherwise = {make_plain_put("a", "1")};
+  both.blocks[1].then = {make_plain_put("a", "1")};
+  both.blocks[1].otherwise = {make_plain_put("a", "2")};
   EXPECT_TRUE(check_txn(both));
-  both.blocks[0].then.push_back(step_of("a", "3"));
+  both.blocks[0].then.push_back(make_plain_put("a", "3"));
   EXPECT_EQ(check_txn(both).error().code, errc::duplicate_key);
 }
 
@@ -279,11 +280,11 @@ TEST(a_txn, has_blocks_that_form_a_tree) {
 TEST(a_txn, has_at_most_128_steps_including_enclosing_blocks) {
   txn transaction;
   transaction.blocks.resize(2);
-  transaction.blocks[0].then = std::vector<txn_step>(100, query_of(all_keys));
+  transaction.blocks[0].then = std::vector<txn_step>(100, make_range_query(all_keys));
   transaction.blocks[0].then.emplace_back(block_step{1});
-  transaction.blocks[1].otherwise = std::vector<txn_step>(27, query_of(all_keys));
+  transaction.blocks[1].otherwise = std::vector<txn_step>(27, make_range_query(all_keys));
   EXPECT_TRUE(check_txn(transaction));
-  transaction.blocks[1].otherwise.emplace_back(query_of(all_keys));
+  transaction.blocks[1].otherwise.emplace_back(make_range_query(all_keys));
   EXPECT_EQ(check_txn(transaction).error().code, errc::invalid_argument);
 }
 
@@ -295,9 +296,9 @@ TEST(a_lease, deletes_only_its_attached_keys_when_revoked) {
     ASSERT_EQ(s.execute(lease_grant{lease_id{id}, 10'000}).ttl_ms, 10'000u);
   EXPECT_EQ(s.execute(lease_grant{lease_id{1}, 10'000}).outcome, errc::lease_exists);
   const auto put_with = [&](const char* key, std::uint64_t lease) {
-    auto step = step_of(key, "v");
+    auto step = make_plain_put(key, "v");
     step.lease = lease_id{lease};
-    ASSERT_EQ(s.execute(txn_of({step})).outcome, errc::none);
+    ASSERT_EQ(s.execute(make_txn({step})).outcome, errc::none);
   };
   for (const auto* key : {"detached", "erased", "moved", "stays"})
     put_with(key, 1);
@@ -340,14 +341,14 @@ TEST(a_sorted_range_in_a_transaction, includes_puts_that_exceed_the_key_limit) {
   auto s = store_with_history();
   for (std::size_t i = 0; i < limits::keys_per_change_max; ++i)
     s.apply(put{std::to_string(i), {}, {}});
-  auto query = query_of(all_keys);
+  auto query = make_range_query(all_keys);
   query.sort_by = sort_target::version;
   query.limit = 1;
-  const auto done = s.execute(txn_of({step_of("one more", "v"), query}));
+  const auto done = s.execute(make_txn({make_plain_put("one more", "v"), query}));
   ASSERT_EQ(done.outcome, errc::none);
   EXPECT_EQ(std::get<range_result>(done.results.blocks[0].steps[1]).count,
             limits::keys_per_change_max + 1);
-  EXPECT_EQ(s.execute(txn_of({query})).outcome, errc::too_many_keys);
+  EXPECT_EQ(s.execute(make_txn({query})).outcome, errc::too_many_keys);
 }
 
 TEST(a_sorted_range_in_a_transaction, is_truncated_if_a_deletion_uncovers_large_values) {
@@ -357,10 +358,10 @@ TEST(a_sorted_range_in_a_transaction, is_truncated_if_a_deletion_uncovers_large_
     s.apply(put{"a/" + std::to_string(i), "small", {}});
     s.apply(put{"b/" + std::to_string(i), std::string{large}, {}});
   }
-  auto query = query_of(all_keys);
+  auto query = make_range_query(all_keys);
   query.sort_by = sort_target::version;
   query.limit = 20;
-  const auto done = s.execute(txn_of({erase_step{{"a", "b"}, false}, query}));
+  const auto done = s.execute(make_txn({erase_step{{"a", "b"}, false}, query}));
   ASSERT_EQ(done.outcome, errc::none);
   const auto& range = std::get<range_result>(done.results.blocks[0].steps[1]);
   EXPECT_EQ(range.records.size(), 15U);

@@ -21,28 +21,30 @@ inline bool operator==(const record& a, const record& b) {
 
 class naive_store {
 public:
-  using table = std::map<std::string, record>;
+  using records_by_key = std::map<std::string, record>;
 
-  naive_store() : tables_{{}, {}} { // Revision 1 is the empty store.
+  naive_store() : records_by_revision_{{}, {}} { // Revision 1 is the empty store.
     // nop
   }
 
-  std::uint64_t current() const {
-    return tables_.size() - 1;
+  std::uint64_t current_revision() const {
+    return records_by_revision_.size() - 1;
   }
-  const table& at_revision(std::uint64_t revision) const {
-    return tables_[revision == 0 ? current() : revision];
+  const records_by_key& at_revision(std::uint64_t revision) const {
+    return records_by_revision_[revision == 0 ? current_revision() : revision];
   }
 
   /// Groups writes. On destruction, commits them as one revision if anything changed.
-  class change {
+  class scoped_transaction {
   public:
-    explicit change(naive_store& model) : store_(model), content_(model.at_revision(0)) {
+    explicit scoped_transaction(naive_store& model)
+      : store_(model),
+        content_(model.at_revision(0)) {
       // nop
     }
     void put(const std::string& key, const std::string& value, std::uint64_t lease = 0) {
       auto& item = content_[key];
-      const revision next{store_.current() + 1};
+      const revision next{store_.current_revision() + 1};
       item.create_revision = item.version == 0 ? next : item.create_revision;
       item.key = key;
       item.value = value;
@@ -58,28 +60,28 @@ public:
         it = matches ? content_.erase(it) : std::next(it);
       }
     }
-    const table& content() const {
+    const records_by_key& content() const {
       return content_;
     }
-    ~change() {
+    ~scoped_transaction() {
       if (changed_)
-        store_.tables_.push_back(std::move(content_));
+        store_.records_by_revision_.push_back(std::move(content_));
     }
-    change(const change&) = delete;
-    change& operator=(const change&) = delete;
+    scoped_transaction(const scoped_transaction&) = delete;
+    scoped_transaction& operator=(const scoped_transaction&) = delete;
 
   private:
     naive_store& store_;
-    table content_;
+    records_by_key content_;
     bool changed_ = false;
   };
 
 private:
-  std::vector<table> tables_; ///< Indexed by revision.
+  std::vector<records_by_key> records_by_revision_; ///< Indexed by revision.
 };
 
 /// Returns the expected records for a query, ignoring size limits.
-inline std::vector<record> expected_records(const naive_store::table& in_table,
+inline std::vector<record> expected_records(const naive_store::records_by_key& in_table,
                                             const range_query& query) {
   std::vector<record> out;
   for (const auto& [key, x] : in_table)

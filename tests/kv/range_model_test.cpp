@@ -13,31 +13,31 @@
 namespace quorate::kv {
 namespace {
 
-class random_history {
+class store_model_checker {
 public:
-  explicit random_history(std::uint64_t seed) : rng_(seed) {
+  explicit store_model_checker(std::uint64_t seed) : rng_(seed) {
     store_.enable_history();
   }
 
-  void step() {
+  void run_random_operation() {
     switch (rng_.below(10)) {
     case 0:
       return compact();
     case 1:
-      return change_a_lease();
+      return grant_or_revoke_lease();
     case 2:
       return save_and_load();
     case 3:
     case 4:
     case 5:
-      return write_one();
+      return write_random_key();
     default:
       return write_transaction();
     }
   }
 
-  void compare() {
-    ASSERT_EQ(store_.current_revision().value, model_.current());
+  void compare_with_model() {
+    ASSERT_EQ(store_.current_revision().value, model_.current_revision());
     for (int i = 0; i < 4; ++i) {
       const auto query = random_query();
       const auto found = store_.range(query);
@@ -82,22 +82,22 @@ private:
   range_query random_query() {
     range_query out;
     out.keys = random_range();
-    out.at_revision = revision{rng_.chance(50) ? 0 : rng_.below(model_.current() + 3)};
+    out.at_revision = revision{rng_.chance(50) ? 0 : rng_.below(model_.current_revision() + 3)};
     out.limit = rng_.chance(50) ? 0 : rng_.below(5);
     out.sort_by = static_cast<sort_target>(rng_.chance(60) ? 1 : rng_.between(1, 5));
     out.descending = rng_.chance(40);
     out.keys_only = rng_.chance(20);
     out.with_count = rng_.chance(50);
     if (rng_.chance(20))
-      out.min_mod_revision = revision{rng_.below(model_.current() + 1)};
+      out.min_mod_revision = revision{rng_.below(model_.current_revision() + 1)};
     if (rng_.chance(20))
-      out.max_create_revision = revision{rng_.below(model_.current() + 1)};
+      out.max_create_revision = revision{rng_.below(model_.current_revision() + 1)};
     return out;
   }
 
-  void write_one() {
+  void write_random_key() {
     const auto target = random_key();
-    naive_store::change model{model_};
+    naive_store::scoped_transaction model{model_};
     if (rng_.chance(30)) {
       store_.apply(erase{target, {}});
       return model.erase(single_key(target));
@@ -120,7 +120,7 @@ private:
         branch->push_back(random_step());
     if (!check_txn(transaction))
       return;
-    naive_store::change model{model_};
+    naive_store::scoped_transaction model{model_};
     const auto is = model.content().count(compared_key) != 0
                       ? model.content().at(compared_key).version
                       : 0;
@@ -143,7 +143,7 @@ private:
   }
 
   static void replay_on_model(const txn_step& action, const txn_step_result& done,
-                              naive_store::change& model) {
+                              naive_store::scoped_transaction& model) {
     const auto before = model.content();
     if (const auto* put = std::get_if<put_step>(&action)) {
       model.put(put->key, std::string{put->value.view()}, put->lease.value);
@@ -163,9 +163,9 @@ private:
     }
   }
 
-  void change_a_lease() {
+  void grant_or_revoke_lease() {
     if (leases_.empty() || rng_.chance(60)) {
-      const auto id = ++last_lease_;
+      const auto id = ++last_lease_id_;
       ASSERT_EQ(store_.execute(lease_grant{lease_id{id}, 5'000}).outcome, errc::none);
       leases_.push_back(id);
       return;
@@ -178,7 +178,7 @@ private:
     } else {
       store_.execute(housekeeping{{}, {id}});
     }
-    naive_store::change model{model_};
+    naive_store::scoped_transaction model{model_};
     const auto before = model.content();
     for (const auto& [at, x] : before)
       if (x.lease == id)
@@ -186,7 +186,7 @@ private:
   }
 
   void compact() {
-    const revision to{rng_.between(1, model_.current())};
+    const revision to{rng_.between(1, model_.current_revision())};
     const auto before = store_.oldest_revision_in_memory();
     const auto done = store_.execute(compaction{to});
     ASSERT_EQ(done.outcome, to > before ? errc::none : errc::compacted);
@@ -201,7 +201,7 @@ private:
     const auto most = store_.snapshot_bytes_max();
     store_.begin_snapshot();
     while (!store_.continue_snapshot(bytes, rng_.between(1, 60)))
-      write_one();
+      write_random_key();
     ASSERT_EQ(bytes, expected);
     ASSERT_LE(bytes.size(), most);
     auto loaded = store::load(expected);
@@ -218,8 +218,8 @@ private:
   void compare_events() {
     const auto& events = store_.events();
     auto next = events.first_at_or_after(store_.oldest_event_revision());
-    for (auto rev = store_.oldest_event_revision().value; rev <= model_.current(); ++rev) {
-      auto then = rev == 1 ? naive_store::table{} : model_.at_revision(rev - 1);
+    for (auto rev = store_.oldest_event_revision().value; rev <= model_.current_revision(); ++rev) {
+      auto then = rev == 1 ? naive_store::records_by_key{} : model_.at_revision(rev - 1);
       for (; next != events.end_event_number() && events.event_at(next).rev.value == rev; ++next) {
         const auto& has = events.content_after(next);
         const auto& key = events.event_at(next).key->first;
@@ -239,16 +239,16 @@ private:
   store store_;
   naive_store model_;
   std::vector<std::uint64_t> leases_;
-  std::uint64_t last_lease_ = 0;
+  std::uint64_t last_lease_id_ = 0;
 };
 
 TEST(a_store_with_history, matches_the_reference_model) {
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
-    random_history both{seed};
+    store_model_checker both{seed};
     for (int i = 0; i < 40; ++i) {
-      ASSERT_NO_FATAL_FAILURE(both.step());
-      ASSERT_NO_FATAL_FAILURE(both.compare());
+      ASSERT_NO_FATAL_FAILURE(both.run_random_operation());
+      ASSERT_NO_FATAL_FAILURE(both.compare_with_model());
     }
   }
 }

@@ -24,8 +24,8 @@ void print_line(const std::string& line) {
   std::fflush(stdout);
 }
 
-int failed(const char* what, const quorate::error& why) {
-  print_line(std::string{what} + " failed: " + to_string(why));
+int report_failure(const char* operation, const quorate::error& failure) {
+  print_line(std::string{operation} + " failed: " + to_string(failure));
   return 1;
 }
 
@@ -37,12 +37,12 @@ bool read_line() {
 using seconds = std::chrono::seconds;
 
 /// Grants `count` more leases concurrently, and attaches a key to each.
-quorate::result<void> hold_more(quorate::client& client, std::size_t count, seconds ttl,
-                                std::vector<quorate::lease>& leases) {
+quorate::result<void> grant_leases_with_keys(quorate::client& client, std::size_t count,
+                                             seconds ttl, std::vector<quorate::lease>& leases) {
   std::vector<std::future<quorate::result<quorate::lease>>> granted;
   for (auto i = leases.size(); i < leases.size() + count; ++i)
-    granted.push_back(client.async_lease(ttl, [i](const quorate::error& why) {
-      print_line("lost " + std::to_string(i) + ": " + to_string(why));
+    granted.push_back(client.async_lease(ttl, [i](const quorate::error& failure) {
+      print_line("lost " + std::to_string(i) + ": " + to_string(failure));
     }));
   std::vector<std::future<quorate::result<quorate::put_result>>> put;
   for (auto& each : granted) {
@@ -63,16 +63,17 @@ int hold_leases(quorate::client client, std::size_t count, seconds ttl) {
   constexpr std::size_t batch_size = 100; // Below the client's limit of writes in flight.
   std::vector<quorate::lease> leases;
   while (leases.size() < count)
-    if (auto held = hold_more(client, std::min(batch_size, count - leases.size()), ttl, leases);
+    if (auto held = grant_leases_with_keys(client, std::min(batch_size, count - leases.size()), ttl,
+                                           leases);
         !held)
-      return failed("lease", held.error());
+      return report_failure("lease", held.error());
   print_line("holds " + std::to_string(leases.size()));
   while (read_line()) {
     quorate::range_options options;
     options.count_only = true;
     const auto found = client.range(quorate::prefix("held/"), options);
     if (!found)
-      return failed("range", found.error());
+      return report_failure("range", found.error());
     const auto alive = std::count_if(leases.begin(), leases.end(),
                                      [](const quorate::lease& x) { return x.left().count() > 0; });
     print_line("alive " + std::to_string(alive) + ", keys " + std::to_string(found->count));
@@ -84,10 +85,12 @@ int hold_leases(quorate::client client, std::size_t count, seconds ttl) {
 int hold_lock(quorate::client client, const std::string& name, seconds ttl) {
   quorate::lock_options options;
   options.ttl = ttl;
-  options.on_lost = [](const quorate::error& why) { print_line("lost: " + to_string(why)); };
+  options.on_lost = [](const quorate::error& failure) {
+    print_line("lost: " + to_string(failure));
+  };
   const auto lock = client.lock(name, options);
   if (!lock)
-    return failed("lock", lock.error());
+    return report_failure("lock", lock.error());
   const auto token = std::to_string(lock->token().value);
   print_line("holds " + token);
   while (read_line()) {
@@ -97,7 +100,7 @@ int hold_lock(quorate::client client, const std::string& name, seconds ttl) {
     write.then = {quorate::put_request{name + "-written-by", token}};
     const auto done = client.run(write);
     if (!done)
-      return failed("write", done.error());
+      return report_failure("write", done.error());
     print_line(std::string{done->succeeded ? "written" : "refused"} + (held ? ", holds it" : ""));
   }
   return 0;
@@ -117,7 +120,7 @@ int main(int argc, char** argv) {
   }
   auto cluster = quorate::remote_cluster::connect(options);
   if (!cluster)
-    return failed("connect", cluster.error());
+    return report_failure("connect", cluster.error());
   const seconds ttl{std::strtoul(argv[4], nullptr, 10)};
   return argv[2] == std::string{"lock"}
            ? hold_lock(cluster->client(), argv[3], ttl)

@@ -51,9 +51,9 @@ private:
   std::vector<T> values_;
 };
 
-class a_store : public ::testing::Test {
+class lease_and_lock_api_test : public ::testing::Test {
 protected:
-  a_store() {
+  lease_and_lock_api_test() {
     local_cluster_options options;
     options.nodes = 1;
     options.deadline = 20s;
@@ -64,7 +64,7 @@ protected:
     store.emplace(cluster->client());
   }
 
-  bool has(const std::string& key) {
+  bool key_exists(const std::string& key) {
     const auto found = store->get(key);
     return found && *found;
   }
@@ -75,7 +75,7 @@ protected:
 
 // -- leases ---------------------------------------------------------------------------------------
 
-TEST_F(a_store, keeps_attached_keys_while_the_lease_object_lives) {
+TEST_F(lease_and_lock_api_test, keeps_attached_keys_while_the_lease_object_lives) {
   {
     const auto held = store->lease(3s);
     ASSERT_TRUE(held) << to_string(held.error());
@@ -84,10 +84,10 @@ TEST_F(a_store, keeps_attached_keys_while_the_lease_object_lives) {
     for (const auto until = std::chrono::steady_clock::now() + 5s;
          std::chrono::steady_clock::now() < until; std::this_thread::sleep_for(100ms)) {
       ASSERT_GT(held->left(), 0ms);
-      ASSERT_TRUE(has("here"));
+      ASSERT_TRUE(key_exists("here"));
     }
   }
-  EXPECT_FALSE(has("here")) << "it ends with the object";
+  EXPECT_FALSE(key_exists("here")) << "it ends with the object";
 }
 
 TEST(a_lease, can_be_revoked_again_after_a_failed_revocation) {
@@ -108,7 +108,7 @@ TEST(a_lease, can_be_revoked_again_after_a_failed_revocation) {
   EXPECT_EQ(store.time_to_live(held->id())->ttl, 0ms);
 }
 
-TEST_F(a_store, expires_a_lease_without_keep_alives) {
+TEST_F(lease_and_lock_api_test, expires_a_lease_without_keep_alives) {
   const auto granted = store->grant(1s, lease_id{77});
   ASSERT_TRUE(granted) << to_string(granted.error());
   EXPECT_EQ(granted->id, lease_id{77});
@@ -118,11 +118,11 @@ TEST_F(a_store, expires_a_lease_without_keep_alives) {
   ASSERT_TRUE(shown);
   EXPECT_EQ(shown->keys, std::vector<std::string>{"here"});
   EXPECT_GT(shown->left, 0ms);
-  EXPECT_TRUE(wait_until([&] { return !has("here"); }));
+  EXPECT_TRUE(wait_until([&] { return !key_exists("here"); }));
   EXPECT_EQ(store->time_to_live(lease_id{77})->ttl, 0ms);
 }
 
-TEST_F(a_store, renews_lists_and_revokes_manual_leases) {
+TEST_F(lease_and_lock_api_test, renews_lists_and_revokes_manual_leases) {
   const auto drawn = store->grant(1h);
   ASSERT_TRUE(drawn);
   EXPECT_GT(drawn->id.value, std::uint64_t{1} << 53);
@@ -140,7 +140,7 @@ TEST_F(a_store, renews_lists_and_revokes_manual_leases) {
   EXPECT_EQ(store->leases()->size(), 1U);
 }
 
-TEST_F(a_store, calls_on_lost_when_a_lease_is_lost) {
+TEST_F(lease_and_lock_api_test, calls_on_lost_when_a_lease_is_lost) {
   callback_log<errc> lost;
   const auto held = store->lease(1s, [&](const error& why) { lost.add(why.code); });
   ASSERT_TRUE(held);
@@ -156,7 +156,7 @@ TEST_F(a_store, calls_on_lost_when_a_lease_is_lost) {
 
 // -- locks ----------------------------------------------------------------------------------------
 
-TEST_F(a_store, grants_a_lock_in_fifo_order) {
+TEST_F(lease_and_lock_api_test, grants_a_lock_in_fifo_order) {
   std::optional first{store->lock("job")};
   ASSERT_TRUE(*first) << to_string(first->error());
   EXPECT_TRUE((*first)->held());
@@ -190,7 +190,7 @@ TEST_F(a_store, grants_a_lock_in_fifo_order) {
   }
 }
 
-TEST_F(a_store, times_out_waiting_for_a_lock) {
+TEST_F(lease_and_lock_api_test, times_out_waiting_for_a_lock) {
   const auto held = store->lock("job");
   ASSERT_TRUE(held);
   lock_options options;
@@ -201,7 +201,7 @@ TEST_F(a_store, times_out_waiting_for_a_lock) {
   EXPECT_EQ(store->range(prefix("job/"))->entries.size(), 1U) << "it doesn't stand in the queue";
 }
 
-TEST_F(a_store, grants_try_lock_only_if_the_lock_is_free) {
+TEST_F(lease_and_lock_api_test, grants_try_lock_only_if_the_lock_is_free) {
   auto first = store->try_lock("a");
   ASSERT_TRUE(first && *first);
   EXPECT_TRUE((*first)->held());
@@ -215,7 +215,7 @@ TEST_F(a_store, grants_try_lock_only_if_the_lock_is_free) {
   EXPECT_TRUE(store->lock("a", at_once));
 }
 
-TEST_F(a_store, fences_the_writes_of_a_former_lock_holder) {
+TEST_F(lease_and_lock_api_test, fences_the_writes_of_a_former_lock_holder) {
   callback_log<errc> lost;
   lock_options options;
   options.on_lost = [&](const error& why) { lost.add(why.code); };
@@ -235,7 +235,7 @@ TEST_F(a_store, fences_the_writes_of_a_former_lock_holder) {
   EXPECT_TRUE(second->held());
 }
 
-TEST_F(a_store, provides_mutual_exclusion_between_threads) {
+TEST_F(lease_and_lock_api_test, provides_mutual_exclusion_between_threads) {
   int inside = 0; // Guarded only by the distributed lock.
   int done = 0;
   std::vector<std::thread> threads;
@@ -258,7 +258,7 @@ TEST_F(a_store, provides_mutual_exclusion_between_threads) {
 
 // -- elections ------------------------------------------------------------------------------------
 
-TEST_F(a_store, loses_all_locks_when_their_shared_lease_is_revoked) {
+TEST_F(lease_and_lock_api_test, loses_all_locks_when_their_shared_lease_is_revoked) {
   const auto lease = store->grant(1h);
   ASSERT_TRUE(lease);
   callback_log<errc> lost;
@@ -275,7 +275,7 @@ TEST_F(a_store, loses_all_locks_when_their_shared_lease_is_revoked) {
   EXPECT_FALSE(first->held() || second->held());
 }
 
-TEST_F(a_store, releases_a_lock_without_revoking_the_callers_lease) {
+TEST_F(lease_and_lock_api_test, releases_a_lock_without_revoking_the_callers_lease) {
   const auto lease = store->grant(1h);
   ASSERT_TRUE(lease);
   lock_options options;
@@ -285,21 +285,21 @@ TEST_F(a_store, releases_a_lock_without_revoking_the_callers_lease) {
     const auto held = store->lock("job", options);
     ASSERT_TRUE(held);
     key = held->still_held().keys.from;
-    EXPECT_TRUE(has(key));
+    EXPECT_TRUE(key_exists(key));
     EXPECT_TRUE(is_key_of_lock(key, "job"));
     EXPECT_FALSE(is_key_of_lock(key, "jo"));
     EXPECT_FALSE(is_key_of_lock("job/inner/1f", "job"));
   }
   EXPECT_TRUE(store->lock("job")) << "it is free";
-  EXPECT_FALSE(has(key));
+  EXPECT_FALSE(key_exists(key));
   auto again = store->lock("job", options);
   ASSERT_TRUE(again);
   EXPECT_TRUE(again->release());
-  EXPECT_FALSE(has(key));
+  EXPECT_FALSE(key_exists(key));
   EXPECT_TRUE(store->revoke(lease->id)) << "it is still there";
 }
 
-TEST_F(a_store, keeps_a_detached_lock_until_its_lease_ends) {
+TEST_F(lease_and_lock_api_test, keeps_a_detached_lock_until_its_lease_ends) {
   const auto lease = store->grant(1h);
   ASSERT_TRUE(lease);
   lock_options options;
@@ -318,7 +318,7 @@ TEST_F(a_store, keeps_a_detached_lock_until_its_lease_ends) {
   EXPECT_TRUE(store->lock("job"));
 }
 
-TEST_F(a_store, deletes_the_key_of_an_abandoned_lock_request) {
+TEST_F(lease_and_lock_api_test, deletes_the_key_of_an_abandoned_lock_request) {
   const auto lease = store->grant(1h);
   ASSERT_TRUE(lease);
   lock_options options;
@@ -334,7 +334,7 @@ TEST_F(a_store, deletes_the_key_of_an_abandoned_lock_request) {
   EXPECT_EQ(alone, 20);
 }
 
-TEST_F(a_store, reports_each_leader_of_an_election) {
+TEST_F(lease_and_lock_api_test, reports_each_leader_of_an_election) {
   election scheduler{*store, "scheduler"};
   ASSERT_TRUE(scheduler.leader());
   EXPECT_FALSE(*scheduler.leader());

@@ -22,22 +22,22 @@ namespace quorate::machine {
 
 namespace {
 
-kv::txn_step put(const std::string& key, std::size_t bytes) {
+kv::txn_step make_put_step(const std::string& key, std::size_t bytes) {
   kv::put_step out;
   out.key = key;
   out.value = std::string(bytes, 'v');
   return out;
 }
 
-kv::txn_step erase(const std::string& key) {
+kv::txn_step make_erase_step(const std::string& key) {
   return kv::erase_step{kv::single_key(key), false};
 }
 
-kv::txn_step erase_range(std::string from, std::string to) {
+kv::txn_step make_erase_range_step(std::string from, std::string to) {
   return kv::erase_step{{std::move(from), std::move(to)}, false};
 }
 
-kv::txn txn_of(std::vector<kv::txn_step> steps) {
+kv::txn make_txn(std::vector<kv::txn_step> steps) {
   return {{{{}, std::move(steps), {}}}};
 }
 
@@ -46,9 +46,9 @@ kv::comparison key_exists(const std::string& key) {
 }
 
 /// A single-node state machine. By default, checks use a memory limit of one byte.
-class full_memory : public testing::Test {
+class a_machine_at_memory_limit : public testing::Test {
 public:
-  full_memory() {
+  a_machine_at_memory_limit() {
     const membership::initial_member self{
       "n1", "h1", storage_id{7, 1}, {}, membership::versions_to_report(membership::this_build)};
     const auto bootstrap = membership::make_bootstrap_delta({fingerprint{1, 2}, "home"}, self, {})
@@ -61,12 +61,12 @@ public:
     session_ = std::get<kv::session_opened>(apply(kv::make_open_session_entry())).session;
   }
 
-  shared_bytes command(kv::txn request) {
+  shared_bytes encode_command(kv::txn request) {
     ++last_sequence_;
     return kv::make_change_request({session_, last_sequence_, last_sequence_, std::move(request)})
       .command;
   }
-  shared_bytes command(kv::put request) {
+  shared_bytes encode_command(kv::put request) {
     ++last_sequence_;
     return kv::make_write_request({session_, last_sequence_, last_sequence_, std::move(request)})
       .command;
@@ -79,185 +79,211 @@ public:
     return apply(std::move(next));
   }
   /// Writes a key, bypassing the memory limit.
-  void fill(const std::string& key, std::size_t bytes) {
-    apply(command(txn_of({put(key, bytes)})));
+  void put_ignoring_limit(const std::string& key, std::size_t bytes) {
+    apply(encode_command(make_txn({make_put_step(key, bytes)})));
   }
 
   /// Returns true if the leader would propose the write.
   template <class What>
-  bool accepts(What request, std::uint64_t limit = 1) {
-    const auto code = check_memory_limit(state, command(std::move(request)), limit).code;
+  bool is_write_accepted(What request, std::uint64_t limit = 1) {
+    const auto code = check_memory_limit(state_machine, encode_command(std::move(request)), limit)
+                        .code;
     EXPECT_TRUE(code == errc::none || code == errc::memory_full) << to_string(code);
     return code == errc::none;
   }
 
   /// Counts keys and values twice, plus the per-key overhead and the session.
-  std::uint64_t used_bytes() const {
-    return 2 * state.store().key_value_bytes()
-           + kv::store::key_overhead_bytes * state.store().size() + state.sessions().memory_bytes();
+  std::uint64_t expected_memory_bytes() const {
+    return 2 * state_machine.store().key_value_bytes()
+           + kv::store::key_overhead_bytes * state_machine.store().size()
+           + state_machine.sessions().memory_bytes();
   }
 
-  machine state;
+  machine state_machine;
 
 private:
   apply_outcome apply(raft::entry next) {
-    next.index = log_index{state.applied().index.value + 1};
+    next.index = log_index{state_machine.applied().index.value + 1};
     next.entry_term = term{1};
     next.log_time_ms = 1'000;
-    return state.apply(next);
+    return state_machine.apply(next);
   }
 
   kv::session_id session_{};
   std::uint64_t last_sequence_ = 0;
 };
 
-TEST_F(full_memory, refuses_growth_exactly_at_the_limit) {
-  fill("a", 100);
-  EXPECT_TRUE(accepts(txn_of({put("b", 1)}), used_bytes() + 1));
-  EXPECT_FALSE(accepts(txn_of({put("b", 1)}), used_bytes()));
-  EXPECT_TRUE(accepts(txn_of({put("b", 1)}), 0)) << "there is no limit";
+TEST_F(a_machine_at_memory_limit, refuses_growth_exactly_at_the_limit) {
+  put_ignoring_limit("a", 100);
+  EXPECT_TRUE(is_write_accepted(make_txn({make_put_step("b", 1)}), expected_memory_bytes() + 1));
+  EXPECT_FALSE(is_write_accepted(make_txn({make_put_step("b", 1)}), expected_memory_bytes()));
+  EXPECT_TRUE(is_write_accepted(make_txn({make_put_step("b", 1)}), 0)) << "there is no limit";
 }
 
-TEST_F(full_memory, accepts_an_overwrite_of_the_same_size) {
-  fill("a", 100);
-  EXPECT_TRUE(accepts(kv::put{"a", std::string(100, 'w'), {}}));
-  EXPECT_FALSE(accepts(kv::put{"a", std::string(101, 'w'), {}}));
-  EXPECT_FALSE(accepts(kv::put{"b", "", {}}));
-  EXPECT_TRUE(accepts(txn_of({put("a", 100)})));
-  EXPECT_FALSE(accepts(txn_of({put("a", 101)})));
+TEST_F(a_machine_at_memory_limit, accepts_an_overwrite_of_the_same_size) {
+  put_ignoring_limit("a", 100);
+  EXPECT_TRUE(is_write_accepted(kv::put{"a", std::string(100, 'w'), {}}));
+  EXPECT_FALSE(is_write_accepted(kv::put{"a", std::string(101, 'w'), {}}));
+  EXPECT_FALSE(is_write_accepted(kv::put{"b", "", {}}));
+  EXPECT_TRUE(is_write_accepted(make_txn({make_put_step("a", 100)})));
+  EXPECT_FALSE(is_write_accepted(make_txn({make_put_step("a", 101)})));
 }
 
-TEST_F(full_memory, accepts_a_put_whose_condition_fails) {
-  fill("a", 100);
-  const auto at = state.store().get("a").at;
+TEST_F(a_machine_at_memory_limit, accepts_a_put_whose_condition_fails) {
+  put_ignoring_limit("a", 100);
+  const auto at = state_machine.store().get("a").at;
   const std::string longer(101, 'w');
-  EXPECT_TRUE(accepts(kv::put{"a", longer, {kv::condition::absent, {}}}));
-  EXPECT_TRUE(accepts(kv::put{"a", longer, {kv::condition::matches, revision{at.value + 1}}}));
-  EXPECT_FALSE(accepts(kv::put{"a", longer, {kv::condition::matches, at}}));
-  EXPECT_FALSE(accepts(kv::put{"b", longer, {kv::condition::absent, {}}}));
-}
-
-TEST_F(full_memory, accepts_a_transaction_that_frees_as_much_as_it_adds) {
-  fill("old", 1'000);
-  EXPECT_TRUE(accepts(txn_of({erase("old"), put("new", 1'000)})));
-  EXPECT_TRUE(accepts(txn_of({put("new", 1'000), erase("old")})));
-  EXPECT_FALSE(accepts(txn_of({erase("old"), put("new", 1'001)})));
-  EXPECT_FALSE(accepts(txn_of({erase("absent"), put("new", 0)})));
-}
-
-TEST_F(full_memory, counts_the_per_key_overhead) {
-  fill("a", 1'000);
-  // Two keys take 300 bytes more than one, and all else counts twice.
-  EXPECT_TRUE(accepts(txn_of({erase("a"), put("b", 849), put("c", 0)})));
-  EXPECT_FALSE(accepts(txn_of({erase("a"), put("b", 850), put("c", 0)})));
-}
-
-TEST_F(full_memory, offsets_a_growing_value_against_a_shrinking_value) {
-  fill("a", 100);
-  fill("b", 100);
-  EXPECT_TRUE(accepts(txn_of({put("a", 90), put("b", 110)})));
-  EXPECT_FALSE(accepts(txn_of({put("a", 90), put("b", 111)})));
-}
-
-TEST_F(full_memory, counts_only_the_selected_branch) {
-  fill("a", 100);
-  EXPECT_FALSE(accepts(kv::txn{{{{key_exists("a")}, {put("b", 1)}, {}}}}));
-  EXPECT_TRUE(accepts(kv::txn{{{{key_exists("b")}, {put("b", 1)}, {}}}}));
-  EXPECT_TRUE(accepts(kv::txn{{{{key_exists("a")}, {erase("a")}, {put("b", 1)}}}}));
-  EXPECT_FALSE(accepts(kv::txn{{{{key_exists("b")}, {erase("a")}, {put("b", 1)}}}}));
-}
-
-TEST_F(full_memory, adds_up_the_blocks_of_a_transaction) {
-  fill("old", 1'000);
-  const auto nested = [](std::size_t bytes, const std::string& needed) {
-    const kv::txn_block outer{{}, {erase("old"), kv::block_step{1}}, {}};
-    return kv::txn{{outer, {{key_exists(needed)}, {put("new", bytes)}, {}}}};
-  };
-  EXPECT_TRUE(accepts(nested(1'000, "old")));
-  EXPECT_FALSE(accepts(nested(1'001, "old")));
-  EXPECT_TRUE(accepts(nested(1'001, "absent")));
-}
-
-TEST_F(full_memory, counts_a_key_once_that_is_erased_twice) {
-  fill("a", 1'000);
-  fill("b", 1'000);
-  EXPECT_FALSE(accepts(txn_of({erase("a"), erase("a"), put("c", 1'001)})));
-  EXPECT_FALSE(
-    accepts(txn_of({erase_range("a", "c"), erase_range("a", "b"), erase("b"), put("c", 2'152)})));
+  EXPECT_TRUE(is_write_accepted(kv::put{"a", longer, {kv::condition::absent, {}}}));
   EXPECT_TRUE(
-    accepts(txn_of({erase_range("a", "c"), erase_range("a", "b"), erase("b"), put("c", 2'151)})));
-  EXPECT_TRUE(accepts(txn_of({erase("b"), erase_range("", "c"), put("c", 2'151)})));
+    is_write_accepted(kv::put{"a", longer, {kv::condition::matches, revision{at.value + 1}}}));
+  EXPECT_FALSE(is_write_accepted(kv::put{"a", longer, {kv::condition::matches, at}}));
+  EXPECT_FALSE(is_write_accepted(kv::put{"b", longer, {kv::condition::absent, {}}}));
 }
 
-TEST_F(full_memory, counts_ranges_without_an_end) {
-  fill("b", 1'000);
-  fill("c", 1'000);
-  EXPECT_TRUE(accepts(txn_of({erase_range("b", ""), erase_range("c", ""), put("a", 2'151)})));
-  EXPECT_FALSE(accepts(txn_of({erase_range("b", ""), erase_range("c", ""), put("a", 2'152)})));
-  EXPECT_FALSE(accepts(txn_of({erase_range("c", "b"), put("a", 0)}))) << "nothing lies in it";
+TEST_F(a_machine_at_memory_limit, accepts_a_transaction_that_frees_as_much_as_it_adds) {
+  put_ignoring_limit("old", 1'000);
+  EXPECT_TRUE(is_write_accepted(make_txn({make_erase_step("old"), make_put_step("new", 1'000)})));
+  EXPECT_TRUE(is_write_accepted(make_txn({make_put_step("new", 1'000), make_erase_step("old")})));
+  EXPECT_FALSE(is_write_accepted(make_txn({make_erase_step("old"), make_put_step("new", 1'001)})));
+  EXPECT_FALSE(is_write_accepted(make_txn({make_erase_step("absent"), make_put_step("new", 0)})));
 }
 
-TEST_F(full_memory, lets_a_failing_transaction_report_its_own_error) {
-  auto lost = put("a", 1);
+TEST_F(a_machine_at_memory_limit, counts_the_per_key_overhead) {
+  put_ignoring_limit("a", 1'000);
+  // Two keys take 300 bytes more than one, and all else counts twice.
+  EXPECT_TRUE(is_write_accepted(
+    make_txn({make_erase_step("a"), make_put_step("b", 849), make_put_step("c", 0)})));
+  EXPECT_FALSE(is_write_accepted(
+    make_txn({make_erase_step("a"), make_put_step("b", 850), make_put_step("c", 0)})));
+}
+
+TEST_F(a_machine_at_memory_limit, offsets_a_growing_value_against_a_shrinking_value) {
+  put_ignoring_limit("a", 100);
+  put_ignoring_limit("b", 100);
+  EXPECT_TRUE(is_write_accepted(make_txn({make_put_step("a", 90), make_put_step("b", 110)})));
+  EXPECT_FALSE(is_write_accepted(make_txn({make_put_step("a", 90), make_put_step("b", 111)})));
+}
+
+TEST_F(a_machine_at_memory_limit, counts_only_the_selected_branch) {
+  put_ignoring_limit("a", 100);
+  EXPECT_FALSE(is_write_accepted(kv::txn{{{{key_exists("a")}, {make_put_step("b", 1)}, {}}}}));
+  EXPECT_TRUE(is_write_accepted(kv::txn{{{{key_exists("b")}, {make_put_step("b", 1)}, {}}}}));
+  EXPECT_TRUE(is_write_accepted(
+    kv::txn{{{{key_exists("a")}, {make_erase_step("a")}, {make_put_step("b", 1)}}}}));
+  EXPECT_FALSE(is_write_accepted(
+    kv::txn{{{{key_exists("b")}, {make_erase_step("a")}, {make_put_step("b", 1)}}}}));
+}
+
+TEST_F(a_machine_at_memory_limit, adds_up_the_blocks_of_a_transaction) {
+  put_ignoring_limit("old", 1'000);
+  const auto nested = [](std::size_t bytes, const std::string& needed) {
+    const kv::txn_block outer{{}, {make_erase_step("old"), kv::block_step{1}}, {}};
+    return kv::txn{{outer, {{key_exists(needed)}, {make_put_step("new", bytes)}, {}}}};
+  };
+  EXPECT_TRUE(is_write_accepted(nested(1'000, "old")));
+  EXPECT_FALSE(is_write_accepted(nested(1'001, "old")));
+  EXPECT_TRUE(is_write_accepted(nested(1'001, "absent")));
+}
+
+TEST_F(a_machine_at_memory_limit, counts_a_key_once_that_is_erased_twice) {
+  put_ignoring_limit("a", 1'000);
+  put_ignoring_limit("b", 1'000);
+  EXPECT_FALSE(is_write_accepted(
+    make_txn({make_erase_step("a"), make_erase_step("a"), make_put_step("c", 1'001)})));
+  EXPECT_FALSE(
+    is_write_accepted(make_txn({make_erase_range_step("a", "c"), make_erase_range_step("a", "b"),
+                                make_erase_step("b"), make_put_step("c", 2'152)})));
+  EXPECT_TRUE(
+    is_write_accepted(make_txn({make_erase_range_step("a", "c"), make_erase_range_step("a", "b"),
+                                make_erase_step("b"), make_put_step("c", 2'151)})));
+  EXPECT_TRUE(is_write_accepted(
+    make_txn({make_erase_step("b"), make_erase_range_step("", "c"), make_put_step("c", 2'151)})));
+}
+
+TEST_F(a_machine_at_memory_limit, counts_ranges_without_an_end) {
+  put_ignoring_limit("b", 1'000);
+  put_ignoring_limit("c", 1'000);
+  EXPECT_TRUE(is_write_accepted(make_txn(
+    {make_erase_range_step("b", ""), make_erase_range_step("c", ""), make_put_step("a", 2'151)})));
+  EXPECT_FALSE(is_write_accepted(make_txn(
+    {make_erase_range_step("b", ""), make_erase_range_step("c", ""), make_put_step("a", 2'152)})));
+  EXPECT_FALSE(
+    is_write_accepted(make_txn({make_erase_range_step("c", "b"), make_put_step("a", 0)})))
+    << "nothing lies in it";
+}
+
+TEST_F(a_machine_at_memory_limit, lets_a_failing_transaction_report_its_own_error) {
+  auto lost = make_put_step("a", 1);
   std::get<kv::put_step>(lost).lease = lease_id{7};
-  ASSERT_TRUE(accepts(txn_of({lost})));
-  const auto said = std::get<kv::change_result>(apply(command(txn_of({lost}))));
-  EXPECT_EQ(said.outcome, errc::lease_unknown);
+  ASSERT_TRUE(is_write_accepted(make_txn({lost})));
+  const auto reply = std::get<kv::change_result>(apply(encode_command(make_txn({lost}))));
+  EXPECT_EQ(reply.outcome, errc::lease_unknown);
 }
 
-TEST_F(full_memory, drains_by_transactions_that_erase_two_keys_and_put_one) {
+TEST_F(a_machine_at_memory_limit, drains_by_transactions_that_erase_two_keys_and_put_one) {
   constexpr std::uint64_t limit = 100'000;
   int last = 0;
   const auto next = [&last] { return "k" + std::to_string(1'000 + last++); };
-  while (used_bytes() < limit + 10'000) // Models writes in flight when the limit was hit.
-    fill(next(), 1'000);
-  const auto before = state.store().size();
+  while (expected_memory_bytes() < limit + 10'000) // Models writes in flight when the limit was
+                                                   // hit.
+    put_ignoring_limit(next(), 1'000);
+  const auto before = state_machine.store().size();
   std::size_t rounds = 0;
-  for (int first = 1'000; !accepts(txn_of({put("more", 1'000)}), limit); first += 2, ++rounds) {
+  for (int first = 1'000; !is_write_accepted(make_txn({make_put_step("more", 1'000)}), limit);
+       first += 2, ++rounds) {
     ASSERT_LT(rounds, before);
-    auto move = txn_of({erase("k" + std::to_string(first)), erase("k" + std::to_string(first + 1)),
-                        put(next(), 1'000)});
-    ASSERT_TRUE(accepts(move, limit));
-    apply(command(std::move(move)));
+    auto move = make_txn({make_erase_step("k" + std::to_string(first)),
+                          make_erase_step("k" + std::to_string(first + 1)),
+                          make_put_step(next(), 1'000)});
+    ASSERT_TRUE(is_write_accepted(move, limit));
+    apply(encode_command(std::move(move)));
   }
   EXPECT_GT(rounds, 0U);
-  EXPECT_EQ(state.store().size(), before - rounds);
+  EXPECT_EQ(state_machine.store().size(), before - rounds);
 }
 
-TEST_F(full_memory, has_a_reserve_for_internal_keys) {
+TEST_F(a_machine_at_memory_limit, has_a_reserve_for_internal_keys) {
   const auto internal_key = std::string{kv::internal_keys_v1_prefix} + 'a';
-  fill("old", limits::value_bytes_max);
-  fill("other", limits::value_bytes_max);
-  const auto limit = used_bytes() - limits::internal_keys_memory_bytes_min; // The reserve is just
-                                                                            // used up.
-  EXPECT_TRUE(accepts(kv::put{internal_key, "v", {}}, limit + 1));
-  EXPECT_TRUE(accepts(txn_of({put(internal_key, 1)}), limit + 1));
-  EXPECT_FALSE(accepts(kv::put{internal_key, "v", {}}, limit));
-  EXPECT_FALSE(accepts(txn_of({put(internal_key, 1)}), limit));
-  EXPECT_TRUE(accepts(txn_of({erase("old"), put(internal_key, 1)}), limit)) << "as for any key";
+  put_ignoring_limit("old", limits::value_bytes_max);
+  put_ignoring_limit("other", limits::value_bytes_max);
+  const auto limit = expected_memory_bytes() - limits::internal_keys_memory_bytes_min; // The
+                                                                                       // reserve is
+                                                                                       // just used
+                                                                                       // up.
+  EXPECT_TRUE(is_write_accepted(kv::put{internal_key, "v", {}}, limit + 1));
+  EXPECT_TRUE(is_write_accepted(make_txn({make_put_step(internal_key, 1)}), limit + 1));
+  EXPECT_FALSE(is_write_accepted(kv::put{internal_key, "v", {}}, limit));
+  EXPECT_FALSE(is_write_accepted(make_txn({make_put_step(internal_key, 1)}), limit));
+  EXPECT_TRUE(
+    is_write_accepted(make_txn({make_erase_step("old"), make_put_step(internal_key, 1)}), limit))
+    << "as for any key";
 }
 
-TEST_F(full_memory, denies_the_reserve_to_user_keys) {
+TEST_F(a_machine_at_memory_limit, denies_the_reserve_to_user_keys) {
   const auto internal_key = std::string{kv::internal_keys_v1_prefix} + 'a';
-  EXPECT_TRUE(accepts(txn_of({put(internal_key, 1), put("_quorate/2/a", 1)})));
-  EXPECT_FALSE(accepts(txn_of({put(internal_key, 1), put("a", 1)})));
-  EXPECT_FALSE(accepts(txn_of({put("_quorate", 1)})));
-  EXPECT_FALSE(accepts(kv::put{"_quorat/1/a", "", {}}));
+  EXPECT_TRUE(is_write_accepted(
+    make_txn({make_put_step(internal_key, 1), make_put_step("_quorate/2/a", 1)})));
+  EXPECT_FALSE(
+    is_write_accepted(make_txn({make_put_step(internal_key, 1), make_put_step("a", 1)})));
+  EXPECT_FALSE(is_write_accepted(make_txn({make_put_step("_quorate", 1)})));
+  EXPECT_FALSE(is_write_accepted(kv::put{"_quorat/1/a", "", {}}));
 }
 
-TEST_F(full_memory, refuses_every_growing_put_far_above_the_limit) {
-  const auto limit = used_bytes();
+TEST_F(a_machine_at_memory_limit, refuses_every_growing_put_far_above_the_limit) {
+  const auto limit = expected_memory_bytes();
   int last = 0;
-  const auto swap = [] { return txn_of({erase("k0"), put("new", 1'000)}); };
-  while (used_bytes() < limit + limits::memory_overshoot_bytes_max) {
+  const auto swap = [] { return make_txn({make_erase_step("k0"), make_put_step("new", 1'000)}); };
+  while (expected_memory_bytes() < limit + limits::memory_overshoot_bytes_max) {
     if (last > 0) {
-      ASSERT_TRUE(accepts(swap(), limit));
+      ASSERT_TRUE(is_write_accepted(swap(), limit));
     }
-    fill("k" + std::to_string(last++), limits::value_bytes_max);
+    put_ignoring_limit("k" + std::to_string(last++), limits::value_bytes_max);
   }
-  EXPECT_FALSE(accepts(swap(), limit)) << "others that are under way may erase the same key";
-  EXPECT_TRUE(accepts(txn_of({erase("k0"), put("k1", limits::value_bytes_max)}), limit));
-  EXPECT_TRUE(accepts(txn_of({erase("k0")}), limit));
+  EXPECT_FALSE(is_write_accepted(swap(), limit))
+    << "others that are under way may erase the same key";
+  EXPECT_TRUE(is_write_accepted(
+    make_txn({make_erase_step("k0"), make_put_step("k1", limits::value_bytes_max)}), limit));
+  EXPECT_TRUE(is_write_accepted(make_txn({make_erase_step("k0")}), limit));
 }
 
 TEST(internal_keys_reserve, scales_with_the_limit_from_4_mib) {

@@ -15,7 +15,7 @@ namespace {
 
 using namespace situations;
 
-observations see_added_learner(const nodes_config& config, const sight& reported = {}) {
+observations observe_manual_learner(const nodes_config& config, const sight& reported = {}) {
   auto seen = see(config, reported);
   auto latest = report(config, reported, seen.now_ms());
   latest.replicas.back().awaits_promotion = true;
@@ -38,7 +38,7 @@ TEST(an_added_learner, is_found_by_id_or_peer_url) {
 
 TEST(an_added_learner, fills_no_vacancy_until_an_operator_names_it) {
   const auto config = written_cluster{}.members({1, 2}).learners({3}).config();
-  const auto seen = see_added_learner(config);
+  const auto seen = observe_manual_learner(config);
   EXPECT_FALSE(next_transition(config, seen));
   EXPECT_THAT(explain(config, seen, node_id{3}, {})->summary, testing::HasSubstr("member promote"));
   EXPECT_TRUE(
@@ -47,8 +47,8 @@ TEST(an_added_learner, fills_no_vacancy_until_an_operator_names_it) {
 
 TEST(an_added_learner, replaces_no_dead_or_removed_voter) {
   const auto config = three_members_and_a_spare().config();
-  const auto seen = see_added_learner(config, with_dead({3}));
-  EXPECT_TRUE(next_transition(config, see(config, with_dead({3}))));
+  const auto seen = observe_manual_learner(config, with_dead_nodes({3}));
+  EXPECT_TRUE(next_transition(config, see(config, with_dead_nodes({3}))));
   EXPECT_FALSE(next_transition(config, seen));
   EXPECT_THAT(to_proposal({{}, {}, remove_intent{node_id{3}}}, config, seen).replacement_learners,
               testing::IsEmpty());

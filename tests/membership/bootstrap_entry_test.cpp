@@ -13,7 +13,7 @@
 namespace quorate::membership {
 namespace {
 
-std::vector<initial_member> three_members() {
+std::vector<initial_member> make_three_initial_members() {
   std::vector<initial_member> out;
   for (std::uint64_t i = 1; i <= 3; ++i)
     out.push_back({"n" + std::to_string(i), "host-" + std::to_string(i), storage_id{i, i},
@@ -22,7 +22,8 @@ std::vector<initial_member> three_members() {
 }
 
 delta bootstrap_delta(bool forced = false) {
-  return make_bootstrap_delta({fingerprint{1, 2}, "home"}, three_members(), {}, forced).value();
+  return make_bootstrap_delta({fingerprint{1, 2}, "home"}, make_three_initial_members(), {}, forced)
+    .value();
 }
 
 shared_bytes bytes_of(const delta& x) {
@@ -51,7 +52,7 @@ TEST(bootstrap_entry, round_trips_and_can_be_applied) {
 }
 
 TEST(bootstrap_entry, uses_the_lowest_feature_level_of_its_members) {
-  auto nodes = three_members();
+  auto nodes = make_three_initial_members();
   nodes[1].versions = {1, 1, 1, 2};
   const auto change = make_bootstrap_delta({fingerprint{1, 2}, "home"}, nodes, {}, false).value();
   ASSERT_TRUE(decode_bootstrap_entry(quorate::term{1}, bytes_of(change)));

@@ -22,19 +22,19 @@
 namespace quorate::membership {
 namespace {
 
-using key = std::pair<std::uint64_t, std::uint64_t>;
+using cluster_key = std::pair<std::uint64_t, std::uint64_t>;
 
-key key_of(const fingerprint& x) {
+cluster_key cluster_key_of(const fingerprint& x) {
   return {x.high, x.low};
 }
 
 /// The faults to inject in addition to message faults and crashes.
 struct fault_options {
   std::size_t nodes = 3;
-  int wipes = 0;
-  bool lists_change = false;
-  bool forced = false;
-  bool operators_are_right = true; ///< Operators force a bootstrap only while no node has a log.
+  int disk_wipes = 0;
+  bool node_lists_change = false;
+  bool operators_force_bootstrap = false;
+  bool force_only_when_safe = true; ///< Operators force a bootstrap only while no node has a log.
 };
 
 class bootstrap_simulation {
@@ -43,10 +43,10 @@ public:
     : rng_(seed),
       faults_(faults),
       nodes_(faults.nodes),
-      wipes_left_(faults.wipes) {
+      wipes_left_(faults.disk_wipes) {
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
       replace_disk(i);
-      nodes_[i].list = usual_list();
+      nodes_[i].initial_node_indexes = default_initial_nodes();
     }
   }
 
@@ -56,16 +56,17 @@ public:
       random_step();
     for (std::size_t i = 0; i < nodes_.size() && !violation_; ++i) {
       crash(i, true);
-      nodes_[i].list = usual_list();
+      nodes_[i].initial_node_indexes = default_initial_nodes();
       start(i);
     }
     for (int round = 0;
-         round < 400 && !violation_ && !(has_working_cluster() && all_may_register()); ++round)
+         round < 400 && !violation_ && !(has_working_cluster() && all_nodes_may_register());
+         ++round)
       fault_free_round();
     if (!violation_ && !has_working_cluster() && !has_lost_majority())
-      violation_ = "nobody founds a cluster: " + state();
-    if (!violation_ && has_working_cluster() && !all_may_register())
-      violation_ = "there is a cluster, and a node doesn't join it: " + state();
+      violation_ = "nobody founds a cluster: " + describe_disks();
+    if (!violation_ && has_working_cluster() && !all_nodes_may_register())
+      violation_ = "there is a cluster, and a node doesn't join it: " + describe_disks();
     return violation_;
   }
 
@@ -74,16 +75,16 @@ private:
     storage_id storage;
     std::uint64_t boots = 0;
     std::optional<bootstrap_entry> entry;
-    quorate::term current{};
+    quorate::term current_term{};
     node_id id{};
     fingerprint cluster;
   };
 
   struct node {
-    disk durable;
-    std::vector<std::size_t> list;
+    disk disk_state;
+    std::vector<std::size_t> initial_node_indexes;
     std::unique_ptr<bootstrapper> process;
-    std::optional<bootstrap_write> writes;
+    std::optional<bootstrap_write> pending_write;
   };
 
   struct outgoing_message {
@@ -95,16 +96,16 @@ private:
     return "n" + std::to_string(i);
   }
 
-  std::vector<std::size_t> usual_list() const {
+  std::vector<std::size_t> default_initial_nodes() const {
     std::vector<std::size_t> out;
-    for (std::size_t i = 0; i < nodes_.size() - (faults_.lists_change ? 1 : 0); ++i)
+    for (std::size_t i = 0; i < nodes_.size() - (faults_.node_lists_change ? 1 : 0); ++i)
       out.push_back(i);
     return out;
   }
 
   /// Returns the usual list with the second node replaced by the last.
-  std::vector<std::size_t> other_list() const {
-    auto out = usual_list();
+  std::vector<std::size_t> conflicting_initial_nodes() const {
+    auto out = default_initial_nodes();
     out[1] = nodes_.size() - 1;
     return out;
   }
@@ -117,37 +118,39 @@ private:
       return;
     bootstrap_config wants;
     wants.cluster_name = "home";
-    const bool named = std::find(member.list.begin(), member.list.end(), i) != member.list.end();
-    for (const auto other : member.list)
+    const bool named = std::find(member.initial_node_indexes.begin(),
+                                 member.initial_node_indexes.end(), i)
+                       != member.initial_node_indexes.end();
+    for (const auto other : member.initial_node_indexes)
       if (named)
         wants.nodes.push_back({name(other), name(other)});
     storage::recovered found;
     found.identity = storage::marker{};
-    found.identity->id = member.durable.id;
-    found.identity->cluster = member.durable.cluster;
-    found.state.current_term = member.durable.current;
-    if (member.durable.entry)
-      found.entries = {member.durable.entry->to_raft_entry()};
-    ++member.durable.boots;
+    found.identity->id = member.disk_state.id;
+    found.identity->cluster = member.disk_state.cluster;
+    found.state.current_term = member.disk_state.current_term;
+    if (member.disk_state.entry)
+      found.entries = {member.disk_state.entry->to_raft_entry()};
+    ++member.disk_state.boots;
     member.process = std::make_unique<bootstrapper>(
       wants,
       initial_member{
-        name(i), name(i), member.durable.storage, {member.durable.boots, 1}, this_build},
+        name(i), name(i), member.disk_state.storage, {member.disk_state.boots, 1}, this_build},
       found, base::random{rng_.next()}, now_ms_);
   }
 
   void crash(std::size_t i, bool loses_write) {
     auto& x = nodes_[i];
-    if (x.writes && !loses_write)
-      apply(i);
-    x.writes.reset();
+    if (x.pending_write && !loses_write)
+      apply_write_to_disk(i);
+    x.pending_write.reset();
     x.process.reset();
   }
 
   void replace_disk(std::size_t i) {
-    nodes_[i].durable = disk{};
-    nodes_[i].durable.storage = {++disks_, 1};
-    for (auto& [cluster, holders] : data_)
+    nodes_[i].disk_state = disk{};
+    nodes_[i].disk_state.storage = {++disks_created_, 1};
+    for (auto& [cluster, holders] : data_holders_by_cluster_)
       holders.erase(i);
   }
 
@@ -156,27 +159,27 @@ private:
     for (auto& each : x.process->take_messages())
       in_flight_.push_back({i, std::move(each)});
     if (const auto* next = x.process->take_pending_write())
-      x.writes = *next;
+      x.pending_write = *next;
   }
 
-  void written(std::size_t i) {
-    if (!nodes_[i].writes)
+  void complete_write(std::size_t i) {
+    if (!nodes_[i].pending_write)
       return;
-    apply(i);
-    nodes_[i].writes.reset();
+    apply_write_to_disk(i);
+    nodes_[i].pending_write.reset();
     nodes_[i].process->on_write_durable();
     collect_outputs(i);
   }
 
-  void apply(std::size_t i) {
-    auto& stored = nodes_[i].durable;
-    const auto& write = *nodes_[i].writes;
+  void apply_write_to_disk(std::size_t i) {
+    auto& stored = nodes_[i].disk_state;
+    const auto& write = *nodes_[i].pending_write;
     if (write.action == bootstrap_write::kind::abandon) {
       stored.entry.reset();
       return;
     }
     stored.entry = write.entry;
-    stored.current = std::max(stored.current, write.entry.attempt_term);
+    stored.current_term = std::max(stored.current_term, write.entry.attempt_term);
     if (write.action != bootstrap_write::kind::decide)
       return;
     stored.id = write.id;
@@ -204,14 +207,14 @@ private:
     collect_outputs(i);
   }
 
-  void force(std::size_t i) {
+  void force_bootstrap(std::size_t i) {
     auto& member = nodes_[i];
-    if (!member.process || member.durable.id || !member.process->has_initial_node_list())
+    if (!member.process || member.disk_state.id || !member.process->has_initial_node_list())
       return;
     const bool data = std::any_of(nodes_.begin(), nodes_.end(), [](const node& other) {
-      return static_cast<bool>(other.durable.id);
+      return static_cast<bool>(other.disk_state.id);
     });
-    if (faults_.operators_are_right && data)
+    if (faults_.force_only_when_safe && data)
       return;
     static_cast<void>(member.process->force_bootstrap());
     collect_outputs(i);
@@ -235,15 +238,16 @@ private:
       }
       return;
     case 3:
-      if (faults_.lists_change && !nodes_[i].durable.id) {
+      if (faults_.node_lists_change && !nodes_[i].disk_state.id) {
         crash(i, true);
-        nodes_[i].list = rng_.chance(50) ? usual_list() : other_list();
+        nodes_[i].initial_node_indexes = rng_.chance(50) ? default_initial_nodes()
+                                                         : conflicting_initial_nodes();
         start(i);
       }
       return;
     case 4:
-      if (faults_.forced && rng_.chance(30))
-        force(i);
+      if (faults_.operators_force_bootstrap && rng_.chance(30))
+        force_bootstrap(i);
       return;
     case 5:
     case 6:
@@ -251,7 +255,7 @@ private:
     case 7:
     case 8:
     case 9:
-      return written(i);
+      return complete_write(i);
     default:
       return deliver_one();
     }
@@ -278,7 +282,7 @@ private:
       for (const auto& x : std::exchange(in_flight_, {}))
         deliver(x);
       for (std::size_t n = 0; n < nodes_.size(); ++n)
-        written(n);
+        complete_write(n);
     }
   }
 
@@ -287,7 +291,7 @@ private:
   std::set<std::size_t> nodes_with_log(const bootstrap_entry& first) const {
     std::set<std::size_t> out;
     for (std::size_t i = 0; i < nodes_.size(); ++i)
-      if (nodes_[i].durable.id && nodes_[i].durable.cluster == first.cluster())
+      if (nodes_[i].disk_state.id && nodes_[i].disk_state.cluster == first.cluster())
         out.insert(i);
     return out;
   }
@@ -297,18 +301,19 @@ private:
     const auto started = nodes_with_log(first);
     if (2 * started.size() <= first.members().size())
       return;
-    data_[key_of(first.cluster())] = started;
-    for (const auto& [cluster, holders] : data_)
-      if (cluster != key_of(first.cluster()) && !holders.empty())
-        violation_ = "two clusters: " + state();
+    data_holders_by_cluster_[cluster_key_of(first.cluster())] = started;
+    for (const auto& [cluster, holders] : data_holders_by_cluster_)
+      if (cluster != cluster_key_of(first.cluster()) && !holders.empty())
+        violation_ = "two clusters: " + describe_disks();
   }
 
   bool has_working_cluster() const {
-    return std::any_of(data_.begin(), data_.end(), [](const auto& x) { return !x.second.empty(); });
+    return std::any_of(data_holders_by_cluster_.begin(), data_holders_by_cluster_.end(),
+                       [](const auto& x) { return !x.second.empty(); });
   }
 
   /// Returns whether every node without a log is free to register with a cluster.
-  bool all_may_register() const {
+  bool all_nodes_may_register() const {
     return std::none_of(nodes_.begin(), nodes_.end(),
                         [](const node& x) { return x.process->has_undecided_entry(); });
   }
@@ -317,20 +322,20 @@ private:
   /// repair.
   bool has_lost_majority() const {
     return std::any_of(nodes_.begin(), nodes_.end(), [this](const node& x) {
-      if (!x.durable.id)
+      if (!x.disk_state.id)
         return false;
-      const auto& first = *x.durable.entry;
+      const auto& first = *x.disk_state.entry;
       const auto left = std::count_if(nodes_.begin(), nodes_.end(), [&](const node& other) {
-        return first.find_by_storage_id(other.durable.storage) != nullptr;
+        return first.find_by_storage_id(other.disk_state.storage) != nullptr;
       });
       return 2 * static_cast<std::size_t>(left) <= first.members().size();
     });
   }
 
-  std::string state() const {
+  std::string describe_disks() const {
     std::string out;
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
-      const auto& stored = nodes_[i].durable;
+      const auto& stored = nodes_[i].disk_state;
       out += name(i) + " disk " + std::to_string(stored.storage.high)
              + (stored.id ? " has begun " : " has accepted ")
              + (stored.entry ? std::to_string(stored.entry->attempt_term.value)
@@ -348,40 +353,40 @@ private:
   std::vector<node> nodes_;
   std::vector<outgoing_message> in_flight_;
   std::uint64_t now_ms_ = 1'000;
-  std::uint64_t disks_ = 0;
+  std::uint64_t disks_created_ = 0;
   int wipes_left_ = 0;
   /// For each cluster, the nodes whose disks may hold client data.
-  std::map<key, std::set<std::size_t>> data_;
+  std::map<cluster_key, std::set<std::size_t>> data_holders_by_cluster_;
   std::optional<std::string> violation_;
 };
 
-std::string first_failure(const fault_options& faults, std::uint64_t seeds) {
+std::string first_invariant_violation(const fault_options& faults, std::uint64_t seeds) {
   for (std::uint64_t seed = 1; seed <= seeds; ++seed)
-    if (const auto why = bootstrap_simulation{seed, faults}.run())
-      return "seed " + std::to_string(seed) + ": " + *why;
+    if (const auto violation = bootstrap_simulation{seed, faults}.run())
+      return "seed " + std::to_string(seed) + ": " + *violation;
   return {};
 }
 
-constexpr fault_options crashes{3};
-constexpr fault_options lost_disks{3, 2, false, true};
-constexpr fault_options all_disks_lost{3, 4, false, true};
-constexpr fault_options changed_lists{4, 0, true, false};
-constexpr fault_options mistaken_operators{5, 0, false, true, false};
+constexpr fault_options crash_faults{3};
+constexpr fault_options lost_disk_faults{3, 2, false, true};
+constexpr fault_options all_disks_lost_faults{3, 4, false, true};
+constexpr fault_options changed_node_list_faults{4, 0, true, false};
+constexpr fault_options unsafe_force_faults{5, 0, false, true, false};
 
 TEST(bootstrapper, forms_exactly_one_cluster_despite_faults) {
   const auto seeds = base::scaled(2'000);
-  EXPECT_EQ(first_failure(crashes, seeds), "");
-  EXPECT_EQ(first_failure(lost_disks, seeds), "");
-  EXPECT_EQ(first_failure(all_disks_lost, seeds), "");
-  EXPECT_EQ(first_failure(changed_lists, seeds), "");
-  EXPECT_EQ(first_failure(mistaken_operators, seeds), "");
+  EXPECT_EQ(first_invariant_violation(crash_faults, seeds), "");
+  EXPECT_EQ(first_invariant_violation(lost_disk_faults, seeds), "");
+  EXPECT_EQ(first_invariant_violation(all_disks_lost_faults, seeds), "");
+  EXPECT_EQ(first_invariant_violation(changed_node_list_faults, seeds), "");
+  EXPECT_EQ(first_invariant_violation(unsafe_force_faults, seeds), "");
 }
 
 TEST(bootstrapper, mutants_violate_the_invariants) {
   base::set_mutant(mutant::founded_by_a_majority);
-  EXPECT_NE(first_failure(lost_disks, 30'000), "");
+  EXPECT_NE(first_invariant_violation(lost_disk_faults, 30'000), "");
   base::set_mutant(mutant::forced_founding_given_up);
-  EXPECT_NE(first_failure(mistaken_operators, 30'000), "");
+  EXPECT_NE(first_invariant_violation(unsafe_force_faults, 30'000), "");
   base::set_mutant(mutant::none);
 }
 

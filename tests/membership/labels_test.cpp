@@ -18,7 +18,8 @@ using namespace situations;
 struct labels_of_a_node : testing::Test {
   static constexpr node_id node{4};
 
-  node_news make_report(const std::string& zone, const std::optional<std::string>& url) const {
+  node_news make_label_report(const std::string& zone,
+                              const std::optional<std::string>& url) const {
     const auto& row = *config.find(node);
     return {node, row.boot, row.address, row.versions, zone, url};
   }
@@ -33,39 +34,41 @@ struct labels_of_a_node : testing::Test {
     EXPECT_EQ(config.current_digest(), change.result);
   }
 
-  void record(const std::string& zone, const std::optional<std::string>& url) {
+  void commit_labels(const std::string& zone, const std::optional<std::string>& url) {
     auto request = wanted(lifecycle_event::update, initiator::node, {});
-    request.updates = {make_report(zone, url)};
+    request.updates = {make_label_report(zone, url)};
     commit(request);
-    EXPECT_FALSE(is_row_outdated(config, *config.find(node), make_report(zone, url)));
+    EXPECT_FALSE(is_row_outdated(config, *config.find(node), make_label_report(zone, url)));
   }
 
   nodes_config config = three_members_and_a_spare().feature_level(5).config();
 };
 
 TEST_F(labels_of_a_node, keep_the_url_until_the_node_reports_another) {
-  record("a", "http://n4:2379");
-  record("b", std::nullopt);
+  commit_labels("a", "http://n4:2379");
+  commit_labels("b", std::nullopt);
   EXPECT_EQ(config.labels_of(node), (node_labels{node, "b", "http://n4:2379"}));
-  record("", "");
+  commit_labels("", "");
   EXPECT_TRUE(config.labels().empty());
   EXPECT_EQ(config.to_table().format, 1);
 }
 
 TEST_F(labels_of_a_node, are_removed_with_it) {
-  record("a", "http://n4:2379");
+  commit_labels("a", "http://n4:2379");
   commit(wanted(lifecycle_event::remove, initiator::operator_, {4}));
   EXPECT_TRUE(config.labels().empty());
 }
 
 TEST_F(labels_of_a_node, are_not_recorded_while_an_older_release_is_a_member) {
   config = three_members_and_a_spare().feature_level(4).config();
-  EXPECT_FALSE(is_row_outdated(config, *config.find(node), make_report("a", "http://n4:2379")));
+  EXPECT_FALSE(
+    is_row_outdated(config, *config.find(node), make_label_report("a", "http://n4:2379")));
 }
 
 TEST_F(labels_of_a_node, are_bounded) {
-  EXPECT_FALSE(updated_labels(config, make_report(std::string(256, 'z'), std::string(513, 'u'))));
-  record(std::string(255, 'z'), std::string(512, 'u'));
+  EXPECT_FALSE(
+    updated_labels(config, make_label_report(std::string(256, 'z'), std::string(513, 'u'))));
+  commit_labels(std::string(255, 'z'), std::string(512, 'u'));
   EXPECT_EQ(config.labels_of(node).client_url.size(), 512U);
 }
 

@@ -15,8 +15,8 @@ namespace {
 
 using namespace situations;
 
-nodes_config with_kind(written_cluster cluster, node_kind kind,
-                       std::initializer_list<std::uint32_t> nodes) {
+nodes_config make_config_with_node_kind(written_cluster cluster, node_kind kind,
+                                        std::initializer_list<std::uint32_t> nodes) {
   cluster.feature_level(5);
   for (const auto node : nodes)
     cluster.row(node).versions.kind = kind;
@@ -24,43 +24,45 @@ nodes_config with_kind(written_cluster cluster, node_kind kind,
 }
 
 TEST(an_in_memory_learner, replaces_an_in_memory_voter_but_no_durable_one) {
-  observing_leader leader{with_kind(three_members_and_a_spare(), node_kind::in_memory, {3, 4})};
-  EXPECT_FALSE(leader.advance(600 * seconds, with_dead({2})).next());
-  expect_proposal(leader.advance(600 * seconds, with_dead({3})).next(), lifecycle_event::replace,
-                  {3}, {4});
+  observing_leader leader{
+    make_config_with_node_kind(three_members_and_a_spare(), node_kind::in_memory, {3, 4})};
+  EXPECT_FALSE(leader.advance(600 * seconds, with_dead_nodes({2})).next_proposal());
+  expect_proposal(leader.advance(600 * seconds, with_dead_nodes({3})).next_proposal(),
+                  lifecycle_event::replace, {3}, {4});
 }
 
 TEST(an_in_memory_learner, fills_a_vacancy_only_without_a_durable_majority) {
-  observing_leader one_disk{
-    with_kind(written_cluster{}.members({1}).learners({2, 3}), node_kind::in_memory, {2, 3})};
-  expect_proposal(one_disk.advance(1 * seconds).next(), lifecycle_event::promote, {2, 3});
-  observing_leader two_disks{
-    with_kind(written_cluster{}.members({1, 2}).learners({3}), node_kind::in_memory, {3})};
-  EXPECT_FALSE(two_disks.advance(60 * seconds).next());
+  observing_leader one_disk{make_config_with_node_kind(
+    written_cluster{}.members({1}).learners({2, 3}), node_kind::in_memory, {2, 3})};
+  expect_proposal(one_disk.advance(1 * seconds).next_proposal(), lifecycle_event::promote, {2, 3});
+  observing_leader two_disks{make_config_with_node_kind(
+    written_cluster{}.members({1, 2}).learners({3}), node_kind::in_memory, {3})};
+  EXPECT_FALSE(two_disks.advance(60 * seconds).next_proposal());
 }
 
 TEST(an_in_memory_learner, makes_room_for_a_durable_spare) {
-  observing_leader leader{with_kind(three_members_and_a_spare().target(3, 1).outsiders({5, 6}),
-                                    node_kind::in_memory, {4, 5})};
-  expect_proposal(leader.advance(60 * seconds).next(), lifecycle_event::give_up, {4});
-  EXPECT_EQ(leader.settle(), "give_up admit ");
+  observing_leader leader{make_config_with_node_kind(
+    three_members_and_a_spare().target(3, 1).outsiders({5, 6}), node_kind::in_memory, {4, 5})};
+  expect_proposal(leader.advance(60 * seconds).next_proposal(), lifecycle_event::give_up, {4});
+  EXPECT_EQ(leader.apply_all_proposals(), "give_up admit ");
   EXPECT_EQ(leader.config().position_of(node_id{6}), position::auto_join_learner);
 }
 
 TEST(in_memory_voters, are_released_before_durable_ones) {
-  observing_leader leader{
-    with_kind(written_cluster{}.members({1, 2, 3, 4, 5}).target(3), node_kind::in_memory, {2, 3})};
-  expect_proposal(leader.advance(60 * seconds, with_dead({5})).next(), lifecycle_event::release,
-                  {3, 2});
+  observing_leader leader{make_config_with_node_kind(
+    written_cluster{}.members({1, 2, 3, 4, 5}).target(3), node_kind::in_memory, {2, 3})};
+  expect_proposal(leader.advance(60 * seconds, with_dead_nodes({5})).next_proposal(),
+                  lifecycle_event::release, {3, 2});
 }
 
 TEST(a_worker, is_never_admitted_and_is_removed_soon_after_it_stops) {
-  observing_leader leader{
-    with_kind(written_cluster{}.members({1}).outsiders({2}), node_kind::worker, {2})};
-  EXPECT_FALSE(leader.advance(600 * seconds).next());
-  EXPECT_FALSE(leader.advance(5 * seconds, with_dead({2})).next());
-  expect_proposal(leader.advance(6 * seconds, with_dead({2})).next(), lifecycle_event::remove, {2});
-  EXPECT_EQ(leader.settle(), "remove ");
+  observing_leader leader{make_config_with_node_kind(written_cluster{}.members({1}).outsiders({2}),
+                                                     node_kind::worker, {2})};
+  EXPECT_FALSE(leader.advance(600 * seconds).next_proposal());
+  EXPECT_FALSE(leader.advance(5 * seconds, with_dead_nodes({2})).next_proposal());
+  expect_proposal(leader.advance(6 * seconds, with_dead_nodes({2})).next_proposal(),
+                  lifecycle_event::remove, {2});
+  EXPECT_EQ(leader.apply_all_proposals(), "remove ");
 }
 
 TEST(a_node_kind, is_encoded_in_the_released_format) {

@@ -7,29 +7,29 @@
 namespace quorate::membership::situations {
 
 observing_leader& observing_leader::advance(std::uint64_t for_ms, sight reported) {
-  reported.leader = seen_.leader().value;
-  for (const auto end_ms = seen_.now_ms() + for_ms; seen_.now_ms() < end_ms;)
-    seen_.record_report(report(config_, reported, seen_.now_ms() + 1 * seconds));
+  reported.leader = observations_.leader().value;
+  for (const auto end_ms = observations_.now_ms() + for_ms; observations_.now_ms() < end_ms;)
+    observations_.record_report(report(config_, reported, observations_.now_ms() + 1 * seconds));
   return *this;
 }
 
-std::optional<proposal> observing_leader::next() const {
-  auto proposed = next_transition(config_, seen_);
+std::optional<proposal> observing_leader::next_proposal() const {
+  auto proposed = next_transition(config_, observations_);
   if (proposed) {
-    auto planned = make_plan(config_, *proposed, seen_);
+    auto planned = make_plan(config_, *proposed, observations_);
     EXPECT_TRUE(planned) << (planned ? "" : to_string(planned.error()));
   }
   return proposed;
 }
 
-std::string observing_leader::settle() {
+std::string observing_leader::apply_all_proposals() {
   std::string events;
   for (auto i = 0; i < 40; ++i) {
-    auto proposed = next();
+    auto proposed = next_proposal();
     if (!proposed)
       return events;
     events += std::string{to_string(proposed->event)} + ' ';
-    EXPECT_TRUE(config_.apply(make_plan(config_, *proposed, seen_).value().change));
+    EXPECT_TRUE(config_.apply(make_plan(config_, *proposed, observations_).value().change));
     if (config_.is_joint()) {
       EXPECT_TRUE(config_.apply(make_leave_joint_delta(config_)));
     }
@@ -40,13 +40,13 @@ std::string observing_leader::settle() {
   return events;
 }
 
-sight with_dead(std::set<std::uint32_t> nodes) {
+sight with_dead_nodes(std::set<std::uint32_t> nodes) {
   sight out;
   out.dead = std::move(nodes);
   return out;
 }
 
-sight with_lagging(std::set<std::uint32_t> nodes) {
+sight with_lagging_nodes(std::set<std::uint32_t> nodes) {
   sight out;
   out.behind = std::move(nodes);
   return out;

@@ -19,17 +19,17 @@ class observing_leader {
 public:
   explicit observing_leader(nodes_config config, std::uint32_t leader = 1)
     : config_(std::move(config)) {
-    seen_.reset(node_id{leader}, 0, 3 * seconds);
+    observations_.reset(node_id{leader}, 0, 3 * seconds);
   }
 
   /// Advances time by `for_ms`, observing `reported` every second.
   observing_leader& advance(std::uint64_t for_ms, sight reported = {});
 
   /// Returns the policy's next proposal, and expects the transition table to allow it.
-  std::optional<proposal> next() const;
+  std::optional<proposal> next_proposal() const;
 
   /// Applies the policy's proposals until there are no more, and returns the event names.
-  std::string settle();
+  std::string apply_all_proposals();
 
   const nodes_config& config() const {
     return config_;
@@ -37,11 +37,11 @@ public:
 
 private:
   nodes_config config_;
-  observations seen_;
+  observations observations_;
 };
 
-sight with_dead(std::set<std::uint32_t> nodes);
-sight with_lagging(std::set<std::uint32_t> nodes);
+sight with_dead_nodes(std::set<std::uint32_t> nodes);
+sight with_lagging_nodes(std::set<std::uint32_t> nodes);
 
 void expect_proposal(const std::optional<proposal>& proposed, lifecycle_event event,
                      numbers subjects, numbers incoming = {});

@@ -18,22 +18,22 @@ namespace {
 
 using namespace situations;
 
-constexpr std::uint32_t first_waiting_id = 10;
+constexpr std::uint32_t first_outsider_id = 10;
 
 /// Returns a config with three members, a warm spare, two parked nodes and `waiting` outsiders,
 /// whose names and addresses have about the maximum length.
-nodes_config large_config(std::uint32_t waiting) {
+nodes_config make_large_config(std::uint32_t waiting) {
   auto table = written_cluster{}.members({1, 2, 3}).learners({4}).parked({5, 6}).table();
   auto row = table.rows.front();
   row.state = node_state::auto_join;
   row.address = std::string(limits::name_bytes_max, 'a');
-  for (std::uint32_t id = first_waiting_id; id < first_waiting_id + waiting; ++id) {
+  for (std::uint32_t id = first_outsider_id; id < first_outsider_id + waiting; ++id) {
     row.id = node_id{id};
     row.storage = disk(id);
     row.name = std::to_string(id) + std::string(limits::name_bytes_max - 6, 'n');
     table.rows.push_back(row);
   }
-  table.next_id = node_id{first_waiting_id + waiting};
+  table.next_id = node_id{first_outsider_id + waiting};
   return nodes_config::load(table).value();
 }
 
@@ -44,14 +44,14 @@ nodes_page request_page(stand_in_driver& driver, const nodes_filter& wanted) {
   return reply.page;
 }
 
-std::vector<std::uint32_t> ids_in(const nodes_page& page) {
+std::vector<std::uint32_t> node_ids_in_page(const nodes_page& page) {
   std::vector<std::uint32_t> out;
   for (const auto& row : page.nodes.rows)
     out.push_back(row.record.id.value);
   return out;
 }
 
-health_report health(stand_in_driver& driver, log_seen seen) {
+health_report query_health_report(stand_in_driver& driver, log_seen seen) {
   EXPECT_TRUE(driver.config().version());
   controller leader{controller_settings{}};
   std::vector<controller_output> out;
@@ -68,10 +68,10 @@ health_report health(stand_in_driver& driver, log_seen seen) {
 // -- pages ----------------------------------------------------------------------------------------
 
 TEST(a_page, lists_the_replicas_and_counts_other_nodes) {
-  stand_in_driver driver{large_config(5'000)};
+  stand_in_driver driver{make_large_config(5'000)};
   driver.lead(1);
   const auto page = request_page(driver, {});
-  EXPECT_EQ(ids_in(page), (std::vector<std::uint32_t>{1, 2, 3, 4}));
+  EXPECT_EQ(node_ids_in_page(page), (std::vector<std::uint32_t>{1, 2, 3, 4}));
   EXPECT_EQ(page.nodes.rows.back().role, node_role::learner);
   EXPECT_EQ(page.parked, 2U);
   EXPECT_EQ(page.waiting, 5'000U);
@@ -81,19 +81,20 @@ TEST(a_page, lists_the_replicas_and_counts_other_nodes) {
 }
 
 TEST(a_page, includes_nodes_requested_by_name_or_id) {
-  stand_in_driver driver{large_config(100)};
+  stand_in_driver driver{make_large_config(100)};
   driver.lead(1);
   nodes_filter wanted;
   wanted.names = {"node-6", "nobody"};
   wanted.ids = {node_id{50}, node_id{7}};
-  EXPECT_EQ(ids_in(request_page(driver, wanted)), (std::vector<std::uint32_t>{1, 2, 3, 4, 6, 50}));
+  EXPECT_EQ(node_ids_in_page(request_page(driver, wanted)),
+            (std::vector<std::uint32_t>{1, 2, 3, 4, 6, 50}));
   wanted.ids.resize(limits::nodes_per_query_max, node_id{50});
   const auto refused = std::get<ops::page_reply>(driver.ask(ops::page_request{wanted}));
   EXPECT_EQ(refused.refusal.code, errc::invalid_argument);
 }
 
 TEST(pages, have_each_row_once_and_fit_into_any_frame) {
-  const auto config = large_config(10'000); // Too long for a frame in one piece.
+  const auto config = make_large_config(10'000); // Too long for a frame in one piece.
   stand_in_driver driver{config};
   driver.lead(1);
   nodes_filter filter;
@@ -102,7 +103,7 @@ TEST(pages, have_each_row_once_and_fit_into_any_frame) {
   int pages = 0;
   do {
     const auto page = request_page(driver, filter);
-    const auto here = ids_in(page);
+    const auto here = node_ids_in_page(page);
     seen.insert(seen.end(), here.begin(), here.end());
     filter.after = page.next;
     ++pages;
@@ -114,7 +115,7 @@ TEST(pages, have_each_row_once_and_fit_into_any_frame) {
 }
 
 TEST(a_page, is_the_same_when_built_from_a_complete_table) {
-  const auto config = large_config(1'200);
+  const auto config = make_large_config(1'200);
   stand_in_driver driver{config};
   driver.lead(1);
   nodes_view whole = request_page(driver, {}).nodes;
@@ -137,14 +138,14 @@ TEST(a_page, is_the_same_when_built_from_a_complete_table) {
 
 TEST(registration, has_a_limit_that_removed_nodes_dont_count_against) {
   const auto room = limits::nodes_max - 6;
-  stand_in_driver driver{large_config(static_cast<std::uint32_t>(room))};
+  stand_in_driver driver{make_large_config(static_cast<std::uint32_t>(room))};
   driver.lead(1);
   driver.ask_to_register(request_of(200'000));
   EXPECT_FALSE(driver.proposed());
   ASSERT_EQ(driver.refusals().size(), 1U);
   EXPECT_EQ(driver.refusals().back().why.code, errc::too_many_nodes);
   EXPECT_EQ(driver.registered().back().reply.refusal.code, errc::too_many_nodes);
-  driver.ask(remove_intent{node_id{first_waiting_id}, false});
+  driver.ask(remove_intent{node_id{first_outsider_id}, false});
   driver.apply_all();
   driver.ask_to_register(request_of(200'000));
   driver.apply_all();
@@ -162,7 +163,7 @@ TEST(health, reports_which_members_stored_the_probe_entry) {
   seen.replicas = {{node_id{2}, log_index{90}, 10, true, true},
                    {node_id{3}, log_index{89}, 20, true, true}, // Responsive, but not writing.
                    {node_id{4}, log_index{40}, 0, true, false}};
-  const auto reported = health(driver, seen);
+  const auto reported = query_health_report(driver, seen);
   EXPECT_EQ(reported.leader_term, quorate::term{7});
   EXPECT_EQ(reported.entry, log_index{90});
   ASSERT_EQ(reported.nodes.size(), 4U);
@@ -174,7 +175,8 @@ TEST(health, reports_which_members_stored_the_probe_entry) {
   EXPECT_FALSE(reported.nodes[3].voter);
   EXPECT_EQ(reported.nodes[3].lacks, 50U);
   seen.durable = log_index{70};
-  EXPECT_FALSE(health(driver, seen).nodes[0].written) << "the leader's own disk counts, too";
+  EXPECT_FALSE(query_health_report(driver, seen).nodes[0].written)
+    << "the leader's own disk counts, too";
 }
 
 } // namespace quorate::membership

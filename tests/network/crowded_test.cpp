@@ -21,13 +21,13 @@ using std::chrono::milliseconds;
 /// A bootstrapped node whose client slots are all in use.
 class a_node_at_its_client_limit : public ::testing::Test {
 protected:
-  a_node_at_its_client_limit() : node_(started()) {
+  a_node_at_its_client_limit() : node_(start_limited_node()) {
     EXPECT_TRUE(node_.provision(quick_policy()));
     for (int i = 0; i < 16; ++i)
       EXPECT_TRUE(std::holds_alternative<wire::hello>(connect_as(wire::peer_role::client)));
   }
 
-  static node started() {
+  static node start_limited_node() {
     auto options = options_of("n1");
     options.connections_max = 16;
     options.link_timeout = milliseconds{60'000}; // The test peers send no heartbeats.

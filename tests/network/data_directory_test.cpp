@@ -11,7 +11,7 @@
 namespace quorate::network {
 namespace {
 
-void put_database_of_etcd(const std::string& data_dir) {
+void create_fake_etcd_database(const std::string& data_dir) {
   std::filesystem::create_directories(data_dir + "/member/snap");
   write_file(data_dir + "/member/snap/db", "keys", 0600);
 }
@@ -20,7 +20,7 @@ TEST(a_data_directory, of_etcd_is_refused_and_left_as_it_is) {
   const certificate_files files;
   auto options = options_of("n1");
   options.data_dir = files.directory() + "/etcd";
-  put_database_of_etcd(options.data_dir);
+  create_fake_etcd_database(options.data_dir);
   const auto started = node::start(options);
   ASSERT_FALSE(started);
   EXPECT_EQ(started.error().code, errc::invalid_argument);
@@ -38,7 +38,7 @@ TEST(a_data_directory, that_a_node_has_shared_with_etcd_still_opens) {
     ASSERT_TRUE(first && first->provision(quick_policy()));
     ASSERT_TRUE(first->client().put("k", "v"));
   }
-  put_database_of_etcd(options.data_dir);
+  create_fake_etcd_database(options.data_dir);
   auto again = node::start(options);
   ASSERT_TRUE(again);
   const auto found = again->client().get("k");

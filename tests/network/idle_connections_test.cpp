@@ -20,9 +20,9 @@ namespace {
 using std::chrono::milliseconds;
 
 /// A listening socket on which the test performs the handshake manually.
-class open_port {
+class test_listener {
 public:
-  open_port() : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+  test_listener() : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
     sockaddr_in endpoint{};
     endpoint.sin_family = AF_INET;
     endpoint.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -33,11 +33,11 @@ public:
     EXPECT_EQ(::getsockname(socket_, generic, &size), 0);
     address_ = "127.0.0.1:" + std::to_string(ntohs(endpoint.sin_port));
   }
-  ~open_port() {
+  ~test_listener() {
     ::close(socket_);
   }
-  open_port(const open_port&) = delete;
-  open_port& operator=(const open_port&) = delete;
+  test_listener(const test_listener&) = delete;
+  test_listener& operator=(const test_listener&) = delete;
 
   const std::string& address() const noexcept {
     return address_;
@@ -59,7 +59,7 @@ std::string encode_frame(const T& x) {
   return out;
 }
 
-std::size_t heartbeats_in(std::string_view bytes, wire::frame_reader& reader) {
+std::size_t count_heartbeats(std::string_view bytes, wire::frame_reader& reader) {
   std::size_t count = 0;
   for (;;) {
     const auto next = reader.feed(bytes);
@@ -71,7 +71,7 @@ std::size_t heartbeats_in(std::string_view bytes, wire::frame_reader& reader) {
 }
 
 TEST(a_connection, dialed_by_a_node_sends_heartbeats_while_idle) {
-  open_port seed;
+  test_listener seed;
   auto options = options_of("n1");
   options.seeds = {seed.address()};
   const auto node = node::start(options);
@@ -85,7 +85,7 @@ TEST(a_connection, dialed_by_a_node_sends_heartbeats_while_idle) {
   std::size_t heartbeats = 0;
   const auto enough = [&] {
     other_end.say(encode_frame(wire::heartbeat{}));
-    heartbeats += heartbeats_in(other_end.hear(milliseconds{50}), reader);
+    heartbeats += count_heartbeats(other_end.hear(milliseconds{50}), reader);
     return heartbeats >= 10;
   };
   EXPECT_TRUE(wait_until(enough, std::chrono::seconds{20}))

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t keys_to_erase = 50'000;
 
-bool fill_for_erasure(client& store) {
+bool put_keys_to_erase(client& store) {
   constexpr std::size_t batch_size = 100;
   for (std::size_t first = 0; first < keys_to_erase; first += batch_size) {
     txn some;
@@ -34,7 +34,7 @@ TEST(a_node_that_erases_very_many_keys, serves_status_requests_meanwhile) {
   bool saw_partial_state = false;
   // On a busy machine, this thread may miss a whole erasure.
   for (int attempt = 0; attempt < 10 && !saw_partial_state; ++attempt) {
-    ASSERT_TRUE(fill_for_erasure(store));
+    ASSERT_TRUE(put_keys_to_erase(store));
     auto erased = store.async_erase({prefix("k/")});
     while (erased.wait_for(std::chrono::seconds{0}) != std::future_status::ready)
       if (const auto now = other->status())

@@ -23,32 +23,32 @@ namespace {
 class older_build_proxy {
 public:
   explicit older_build_proxy(std::string node)
-    : node_(std::move(node)),
-      listening_(platform::listen_on("127.0.0.1:0").value().release()),
+    : node_address_(std::move(node)),
+      listening_fd_(platform::listen_on("127.0.0.1:0").value().release()),
       thread_([this] { serve(); }) {
     // nop
   }
   ~older_build_proxy() {
     stopping_ = true;
     thread_.join();
-    ::close(listening_);
+    ::close(listening_fd_);
   }
   older_build_proxy(const older_build_proxy&) = delete;
   older_build_proxy& operator=(const older_build_proxy&) = delete;
 
   std::string address() const {
-    return "127.0.0.1:" + std::to_string(platform::local_endpoint(listening_).port);
+    return "127.0.0.1:" + std::to_string(platform::local_endpoint(listening_fd_).port);
   }
   int unsupported_queries() const {
-    return unsupported_;
+    return unsupported_query_count_;
   }
 
 private:
   void serve() {
     while (!stopping_)
-      if (ready(listening_)) {
-        const int client = ::accept(listening_, nullptr, nullptr);
-        const auto to = platform::parse_address(node_).value().front();
+      if (is_readable(listening_fd_)) {
+        const int client = ::accept(listening_fd_, nullptr, nullptr);
+        const auto to = platform::parse_address(node_address_).value().front();
         const int node = ::socket(to.storage.ss_family, SOCK_STREAM, 0);
         if (::connect(node, reinterpret_cast<const sockaddr*>(&to.storage), to.size) == 0)
           relay(client, node);
@@ -57,9 +57,9 @@ private:
       }
   }
 
-  static bool ready(int socket) {
-    pollfd what{socket, POLLIN, 0};
-    return ::poll(&what, 1, 5) > 0;
+  static bool is_readable(int socket) {
+    pollfd poll_entry{socket, POLLIN, 0};
+    return ::poll(&poll_entry, 1, 5) > 0;
   }
 
   /// Relays frames until either side closes or sends an unsupported query.
@@ -67,9 +67,9 @@ private:
     wire::frame_reader from_client{limits::frame_payload_bytes_max};
     wire::frame_reader from_node{limits::frame_payload_bytes_max};
     while (!stopping_) {
-      if (ready(client) && !relay_frames(client, from_client, node))
+      if (is_readable(client) && !relay_frames(client, from_client, node))
         return;
-      if (ready(node) && !relay_frames(node, from_node, client))
+      if (is_readable(node) && !relay_frames(node, from_node, client))
         return;
     }
   }
@@ -91,7 +91,7 @@ private:
         std::get<wire::hello>(greeting->answer).versions.feature_level = 2;
       const auto* asked = std::get_if<wire::call<ops::question>>(&decoded);
       if (asked != nullptr && ops::feature_level_of(asked->content) > 2) {
-        ++unsupported_;
+        ++unsupported_query_count_;
         return false;
       }
       EXPECT_TRUE(wire::write(writer, decoded));
@@ -99,10 +99,10 @@ private:
     return ::send(to, out.data(), out.size(), MSG_NOSIGNAL) >= 0;
   }
 
-  std::string node_;
-  int listening_;
+  std::string node_address_;
+  int listening_fd_;
   std::atomic<bool> stopping_{false};
-  std::atomic<int> unsupported_{0};
+  std::atomic<int> unsupported_query_count_{0};
   std::thread thread_;
 };
 

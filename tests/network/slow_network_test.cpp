@@ -32,13 +32,13 @@ protected:
     cluster_ = std::make_unique<remote_cluster>(std::move(connected).value());
   }
 
-  static node started() {
+  static node start_node() {
     auto x = node::start(options_of("n1"));
     EXPECT_TRUE(x) << (x ? "" : to_string(x.error()));
     return std::move(x).value();
   }
 
-  node node_ = started();
+  node node_ = start_node();
   std::unique_ptr<slow_relay> relay_;
   std::unique_ptr<remote_cluster> cluster_;
 };

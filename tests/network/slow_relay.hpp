@@ -32,20 +32,20 @@ public:
   }
 
 private:
-  struct pair {
-    int ends[2]; ///< The client's socket and the target's socket.
+  struct socket_pair {
+    int fds[2]; ///< The client's socket and the target's socket.
   };
 
   void run();
   void accept_one();
   /// Relays up to `left` bytes in one direction. Returns false if either side has closed.
-  bool relay(pair& sockets, int from, std::size_t& left);
+  bool relay(socket_pair& sockets, int from, std::size_t& left);
 
   const std::string target_;
   const std::size_t bytes_per_ms_;
-  int listening_ = -1;
+  int listening_fd_ = -1;
   std::string address_;
-  std::vector<pair> pairs_;
+  std::vector<socket_pair> socket_pairs_;
   std::atomic<std::size_t> relayed_bytes_[2]{};
   std::atomic<bool> stopping_{false};
   std::thread thread_;

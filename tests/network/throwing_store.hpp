@@ -14,13 +14,13 @@ class throwing_store final : public storage::store {
 public:
   throwing_store() = default;
   /// Throws only once `from` is ready.
-  explicit throwing_store(std::shared_future<void> from) : trigger_(std::move(from)) {
+  explicit throwing_store(std::shared_future<void> from) : throw_when_ready_(std::move(from)) {
     // nop
   }
 
   result<storage::recovered> load() override {
-    if (trigger_.valid())
-      trigger_.wait();
+    if (throw_when_ready_.valid())
+      throw_when_ready_.wait();
     throw std::runtime_error{"no disk"};
   }
   result<void> write(storage::write_batch) override {
@@ -34,7 +34,7 @@ public:
   }
 
 private:
-  const std::shared_future<void> trigger_;
+  const std::shared_future<void> throw_when_ready_;
 };
 
 } // namespace quorate::network

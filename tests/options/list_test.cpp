@@ -47,7 +47,7 @@ void expect_rows_for_members(const std::string& name, const std::set<std::string
 }
 
 /// The sentence that `read` ends with; empty: it went well.
-std::string try_set(const result<void>& read) {
+std::string try_apply_setting(const result<void>& read) {
   return read ? "" : read.error().message;
 }
 
@@ -74,10 +74,10 @@ void expect_round_trips(const std::vector<range_case>& cases) {
   for (const auto& x : cases)
     for (const auto& text : {x.lowest, x.highest}) {
       option_list<Options> list;
-      EXPECT_EQ(try_set(list.set(x.option, text)), "");
+      EXPECT_EQ(try_apply_setting(list.set(x.option, text)), "");
       EXPECT_EQ(list.source(x.option), option_source::program);
       option_list<Options> again;
-      EXPECT_EQ(try_set(again.set(x.option, list.text(x.option))), "");
+      EXPECT_EQ(try_apply_setting(again.set(x.option, list.text(x.option))), "");
       EXPECT_EQ(again.text(x.option), list.text(x.option));
       EXPECT_EQ(list.text(x.option), text) << x.option;
     }
@@ -91,7 +91,7 @@ void expect_ranges(const std::vector<range_case>& cases) {
       const auto before = list.text(x.option);
       if (text.empty())
         continue;
-      const auto why = try_set(list.set(x.option, text));
+      const auto why = try_apply_setting(list.set(x.option, text));
       EXPECT_EQ(why.substr(0, x.option.size() + 2), x.option + ": ") << why;
       EXPECT_LT(why.size(), 300U) << why;
       EXPECT_EQ(list.text(x.option), before);
@@ -157,7 +157,7 @@ TEST(options, reach_the_members_that_they_name) {
                                                                       {"link-timeout", "4s"},
                                                                       {"disk-reserve", "1GiB"},
                                                                       {"worker-threads", "8"}})
-    EXPECT_EQ(try_set(list.set(name, value)), "");
+    EXPECT_EQ(try_apply_setting(list.set(name, value)), "");
   const auto found = list.finish();
   ASSERT_TRUE(found) << found.error().message;
   EXPECT_EQ(found->name, "n1");
@@ -183,8 +183,8 @@ TEST(options, of_a_later_source_win_in_whatever_order_they_are_read) {
   for (std::size_t a = 0; a < sources.size(); ++a)
     for (std::size_t b = 0; b < sources.size(); ++b) {
       node_list list;
-      EXPECT_EQ(try_set(sources[a].first(list)), "");
-      EXPECT_EQ(try_set(sources[b].first(list)), "");
+      EXPECT_EQ(try_apply_setting(sources[a].first(list)), "");
+      EXPECT_EQ(try_apply_setting(sources[b].first(list)), "");
       const auto winner = std::max(a, b);
       EXPECT_EQ(list.text("tick"), sources[winner].second);
       EXPECT_EQ(list.source("tick"), static_cast<option_source>(winner + 1));
@@ -193,28 +193,29 @@ TEST(options, of_a_later_source_win_in_whatever_order_they_are_read) {
 
 TEST(options, of_an_earlier_source_have_to_be_right_all_the_same) {
   node_list list;
-  EXPECT_EQ(try_set(list.set("tick", "4ms")), "");
+  EXPECT_EQ(try_apply_setting(list.set("tick", "4ms")), "");
   EXPECT_EQ(
-    try_set(list.read_text("tick = 5", "f")),
+    try_apply_setting(list.read_text("tick = 5", "f")),
     "f:1: tick: '5' has no unit; a duration is written 250ms, 2s, 5m, 1h or 30d; allowed is "
     "1 ms to 1 s.");
 }
 
 TEST(options, of_a_later_source_replace_a_list_and_do_not_add_to_it) {
   node_list list;
-  EXPECT_EQ(try_set(list.read_text("seeds = a:1\nseed = b:1, c:1\n", "f")), "");
+  EXPECT_EQ(try_apply_setting(list.read_text("seeds = a:1\nseed = b:1, c:1\n", "f")), "");
   EXPECT_EQ(list.text("seeds"), "a:1,b:1,c:1");
-  EXPECT_EQ(try_set(list.set_from_command_line("seeds", {"d:1", "e:1,f:1"})), "");
+  EXPECT_EQ(try_apply_setting(list.set_from_command_line("seeds", {"d:1", "e:1,f:1"})), "");
   EXPECT_EQ(list.text("seed"), "d:1,e:1,f:1");
 }
 
 TEST(options, may_have_other_names_in_a_program) {
   node_list list;
-  EXPECT_EQ(try_set(list.set_from(option_source::environment, "tick", {"2ms"}, "MY_TICK")), "");
+  EXPECT_EQ(
+    try_apply_setting(list.set_from(option_source::environment, "tick", {"2ms"}, "MY_TICK")), "");
   EXPECT_EQ(list.text("tick"), "2ms");
   EXPECT_EQ(list.source("tick"), option_source::environment);
   EXPECT_EQ(list.values().tick, std::chrono::milliseconds{2});
-  EXPECT_EQ(try_set(list.set_from(option_source::environment, "tick", {"2s"}, "MY_TICK")),
+  EXPECT_EQ(try_apply_setting(list.set_from(option_source::environment, "tick", {"2s"}, "MY_TICK")),
             "MY_TICK: '2s' is out of range; allowed is 1 ms to 1 s.");
 }
 
@@ -228,8 +229,8 @@ TEST(durations, are_read_alone_too) {
 
 TEST(variables, that_are_empty_are_not_set) {
   node_list list;
-  EXPECT_EQ(try_set(list.read_environment(variables({{"QUORATE_TICK", ""}}))), "");
-  EXPECT_EQ(try_set(list.read_environment(variables({{"QUORATE_TICK", " \r"}}))), "");
+  EXPECT_EQ(try_apply_setting(list.read_environment(variables({{"QUORATE_TICK", ""}}))), "");
+  EXPECT_EQ(try_apply_setting(list.read_environment(variables({{"QUORATE_TICK", " \r"}}))), "");
   EXPECT_EQ(list.source("tick"), option_source::preset);
 }
 
@@ -239,39 +240,39 @@ TEST(variables, of_clients_and_policies_have_names_of_their_own) {
                                {"QUORATE_CLIENT_ADDRESS", "n1:1"},
                                {"QUORATE_POLICY_TARGET", "5"}});
   option_list<remote_options> remote;
-  EXPECT_EQ(try_set(remote.read_environment(both)), "");
+  EXPECT_EQ(try_apply_setting(remote.read_environment(both)), "");
   EXPECT_EQ(remote.text("name"), "c1");
   EXPECT_EQ(remote.text("addresses"), "n1:1");
   option_list<membership_policy> policy;
-  EXPECT_EQ(try_set(policy.read_environment(both)), "");
+  EXPECT_EQ(try_apply_setting(policy.read_environment(both)), "");
   EXPECT_EQ(policy.text("target"), "5");
 }
 
 TEST(variables, of_this_process_are_read) {
   ASSERT_EQ(setenv("QUORATE_ELECTION_TICKS", "17", 1), 0);
   node_list list;
-  EXPECT_EQ(try_set(list.read_environment()), "");
+  EXPECT_EQ(try_apply_setting(list.read_environment()), "");
   EXPECT_EQ(list.text("election-ticks"), "17");
   ASSERT_EQ(unsetenv("QUORATE_ELECTION_TICKS"), 0);
 }
 
 TEST(errors, name_where_the_value_is_from) {
   node_list list;
-  EXPECT_EQ(try_set(list.read_environment(variables({{"QUORATE_TICK", "5 s"}}))),
+  EXPECT_EQ(try_apply_setting(list.read_environment(variables({{"QUORATE_TICK", "5 s"}}))),
             "QUORATE_TICK: '5 s' is out of range; allowed is 1 ms to 1 s.");
   EXPECT_EQ(
-    try_set(list.set_from_command_line("tick", {"x"})),
+    try_apply_setting(list.set_from_command_line("tick", {"x"})),
     "--tick: 'x' isn't a duration such as 250ms, 1.5s, 1m30s, 1h or 30d; allowed is 1 ms to 1 s.");
-  EXPECT_EQ(try_set(list.set("disk-reserve", "2TiB")),
+  EXPECT_EQ(try_apply_setting(list.set("disk-reserve", "2TiB")),
             "disk-reserve: '2TiB' is out of range; allowed is 0 B to 1 TiB.");
-  EXPECT_EQ(try_set(list.set("deadline", "99999999999999999999d")),
+  EXPECT_EQ(try_apply_setting(list.set("deadline", "99999999999999999999d")),
             "deadline: '99999999999999999999d' is out of range; allowed is 1 ms to 1 h.");
-  EXPECT_EQ(try_set(list.set("seeds", addresses_of(65))),
+  EXPECT_EQ(try_apply_setting(list.set("seeds", addresses_of(65))),
             "seeds: a list of 65 is out of range; allowed is 0 to 64 addresses, host:port or "
             "[ipv6]:port.");
-  EXPECT_EQ(try_set(list.set("name", std::string(256, 'n'))),
+  EXPECT_EQ(try_apply_setting(list.set("name", std::string(256, 'n'))),
             "name: a text of 256 bytes is out of range; allowed is 1 to 255 bytes.");
-  EXPECT_EQ(try_set(list.set("listen", "n1")),
+  EXPECT_EQ(try_apply_setting(list.set("listen", "n1")),
             "listen: 'n1' has no port; an address is written host:port.");
 }
 
@@ -295,8 +296,8 @@ TEST(errors, tell_what_is_missing_and_where_it_may_stand) {
 
 TEST(errors, about_options_that_do_not_go_together_name_them_as_on_a_command_line) {
   node_list list;
-  EXPECT_EQ(try_set(list.set("name", "n1")), "");
-  EXPECT_EQ(try_set(list.set("listen", "10.0.0.1:7400")), "");
+  EXPECT_EQ(try_apply_setting(list.set("name", "n1")), "");
+  EXPECT_EQ(try_apply_setting(list.set("listen", "10.0.0.1:7400")), "");
   EXPECT_EQ(
     list.finish().error().message,
     "--listen is '10.0.0.1:7400', and without TLS everyone who reaches it has full access; give "
@@ -309,11 +310,11 @@ TEST(typos, are_told_with_what_was_probably_meant) {
     {"tik", "tick"},           {"data_dir", "data-dir"},    {"lisetn", "listen"},
     {"tls-certs", "tls-cert"}, {"heart-beat", "heartbeat"}, {"seedz", "seeds"}};
   for (const auto& [typo, name] : meant)
-    EXPECT_EQ(try_set(list.set(typo, "1")),
+    EXPECT_EQ(try_apply_setting(list.set(typo, "1")),
               "there is no option '" + typo + "'; did you mean '" + name + "'?");
-  EXPECT_EQ(try_set(list.set("frobnicate", "1")), "there is no option 'frobnicate'.");
-  EXPECT_EQ(try_set(list.set("", "1")), "there is no option ''.");
-  EXPECT_EQ(try_set(list.set_from_command_line("tik", {})),
+  EXPECT_EQ(try_apply_setting(list.set("frobnicate", "1")), "there is no option 'frobnicate'.");
+  EXPECT_EQ(try_apply_setting(list.set("", "1")), "there is no option ''.");
+  EXPECT_EQ(try_apply_setting(list.set_from_command_line("tik", {})),
             "there is no option 'tik'; did you mean 'tick'?");
 }
 

@@ -9,7 +9,8 @@ namespace quorate {
 namespace {
 
 /// Applies one setting, and returns the error message, or an empty string on success.
-std::string try_set(policy_change& change, const std::string& setting, const std::string& value) {
+std::string try_apply_setting(policy_change& change, const std::string& setting,
+                              const std::string& value) {
   const auto applied = turn(change, setting, value);
   return applied ? "" : applied.error().message;
 }
@@ -29,14 +30,14 @@ TEST(policy_settings, are_set_by_name) {
                                                         {"eviction_window", "1h"},
                                                         {"transition_timeout", "2m"},
                                                         {"lease", "9s"}})
-    EXPECT_EQ(try_set(change, setting, value), "");
+    EXPECT_EQ(try_apply_setting(change, setting, value), "");
   EXPECT_EQ(change.applied_to({}),
             (membership_policy{5, true, 2, 0, 1'000, 0, 0, 500, 3, 3'600'000, 120'000, 9'000}));
 }
 
 TEST(policy_settings, stay_unchanged_unless_named) {
   policy_change change;
-  EXPECT_EQ(try_set(change, "warm_spares", "2"), "");
+  EXPECT_EQ(try_apply_setting(change, "warm_spares", "2"), "");
   EXPECT_FALSE(change.target_members);
   EXPECT_FALSE(change.lease_ms);
   EXPECT_EQ(change.warm_spares, 2U);
@@ -46,7 +47,7 @@ TEST(policy_settings, round_trip_through_text) {
   const membership_policy policy{7, true, 3, 4, 1'500, 6'000, 0, 8, 9, 60'000, 11, 12'000};
   policy_change change;
   for (const auto& setting : knobs_of(policy))
-    EXPECT_EQ(try_set(change, std::string{setting.name}, setting.text), "");
+    EXPECT_EQ(try_apply_setting(change, std::string{setting.name}, setting.text), "");
   EXPECT_EQ(change.applied_to({}), policy);
 }
 
@@ -62,16 +63,16 @@ TEST(policy_settings, expose_the_member_names_and_values) {
 
 TEST(policy_settings, reject_unknown_names_and_invalid_values) {
   policy_change change;
-  EXPECT_EQ(try_set(change, "warm_spare", "1"),
+  EXPECT_EQ(try_apply_setting(change, "warm_spare", "1"),
             "there is no setting 'warm_spare'; did you mean 'warm_spares'?");
-  EXPECT_EQ(try_set(change, "replace_after", "5"),
+  EXPECT_EQ(try_apply_setting(change, "replace_after", "5"),
             "replace_after: '5' has no unit; a duration is written 250ms, 2s, 5m, 1h or 30d; "
             "allowed is 0 s to 30 d.");
-  EXPECT_EQ(try_set(change, "allow_even", "maybe"),
+  EXPECT_EQ(try_apply_setting(change, "allow_even", "maybe"),
             "allow_even: 'maybe' is neither true nor false; allowed is true or false.");
-  EXPECT_EQ(try_set(change, "warm_spares", "4294967296"),
+  EXPECT_EQ(try_apply_setting(change, "warm_spares", "4294967296"),
             "warm_spares: '4294967296' is out of range; allowed is 0 to 9.");
-  EXPECT_EQ(try_set(change, "warm_spares", "10"), "") << "that is for the cluster to say";
+  EXPECT_EQ(try_apply_setting(change, "warm_spares", "10"), "") << "that is for the cluster to say";
 }
 
 } // namespace

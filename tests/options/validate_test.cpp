@@ -21,7 +21,7 @@ using std::chrono::milliseconds;
 using std::chrono::minutes;
 
 template <class Options>
-std::string try_set(const Options& x) {
+std::string try_apply_setting(const Options& x) {
   const auto valid = x.validate();
   EXPECT_EQ(valid.error().code, valid ? errc::none : errc::invalid_argument);
   return valid ? "" : valid.error().message;
@@ -47,11 +47,11 @@ struct change_case {
 
 template <class Options>
 void expect_refused(const Options& right, const std::vector<change_case<Options>>& cases) {
-  EXPECT_EQ(try_set(right), "");
+  EXPECT_EQ(try_apply_setting(right), "");
   for (const auto& [member, change] : cases) {
     auto wrong = right;
     change(wrong);
-    const auto why = try_set(wrong);
+    const auto why = try_apply_setting(wrong);
     EXPECT_EQ(why.substr(0, std::string{member}.size() + 1), std::string{member} + ':') << why;
   }
 }
@@ -71,7 +71,7 @@ void expect_ends(const Options& right, const std::vector<std::string>& left_out)
         r.write(out, milliseconds{static_cast<std::int64_t>(number)});
       else
         r.write(out, number);
-      return try_set(out);
+      return try_apply_setting(out);
     };
     EXPECT_EQ(with(r.validation_rule.min), "") << r.labels.name;
     EXPECT_EQ(with(r.validation_rule.max), "") << r.labels.name;
@@ -137,19 +137,20 @@ TEST(node_options, are_taken_at_the_ends_of_their_ranges) {
   expect_ends(right, {"link-heartbeat"});
   right.link_timeout = minutes{10};
   right.link_heartbeat = minutes{1};
-  EXPECT_EQ(try_set(right), "");
+  EXPECT_EQ(try_apply_setting(right), "");
 }
 
 TEST(node_options, say_the_value_and_the_range) {
   auto x = some_node();
   x.tick = milliseconds{5'000};
-  EXPECT_EQ(try_set(x), "tick: '5s' is out of range; allowed is 1 ms to 1 s.");
+  EXPECT_EQ(try_apply_setting(x), "tick: '5s' is out of range; allowed is 1 ms to 1 s.");
   x = some_node();
   x.connections_max = 70'000;
-  EXPECT_EQ(try_set(x), "connections_max: '70000' is out of range; allowed is 16 to 65,536.");
+  EXPECT_EQ(try_apply_setting(x),
+            "connections_max: '70000' is out of range; allowed is 16 to 65,536.");
   x = some_node();
   x.seeds = {":7400"};
-  EXPECT_EQ(try_set(x), "seeds: ':7400' names no host to connect to.");
+  EXPECT_EQ(try_apply_setting(x), "seeds: ':7400' names no host to connect to.");
 }
 
 TEST(node_options, that_others_reach_without_tls_are_refused_unless_that_is_said) {
@@ -158,20 +159,20 @@ TEST(node_options, that_others_reach_without_tls_are_refused_unless_that_is_said
     x = some_node();
     x.listen = listen;
     EXPECT_EQ(
-      try_set(x),
+      try_apply_setting(x),
       "listen is '" + std::string{listen}
         + "', and without TLS everyone who reaches it has full access; give tls.ca_file, "
           "tls.certificate_file and tls.key_file, or listen on 127.0.0.1, or add insecure.");
     x.insecure = true;
-    EXPECT_EQ(try_set(x), "");
+    EXPECT_EQ(try_apply_setting(x), "");
     x.insecure = false;
     x.tls = {"ca.pem", "n1.pem", "n1.key"};
-    EXPECT_EQ(try_set(x), "");
+    EXPECT_EQ(try_apply_setting(x), "");
   }
   for (const char* listen : {"127.0.0.1:0", "127.9.9.9:1", "[::1]:7400", "localhost:7400"}) {
     x = some_node();
     x.listen = listen;
-    EXPECT_EQ(try_set(x), "") << listen;
+    EXPECT_EQ(try_apply_setting(x), "") << listen;
   }
 }
 
@@ -181,14 +182,14 @@ TEST(node_options, that_listen_everywhere_say_where_they_are_reached) {
     x.listen = listen;
     x.insecure = true;
     EXPECT_EQ(
-      try_set(x),
+      try_apply_setting(x),
       "listen is '" + std::string{listen}
         + "', which names no host that other nodes could connect to; give that address with "
           "advertise.");
     x.advertise = "n1:0";
-    EXPECT_EQ(try_set(x), "");
+    EXPECT_EQ(try_apply_setting(x), "");
     x.insecure = false;
-    EXPECT_NE(try_set(x), "") << "it is open to everybody";
+    EXPECT_NE(try_apply_setting(x), "") << "it is open to everybody";
   }
 }
 
@@ -204,29 +205,29 @@ TEST(node_options, have_all_files_of_tls_or_none) {
       std::string{files[missing]}
       + " is missing: TLS needs all of tls.ca_file, tls.certificate_file and tls.key_file, "
         "or none of them.";
-    EXPECT_EQ(try_set(x), expected);
+    EXPECT_EQ(try_apply_setting(x), expected);
     auto client = some_client();
     client.tls = x.tls;
-    EXPECT_EQ(try_set(client), expected);
+    EXPECT_EQ(try_apply_setting(client), expected);
   }
 }
 
 TEST(node_options, wait_longer_for_silence_than_two_heartbeats) {
   auto x = some_node();
   x.link_heartbeat = milliseconds{1'500};
-  EXPECT_EQ(try_set(x),
+  EXPECT_EQ(try_apply_setting(x),
             "link_timeout is 3 s: it must be more than twice link_heartbeat, which is 1500 ms, "
             "or healthy connections would time out.");
   x.link_timeout = milliseconds{3'001};
-  EXPECT_EQ(try_set(x), "");
+  EXPECT_EQ(try_apply_setting(x), "");
 }
 
 TEST(node_options, keep_data_in_one_place) {
   auto x = some_node();
   x.storage = std::make_shared<storage::memory_store>();
-  EXPECT_EQ(try_set(x), "");
+  EXPECT_EQ(try_apply_setting(x), "");
   x.data_dir = "d";
-  EXPECT_EQ(try_set(x), "storage: either that or data_dir.");
+  EXPECT_EQ(try_apply_setting(x), "storage: either that or data_dir.");
 }
 
 TEST(process_options, say_where_clients_of_etcd_find_the_node) {
@@ -234,15 +235,15 @@ TEST(process_options, say_where_clients_of_etcd_find_the_node) {
   for (const char* all : {":2379", "0.0.0.0:2379", "[::]:0"}) {
     x.etcd = all;
     x.etcd_advertise.clear();
-    EXPECT_EQ(try_set(x),
+    EXPECT_EQ(try_apply_setting(x),
               "etcd is '" + x.etcd
                 + "', which names no host that clients could connect to; give that address with "
                   "etcd_advertise.");
     x.etcd_advertise = "n1.example.org:0";
-    EXPECT_EQ(try_set(x), "");
+    EXPECT_EQ(try_apply_setting(x), "");
   }
   x.etcd = "off"; // As on a command line, over a file that has both.
-  EXPECT_EQ(try_set(x), "");
+  EXPECT_EQ(try_apply_setting(x), "");
 }
 
 TEST(remote_options, are_refused_with_the_members_name) {

@@ -31,7 +31,7 @@ descriptor connect_to(const descriptor& to) {
   return std::move(*socket);
 }
 
-descriptor accepted_by(const descriptor& listener) {
+descriptor accept_next_connection(const descriptor& listener) {
   pollfd readable{listener.get(), POLLIN, 0};
   EXPECT_EQ(::poll(&readable, 1, 10'000), 1);
   auto socket = accept_connection(listener.get());
@@ -49,7 +49,7 @@ TEST(listening, without_a_host_is_at_all_addresses) {
   const auto port = std::to_string(local_endpoint(wildcard.get()).port);
   const auto client = begin_connect(parse_address("127.0.0.1:" + port)->front());
   ASSERT_TRUE(client);
-  EXPECT_EQ(peer_host(accepted_by(wildcard).get()), "::ffff:127.0.0.1");
+  EXPECT_EQ(peer_host(accept_next_connection(wildcard).get()), "::ffff:127.0.0.1");
 }
 
 TEST(listening, reports_an_address_in_use) {
@@ -73,7 +73,7 @@ TEST(listening, has_a_large_backlog) {
   for (int i = 0; i < 300; ++i)
     clients.push_back(connect_to(listener));
   for (int i = 0; i < 300; ++i)
-    EXPECT_TRUE(accepted_by(listener).is_open()) << i;
+    EXPECT_TRUE(accept_next_connection(listener).is_open()) << i;
   EXPECT_FALSE(accept_connection(listener.get())->is_open());
 }
 
@@ -104,7 +104,7 @@ TEST(accepting, reports_descriptor_exhaustion) {
 TEST(accepted_sockets, detect_a_dead_peer_within_30_seconds) {
   const auto listener = make_listener();
   const auto client = connect_to(listener);
-  const auto socket = accepted_by(listener);
+  const auto socket = accept_next_connection(listener);
   enable_dead_peer_detection(socket.get());
   const auto option = [&](int name) {
     int value = 0;

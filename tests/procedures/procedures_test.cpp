@@ -23,43 +23,43 @@ namespace {
 using namespace std::chrono_literals;
 using testing::HasSubstr;
 
-std::string next_id(procedure_call& call) {
+std::string next_id_procedure(procedure_call& call) {
   auto next = std::to_string(std::stoull(call.get("id").value_or("0")) + 1);
   call.put("id", next);
   return next;
 }
 
-local_cluster cluster_with(procedure_table procedures, std::uint32_t nodes = 1) {
+local_cluster start_cluster_with_procedures(procedure_table procedures, std::uint32_t nodes = 1) {
   local_cluster_options options;
   options.nodes = nodes;
   options.policy.target_members = nodes;
   options.deadline = patience;
   options.procedures = std::move(procedures);
-  options.procedures["next_id"] = next_id;
+  options.procedures["next_id"] = next_id_procedure;
   auto out = local_cluster::start(options).value();
   EXPECT_TRUE(out.wait_for_members(nodes, patience));
   return out;
 }
 
-std::string text_of(const result<procedure_result>& x) {
+std::string result_or_error_text(const result<procedure_result>& x) {
   return x ? x->answer : to_string(x.error());
 }
 
 TEST(a_procedure, supports_blocking_future_and_callback_calls) {
-  auto cluster = cluster_with({});
+  auto cluster = start_cluster_with_procedures({});
   auto client = cluster.client();
   const auto first = client.call("next_id", "");
-  ASSERT_EQ(text_of(first), "1");
+  ASSERT_EQ(result_or_error_text(first), "1");
   EXPECT_EQ(first->at, client.get("id")->value().revision);
-  EXPECT_EQ(text_of(client.async_call("next_id", "").get()), "2");
+  EXPECT_EQ(result_or_error_text(client.async_call("next_id", "").get()), "2");
   std::promise<std::string> third;
   client.call("next_id", "",
-              [&](const result<procedure_result>& x) { third.set_value(text_of(x)); });
+              [&](const result<procedure_result>& x) { third.set_value(result_or_error_text(x)); });
   EXPECT_EQ(third.get_future().get(), "3");
 }
 
 TEST(a_procedure, takes_effect_once_for_each_call_while_leaders_die) {
-  auto cluster = cluster_with({}, 3);
+  auto cluster = start_cluster_with_procedures({}, 3);
   std::atomic<bool> enough = false;
   std::vector<std::future<std::vector<std::string>>> callers;
   callers.reserve(8);
@@ -67,14 +67,14 @@ TEST(a_procedure, takes_effect_once_for_each_call_while_leaders_die) {
     callers.push_back(std::async(std::launch::async, [&, client = cluster.client()]() mutable {
       std::vector<std::string> out;
       while (!enough)
-        out.push_back(text_of(client.call("next_id", "")));
+        out.push_back(result_or_error_text(client.call("next_id", "")));
       return out;
     }));
   auto client = cluster.client();
   std::vector<std::string> ids;
   for (int round = 0; round < 3; ++round) {
     for (int i = 0; i < 20; ++i)
-      ids.push_back(text_of(client.call("next_id", "")));
+      ids.push_back(result_or_error_text(client.call("next_id", "")));
     for (const auto& name : cluster.running())
       if (cluster.status(name)->leads) {
         EXPECT_TRUE(cluster.kill(name));
@@ -100,11 +100,11 @@ TEST(a_procedure, reads_its_own_writes_but_compares_the_previous_state) {
       out.append(' ' + key).append('=' + value);
     return out + (call.holds(is_present("job/1")) && call.holds(is_absent("job/2")) ? " held" : "");
   };
-  auto cluster = cluster_with({{"look", look}});
+  auto cluster = start_cluster_with_procedures({{"look", look}});
   auto client = cluster.client();
   for (const auto* key : {"job/1", "job/3", "job/4"})
     ASSERT_TRUE(client.put(key, "old"));
-  EXPECT_EQ(text_of(client.call("look", "")), "gone job/2=new job/3=old held");
+  EXPECT_EQ(result_or_error_text(client.call("look", "")), "gone job/2=new job/3=old held");
   EXPECT_FALSE(*client.get("job/1"));
 }
 
@@ -113,9 +113,9 @@ TEST(a_procedure, attaches_keys_to_a_lease) {
     call.put("key", "x", lease_id{7});
     return "";
   };
-  auto cluster = cluster_with({{"hang", hang}});
+  auto cluster = start_cluster_with_procedures({{"hang", hang}});
   auto client = cluster.client();
-  EXPECT_THAT(text_of(client.call("hang", "")), HasSubstr("lease_unknown"));
+  EXPECT_THAT(result_or_error_text(client.call("hang", "")), HasSubstr("lease_unknown"));
   ASSERT_TRUE(client.grant(1h, lease_id{7}));
   ASSERT_TRUE(client.call("hang", ""));
   EXPECT_TRUE(*client.get("key"));
@@ -203,13 +203,13 @@ TEST(a_procedure, that_fails_writes_nothing_and_affects_no_other_call) {
     call.put("written", "x");
     return cases.at(std::stoul(call.input())).body(call);
   };
-  auto cluster = cluster_with({{"misbehave", misbehave}});
+  auto cluster = start_cluster_with_procedures({{"misbehave", misbehave}});
   auto client = cluster.client();
   for (std::size_t i = 0; i < cases.size(); ++i) {
     auto wrong = client.async_call("misbehave", std::to_string(i));
     auto right = client.async_call("next_id", "");
-    EXPECT_THAT(text_of(wrong.get()), testing::StartsWith(cases[i].expected_error));
-    EXPECT_EQ(text_of(right.get()), std::to_string(i + 1));
+    EXPECT_THAT(result_or_error_text(wrong.get()), testing::StartsWith(cases[i].expected_error));
+    EXPECT_EQ(result_or_error_text(right.get()), std::to_string(i + 1));
   }
   EXPECT_EQ(client.status()->keys, 1U);
 }
@@ -217,12 +217,12 @@ TEST(a_procedure, that_fails_writes_nothing_and_affects_no_other_call) {
 TEST(a_procedure, cannot_make_blocking_client_calls) {
   std::optional<client> inner_client;
   const auto recurse = [&inner_client](procedure_call&) {
-    return text_of(inner_client->call("recurse", "")) + '\n'
-           + text_of(inner_client->async_call("recurse", "").get());
+    return result_or_error_text(inner_client->call("recurse", "")) + '\n'
+           + result_or_error_text(inner_client->async_call("recurse", "").get());
   };
-  auto cluster = cluster_with({{"recurse", recurse}});
+  auto cluster = start_cluster_with_procedures({{"recurse", recurse}});
   inner_client = cluster.client();
-  EXPECT_THAT(text_of(inner_client->call("recurse", "")),
+  EXPECT_THAT(result_or_error_text(inner_client->call("recurse", "")),
               testing::MatchesRegex(
                 "invalid_argument: A procedure must not make blocking calls.*\ninvalid_argument: A "
                 "procedure must not make blocking calls.*"));
@@ -235,7 +235,7 @@ TEST(a_procedure, that_is_slow_appears_in_diagnostics_and_metrics) {
   options.procedures["nap"] = make_procedure([](auto&) { std::this_thread::sleep_for(60ms); });
   auto alone = node::start(options).value();
   ASSERT_TRUE(alone.provision());
-  EXPECT_EQ(text_of(alone.client().call("nap", "")), "done");
+  EXPECT_EQ(result_or_error_text(alone.client().call("nap", "")), "done");
   const auto slow = alone.troubles()->slow_procedures;
   ASSERT_EQ(slow.size(), 1U);
   EXPECT_EQ(slow[0].name, "nap");
@@ -249,33 +249,33 @@ TEST(a_procedure, that_is_slow_appears_in_diagnostics_and_metrics) {
 
 TEST(procedures, need_valid_names_functions_and_input_sizes) {
   local_cluster_options options;
-  options.procedures = {{"two words", next_id}};
+  options.procedures = {{"two words", next_id_procedure}};
   EXPECT_THAT(options.validate().error().message, HasSubstr("procedures: each has a name of"));
   options.procedures = {{"nothing", nullptr}};
   EXPECT_THAT(options.validate().error().message, HasSubstr("nothing is an empty function"));
-  auto cluster = cluster_with({});
+  auto cluster = start_cluster_with_procedures({});
   auto client = cluster.client();
-  EXPECT_THAT(text_of(client.call("", "")), HasSubstr("invalid_argument"));
-  EXPECT_THAT(text_of(client.call("next_id", std::string((2 << 20) + 1, 'x'))),
+  EXPECT_THAT(result_or_error_text(client.call("", "")), HasSubstr("invalid_argument"));
+  EXPECT_THAT(result_or_error_text(client.call("next_id", std::string((2 << 20) + 1, 'x'))),
               HasSubstr("value_too_large"));
 }
 
 /// Uses the store from its destructor.
-struct audit_record {
+struct put_on_destruction {
   procedure_call& call;
-  ~audit_record() {
+  ~put_on_destruction() {
     call.put("audit", "called");
   }
 };
 
 TEST(a_procedure, that_exceeds_a_limit_may_use_the_store_in_its_destructors) {
   const auto unwinding = [](procedure_call& call) {
-    const audit_record record{call};
+    const put_on_destruction record{call};
     call.put("", "an empty key");
     return std::string{};
   };
   const auto catching = [](procedure_call& call) {
-    const audit_record record{call};
+    const put_on_destruction record{call};
     try {
       call.put("", "an empty key");
     } catch (...) {
@@ -293,7 +293,7 @@ TEST(a_procedure, that_exceeds_a_limit_may_use_the_store_in_its_destructors) {
     const invalid_cleanup cleanup{call};
     throw std::runtime_error{"first"};
   };
-  auto cluster = cluster_with(
+  auto cluster = start_cluster_with_procedures(
     {{"unwinding", unwinding}, {"catching", catching}, {"throwing", throwing}});
   auto client = cluster.client();
   for (const char* name : {"unwinding", "catching", "throwing"})
@@ -302,7 +302,7 @@ TEST(a_procedure, that_exceeds_a_limit_may_use_the_store_in_its_destructors) {
 }
 
 TEST(a_transaction, beyond_the_size_of_an_entry_is_refused_in_process) {
-  auto cluster = cluster_with({}, 3);
+  auto cluster = start_cluster_with_procedures({}, 3);
   const auto puts_of_a_mebibyte = [](int count) {
     txn out;
     for (int i = 0; i < count; ++i)

@@ -10,32 +10,32 @@ using kv::job_result_status;
 
 TEST(the_dispatcher, assigns_the_highest_priority_first_and_then_the_oldest) {
   fake_leader leader;
-  leader.add("old");
-  leader.add("new");
-  leader.add("urgent", {5, 0, 0, "x"});
-  leader.add("delayed", {9, 0, leader.wall_ms + 60'000, "x"});
+  leader.enqueue_job("old");
+  leader.enqueue_job("new");
+  leader.enqueue_job("urgent", {5, 0, 0, "x"});
+  leader.enqueue_job("delayed", {9, 0, leader.wall_ms + 60'000, "x"});
   std::string order;
   for (int i = 0; i < 4; ++i) {
     auto worker = leader.new_worker("w", 1);
-    order += names_in(leader.poll_and_wait(worker)) + ',';
+    order += assigned_job_names(leader.poll_and_wait(worker)) + ',';
   }
   EXPECT_EQ(order, "urgent,old,new,,");
   leader.run_for(60'000);
   auto worker = leader.new_worker("w", 1);
-  EXPECT_EQ(names_in(leader.poll_and_wait(worker)), "delayed");
+  EXPECT_EQ(assigned_job_names(leader.poll_and_wait(worker)), "delayed");
 }
 
 TEST(the_dispatcher, records_results_and_claims_the_next_jobs_in_one_entry) {
   fake_leader leader;
   for (int i = 0; i < 400; ++i)
-    leader.add("job" + std::to_string(i));
+    leader.enqueue_job("job" + std::to_string(i));
   auto worker = leader.new_worker("w", 200);
   for (const auto& job : leader.poll_and_wait(worker).jobs)
-    report(worker, job, attempt_outcome::done, "ok");
+    add_job_result(worker, job, attempt_outcome::done, "ok");
   const auto reply = leader.poll_and_wait(worker);
   EXPECT_EQ(reply.jobs.size(), 200U);
   EXPECT_EQ(reply.results, std::vector(200, job_result_status::recorded));
-  EXPECT_EQ(leader.entries, 2U);
+  EXPECT_EQ(leader.proposed_entry_count, 2U);
   const auto* done = leader.store.find_content(leader.keys.done_key("job0"));
   ASSERT_NE(done, nullptr);
   EXPECT_GE(leader.store.leases().find(done->lease)->ttl_ms, 600'000U);
@@ -43,16 +43,16 @@ TEST(the_dispatcher, records_results_and_claims_the_next_jobs_in_one_entry) {
 
 TEST(the_dispatcher, delivers_claims_again_after_a_lost_reply_and_an_election) {
   fake_leader leader;
-  leader.add("first");
-  leader.add("second");
+  leader.enqueue_job("first");
+  leader.enqueue_job("second");
   auto worker = leader.new_worker("w", 1);
   auto unaware = worker;
   const auto lost = leader.poll_and_wait(worker);
-  leader.elect();
+  leader.simulate_leader_change();
   const auto again = leader.poll_and_wait(unaware);
-  ASSERT_EQ(names_in(again), "first");
+  ASSERT_EQ(assigned_job_names(again), "first");
   EXPECT_EQ(again.jobs[0].claim.claim_token, lost.jobs.at(0).claim.claim_token);
-  EXPECT_FALSE(leader.has(leader.keys.claim_key("second")));
+  EXPECT_FALSE(leader.has_key(leader.keys.claim_key("second")));
 }
 
 TEST(the_dispatcher, ignores_a_poll_that_a_newer_poll_has_overtaken) {
@@ -62,20 +62,20 @@ TEST(the_dispatcher, ignores_a_poll_that_a_newer_poll_has_overtaken) {
   ++worker.sequence;
   worker.is_draining = true;
   leader.poll_and_wait(worker);
-  leader.add("job");
-  EXPECT_EQ(names_in(leader.poll_and_wait(delayed)), "");
-  EXPECT_FALSE(leader.has(leader.keys.claim_key("job")));
+  leader.enqueue_job("job");
+  EXPECT_EQ(assigned_job_names(leader.poll_and_wait(delayed)), "");
+  EXPECT_FALSE(leader.has_key(leader.keys.claim_key("job")));
 }
 
 TEST(the_dispatcher, builds_its_index_in_steps_while_the_store_changes) {
   fake_leader leader;
   for (int i = 0; i < 100; ++i)
-    leader.add("job" + std::to_string(i));
+    leader.enqueue_job("job" + std::to_string(i));
   leader.options.indexed_keys_per_step = 10;
-  leader.elect();
+  leader.simulate_leader_change();
   int steps = 0;
-  for (; !leader.list(); ++steps) {
-    leader.add("new" + std::to_string(steps));
+  for (; !leader.list_queues(); ++steps) {
+    leader.enqueue_job("new" + std::to_string(steps));
     leader.write({{}, {erase(leader.keys.waiting_key("job" + std::to_string(steps)))}, {}});
     leader.step();
   }
@@ -85,14 +85,14 @@ TEST(the_dispatcher, builds_its_index_in_steps_while_the_store_changes) {
 
 TEST(the_dispatcher, rebuilds_its_index_if_the_store_drops_unseen_events) {
   fake_leader leader;
-  leader.add("gone");
+  leader.enqueue_job("gone");
   leader.store.execute(kv::txn{{{{}, {erase(leader.keys.waiting_key("gone"))}, {}}}});
   for (const auto* name : {"a", "b"})
     leader.store.execute(kv::txn{{add_job(leader.keys, name, {0, 0, 0, "x"}, 0)}});
   leader.store.execute(kv::compaction{leader.store.current_revision()});
   leader.store.free_compacted_events(100);
   auto worker = leader.new_worker("w", 5);
-  EXPECT_EQ(names_in(leader.poll_and_wait(worker)), "a b");
+  EXPECT_EQ(assigned_job_names(leader.poll_and_wait(worker)), "a b");
 }
 
 TEST(the_dispatcher, gives_a_retry_to_another_worker_if_that_has_a_free_slot) {
@@ -101,30 +101,30 @@ TEST(the_dispatcher, gives_a_retry_to_another_worker_if_that_has_a_free_slot) {
   auto good = leader.new_worker("good", 1);
   broken.policy.first_backoff_ms = 100;
   for (int i = 0; i < 4; ++i) { // At each position of the round-robin order.
-    leader.add("job" + std::to_string(i));
-    report(broken, leader.poll_and_wait(broken).jobs.at(0), attempt_outcome::failed, "no");
+    leader.enqueue_job("job" + std::to_string(i));
+    add_job_result(broken, leader.poll_and_wait(broken).jobs.at(0), attempt_outcome::failed, "no");
     leader.poll_and_wait(broken);
-    leader.send(broken);
+    leader.send_poll(broken);
     const auto retried = leader.poll_and_wait(good);
     ASSERT_EQ(retried.jobs.size(), 1U);
     EXPECT_EQ(retried.jobs[0].failed_attempts, 1U);
-    report(good, retried.jobs[0], attempt_outcome::done);
+    add_job_result(good, retried.jobs[0], attempt_outcome::done);
     leader.poll_and_wait(good);
   }
-  leader.add("alone");
-  report(broken, leader.poll_and_wait(broken).jobs.at(0), attempt_outcome::failed, "no");
+  leader.enqueue_job("alone");
+  add_job_result(broken, leader.poll_and_wait(broken).jobs.at(0), attempt_outcome::failed, "no");
   leader.poll_and_wait(broken);
-  EXPECT_EQ(names_in(leader.poll_and_wait(broken)), "alone");
+  EXPECT_EQ(assigned_job_names(leader.poll_and_wait(broken)), "alone");
 }
 
 TEST(the_dispatcher, tells_a_waiting_worker_of_a_cancellation) {
   fake_leader leader;
-  leader.add("kept");
-  leader.add("cancelled");
+  leader.enqueue_job("kept");
+  leader.enqueue_job("cancelled");
   auto worker = leader.new_worker("w", 2);
   leader.poll_and_wait(worker);
   worker.free_slots = 0;
-  const auto poll = leader.send(worker);
+  const auto poll = leader.send_poll(worker);
   leader.write(
     {{},
      {erase(leader.keys.claim_key("cancelled")), erase(leader.keys.waiting_key("cancelled"))},
@@ -138,7 +138,7 @@ TEST(the_dispatcher, tells_a_waiting_worker_of_a_cancellation) {
 
 TEST(the_dispatcher, dead_letters_a_job_after_its_crashes_without_counting_attempts) {
   fake_leader leader;
-  leader.add("poison");
+  leader.enqueue_job("poison");
   for (int crashes = 0; crashes <= 3; ++crashes) {
     auto worker = leader.new_worker("w", 1);
     worker.policy.crashes_max = 3;
@@ -146,7 +146,7 @@ TEST(the_dispatcher, dead_letters_a_job_after_its_crashes_without_counting_attem
     ASSERT_EQ(reply.jobs.size(), crashes < 3 ? 1U : 0U);
     leader.execute(kv::lease_revocation{worker.lease});
     leader.run_for(0);
-    leader.elect();
+    leader.simulate_leader_change();
     leader.run_for(10'000);
   }
   const auto failed = leader.value_of(leader.keys.failed_key("poison"));
@@ -157,41 +157,42 @@ TEST(the_dispatcher, dead_letters_a_job_after_its_crashes_without_counting_attem
 TEST(the_dispatcher, removes_a_failed_job_after_its_retention_but_not_those_of_0_3_0) {
   fake_leader leader;
   leader.write({{}, {put(leader.keys.failed_key("old"), std::string{"why\n0 10 0 x"})}, {}});
-  leader.add("new");
+  leader.enqueue_job("new");
   auto worker = leader.new_worker("w", 1);
   worker.policy.failed_retention_ms = 60'000;
-  report(worker, leader.poll_and_wait(worker).jobs.at(0), attempt_outcome::rejected, "one\ntwo");
+  add_job_result(worker, leader.poll_and_wait(worker).jobs.at(0), attempt_outcome::rejected,
+                 "one\ntwo");
   leader.poll_and_wait(worker);
   const auto details = leader.value_of(leader.keys.details_key("new"));
   EXPECT_EQ(parse_job_details(details).failure_cause, "one\ntwo");
   EXPECT_EQ(parse_job_details(details).last_failure_ms, leader.wall_ms);
-  leader.elect();
+  leader.simulate_leader_change();
   leader.run_for(59'000);
   EXPECT_EQ(leader.summary().failed_jobs, 2U);
   leader.run_for(1'000);
   EXPECT_EQ(leader.summary().failed_jobs, 1U);
-  EXPECT_TRUE(leader.has(leader.keys.failed_key("old")));
-  EXPECT_FALSE(leader.has(leader.keys.details_key("new")));
+  EXPECT_TRUE(leader.has_key(leader.keys.failed_key("old")));
+  EXPECT_FALSE(leader.has_key(leader.keys.details_key("new")));
 }
 
 TEST(the_dispatcher, removes_the_details_that_an_older_client_leaves_behind) {
   fake_leader leader;
   leader.write(add_job(leader.keys, "job", {0, 0, 0, "x"}, 5'000));
   leader.write({{}, {erase(leader.keys.waiting_key("job"))}, {}});
-  leader.add("job"); // Another job of that name, without a timeout.
+  leader.enqueue_job("job"); // Another job of that name, without a timeout.
   auto worker = leader.new_worker("w", 1);
   EXPECT_EQ(leader.poll_and_wait(worker).jobs.at(0).timeout_ms, 0U);
-  EXPECT_FALSE(leader.has(leader.keys.details_key("job")));
+  EXPECT_FALSE(leader.has_key(leader.keys.details_key("job")));
 }
 
 TEST(the_dispatcher, completes_jobs_in_a_full_store_and_says_when_it_drops_a_result) {
   fake_leader leader;
-  leader.add("large", {0, 0, 0, "x"});
-  leader.add("small", {0, 0, 0, "a long value"});
-  leader.is_full = true;
+  leader.enqueue_job("large", {0, 0, 0, "x"});
+  leader.enqueue_job("small", {0, 0, 0, "a long value"});
+  leader.is_store_full = true;
   auto worker = leader.new_worker("w", 2);
   for (const auto& job : leader.poll_and_wait(worker).jobs)
-    report(worker, job, attempt_outcome::done, "result");
+    add_job_result(worker, job, attempt_outcome::done, "result");
   EXPECT_EQ(leader.poll_and_wait(worker).results,
             (std::vector{job_result_status::output_dropped, job_result_status::recorded}));
   EXPECT_EQ(leader.value_of(leader.keys.done_key("large")), "");
@@ -200,26 +201,26 @@ TEST(the_dispatcher, completes_jobs_in_a_full_store_and_says_when_it_drops_a_res
 
 TEST(the_dispatcher, stores_no_causes_once_the_reserve_is_used_up) {
   fake_leader leader;
-  leader.add("job");
-  leader.is_full = true;
+  leader.enqueue_job("job");
+  leader.is_store_full = true;
   auto worker = leader.new_worker("w", 1);
-  report(worker, leader.poll_and_wait(worker).jobs.at(0), attempt_outcome::rejected,
-         "a long cause");
+  add_job_result(worker, leader.poll_and_wait(worker).jobs.at(0), attempt_outcome::rejected,
+                 "a long cause");
   leader.poll_and_wait(worker);
   EXPECT_EQ(leader.value_of(leader.keys.failed_key("job")), "The store was full.\n0 1 0 x");
-  EXPECT_FALSE(leader.has(leader.keys.details_key("job")));
+  EXPECT_FALSE(leader.has_key(leader.keys.details_key("job")));
 }
 
 TEST(the_dispatcher, records_only_the_first_of_two_results_for_one_claim) {
   fake_leader leader;
-  leader.add("job");
+  leader.enqueue_job("job");
   auto worker = leader.new_worker("w", 1);
   const auto job = leader.poll_and_wait(worker).jobs.at(0);
-  report(worker, job, attempt_outcome::done);
+  add_job_result(worker, job, attempt_outcome::done);
   worker.results.push_back({job.claim, attempt_outcome::failed, {}});
   EXPECT_EQ(leader.poll_and_wait(worker).results,
             (std::vector{job_result_status::recorded, job_result_status::stale_claim}));
-  EXPECT_FALSE(leader.has(leader.keys.waiting_key("job")));
+  EXPECT_FALSE(leader.has_key(leader.keys.waiting_key("job")));
 }
 
 TEST(the_dispatcher, splits_failures_of_the_largest_jobs_over_several_entries) {
@@ -228,12 +229,12 @@ TEST(the_dispatcher, splits_failures_of_the_largest_jobs_over_several_entries) {
   auto worker = leader.new_worker("w", 20);
   std::vector<kv::assigned_job> jobs;
   for (int i = 0; i < 20; ++i)
-    leader.add("job" + std::to_string(i), {0, 0, 0, value});
+    leader.enqueue_job("job" + std::to_string(i), {0, 0, 0, value});
   while (jobs.size() < 20)
     for (auto& job : leader.poll_and_wait(worker).jobs)
       jobs.push_back(std::move(job));
   for (const auto& job : jobs)
-    report(worker, job, attempt_outcome::rejected, "no");
+    add_job_result(worker, job, attempt_outcome::rejected, "no");
   const auto reply = leader.poll_and_wait(worker);
   EXPECT_EQ(std::count(reply.results.begin(), reply.results.end(), job_result_status::resend_later),
             16);
@@ -243,16 +244,16 @@ TEST(the_dispatcher, splits_failures_of_the_largest_jobs_over_several_entries) {
 
 TEST(the_dispatcher, assigns_nothing_while_the_queue_is_paused) {
   fake_leader leader;
-  leader.add("job");
+  leader.enqueue_job("job");
   leader.write({{}, {put(leader.keys.paused_key(), {})}, {}});
   leader.run_for(0);
   auto worker = leader.new_worker("w", 1);
   leader.run_for(5'000);
-  EXPECT_EQ(names_in(leader.poll_and_wait(worker)), "");
+  EXPECT_EQ(assigned_job_names(leader.poll_and_wait(worker)), "");
   EXPECT_TRUE(leader.summary().is_paused);
   EXPECT_EQ(leader.summary().oldest_ready_ms, 5'000U);
   leader.write({{}, {erase(leader.keys.paused_key())}, {}});
-  EXPECT_EQ(names_in(leader.poll_and_wait(worker)), "job");
+  EXPECT_EQ(assigned_job_names(leader.poll_and_wait(worker)), "job");
 }
 
 } // namespace

@@ -16,12 +16,12 @@ class fake_leader {
 public:
   fake_leader() {
     store.enable_history();
-    elect();
+    simulate_leader_change();
   }
 
   /// Replaces the dispatcher, as a new leader does.
-  void elect() {
-    dispatcher_.emplace(options, base::random{++elections_}, view());
+  void simulate_leader_change() {
+    dispatcher_.emplace(options, base::random{++election_count_}, make_leader_state());
   }
 
   void write(kv::txn_block block) {
@@ -29,13 +29,13 @@ public:
   }
   kv::change_result execute(kv::change change) {
     auto out = store.execute(std::move(change));
-    dispatcher_->update_index(view());
+    dispatcher_->update_index(make_leader_state());
     return out;
   }
-  void add(const std::string& name, job_record record = {0, 0, 0, "x"}) {
+  void enqueue_job(const std::string& name, job_record record = {0, 0, 0, "x"}) {
     write(add_job(keys, name, record, 0));
   }
-  bool has(const std::string& key) const {
+  bool has_key(const std::string& key) const {
     return store.find_content(key) != nullptr;
   }
   std::string value_of(const std::string& key) const {
@@ -47,21 +47,21 @@ public:
     kv::poll_request out;
     out.queue = "jobs";
     out.worker = name;
-    out.lease = lease_id{++leases_};
+    out.lease = lease_id{++last_lease_id_};
     out.free_slots = free_slots;
     out.wait_ms = 500;
     execute(kv::lease_grant{out.lease, 10'000});
     return out;
   }
   /// Sends the poll, and returns the key of its reply in `replies`.
-  std::uint64_t send(kv::poll_request& poll) {
+  std::uint64_t send_poll(kv::poll_request& poll) {
     ++poll.sequence;
-    dispatcher_->handle_poll(membership::request_token{++polls_}, poll, view());
-    return polls_;
+    dispatcher_->handle_poll(membership::request_token{++poll_count_}, poll, make_leader_state());
+    return poll_count_;
   }
   /// Sends the poll, waits for the reply, and prepares the worker's next poll.
   kv::poll_reply poll_and_wait(kv::poll_request& poll) {
-    const auto number = send(poll);
+    const auto number = send_poll(poll);
     while (replies.count(number) == 0)
       run_for(20);
     auto reply = replies.at(number).value();
@@ -73,15 +73,15 @@ public:
 
   /// One event-loop iteration.
   void step() {
-    for (auto& entry : std::exchange(unapplied_, {})) {
+    for (auto& entry : std::exchange(unapplied_entries_, {})) {
       store.execute(std::move(entry));
-      ++applied_.value;
-      dispatcher_->update_index(view());
+      ++applied_index_.value;
+      dispatcher_->update_index(make_leader_state());
     }
-    dispatcher_->step(view(), [this](kv::dispatch entry) -> result<log_index> {
-      unapplied_.push_back(std::move(entry));
-      ++entries;
-      return log_index{applied_.value + unapplied_.size()};
+    dispatcher_->step(make_leader_state(), [this](kv::dispatch entry) -> result<log_index> {
+      unapplied_entries_.push_back(std::move(entry));
+      ++proposed_entry_count;
+      return log_index{applied_index_.value + unapplied_entries_.size()};
     });
     for (auto& each : dispatcher_->take_replies())
       replies.emplace(each.token.value, std::move(each.reply));
@@ -91,14 +91,14 @@ public:
     wall_ms += ms;
     do
       step();
-    while (!unapplied_.empty() || dispatcher_->has_work(store));
+    while (!unapplied_entries_.empty() || dispatcher_->has_work(store));
   }
 
-  result<kv::queue_list_reply> list() const {
-    return dispatcher_->list_queues({}, view(), [](const auto&) { return true; });
+  result<kv::queue_list_reply> list_queues() const {
+    return dispatcher_->list_queues({}, make_leader_state(), [](const auto&) { return true; });
   }
   kv::queue_summary summary() const {
-    return list().value().queues.at(0);
+    return list_queues().value().queues.at(0);
   }
 
   const queue_keys keys{"jobs"};
@@ -106,32 +106,32 @@ public:
   dispatcher_options options;
   std::uint64_t now_ms = 1'000;
   std::uint64_t wall_ms = 1'800'000'000'000;
-  bool is_full = false;
-  std::size_t entries = 0;
+  bool is_store_full = false;
+  std::size_t proposed_entry_count = 0;
   std::map<std::uint64_t, result<kv::poll_reply>> replies;
 
 private:
-  leader_state view() const {
-    return {store, applied_, now_ms, wall_ms, is_full, is_full ? 0 : UINT64_MAX};
+  leader_state make_leader_state() const {
+    return {store, applied_index_, now_ms, wall_ms, is_store_full, is_store_full ? 0 : UINT64_MAX};
   }
 
-  log_index applied_{1};
-  std::uint64_t elections_ = 0;
-  std::uint64_t leases_ = 0;
-  std::uint64_t polls_ = 0;
-  std::vector<kv::dispatch> unapplied_;
+  log_index applied_index_{1};
+  std::uint64_t election_count_ = 0;
+  std::uint64_t last_lease_id_ = 0;
+  std::uint64_t poll_count_ = 0;
+  std::vector<kv::dispatch> unapplied_entries_;
   std::optional<dispatcher> dispatcher_;
 };
 
 /// Adds a result to the worker's next poll.
-inline void report(kv::poll_request& poll, const kv::assigned_job& job, kv::attempt_outcome outcome,
-                   const std::string& text = {}) {
+inline void add_job_result(kv::poll_request& poll, const kv::assigned_job& job,
+                           kv::attempt_outcome outcome, const std::string& text = {}) {
   poll.results.push_back({job.claim, outcome, text});
   --poll.held_claim_count;
 }
 
 /// Returns the names of the assigned jobs, separated by spaces.
-inline std::string names_in(const kv::poll_reply& reply) {
+inline std::string assigned_job_names(const kv::poll_reply& reply) {
   std::string out;
   for (const auto& job : reply.jobs)
     out += (out.empty() ? "" : " ") + job.claim.name;

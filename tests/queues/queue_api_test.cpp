@@ -43,12 +43,12 @@ protected:
     cluster_.emplace(std::move(*made));
   }
 
-  queue jobs() {
+  queue open_queue() {
     return queue{cluster_->client(), "mails"};
   }
 
-  std::size_t count(job_state which) {
-    const auto found = jobs().list(which);
+  std::size_t count_jobs(job_state state) {
+    const auto found = open_queue().list(state);
     return found ? found->jobs.size() : SIZE_MAX;
   }
 
@@ -56,7 +56,7 @@ protected:
 };
 
 TEST_F(queue_of_jobs, runs_each_job_once_and_keeps_its_result) {
-  auto mails = jobs();
+  auto mails = open_queue();
   for (int i = 0; i < 100; ++i) {
     const auto added = mails.add("job" + std::to_string(i), std::to_string(i));
     ASSERT_TRUE(added) << to_string(added.error());
@@ -68,12 +68,12 @@ TEST_F(queue_of_jobs, runs_each_job_once_and_keeps_its_result) {
     sum += std::stoi(x.value);
     return "did " + x.value;
   };
-  const auto first = jobs().work(3, handler);
-  const auto second = jobs().work(3, handler);
+  const auto first = open_queue().work(3, handler);
+  const auto second = open_queue().work(3, handler);
   ASSERT_TRUE(first && second);
-  EXPECT_TRUE(wait_until([&] { return count(job_state::done) == 100; }));
+  EXPECT_TRUE(wait_until([&] { return count_jobs(job_state::done) == 100; }));
   EXPECT_EQ(sum, 99 * 100 / 2);
-  EXPECT_EQ(count(job_state::waiting), 0U);
+  EXPECT_EQ(count_jobs(job_state::waiting), 0U);
   EXPECT_EQ(mails.add("job1", "again").value(), false);
   const auto done = mails.list(job_state::done);
   ASSERT_TRUE(done);
@@ -82,7 +82,7 @@ TEST_F(queue_of_jobs, runs_each_job_once_and_keeps_its_result) {
 }
 
 TEST_F(queue_of_jobs, retries_a_failing_job_and_then_dead_letters_it) {
-  auto mails = jobs();
+  auto mails = open_queue();
   ASSERT_TRUE(mails.add("bad", "value"));
   work_options options;
   options.attempts_max = 3;
@@ -98,7 +98,7 @@ TEST_F(queue_of_jobs, retries_a_failing_job_and_then_dead_letters_it) {
     },
     options);
   ASSERT_TRUE(workers);
-  ASSERT_TRUE(wait_until([&] { return count(job_state::failed) == 1; }));
+  ASSERT_TRUE(wait_until([&] { return count_jobs(job_state::failed) == 1; }));
   EXPECT_EQ(last, 3U);
   const auto failed = mails.list(job_state::failed);
   EXPECT_EQ(failed->jobs.front().why, "not today");
@@ -107,70 +107,70 @@ TEST_F(queue_of_jobs, retries_a_failing_job_and_then_dead_letters_it) {
   EXPECT_EQ(failed->jobs.front().value, "value");
   works = true;
   EXPECT_TRUE(mails.retry("bad").value());
-  EXPECT_TRUE(wait_until([&] { return count(job_state::done) == 1; }));
+  EXPECT_TRUE(wait_until([&] { return count_jobs(job_state::done) == 1; }));
 }
 
 TEST_F(queue_of_jobs, notifies_the_handler_of_a_cancellation) {
-  auto mails = jobs();
+  auto mails = open_queue();
   ASSERT_TRUE(mails.add("long", ""));
   std::atomic<bool> began{false};
-  std::atomic<bool> was_told{false};
+  std::atomic<bool> saw_cancellation{false};
   auto workers = mails.work(1, [&](const job& x) -> result<std::string> {
     began = true;
     while (x.is_wanted())
       std::this_thread::sleep_for(1ms);
-    was_told = true;
+    saw_cancellation = true;
     return "nobody wants that";
   });
   ASSERT_TRUE(workers);
   ASSERT_TRUE(wait_until([&] { return began.load(); }));
-  EXPECT_EQ(count(job_state::running), 1U);
+  EXPECT_EQ(count_jobs(job_state::running), 1U);
   EXPECT_TRUE(mails.cancel("long").value());
-  EXPECT_TRUE(wait_until([&] { return was_told.load(); }));
+  EXPECT_TRUE(wait_until([&] { return saw_cancellation.load(); }));
   workers->drain();
-  EXPECT_EQ(count(job_state::done), 0U);
+  EXPECT_EQ(count_jobs(job_state::done), 0U);
   EXPECT_FALSE(mails.cancel("long").value());
 }
 
 TEST_F(queue_of_jobs, runs_due_jobs_in_priority_order) {
-  auto mails = jobs();
+  auto mails = open_queue();
   ASSERT_TRUE(mails.add("first", ""));
   std::mutex mutex;
   std::string order;
-  std::atomic<bool> goes_on{false};
+  std::atomic<bool> may_continue{false};
   const auto workers = mails.work(1, [&](const job& x) -> result<std::string> {
-    while (!goes_on)
+    while (!may_continue)
       std::this_thread::sleep_for(1ms);
     const std::lock_guard guard{mutex};
     order += x.name + ' ';
     return "";
   });
   ASSERT_TRUE(workers);
-  ASSERT_TRUE(wait_until([&] { return count(job_state::running) == 1; }));
+  ASSERT_TRUE(wait_until([&] { return count_jobs(job_state::running) == 1; }));
   ASSERT_TRUE(mails.add("later", "", {9, 500ms}));
   ASSERT_TRUE(mails.add("small", "", {1, {}}));
   ASSERT_TRUE(mails.add("large", "", {2, {}}));
   std::this_thread::sleep_for(100ms); // Let the worker learn of all jobs.
-  goes_on = true;
-  ASSERT_TRUE(wait_until([&] { return count(job_state::done) == 4; }));
+  may_continue = true;
+  ASSERT_TRUE(wait_until([&] { return count_jobs(job_state::done) == 4; }));
   const std::lock_guard guard{mutex};
   EXPECT_EQ(order, "first large small later ");
 }
 
 TEST_F(queue_of_jobs, is_filled_by_schedules) {
-  auto mails = jobs();
+  auto mails = open_queue();
   ASSERT_TRUE(mails.schedule("tick", "every 1s", "x"));
   const auto wrong = mails.schedule("tick", "cron 61 * * * *", "x");
   ASSERT_FALSE(wrong);
   EXPECT_EQ(wrong.error().code, errc::invalid_argument);
   EXPECT_FALSE(mails.schedule("tick", "cron 1 * * * * Mars/Olympus", "x"));
-  std::atomic<int> turns{0};
+  std::atomic<int> occurrences{0};
   const auto workers = mails.work(1, [&](const job& x) -> result<std::string> {
-    turns += x.value == "x" && x.name.rfind("tick@", 0) == 0 ? 1 : 0;
+    occurrences += x.value == "x" && x.name.rfind("tick@", 0) == 0 ? 1 : 0;
     return "";
   });
   ASSERT_TRUE(workers);
-  EXPECT_TRUE(wait_until([&] { return turns == 2; }));
+  EXPECT_TRUE(wait_until([&] { return occurrences == 2; }));
   const auto all = mails.schedules();
   ASSERT_TRUE(all);
   ASSERT_EQ(all->size(), 1U);
@@ -185,7 +185,7 @@ TEST_F(queue_of_jobs, is_filled_by_schedules) {
 }
 
 TEST_F(queue_of_jobs, stores_intervals_in_a_form_that_older_workers_can_read) {
-  auto mails = jobs();
+  auto mails = open_queue();
   for (const auto& [typed, stored] : {std::pair{"every 1m30s", "every 90s"},
                                       {"every 1.5h", "every 90m"},
                                       {"every 60s", "every 60s"}}) {
@@ -195,7 +195,7 @@ TEST_F(queue_of_jobs, stores_intervals_in_a_form_that_older_workers_can_read) {
 }
 
 TEST_F(queue_of_jobs, keeps_the_due_time_of_a_schedule_that_is_declared_again) {
-  auto mails = jobs();
+  auto mails = open_queue();
   ASSERT_TRUE(mails.schedule("tick", "every 1h", "x"));
   const auto due_ms = mails.schedules().value().front().next_ms;
   const auto written = cluster_->client().put("marker", "").value();
@@ -217,7 +217,7 @@ TEST_F(queue_of_jobs, gets_jobs_atomically_from_transactions_and_procedures) {
   EXPECT_EQ(store.call("order", "third").value().answer, "added");
   EXPECT_FALSE(store.call("order", "refused"));
   std::set<std::string> names;
-  const auto waiting = jobs().list(job_state::waiting);
+  const auto waiting = open_queue().list(job_state::waiting);
   for (const auto& each : waiting.value().jobs)
     names.insert(each.name);
   EXPECT_EQ(names, (std::set<std::string>{"first", "third"}));
@@ -225,7 +225,7 @@ TEST_F(queue_of_jobs, gets_jobs_atomically_from_transactions_and_procedures) {
 
 TEST_F(queue_of_jobs, runs_as_many_jobs_at_a_time_as_it_was_asked_to) {
   constexpr int concurrency = 200;
-  auto mails = jobs();
+  auto mails = open_queue();
   for (int i = 0; i < concurrency + 1; ++i)
     ASSERT_TRUE(mails.add(std::to_string(i), ""));
   std::atomic<int> running{0};
@@ -239,11 +239,11 @@ TEST_F(queue_of_jobs, runs_as_many_jobs_at_a_time_as_it_was_asked_to) {
   EXPECT_TRUE(wait_until([&] { return running == concurrency; }));
   EXPECT_EQ(mails.clear(job_state::waiting).value(), 1U);
   release.set_value();
-  EXPECT_TRUE(wait_until([&] { return count(job_state::done) == concurrency; }));
+  EXPECT_TRUE(wait_until([&] { return count_jobs(job_state::done) == concurrency; }));
 }
 
 TEST_F(queue_of_jobs, dead_letters_rejected_jobs_and_retries_them_all) {
-  auto mails = jobs();
+  auto mails = open_queue();
   ASSERT_TRUE(mails.add("rejects", "") && mails.add("throws", ""));
   work_options options;
   options.attempts_max = 2;
@@ -256,7 +256,7 @@ TEST_F(queue_of_jobs, dead_letters_rejected_jobs_and_retries_them_all) {
       return make_error(errc::job_rejected, "no such address");
     },
     options);
-  ASSERT_TRUE(wait_until([&] { return count(job_state::failed) == 2; }));
+  ASSERT_TRUE(wait_until([&] { return count_jobs(job_state::failed) == 2; }));
   const auto failed = mails.list(job_state::failed).value().jobs;
   EXPECT_EQ(failed[0].attempts, 1U);
   EXPECT_EQ(failed[1].why, "The handler threw an exception: out of stamps");
@@ -278,12 +278,12 @@ TEST_F(queue_of_jobs, has_one_worker_per_process_at_a_time) {
     ASSERT_TRUE(workers);
     EXPECT_EQ(mails.work(1, handler).error().code, errc::invalid_argument);
     ASSERT_TRUE(mails.add(std::to_string(round), ""));
-    EXPECT_TRUE(wait_until([&] { return count(job_state::done) == round; }));
+    EXPECT_TRUE(wait_until([&] { return count_jobs(job_state::done) == round; }));
   }
 }
 
 TEST_F(queue_of_jobs, keeps_manual_claims_until_cancellation_or_timeout) {
-  auto mails = jobs();
+  auto mails = open_queue();
   EXPECT_FALSE(mails.claim({}).value());
   ASSERT_TRUE(mails.add("cancelled", "") && mails.add("late", "", {0, {}, 1ms}));
   const auto cancelled = mails.claim({}).value().value().handle;

@@ -28,7 +28,7 @@ namespace {
 namespace po = boost::program_options;
 using namespace std::chrono_literals;
 
-int fail(const quorate::error& why) {
+int report_failure(const quorate::error& why) {
   std::cerr << "queue_load: " << to_string(why) << '\n';
   return 1;
 }
@@ -36,11 +36,11 @@ int fail(const quorate::error& why) {
 class random_numbers {
 public:
   int below(int end) {
-    return std::uniform_int_distribution<int>{0, end - 1}(numbers_);
+    return std::uniform_int_distribution<int>{0, end - 1}(engine_);
   }
 
 private:
-  std::mt19937 numbers_{std::random_device{}()};
+  std::mt19937 engine_{std::random_device{}()};
 };
 
 /// Most jobs are short, and some fail.
@@ -58,12 +58,12 @@ quorate::result<std::string> do_job(const quorate::job& job) {
 /// Adds jobs while the `--adds-while` file exists. An unacknowledged add is retried under the same
 /// name.
 void add_jobs(quorate::queue jobs, const std::string& producer, const po::variables_map& line,
-              const std::atomic<bool>& ends) {
+              const std::atomic<bool>& stopping) {
   const auto file = line["adds-while"].as<std::string>();
   const std::string value(line["value-bytes"].as<std::size_t>(), 'v');
   const auto pause = std::chrono::milliseconds{line["pause-ms"].as<std::uint32_t>()};
   random_numbers rng;
-  for (int number = 1; !ends; ++number) {
+  for (int number = 1; !stopping; ++number) {
     if (::access(file.c_str(), F_OK) != 0) {
       std::this_thread::sleep_for(100ms);
       continue;
@@ -72,7 +72,7 @@ void add_jobs(quorate::queue jobs, const std::string& producer, const po::variab
     quorate::job_options options;
     options.priority = rng.below(3);
     options.delay = std::chrono::milliseconds{rng.below(10) == 0 ? rng.below(2'000) : 0};
-    for (auto added = jobs.add(name, value, options); !ends;
+    for (auto added = jobs.add(name, value, options); !stopping;
          added = jobs.add(name, value, options)) {
       if (added) {
         print_report_line("added " + name);
@@ -87,19 +87,20 @@ void add_jobs(quorate::queue jobs, const std::string& producer, const po::variab
 }
 
 /// Checks the queue's events, and keeps a schedule while `file` exists.
-int run_witness(quorate::client store, const std::string& file, const std::atomic<bool>& ends) {
+int run_history_checker(quorate::client store, const std::string& file,
+                        const std::atomic<bool>& stopping) {
   queue_witness witness{"chaos"};
   quorate::watch_options options;
   options.previous = true;
   auto events = store.watch(witness.keys(), options);
   if (!events)
-    return fail(events.error());
+    return report_failure(events.error());
   quorate::queue jobs{store, "chaos"};
   quorate::schedule_options turns;
   turns.all_missed = true;
   bool is_scheduled = false;
   print_report_line("looks");
-  while (!ends) {
+  while (!stopping) {
     const auto update = events->next(100ms);
     if (!update) {
       print_report_line("wrong: the witness is told of nothing more: " + to_string(update.error()));
@@ -119,16 +120,16 @@ int run_witness(quorate::client store, const std::string& file, const std::atomi
 /// Runs until SIGTERM.
 int run_until_signal(const quorate::client& store, const std::string& name,
                      const po::variables_map& line, const sigset_t& all_signals) {
-  std::atomic<bool> ends{false};
+  std::atomic<bool> stopping{false};
   const auto wait_for_end = [&] {
     int signal = 0;
     sigwait(&all_signals, &signal);
-    ends = true;
+    stopping = true;
   };
   if (line.count("witness") > 0) {
     std::thread waits{wait_for_end};
-    const auto result = run_witness(store, line["adds-while"].as<std::string>(), ends);
-    if (!ends)
+    const auto result = run_history_checker(store, line["adds-while"].as<std::string>(), stopping);
+    if (!stopping)
       std::_Exit(result);
     waits.join();
     return result;
@@ -145,11 +146,12 @@ int run_until_signal(const quorate::client& store, const std::string& name,
       made = jobs.work(at_a_time, do_job, options);
     }
     if (!made)
-      return fail(made.error());
+      return report_failure(made.error());
     workers.emplace(std::move(*made));
   }
   print_report_line("works " + std::to_string(::getpid()));
-  std::thread adds{[&] { add_jobs(jobs, name + '.' + std::to_string(::getpid()), line, ends); }};
+  std::thread adds{
+    [&] { add_jobs(jobs, name + '.' + std::to_string(::getpid()), line, stopping); }};
   wait_for_end();
   adds.join();
   if (workers)
@@ -158,7 +160,7 @@ int run_until_signal(const quorate::client& store, const std::string& name,
 }
 
 int run_as_client(const std::string& addresses, const quorate::node_options& like,
-                  const po::variables_map& line, const sigset_t& ends) {
+                  const po::variables_map& line, const sigset_t& stop_signals) {
   quorate::remote_options remote;
   for (std::size_t from = 0; from < addresses.size();) {
     const auto comma = std::min(addresses.find(',', from), addresses.size());
@@ -169,30 +171,30 @@ int run_as_client(const std::string& addresses, const quorate::node_options& lik
   remote.work_lease = like.work_lease;
   remote.deadline = 30s;
   auto cluster = quorate::remote_cluster::connect(remote);
-  return cluster ? run_until_signal(cluster->client(), like.name, line, ends)
-                 : fail(cluster.error());
+  return cluster ? run_until_signal(cluster->client(), like.name, line, stop_signals)
+                 : report_failure(cluster.error());
 }
 
 int run_with_node(const quorate::node_options& options, const po::variables_map& line,
-                  const sigset_t& ends) {
+                  const sigset_t& stop_signals) {
   auto node = quorate::node::start(options);
   if (!node)
-    return fail(node.error());
+    return report_failure(node.error());
   if (const auto joined = node->wait_until_joined(10min); !joined)
-    return fail(joined.error());
-  const auto result = run_until_signal(node->client(), options.name, line, ends);
+    return report_failure(joined.error());
+  const auto result = run_until_signal(node->client(), options.name, line, stop_signals);
   const auto stopped = node->stop();
-  return stopped ? result : fail(stopped.error());
+  return stopped ? result : report_failure(stopped.error());
 }
 
 } // namespace
 
 int main(int argc, char** argv) {
   // Block the signal before any thread starts, so that all threads inherit the mask.
-  sigset_t ends;
-  sigemptyset(&ends);
-  sigaddset(&ends, SIGTERM);
-  pthread_sigmask(SIG_BLOCK, &ends, nullptr);
+  sigset_t stop_signals;
+  sigemptyset(&stop_signals);
+  sigaddset(&stop_signals, SIGTERM);
+  pthread_sigmask(SIG_BLOCK, &stop_signals, nullptr);
 
   auto known = quorate::node_options_description();
   auto add = known.add_options();
@@ -205,11 +207,11 @@ int main(int argc, char** argv) {
   add("witness", "only looks at what happens, and has a schedule");
   const auto line = quorate::parse_command_line({argv + 1, argv + argc}, known);
   if (!line)
-    return fail(line.error());
+    return report_failure(line.error());
   const auto options = quorate::read_options<quorate::node_options>(*line);
   if (!options)
-    return fail(options.error());
+    return report_failure(options.error());
   return line->count("cluster") > 0
-           ? run_as_client((*line)["cluster"].as<std::string>(), *options, *line, ends)
-           : run_with_node(*options, *line, ends);
+           ? run_as_client((*line)["cluster"].as<std::string>(), *options, *line, stop_signals)
+           : run_with_node(*options, *line, stop_signals);
 }

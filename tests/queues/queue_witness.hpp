@@ -23,21 +23,22 @@ public:
 
 private:
   /// The changes of one write, by job name.
-  struct changes {
-    std::set<std::string> removed;
-    std::map<std::string, std::string> done; ///< Maps to the token in the job's result.
-    std::map<std::string, std::string> claims_ended;
+  struct write_changes {
+    std::set<std::string> removed_jobs;
+    std::map<std::string, std::string> result_token_by_job; ///< Maps to the token in the job's
+                                                            ///< result.
+    std::map<std::string, std::string> released_claim_tokens;
   };
 
   void record_event(const quorate::key_event& event);
   void check_write();
 
-  const std::string jobs_;
-  const std::string claims_;
-  changes current_write_; ///< Large writes come in several updates.
-  std::set<std::string> ever_added_;
-  std::set<std::string> ever_done_;
-  std::vector<std::string> faults_;
+  const std::string jobs_prefix_;
+  const std::string claims_prefix_;
+  write_changes current_write_; ///< Large writes come in several updates.
+  std::set<std::string> all_added_jobs_;
+  std::set<std::string> all_completed_jobs_;
+  std::vector<std::string> violations_;
 };
 
 /// Prints a line with a single write, so that lines from different threads don't interleave.

@@ -26,14 +26,14 @@ protected:
     for (std::uint64_t passed = 0; passed < ms; passed += 10) {
       auto effects = worker->take_effects(leader.now_ms, leader.wall_ms);
       for (auto& each : effects.jobs_to_start)
-        started[each.job.claim.name] = each.id;
-      lost.insert(effects.lost_attempts.begin(), effects.lost_attempts.end());
+        started_attempts[each.job.claim.name] = each.id;
+      lost_attempts.insert(effects.lost_attempts.begin(), effects.lost_attempts.end());
       problems.insert(problems.end(), effects.problems.begin(), effects.problems.end());
       for (auto& [id, request] : effects.requests)
         send(id, std::move(request));
       leader.run_for(10);
       for (auto& [number, reply] : std::exchange(leader.replies, {}))
-        worker->on_store_reply(polls_.at(number),
+        worker->on_store_reply(request_ids_by_poll_.at(number),
                                reply ? sharding::store_response{kv::store_reply{std::move(*reply)}}
                                      : reply.error(),
                                leader.now_ms);
@@ -43,8 +43,8 @@ protected:
   fake_leader leader;
   const lease_id lease = leader.new_worker("w", 0).lease;
   std::optional<queue_worker> worker;
-  std::map<std::string, attempt_id> started;
-  std::set<attempt_id> lost;
+  std::map<std::string, attempt_id> started_attempts;
+  std::set<attempt_id> lost_attempts;
   std::vector<error> problems;
 
 private:
@@ -65,63 +65,65 @@ private:
         kv::txn_read_reply{leader.store.execute_read_only_txn(reads->transaction).value(), {}}});
     if (!GetParam())
       return answer(make_error(errc::feature_level_too_low));
-    polls_[leader.send(std::get<kv::poll_request>(read))] = id;
+    request_ids_by_poll_[leader.send_poll(std::get<kv::poll_request>(read))] = id;
   }
 
-  std::map<std::uint64_t, queue_worker::request_id> polls_;
+  std::map<std::uint64_t, queue_worker::request_id> request_ids_by_poll_;
 };
 
 TEST_P(a_worker, fails_only_the_job_whose_result_is_too_large) {
   for (const auto* name : {"large", "small", "failing", "next"})
-    leader.add(name);
+    leader.enqueue_job(name);
   run_for(500);
-  ASSERT_EQ(started.size(), 3U);
-  worker->on_handler_returned(started.at("large"), std::string(limits::job_bytes_max + 1, 'x'));
-  worker->on_handler_returned(started.at("small"), std::string(limits::job_bytes_max, 'x'));
-  worker->on_handler_returned(started.at("failing"),
+  ASSERT_EQ(started_attempts.size(), 3U);
+  worker->on_handler_returned(started_attempts.at("large"),
+                              std::string(limits::job_bytes_max + 1, 'x'));
+  worker->on_handler_returned(started_attempts.at("small"),
+                              std::string(limits::job_bytes_max, 'x'));
+  worker->on_handler_returned(started_attempts.at("failing"),
                               make_error(errc::invalid_argument, "no\nreally"));
   run_for(1'000);
   EXPECT_NE(leader.value_of(leader.keys.failed_key("large")).find("1 MiB"), std::string::npos);
   EXPECT_EQ(leader.value_of(leader.keys.failed_key("failing")), "no\n0 1 0 x");
-  EXPECT_TRUE(leader.has(leader.keys.done_key("small")));
-  EXPECT_EQ(started.count("next"), 1U);
+  EXPECT_TRUE(leader.has_key(leader.keys.done_key("small")));
+  EXPECT_EQ(started_attempts.count("next"), 1U);
 }
 
 TEST_P(a_worker, fails_a_job_at_its_timeout_and_keeps_the_slot_until_the_handler_returns) {
   leader.write(add_job(leader.keys, "slow", {0, 0, 0, "x"}, 1'000));
   run_for(900);
-  EXPECT_TRUE(lost.empty());
+  EXPECT_TRUE(lost_attempts.empty());
   run_for(500);
-  EXPECT_EQ(lost, std::set{started.at("slow")});
+  EXPECT_EQ(lost_attempts, std::set{started_attempts.at("slow")});
   EXPECT_NE(leader.value_of(leader.keys.failed_key("slow")).find("timed out"), std::string::npos);
   EXPECT_EQ(worker->free_slots(), 2U);
-  worker->on_handler_returned(started.at("slow"), std::string{"late"});
+  worker->on_handler_returned(started_attempts.at("slow"), std::string{"late"});
   run_for(500);
-  EXPECT_FALSE(leader.has(leader.keys.done_key("slow")));
+  EXPECT_FALSE(leader.has_key(leader.keys.done_key("slow")));
 }
 
 TEST_P(a_worker, learns_of_a_cancellation_also_while_it_drains) {
-  leader.add("job");
+  leader.enqueue_job("job");
   run_for(500);
   worker->drain();
-  leader.add("later");
+  leader.enqueue_job("later");
   run_for(500);
   leader.write(
     {{}, {erase(leader.keys.claim_key("job")), erase(leader.keys.waiting_key("job"))}, {}});
   run_for(500);
-  EXPECT_EQ(lost, std::set{started.at("job")});
+  EXPECT_EQ(lost_attempts, std::set{started_attempts.at("job")});
   EXPECT_FALSE(worker->is_drained());
-  worker->on_handler_returned(started.at("job"), std::string{});
+  worker->on_handler_returned(started_attempts.at("job"), std::string{});
   run_for(1'000);
   EXPECT_TRUE(worker->is_drained());
-  EXPECT_EQ(started.count("later"), 0U);
-  EXPECT_FALSE(leader.has(leader.keys.claim_key("later")));
+  EXPECT_EQ(started_attempts.count("later"), 0U);
+  EXPECT_FALSE(leader.has_key(leader.keys.claim_key("later")));
 }
 
 TEST_P(a_worker, releases_a_claim_whose_job_was_deleted) {
   leader.write({{}, {put(leader.keys.claim_key("orphan"), std::string{"w"}, lease)}, {}});
   run_for(2'000);
-  EXPECT_FALSE(leader.has(leader.keys.claim_key("orphan")));
+  EXPECT_FALSE(leader.has_key(leader.keys.claim_key("orphan")));
 }
 
 TEST_P(a_worker, runs_schedules_and_reports_a_missing_time_zone_once) {
@@ -133,7 +135,7 @@ TEST_P(a_worker, runs_schedules_and_reports_a_missing_time_zone_once) {
                   {}});
   const auto name = scheduled_job_name("tick", leader.wall_ms);
   run_for(3'000);
-  EXPECT_EQ(started.count(name), 1U);
+  EXPECT_EQ(started_attempts.count(name), 1U);
   ASSERT_EQ(problems.size(), 1U);
   EXPECT_NE(problems[0].message.find("Europe/Berlin"), std::string::npos);
 }

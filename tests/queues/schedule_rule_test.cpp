@@ -8,15 +8,15 @@
 namespace quorate::queues {
 namespace {
 
-std::shared_ptr<const time_zone> system_zone(const std::string& name) {
+std::shared_ptr<const time_zone> load_system_time_zone(const std::string& name) {
   cctz::time_zone zone;
   return cctz::load_time_zone(name, &zone) ? std::make_shared<const time_zone>(zone) : nullptr;
 }
 
 /// The next three occurrences after midnight UTC of that day.
-std::string occurrences(const std::string& text,
-                        cctz::civil_day after = cctz::civil_day{2027, 1, 1}) {
-  const auto rule = schedule_rule::parse(text, system_zone);
+std::string next_three_occurrences(const std::string& text,
+                                   cctz::civil_day after = cctz::civil_day{2027, 1, 1}) {
+  const auto rule = schedule_rule::parse(text, load_system_time_zone);
   if (!rule)
     return rule.error().message;
   std::string out;
@@ -43,29 +43,30 @@ TEST(a_rule, is_stored_in_the_syntax_of_0_3_0) {
 }
 
 TEST(a_rule, names_last_days_and_numbered_weekdays) {
-  EXPECT_EQ(occurrences("0 6 L * *"), "01-31 06:00, 02-28 06:00, 03-31 06:00");
-  EXPECT_EQ(occurrences("0 6 * * 5L"), "01-29 06:00, 02-26 06:00, 03-26 06:00");
-  EXPECT_EQ(occurrences("0 6 * * L5"), occurrences("0 6 * * 5L"));
-  EXPECT_EQ(occurrences("0 6 ? * tue#2"), "01-12 06:00, 02-09 06:00, 03-09 06:00");
+  EXPECT_EQ(next_three_occurrences("0 6 L * *"), "01-31 06:00, 02-28 06:00, 03-31 06:00");
+  EXPECT_EQ(next_three_occurrences("0 6 * * 5L"), "01-29 06:00, 02-26 06:00, 03-26 06:00");
+  EXPECT_EQ(next_three_occurrences("0 6 * * L5"), next_three_occurrences("0 6 * * 5L"));
+  EXPECT_EQ(next_three_occurrences("0 6 ? * tue#2"), "01-12 06:00, 02-09 06:00, 03-09 06:00");
 }
 
 TEST(a_rule, matches_day_or_weekday_unless_one_starts_with_a_star) {
-  EXPECT_EQ(occurrences("0 6 2 * mon"), "01-02 06:00, 01-04 06:00, 01-11 06:00");
-  EXPECT_EQ(occurrences("0 6 */2 * mon"), "01-11 06:00, 01-25 06:00, 02-01 06:00");
+  EXPECT_EQ(next_three_occurrences("0 6 2 * mon"), "01-02 06:00, 01-04 06:00, 01-11 06:00");
+  EXPECT_EQ(next_three_occurrences("0 6 */2 * mon"), "01-11 06:00, 01-25 06:00, 02-01 06:00");
 }
 
 TEST(a_rule, with_a_huge_step_keeps_its_first_value) {
-  EXPECT_EQ(occurrences("59/2147483647 * * * *"), "01-01 00:59, 01-01 01:59, 01-01 02:59");
+  EXPECT_EQ(next_three_occurrences("59/2147483647 * * * *"),
+            "01-01 00:59, 01-01 01:59, 01-01 02:59");
 }
 
 TEST(a_rule, fires_once_a_day_when_the_clocks_change) {
-  EXPECT_EQ(occurrences("30 2 * * * Europe/Berlin", cctz::civil_day{2027, 3, 27}),
+  EXPECT_EQ(next_three_occurrences("30 2 * * * Europe/Berlin", cctz::civil_day{2027, 3, 27}),
             "03-27 01:30, 03-28 01:00, 03-29 00:30");
-  EXPECT_EQ(occurrences("30 2 * * * Europe/Berlin", cctz::civil_day{2027, 10, 30}),
+  EXPECT_EQ(next_three_occurrences("30 2 * * * Europe/Berlin", cctz::civil_day{2027, 10, 30}),
             "10-30 00:30, 10-31 00:30, 11-01 01:30");
 }
 
-TEST(a_rule, that_is_refused_gets_its_cause) {
+TEST(a_rule, reports_why_it_is_invalid) {
   for (const auto& [typed, cause] : {std::pair{"0 */5 * * * *", "seconds"},
                                      {"0 0 12 * * MON", "seconds"},
                                      {"0 0 15W * *", "nearest weekday"},
@@ -77,7 +78,8 @@ TEST(a_rule, that_is_refused_gets_its_cause) {
                                      {"TZ=UTC 0 0 * * * UTC", "twice"},
                                      {"every 10ms", "one second"},
                                      {"", "five cron fields"}})
-    EXPECT_NE(occurrences(typed).find(cause), std::string::npos) << occurrences(typed);
+    EXPECT_NE(next_three_occurrences(typed).find(cause), std::string::npos)
+      << next_three_occurrences(typed);
 }
 
 } // namespace

@@ -15,13 +15,13 @@ namespace quorate::repository {
 
 namespace {
 
-std::vector<std::string> words_of(const std::string& text) {
+std::vector<std::string> split_words(const std::string& text) {
   std::istringstream in{text};
   return {std::istream_iterator<std::string>{in}, {}};
 }
 
 /// Returns the first capture group of every match in `line`.
-std::vector<std::string> matches_in(const std::string& line, const std::regex& pattern) {
+std::vector<std::string> find_all_captures(const std::string& line, const std::regex& pattern) {
   std::vector<std::string> all;
   for (std::sregex_iterator i{line.begin(), line.end(), pattern}, end; i != end; ++i)
     all.push_back((*i)[1].str());
@@ -31,8 +31,8 @@ std::vector<std::string> matches_in(const std::string& line, const std::regex& p
 // -- code spans -----------------------------------------------------------------------------------
 
 /// Returns the subcommand at `tokens[first]` if it doesn't exist, or else an empty string.
-std::string unknown_subcommand(const std::vector<std::string>& tokens, std::size_t first,
-                               const tree_names& known) {
+std::string find_unknown_subcommand(const std::vector<std::string>& tokens, std::size_t first,
+                                    const source_tree_names& known) {
   static const std::regex plain{"[a-z]+"};
   if (first >= tokens.size() || !std::regex_match(tokens[first], plain)
       || known.subcommands.count(tokens[first]) != 0)
@@ -48,7 +48,8 @@ std::string unknown_subcommand(const std::vector<std::string>& tokens, std::size
 }
 
 /// Returns whether `name` exists relative to the root or to the page, or as the suffix of a path.
-bool is_file(const std::string& path, std::string name, const tree_names& known) {
+bool file_exists_in_tree(const std::string& path, std::string name,
+                         const source_tree_names& known) {
   while (!name.empty() && name.back() == '/')
     name.pop_back();
   const auto folder = std::filesystem::path{path}.parent_path();
@@ -62,7 +63,7 @@ bool is_file(const std::string& path, std::string name, const tree_names& known)
 }
 
 /// Returns whether the token looks like a source file, or like a path in the source tree.
-bool names_a_file(const std::string& token, const tree_names& known) {
+bool looks_like_file_path(const std::string& token, const source_tree_names& known) {
   static const std::regex source{R"([\w./-]+\.(hpp|cpp|md|pml|cmake|py))"};
   static const std::regex in_a_folder{R"(([\w.-]+)/[\w./-]*)"};
   std::smatch match;
@@ -75,45 +76,47 @@ bool is_third_party_name(const std::string& token) {
 }
 
 /// Returns a message if the token names something that doesn't exist, or else an empty string.
-std::string check_token(const std::string& path, const std::string& token,
-                        const tree_names& known) {
+std::string check_code_span_token(const std::string& path, const std::string& token,
+                                  const source_tree_names& known) {
   static const std::regex option{R"(\[?(--[a-z][a-z0-9-]+).*)"};
   static const std::regex member{R"((?:\w+::)*(\w+::\w+)(\(.*)?)"};
   static const std::regex snake{R"(([A-Za-z][A-Za-z0-9]*(_[A-Za-z0-9]+)+)(\(\)|\{.*)?)"};
   std::smatch match;
-  if (names_a_file(token, known))
-    return is_file(path, token, known) ? "" : "no such file: " + token;
+  if (looks_like_file_path(token, known))
+    return file_exists_in_tree(path, token, known) ? "" : "no such file: " + token;
   if (std::regex_match(token, match, option))
     return known.options.count(match[1]) != 0 ? "" : "no such option: " + match[1].str();
   if (std::regex_match(token, match, member) && !is_third_party_name(token))
-    return known.members.count(match[1]) != 0 ? "" : "no such name: " + token;
+    return known.qualified_names.count(match[1]) != 0 ? "" : "no such name: " + token;
   if (std::regex_match(token, match, snake))
     return known.identifiers.count(match[1]) != 0 ? "" : "no such name: " + match[1].str();
   return {};
 }
 
-class span_checker {
+class code_span_checker {
 public:
-  span_checker(const std::string& path, const tree_names& known) : path_(path), known_(known) {
+  code_span_checker(const std::string& path, const source_tree_names& known)
+    : path_(path),
+      known_(known) {
     // nop
   }
 
   void check(int line, const std::string& span) {
-    const auto tokens = words_of(span);
+    const auto tokens = split_words(span);
     for (std::size_t i = 0; i < tokens.size(); ++i) {
       if (tokens[i] == "quorate" || tokens[i] == "build/release/apps/quorate/quorate")
-        if (const auto verb = unknown_subcommand(tokens, i + 1, known_); !verb.empty())
-          found.push_back({path_, line, "the command has no such verb: " + verb});
-      if (const auto problem = check_token(path_, tokens[i], known_); !problem.empty())
-        found.push_back({path_, line, problem});
+        if (const auto verb = find_unknown_subcommand(tokens, i + 1, known_); !verb.empty())
+          problems.push_back({path_, line, "the command has no such verb: " + verb});
+      if (const auto problem = check_code_span_token(path_, tokens[i], known_); !problem.empty())
+        problems.push_back({path_, line, problem});
     }
   }
 
-  findings found;
+  findings problems;
 
 private:
   const std::string& path_;
-  const tree_names& known_;
+  const source_tree_names& known_;
 };
 
 // -- headings -------------------------------------------------------------------------------------
@@ -132,9 +135,10 @@ std::string anchor_of(const std::string& heading) {
 
 } // namespace
 
-findings check_code_spans(const std::string& path, std::string_view text, const tree_names& known) {
+findings check_code_spans(const std::string& path, std::string_view text,
+                          const source_tree_names& known) {
   static const std::regex span{"`([^`]+)`"};
-  span_checker checker{path, known};
+  code_span_checker checker{path, known};
   std::string language;
   bool in_code = false;
   int number = 0;
@@ -144,17 +148,17 @@ findings check_code_spans(const std::string& path, std::string_view text, const 
       in_code = !in_code;
       language = line.substr(3);
     } else if (!in_code) {
-      for (const auto& x : matches_in(line, span))
+      for (const auto& x : find_all_captures(line, span))
         checker.check(number, x);
     } else if (language == "sh") {
       checker.check(number, line.substr(0, line.find(" #")));
     }
   }
-  return checker.found;
+  return checker.problems;
 }
 
-findings check_named_pages(const std::string& path, std::string_view text,
-                           const tree_names& known) {
+findings check_doc_references(const std::string& path, std::string_view text,
+                              const source_tree_names& known) {
   static const std::regex page{R"(\b(docs/(?:adr/\d{4}|[\w/.-]*\w)))"};
   findings result;
   int number = 0;
@@ -162,7 +166,7 @@ findings check_named_pages(const std::string& path, std::string_view text,
     ++number;
     if (line.find("docs/") == std::string::npos)
       continue;
-    for (const auto& name : matches_in(line, page)) {
+    for (const auto& name : find_all_captures(line, page)) {
       const auto found = known.files.lower_bound(name); // An ADR is referenced by its number only.
       const bool is_there = found != known.files.end()
                             && (*found == name
@@ -198,7 +202,7 @@ findings check_anchors(const std::string& path, std::string_view text,
   int number = 0;
   for (const auto& line : lines_of(text)) {
     ++number;
-    for (const auto& target : matches_in(line, link)) {
+    for (const auto& target : find_all_captures(line, link)) {
       const auto hash = target.find('#');
       const auto page = (std::filesystem::path{path}.parent_path() / target.substr(0, hash))
                           .lexically_normal()
@@ -211,12 +215,13 @@ findings check_anchors(const std::string& path, std::string_view text,
   return result;
 }
 
-findings check_figures(const std::string& path, std::string_view text, std::string_view source) {
+findings check_performance_figures(const std::string& path, std::string_view text,
+                                   std::string_view source) {
   static const std::regex figure{R"(\|\s*([0-9][0-9,.]*)[^|]*(?=\|))"};
   static const std::regex any{R"(([0-9][0-9,.]*))"};
   std::vector<std::set<std::string>> known;
   for (const auto& line : lines_of(source)) {
-    const auto numbers = matches_in(line, any);
+    const auto numbers = find_all_captures(line, any);
     known.emplace_back(numbers.begin(), numbers.end());
   }
   findings result;
@@ -226,7 +231,7 @@ findings check_figures(const std::string& path, std::string_view text, std::stri
     ++number;
     if (starts_with(line, "## "))
       inside = line == "## Performance";
-    const auto row = inside ? matches_in(line, figure) : std::vector<std::string>{};
+    const auto row = inside ? find_all_captures(line, figure) : std::vector<std::string>{};
     const auto has_all = [&row](const std::set<std::string>& numbers) {
       return std::all_of(row.begin(), row.end(),
                          [&](const std::string& x) { return numbers.count(x) != 0; });
@@ -237,12 +242,13 @@ findings check_figures(const std::string& path, std::string_view text, std::stri
   return result;
 }
 
-findings check_quantities(const std::string& path, std::string_view text, std::string_view source) {
+findings check_table_quantities(const std::string& path, std::string_view text,
+                                std::string_view source) {
   static const std::regex quantity{
     R"(([0-9][0-9,.]* (?:KiB|MiB|GiB|MB|GB)\b|[0-9]+(?:,[0-9]{3})+))"};
   std::set<std::string> known;
   for (const auto& line : lines_of(source))
-    for (const auto& x : matches_in(line, quantity))
+    for (const auto& x : find_all_captures(line, quantity))
       known.insert(x);
   findings result;
   int number = 0;
@@ -250,7 +256,7 @@ findings check_quantities(const std::string& path, std::string_view text, std::s
     ++number;
     if (!starts_with(line, "|"))
       continue;
-    for (const auto& x : matches_in(line, quantity))
+    for (const auto& x : find_all_captures(line, quantity))
       if (known.count(x) == 0)
         result.push_back({path, number, "its source doesn't say " + x});
   }

@@ -13,8 +13,8 @@ namespace {
 using message_list = std::vector<std::string>;
 
 /// Returns the names of a small tree with a class, an enum, a script and the command reference.
-tree_names small_tree() {
-  tree_names known;
+source_tree_names make_sample_source_names() {
+  source_tree_names known;
   collect_names("runtime/driver/driver.hpp",
                 "namespace quorate::driver {\n"
                 "class QUORATE_LOCAL driver final : public base::thing {\n"
@@ -33,55 +33,56 @@ tree_names small_tree() {
   return known;
 }
 
-message_list span_findings(const std::string& text) {
+message_list code_span_errors(const std::string& text) {
   message_list all;
-  for (const auto& found : check_code_spans("docs/x.md", text, small_tree()))
+  for (const auto& found : check_code_spans("docs/x.md", text, make_sample_source_names()))
     all.push_back(found.what);
   return all;
 }
 
 TEST(code_spans, that_name_existing_things_are_accepted) {
   EXPECT_EQ(
-    span_findings("`driver::hand_over_to`, `driver::marker_`, `errc::no_leader`, `driver.hpp`,\n"
-                  "`runtime/driver`, `runtime/driver/`, `raft.md`, `scripts/test --long`,\n"
-                  "`quorate node explain n3`, `quorate status`, `quorate node`, `no_leader`,\n"
-                  "`driver::run(x)`, `std::some_thing`, `n1.pem`, `a/b`, `word`\n"),
+    code_span_errors("`driver::hand_over_to`, `driver::marker_`, `errc::no_leader`, `driver.hpp`,\n"
+                     "`runtime/driver`, `runtime/driver/`, `raft.md`, `scripts/test --long`,\n"
+                     "`quorate node explain n3`, `quorate status`, `quorate node`, `no_leader`,\n"
+                     "`driver::run(x)`, `std::some_thing`, `n1.pem`, `a/b`, `word`\n"),
     message_list{});
 }
 
 TEST(code_spans, that_name_a_missing_file_are_found) {
-  EXPECT_EQ(span_findings("see\n`store.hpp`"), message_list{"no such file: store.hpp"});
-  EXPECT_EQ(span_findings("`runtime/raft/`"), message_list{"no such file: runtime/raft/"});
+  EXPECT_EQ(code_span_errors("see\n`store.hpp`"), message_list{"no such file: store.hpp"});
+  EXPECT_EQ(code_span_errors("`runtime/raft/`"), message_list{"no such file: runtime/raft/"});
 }
 
 TEST(code_spans, that_name_a_missing_function_are_found) {
   // Parameter types and called functions aren't members.
-  EXPECT_EQ(span_findings("`driver::hand_over`"), message_list{"no such name: driver::hand_over"});
-  EXPECT_EQ(span_findings("`driver::other_function`"),
+  EXPECT_EQ(code_span_errors("`driver::hand_over`"),
+            message_list{"no such name: driver::hand_over"});
+  EXPECT_EQ(code_span_errors("`driver::other_function`"),
             message_list{"no such name: driver::other_function"});
-  EXPECT_EQ(span_findings("`errc::no_luck`"), message_list{"no such name: errc::no_luck"});
+  EXPECT_EQ(code_span_errors("`errc::no_luck`"), message_list{"no such name: errc::no_luck"});
 }
 
 TEST(code_spans, that_name_a_missing_error_metric_or_option_are_found) {
-  EXPECT_EQ(span_findings("`no_luck`"), message_list{"no such name: no_luck"});
-  EXPECT_EQ(span_findings("`quorate_luck_total{a=\"b\"}`"),
+  EXPECT_EQ(code_span_errors("`no_luck`"), message_list{"no such name: no_luck"});
+  EXPECT_EQ(code_span_errors("`quorate_luck_total{a=\"b\"}`"),
             message_list{"no such name: quorate_luck_total"});
-  EXPECT_EQ(span_findings("`gone_function()`"), message_list{"no such name: gone_function"});
-  EXPECT_EQ(span_findings("`gone_option`"), message_list{"no such name: gone_option"});
-  EXPECT_EQ(span_findings("`scripts/test --short=1`"), message_list{"no such option: --short"});
+  EXPECT_EQ(code_span_errors("`gone_function()`"), message_list{"no such name: gone_function"});
+  EXPECT_EQ(code_span_errors("`gone_option`"), message_list{"no such name: gone_option"});
+  EXPECT_EQ(code_span_errors("`scripts/test --short=1`"), message_list{"no such option: --short"});
 }
 
 TEST(code_spans, that_name_a_missing_verb_are_found_in_examples_too) {
-  EXPECT_EQ(span_findings("`quorate node why n3`"),
+  EXPECT_EQ(code_span_errors("`quorate node why n3`"),
             message_list{"the command has no such verb: node why"});
-  EXPECT_EQ(span_findings("```sh\nquorate stats  # quorate luck\n```\n"),
+  EXPECT_EQ(code_span_errors("```sh\nquorate stats  # quorate luck\n```\n"),
             message_list{"the command has no such verb: stats "});
-  EXPECT_EQ(span_findings("```text\nquorate stats\n```\n"), message_list{});
+  EXPECT_EQ(code_span_errors("```text\nquorate stats\n```\n"), message_list{});
 }
 
 TEST(pages, that_code_references_must_exist) {
   const auto found = [](const std::string& text) {
-    return check_named_pages("a.cpp", text, small_tree()).size();
+    return check_doc_references("a.cpp", text, make_sample_source_names()).size();
   };
   EXPECT_EQ(found("// See docs/raft.md. And (docs/adr/0003), docs/.\n"), 0U);
   EXPECT_EQ(found("// See docs/kv.md.\n"), 1U);
@@ -108,8 +109,8 @@ TEST(anchors, must_match_a_heading) {
 TEST(figures, must_match_their_source) {
   const std::string source = "| puts | 5,449 | 51,755 |\n| reads | 7,438 |\n";
   const auto found = [&source](const std::string& row) {
-    return check_figures("README.md",
-                         "## Limits\n| 1 |\n## Performance\n" + row + "\n## End\n| 2 |\n", source)
+    return check_performance_figures(
+             "README.md", "## Limits\n| 1 |\n## Performance\n" + row + "\n## End\n| 2 |\n", source)
       .size();
   };
   EXPECT_EQ(found("| puts of 64 | 51,755 | 5,449 us |"), 0U);
@@ -121,7 +122,7 @@ TEST(figures, must_match_their_source) {
 TEST(quantities, must_match_their_source) {
   const std::string source = "A key has 1 KiB, 0.7 GB are 1,000,000 keys; 4 GiB.\n";
   const auto found = [&source](const std::string& row) {
-    return check_quantities("README.md", "In 9 ms.\n" + row + "\n", source).size();
+    return check_table_quantities("README.md", "In 9 ms.\n" + row + "\n", source).size();
   };
   EXPECT_EQ(found("| keys: 1 KiB, 9 of them | 1,000,000 in [0.7 GB](a.md) |"), 0U);
   EXPECT_EQ(found("| keys | 2 KiB |"), 1U);

@@ -37,7 +37,7 @@ std::vector<std::string> tokens_of(std::string_view code) {
 /// Reads which names a class, an enum or a namespace declares.
 class scope_parser {
 public:
-  explicit scope_parser(std::set<std::string>& members) : members_(members) {
+  explicit scope_parser(std::set<std::string>& members) : qualified_names_(members) {
     // nop
   }
 
@@ -52,9 +52,9 @@ private:
   void consume(const std::string& before, const std::string& token, const std::string& after) {
     static const std::set<std::string> keywords{"class", "struct", "enum", "union", "namespace"};
     if (token == "{") {
-      if (!name_.empty())
-        declare(name_);
-      open_scopes_.push_back(name_);
+      if (!next_scope_name_.empty())
+        declare(next_scope_name_);
+      open_scopes_.push_back(next_scope_name_);
       end_statement();
     } else if (token == "}") {
       if (!open_scopes_.empty())
@@ -63,42 +63,42 @@ private:
     } else if (token == ";" || token == "(" || token == "=" || token == ">") {
       end_statement();
     } else if (token == ":") {
-      in_bases_ = true;
+      in_base_clause_ = true;
     } else if (keywords.count(token) != 0) {
-      in_type_ = true;
+      in_type_header_ = true;
     } else if (is_identifier_char(token.front())) {
-      if (in_type_ && !in_bases_ && token != "final")
-        name_ = token;
-      else if (declares(before, after))
+      if (in_type_header_ && !in_base_clause_ && token != "final")
+        next_scope_name_ = token;
+      else if (is_declaration_context(before, after))
         declare(token);
     }
   }
 
-  static bool declares(const std::string& before, const std::string& after) {
+  static bool is_declaration_context(const std::string& before, const std::string& after) {
     return before != "::" && before != "." && before != "->" && after.size() == 1
            && std::string_view{"(;={,[):}"}.find(after) != std::string_view::npos;
   }
 
   void declare(const std::string& name) {
     if (!open_scopes_.empty() && !open_scopes_.back().empty())
-      members_.insert(open_scopes_.back() + "::" + name);
+      qualified_names_.insert(open_scopes_.back() + "::" + name);
   }
 
   void end_statement() {
-    name_.clear();
-    in_type_ = in_bases_ = false;
+    next_scope_name_.clear();
+    in_type_header_ = in_base_clause_ = false;
   }
 
-  std::set<std::string>& members_;
+  std::set<std::string>& qualified_names_;
   /// The open scopes; functions and initializers have an empty name.
   std::vector<std::string> open_scopes_;
-  std::string name_; ///< The name of the type whose body opens next.
-  bool in_type_ = false;
-  bool in_bases_ = false;
+  std::string next_scope_name_; ///< The name of the type whose body opens next.
+  bool in_type_header_ = false;
+  bool in_base_clause_ = false;
 };
 
 /// Returns whether the page is generated. Other tests keep these pages in sync with the code.
-bool is_generated(const std::string& path) {
+bool is_generated_page(const std::string& path) {
   return path == "docs/command.md" || path == "docs/options.md" || path == "docs/metrics.md"
          || path == "docs/errors.md";
 }
@@ -109,7 +109,7 @@ std::size_t end_of_word(std::string_view text, std::size_t at, bool with_hyphens
   return at;
 }
 
-void collect_words(std::string_view text, tree_names& into) {
+void collect_identifiers_and_options(std::string_view text, source_tree_names& into) {
   for (std::size_t i = 0; i < text.size(); ++i) {
     const bool is_option = text[i] == '-' && i > 0 && text[i - 1] == '-';
     const bool is_literal = text[i] == '"';
@@ -126,7 +126,7 @@ void collect_words(std::string_view text, tree_names& into) {
 }
 
 /// Collects CMake target names with the prefix `quorate::`.
-void collect_targets(std::string_view text, std::set<std::string>& into) {
+void collect_cmake_targets(std::string_view text, std::set<std::string>& into) {
   constexpr std::string_view scope = "quorate::";
   for (auto at = text.find(scope); at != std::string_view::npos; at = text.find(scope, at + 1))
     into.emplace(text.substr(at, end_of_word(text, at + scope.size(), false) - at));
@@ -142,21 +142,21 @@ void collect_subcommands(std::string_view text, std::set<std::string>& into) {
 
 } // namespace
 
-void collect_names(const std::string& path, std::string_view text, tree_names& into) {
+void collect_names(const std::string& path, std::string_view text, source_tree_names& into) {
   const std::filesystem::path file{path};
   for (auto part = file; !part.empty(); part = part.parent_path())
     into.files.insert(part.generic_string());
-  if (file.extension() == ".md" && !is_generated(path))
+  if (file.extension() == ".md" && !is_generated_page(path))
     return;
   if (path == "docs/command.md")
     collect_subcommands(text, into.subcommands);
   if (file.extension() != ".cpp" && file.extension() != ".hpp") {
-    collect_targets(text, into.members);
-    return collect_words(text, into);
+    collect_cmake_targets(text, into.qualified_names);
+    return collect_identifiers_and_options(text, into);
   }
   const auto code = without_comments(text);
-  collect_words(code, into);
-  scope_parser{into.members}.read(tokens_of(code));
+  collect_identifiers_and_options(code, into);
+  scope_parser{into.qualified_names}.read(tokens_of(code));
 }
 
 } // namespace quorate::repository

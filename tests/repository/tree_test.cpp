@@ -170,9 +170,9 @@ TEST(tree, has_each_folder_of_sources_in_the_table_of_modules) {
 }
 
 /// All that a document may name.
-const tree_names& names_here() {
+const source_tree_names& names_here() {
   static const auto all = [] {
-    tree_names known;
+    source_tree_names known;
     for (const auto& file : tree())
       collect_names(file.path, file.text, known);
     return known;
@@ -187,7 +187,7 @@ TEST(tree, has_code_that_names_pages_that_are_there) {
       return !has_extension(file, ".md") && file.path.rfind("tests/repository/", 0) != 0;
     },
     [](const std::string& path, std::string_view text) {
-      return check_named_pages(path, text, names_here());
+      return check_doc_references(path, text, names_here());
     });
 }
 
@@ -205,9 +205,9 @@ TEST(tree, has_a_readme_with_the_figures_of_their_source) {
   const auto performance = text_of("docs/performance.md");
   const auto operating = text_of("docs/operating.md");
   ASSERT_TRUE(readme && performance && operating);
-  for (const auto& found : check_figures("README.md", *readme, *performance))
+  for (const auto& found : check_performance_figures("README.md", *readme, *performance))
     ADD_FAILURE() << found;
-  for (const auto& found : check_quantities("README.md", *readme, *operating + *performance))
+  for (const auto& found : check_table_quantities("README.md", *readme, *operating + *performance))
     ADD_FAILURE() << found;
 }
 

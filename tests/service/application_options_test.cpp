@@ -20,11 +20,11 @@ protected:
 
   result<application_settings> read(const std::vector<std::string>& args) const {
     return read_application_options(args, custom_options_, [this](const std::string& name) {
-      const auto found = variables_.find(name);
-      return found != variables_.end() ? std::optional{found->second} : std::nullopt;
+      const auto found = environment_.find(name);
+      return found != environment_.end() ? std::optional{found->second} : std::nullopt;
     });
   }
-  std::string failure(const std::vector<std::string>& args) const {
+  std::string parse_error_message(const std::vector<std::string>& args) const {
     const auto done = read(args);
     return done ? "" : done.error().message;
   }
@@ -32,7 +32,7 @@ protected:
   const std::string file_ = ::testing::TempDir() + "application_options.conf";
   const std::vector<application_option> custom_options_{
     {"web", "127.0.0.1:8080", "Where it answers."}, {"team-name", "a", "Whose it is."}};
-  std::map<std::string, std::string> variables_;
+  std::map<std::string, std::string> environment_;
 };
 
 TEST_F(application_options, combine_with_node_options) {
@@ -47,7 +47,8 @@ TEST_F(application_options, combine_with_node_options) {
 
 TEST_F(application_options, prefer_arguments_to_variables_to_files) {
   std::ofstream{file_} << "name = n1\n web = in file\nteam-name = in file\nhttp = 127.0.0.1:1\n";
-  variables_ = {{"QUORATE_CONFIG", file_}, {"QUORATE_WEB", "variable"}, {"QUORATE_TEAM_NAME", ""}};
+  environment_ = {
+    {"QUORATE_CONFIG", file_}, {"QUORATE_WEB", "variable"}, {"QUORATE_TEAM_NAME", ""}};
   const auto settings = read({});
   ASSERT_TRUE(settings) << to_string(settings.error());
   EXPECT_EQ(settings->node.name, "n1");
@@ -69,13 +70,17 @@ TEST_F(application_options, accept_single_dashes_and_values_that_look_like_optio
 }
 
 TEST_F(application_options, report_invalid_arguments) {
-  EXPECT_EQ(failure({"--nmae", "n1"}), "There is no option '--nmae'; did you mean '--name'?");
-  EXPECT_EQ(failure({"--wbe", "x"}), "There is no option '--wbe'; did you mean '--web'?");
-  EXPECT_EQ(failure({"--name"}), "'--name' needs a value.");
-  EXPECT_EQ(failure({"n1"}), "'n1' isn't an option; a value must follow the name of its option.");
-  EXPECT_NE(failure({"--name", "n1", "--tick", "x"}).find("--tick"), std::string::npos);
-  EXPECT_NE(failure({"--name", "n1", "--etcd", ":1"}).find("--etcd"), std::string::npos);
-  EXPECT_NE(failure({"--config", "/nowhere"}).find("/nowhere"), std::string::npos);
+  EXPECT_EQ(parse_error_message({"--nmae", "n1"}),
+            "There is no option '--nmae'; did you mean '--name'?");
+  EXPECT_EQ(parse_error_message({"--wbe", "x"}),
+            "There is no option '--wbe'; did you mean '--web'?");
+  EXPECT_EQ(parse_error_message({"--name"}), "'--name' needs a value.");
+  EXPECT_EQ(parse_error_message({"n1"}),
+            "'n1' isn't an option; a value must follow the name of its option.");
+  EXPECT_NE(parse_error_message({"--name", "n1", "--tick", "x"}).find("--tick"), std::string::npos);
+  EXPECT_NE(parse_error_message({"--name", "n1", "--etcd", ":1"}).find("--etcd"),
+            std::string::npos);
+  EXPECT_NE(parse_error_message({"--config", "/nowhere"}).find("/nowhere"), std::string::npos);
 }
 
 TEST_F(application_options, appear_in_the_help_text) {

@@ -16,46 +16,46 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-struct sampled_diagnostics : testing::Test {
-  diagnostics_log lines{std::chrono::hours{1}};
+struct diagnostics_log_test : testing::Test {
+  diagnostics_log log_under_test{std::chrono::hours{1}};
   diagnostics_log::clock::time_point now;
   node_troubles diagnostics;
 
-  std::vector<std::string> next_second() {
+  std::vector<std::string> advance_and_collect_lines() {
     std::vector<std::string> texts;
     for (const auto& line :
-         lines.make_lines_for_changes(diagnostics, now += std::chrono::seconds{1}))
+         log_under_test.make_lines_for_changes(diagnostics, now += std::chrono::seconds{1}))
       texts.push_back(log_text(line.fields, log_format::text));
     return texts;
   }
 };
 
-TEST_F(sampled_diagnostics, log_a_members_outage_once_even_across_a_lost_quorum) {
+TEST_F(diagnostics_log_test, log_a_members_outage_once_even_across_a_lost_quorum) {
   diagnostics.members = {{node_id{4}, "db2", "db2:1", true, true, 2'000}};
   auto& reachable = diagnostics.members[0].reachable;
-  EXPECT_THAT(next_second(), IsEmpty());
+  EXPECT_THAT(advance_and_collect_lines(), IsEmpty());
   reachable = false;
   EXPECT_THAT(
-    next_second(),
+    advance_and_collect_lines(),
     ElementsAre("event=member_unreachable name=db2 node=n4 address=db2:1 role=voter silent_s=2"));
   diagnostics.waits_for = make_error(errc::no_leader);
   reachable.reset();
-  EXPECT_THAT(next_second(), IsEmpty());
+  EXPECT_THAT(advance_and_collect_lines(), IsEmpty());
   reachable = false;
-  EXPECT_THAT(next_second(), IsEmpty());
+  EXPECT_THAT(advance_and_collect_lines(), IsEmpty());
   reachable = true;
   EXPECT_THAT(
-    next_second(),
+    advance_and_collect_lines(),
     ElementsAre("event=member_reachable name=db2 node=n4 address=db2:1 role=voter silent_s=5"));
-  EXPECT_THAT(next_second(), IsEmpty());
+  EXPECT_THAT(advance_and_collect_lines(), IsEmpty());
 }
 
-TEST_F(sampled_diagnostics, log_each_audit_record_once_and_report_gaps) {
+TEST_F(diagnostics_log_test, log_each_audit_record_once_and_report_gaps) {
   diagnostics.audit = {{3, audit_kind::auth_change, "add_user", "root", "a\nlevel=error"}};
-  EXPECT_THAT(next_second(),
+  EXPECT_THAT(advance_and_collect_lines(),
               ElementsAre("event=audit_gap left_out=2",
                           R"(event=auth_change operation=add_user user="a\nlevel=error" by=root)"));
-  EXPECT_THAT(next_second(), IsEmpty());
+  EXPECT_THAT(advance_and_collect_lines(), IsEmpty());
 }
 
 TEST(log, keeps_the_exception_of_a_callback_on_one_line) {

@@ -23,13 +23,13 @@ namespace {
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-nlohmann::json validated(const json& x) {
+nlohmann::json validate_against_schema(const json& x) {
   auto out = nlohmann::json::parse(written(x));
   EXPECT_THAT(app::violations(out, "docs/schemas"), IsEmpty()) << out;
   return out;
 }
 
-cluster_overview overview_of_table() {
+cluster_overview make_healthy_overview() {
   cluster_overview out;
   out.node_list.nodes = good_table();
   for (const auto& row : out.node_list.nodes.rows)
@@ -43,20 +43,20 @@ TEST(the_live_page, shows_a_node_without_a_cluster) {
   dashboard_inputs facts;
   facts.node = &status;
   facts.wait_reason = make_error(errc::no_leader, "No seed answers.");
-  const auto sent = validated(dashboard_state_json(facts));
+  const auto sent = validate_against_schema(dashboard_state_json(facts));
   EXPECT_TRUE(sent["cluster"].is_null());
   EXPECT_EQ(sent["self"]["trouble"], "No seed answers.");
 }
 
 TEST(the_live_page, shows_unresponsive_nodes_and_the_leader) {
   const auto status = good_status();
-  auto overview = overview_of_table();
+  auto overview = make_healthy_overview();
   overview.health.nodes.back().written = false;
   overview.health.nodes.back().silent_ms = 700;
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
-  const auto sent = validated(dashboard_state_json(facts));
+  const auto sent = validate_against_schema(dashboard_state_json(facts));
   int silent = 0;
   int leaders = 0;
   for (const auto& node : sent["nodes"]) {
@@ -69,41 +69,41 @@ TEST(the_live_page, shows_unresponsive_nodes_and_the_leader) {
 
 TEST(the_live_page, counts_failures_as_the_metrics_do) {
   const auto status = good_status();
-  auto overview = overview_of_table();
+  auto overview = make_healthy_overview();
   for (auto& row : overview.node_list.nodes.rows)
     row.record.lost = false;
   overview.health.leader = status.id;
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
-  EXPECT_EQ(validated(dashboard_state_json(facts))["cluster"]["tolerance"], 1);
+  EXPECT_EQ(validate_against_schema(dashboard_state_json(facts))["cluster"]["tolerance"], 1);
   overview.health.nodes.back().written = false;
-  EXPECT_EQ(validated(dashboard_state_json(facts))["cluster"]["tolerance"], 1)
+  EXPECT_EQ(validate_against_schema(dashboard_state_json(facts))["cluster"]["tolerance"], 1)
     << "a learner has no vote";
   overview.health.nodes.front().written = false;
-  EXPECT_EQ(validated(dashboard_state_json(facts))["cluster"]["tolerance"], 0);
+  EXPECT_EQ(validate_against_schema(dashboard_state_json(facts))["cluster"]["tolerance"], 0);
 }
 
 TEST(the_live_page, does_not_call_a_lagging_learner_unresponsive) {
   const auto status = good_status();
-  auto overview = overview_of_table();
+  auto overview = make_healthy_overview();
   overview.health.nodes.back().written = false;
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
-  const auto learner = validated(dashboard_state_json(facts))["nodes"].at(3);
+  const auto learner = validate_against_schema(dashboard_state_json(facts))["nodes"].at(3);
   EXPECT_EQ(learner["role"], "learner");
   EXPECT_EQ(learner["answers"], true);
 }
 
 TEST(the_live_page, takes_no_health_from_a_stale_report) {
   const auto status = good_status();
-  const auto overview = overview_of_table();
+  const auto overview = make_healthy_overview();
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
   facts.overview_age = std::chrono::seconds{20};
-  const auto sent = validated(dashboard_state_json(facts));
+  const auto sent = validate_against_schema(dashboard_state_json(facts));
   EXPECT_EQ(sent["stale"], true);
   EXPECT_EQ(sent["age_ms"], 20'000);
   ASSERT_EQ(sent["nodes"].size(), 5U);
@@ -117,7 +117,7 @@ TEST(the_live_page, shows_members_without_any_report_from_a_leader) {
   dashboard_inputs facts;
   facts.node = &status;
   facts.members = {{node_id{2}, "db2", "db2:1", true, false, 900}};
-  const auto node = validated(dashboard_state_json(facts))["nodes"].at(0);
+  const auto node = validate_against_schema(dashboard_state_json(facts))["nodes"].at(0);
   EXPECT_EQ(node["name"], "db2");
   EXPECT_EQ(node["answers"], false);
 }
@@ -126,9 +126,9 @@ TEST(the_live_page, shows_the_entity_counters_that_the_node_has) {
   auto status = good_status();
   dashboard_inputs facts;
   facts.node = &status;
-  EXPECT_EQ(validated(dashboard_state_json(facts))["entities"].size(), 0U);
+  EXPECT_EQ(validate_against_schema(dashboard_state_json(facts))["entities"].size(), 0U);
   status.counters.push_back({"entities_active", "carts", 7});
-  EXPECT_EQ(validated(dashboard_state_json(facts))["entities"].dump(),
+  EXPECT_EQ(validate_against_schema(dashboard_state_json(facts))["entities"].dump(),
             R"([{"active":7,"name":"carts"}])");
 }
 
@@ -164,7 +164,7 @@ TEST(the_live_page, gets_the_addresses_of_other_nodes_pages) {
 
 TEST(the_live_page, truncates_a_long_list_of_waiting_nodes) {
   const auto status = good_status();
-  auto overview = overview_of_table();
+  auto overview = make_healthy_overview();
   const auto before = overview.node_list.nodes.rows.size();
   for (std::uint32_t i = 0; i < 100; ++i) {
     node_row row;
@@ -176,7 +176,7 @@ TEST(the_live_page, truncates_a_long_list_of_waiting_nodes) {
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
-  const auto sent = validated(dashboard_state_json(facts));
+  const auto sent = validate_against_schema(dashboard_state_json(facts));
   EXPECT_LE(sent["nodes"].size(), before + 24);
   EXPECT_GE(sent["waiting"].get<int>(), 5'000 - 24);
 }
@@ -192,7 +192,7 @@ TEST(the_live_page, shows_the_shard_count_of_each_process) {
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &cluster;
-  const auto sent = validated(dashboard_state_json(facts))["shards"][0];
+  const auto sent = validate_against_schema(dashboard_state_json(facts))["shards"][0];
   EXPECT_EQ(sent["count"], 4);
   EXPECT_EQ(sent["moving"], 1);
   EXPECT_EQ(sent["waiting"], 1);

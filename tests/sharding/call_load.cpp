@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::size_t calls_at_a_time = 4;
+constexpr std::size_t calls_in_flight_per_key = 4;
 
 struct numbered_call {
   std::string name; ///< Key, caller and number.
@@ -39,10 +39,10 @@ bool is_complete(const numbered_call& x) {
 
 } // namespace
 
-void call_load::handle(quorate::incoming_call call) const {
+void call_load::handle_call(quorate::incoming_call call) const {
   const std::string name{call.input()};
   write_line("handled " + name + ' ' + std::to_string(call.held().token.value));
-  if (const auto* all = set_.load();
+  if (const auto* all = shard_set_.load();
       all != nullptr && (call.key() == "ping" || call.key() == "pong")) {
     const std::string other = call.key() == "ping" ? "pong" : "ping";
     return call.answer(all->call(other, other + " asks 1", 20s));
@@ -61,7 +61,7 @@ void call_load::handle(quorate::incoming_call call) const {
 }
 
 void call_load::start(const quorate::shards& all) {
-  set_ = &all;
+  shard_set_ = &all;
   thread_ = std::thread{[this, &all] { run(all); }};
 }
 
@@ -81,7 +81,7 @@ void call_load::run(const quorate::shards& set) const {
         print_outcome(std::move(in_flight.front()));
         in_flight.pop_front();
       }
-      if (in_flight.size() == calls_at_a_time)
+      if (in_flight.size() == calls_in_flight_per_key)
         continue;
       const auto name = key + ' ' + caller_ + ' ' + std::to_string(number);
       in_flight.push_back({name, set.async_call(key, name)});

@@ -26,7 +26,7 @@ public:
   }
 
   /// Replies immediately or after a delay, depending on the call's number.
-  void handle(quorate::incoming_call call) const;
+  void handle_call(quorate::incoming_call call) const;
 
   /// Starts the load. `set` must stay alive until it is drained.
   void start(const quorate::shards& all);
@@ -37,7 +37,7 @@ private:
   void run(const quorate::shards& set) const;
 
   const std::string caller_;
-  std::atomic<const quorate::shards*> set_{nullptr};
+  std::atomic<const quorate::shards*> shard_set_{nullptr};
   std::atomic<bool> should_stop_{false};
   std::thread thread_;
 };

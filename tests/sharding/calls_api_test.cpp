@@ -53,7 +53,7 @@ protected:
   std::optional<local_cluster> cluster_;
 };
 
-std::function<void(incoming_call)> replying_as(const std::string& name) {
+std::function<void(incoming_call)> make_named_echo_handler(const std::string& name) {
   return [name](incoming_call x) {
     x.answer(name + " has " + std::string{x.key()} + ": " + std::string{x.input()});
   };
@@ -83,7 +83,7 @@ TEST_F(shard_call_api, keeps_the_timeout_of_a_call_that_delays_no_hand_off) {
 }
 
 TEST_F(shard_call_api, routes_calls_to_the_owner) {
-  const auto first = join(replying_as("first"));
+  const auto first = join(make_named_echo_handler("first"));
   const auto sender = join_as_caller();
   for (const auto* from : {&first, &sender}) {
     const auto reply = from->call("customer/17", "news?");
@@ -93,10 +93,10 @@ TEST_F(shard_call_api, routes_calls_to_the_owner) {
 }
 
 TEST_F(shard_call_api, loses_no_calls_during_a_hand_off) {
-  std::optional first{join(replying_as("first"))};
+  std::optional first{join(make_named_echo_handler("first"))};
   const auto sender = join_as_caller();
   ASSERT_TRUE(sender.call("a", ""));
-  const auto second = join(replying_as("second"));
+  const auto second = join(make_named_echo_handler("second"));
   std::atomic<bool> ends{false};
   std::vector<std::string> faults;
   std::thread calls{[&] {

@@ -13,15 +13,15 @@
 namespace quorate::sharding {
 namespace {
 
-class a_shard_set : public ::testing::Test {
+class shard_set_fault_test : public ::testing::Test {
 protected:
   /// Processes join in the order of the calls.
-  process& add(const std::string& name, std::uint32_t weight = 1) {
+  process& add_process(const std::string& name, std::uint32_t weight = 1) {
     auto& added = world_.start(name, weight);
     world_.run_for(1'000);
     return added;
   }
-  bool reaches_shard_count(const process& owner, std::size_t shards, std::uint64_t within_ms) {
+  bool run_until_shard_count(const process& owner, std::size_t shards, std::uint64_t within_ms) {
     return world_.run_until([&] { return owner.running_shards().size() == shards; }, within_ms)
       .has_value();
   }
@@ -30,46 +30,48 @@ protected:
   const shard_keys keys_{"jobs"};
 };
 
-TEST_F(a_shard_set, gives_a_failing_process_single_shards_until_it_recovers) {
-  const auto& healthy = add("healthy");
+TEST_F(shard_set_fault_test, gives_a_failing_process_single_shards_until_it_recovers) {
+  const auto& healthy = add_process("healthy");
   auto& broken = world_.start("broken");
-  broken.set_broken(true);
+  broken.set_callbacks_fail(true);
   world_.run_for(5'000);
   ASSERT_EQ(healthy.running_shards().size(), 16U);
-  const auto begins = world_.shard_starts();
-  EXPECT_FALSE(reaches_shard_count(healthy, 14, 600'000));
-  EXPECT_LE(world_.shard_starts() - begins, 2U * 6) << "a few trials, each there and back";
-  broken.set_broken(false);
-  EXPECT_TRUE(reaches_shard_count(broken, 8, 301'000));
+  const auto begins = world_.shard_start_count();
+  EXPECT_FALSE(run_until_shard_count(healthy, 14, 600'000));
+  EXPECT_LE(world_.shard_start_count() - begins, 2U * 6) << "a few trials, each there and back";
+  broken.set_callbacks_fail(false);
+  EXPECT_TRUE(run_until_shard_count(broken, 8, 301'000));
 }
 
-TEST_F(a_shard_set, keeps_trying_its_only_process) {
+TEST_F(shard_set_fault_test, keeps_trying_its_only_process) {
   auto& only = world_.start("only");
-  only.set_broken(true);
+  only.set_callbacks_fail(true);
   world_.run_for(600'000);
-  only.set_broken(false);
+  only.set_callbacks_fail(false);
   world_.run_for(11'000);
   EXPECT_EQ(only.running_shards().size(), 16U);
 }
 
-TEST_F(a_shard_set, hands_shards_off_while_its_coordinator_is_dead) {
-  add("observer", 0);
-  add("second observer", 0);
-  auto& leaving = add("leaving");
-  const auto& staying = add("staying");
+TEST_F(shard_set_fault_test, hands_shards_off_while_its_coordinator_is_dead) {
+  add_process("observer", 0);
+  add_process("second observer", 0);
+  auto& leaving = add_process("leaving");
+  const auto& staying = add_process("staying");
   world_.kill("observer");
   world_.kill("second observer");
   leaving.drain();
-  EXPECT_TRUE(reaches_shard_count(staying, 16, 2'200)) << world_.keys();
+  EXPECT_TRUE(run_until_shard_count(staying, 16, 2'200)) << world_.dump_store();
 }
 
-TEST_F(a_shard_set, moves_shards_away_from_an_unreachable_process_and_back) {
-  auto& caller = add("caller");
-  const auto& owner = add("owner");
-  caller.apply([&](participant& x) { x.set_reachable(caller.set(), "owner", "", false); });
-  EXPECT_TRUE(reaches_shard_count(caller, 16, 100));
-  caller.apply([&](participant& x) { x.set_reachable(caller.set(), "owner", "", true); });
-  EXPECT_TRUE(reaches_shard_count(owner, 8, 100));
+TEST_F(shard_set_fault_test, moves_shards_away_from_an_unreachable_process_and_back) {
+  auto& caller = add_process("caller");
+  const auto& owner = add_process("owner");
+  caller.apply_participant_event(
+    [&](participant& x) { x.set_reachable(caller.joined_set_id(), "owner", "", false); });
+  EXPECT_TRUE(run_until_shard_count(caller, 16, 100));
+  caller.apply_participant_event(
+    [&](participant& x) { x.set_reachable(caller.joined_set_id(), "owner", "", true); });
+  EXPECT_TRUE(run_until_shard_count(owner, 8, 100));
 }
 
 TEST(reports_of_unreachable_owners, exclude_at_most_half_and_ignore_an_isolated_caller) {
@@ -81,31 +83,31 @@ TEST(reports_of_unreachable_owners, exclude_at_most_half_and_ignore_an_isolated_
   EXPECT_EQ(unreachable_owners({{"web", {"a"}}}, {"a"}), names{});
 }
 
-TEST_F(a_shard_set, gives_an_evicted_process_nothing_until_it_is_readmitted) {
-  const auto& evicted = add("evicted");
-  const auto& other = add("other");
+TEST_F(shard_set_fault_test, gives_an_evicted_process_nothing_until_it_is_readmitted) {
+  const auto& evicted = add_process("evicted");
+  const auto& other = add_process("other");
   world_.write(txns::put(keys_.eviction_key("evicted"), {}));
-  EXPECT_TRUE(reaches_shard_count(other, 16, 100));
-  EXPECT_FALSE(reaches_shard_count(evicted, 1, 600'000));
+  EXPECT_TRUE(run_until_shard_count(other, 16, 100));
+  EXPECT_FALSE(run_until_shard_count(evicted, 1, 600'000));
   world_.write(txns::erase(keys_.eviction_key("evicted")));
-  EXPECT_TRUE(reaches_shard_count(evicted, 8, 100));
+  EXPECT_TRUE(run_until_shard_count(evicted, 8, 100));
 }
 
-TEST_F(a_shard_set, replaces_fencing_tokens_only_if_a_restored_store_disagrees) {
-  auto& owner = add("owner");
+TEST_F(shard_set_fault_test, replaces_fencing_tokens_only_if_a_restored_store_disagrees) {
+  auto& owner = add_process("owner");
   const auto before = owner.running_shards().at(3);
-  owner.lose_history();
-  EXPECT_FALSE(reaches_shard_count(owner, 15, 1'000));
+  owner.fail_watches_as_compacted();
+  EXPECT_FALSE(run_until_shard_count(owner, 15, 1'000));
   world_.write(txns::erase(keys_.ownership_key(3)));
   world_.write(txns::put(keys_.ownership_key(3), "owner", before.lease));
-  owner.lose_history();
+  owner.fail_watches_as_compacted();
   world_.run_for(1'000);
   ASSERT_EQ(owner.running_shards().size(), 16U);
   EXPECT_GT(owner.running_shards().at(3).token, before.token);
 }
 
-TEST_F(a_shard_set, refuses_another_layout_while_the_process_waits_for_its_name) {
-  add("restarted");
+TEST_F(shard_set_fault_test, refuses_another_layout_while_the_process_waits_for_its_name) {
+  add_process("restarted");
   const auto refusal_for = [this](shard_layout layout) {
     shard_options options;
     options.name = "jobs";
@@ -119,7 +121,7 @@ TEST_F(a_shard_set, refuses_another_layout_while_the_process_waits_for_its_name)
     return successor.layout_mismatch_error().code;
   };
   EXPECT_EQ(refusal_for({12}), errc::none) << "the only member may change the layout";
-  add("other");
+  add_process("other");
   EXPECT_EQ(refusal_for({12}), errc::invalid_argument);
   EXPECT_EQ(refusal_for({16, shard_hash::mixed}), errc::invalid_argument);
   EXPECT_EQ(refusal_for({16}), errc::none);

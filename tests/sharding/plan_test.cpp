@@ -17,7 +17,7 @@ namespace {
 /// A model of a shard set whose members follow the plan immediately.
 class shard_set_model {
 public:
-  explicit shard_set_model(std::size_t shards) : moves_(shards, 0) {
+  explicit shard_set_model(std::size_t shards) : move_counts_(shards, 0) {
     input_.shards.resize(shards);
   }
 
@@ -33,7 +33,7 @@ public:
   }
 
   /// Follows the plan until it has nothing to change. Returns how many shards have moved.
-  std::size_t settle() {
+  std::size_t apply_plans_until_stable() {
     std::size_t out = 0;
     for (auto changes = plan_shards(input_, true); !changes.empty();
          changes = plan_shards(input_, true))
@@ -43,7 +43,7 @@ public:
         if (change.new_owner == no_member)
           continue;
         shard.last_move_revision = ++now_;
-        ++moves_[change.shard_number];
+        ++move_counts_[change.shard_number];
         ++out;
       }
     return out;
@@ -54,11 +54,11 @@ public:
       std::count_if(input_.shards.begin(), input_.shards.end(),
                     [member](const shard_in_plan& x) { return x.assigned_to == member; }));
   }
-  std::size_t most_moves() const {
-    return *std::max_element(moves_.begin(), moves_.end());
+  std::size_t max_moves_of_any_shard() const {
+    return *std::max_element(move_counts_.begin(), move_counts_.end());
   }
-  void reset_moves() {
-    std::fill(moves_.begin(), moves_.end(), 0);
+  void reset_move_counts() {
+    std::fill(move_counts_.begin(), move_counts_.end(), 0);
   }
   plan_input& input() {
     return input_;
@@ -66,17 +66,17 @@ public:
 
 private:
   plan_input input_;
-  std::vector<std::size_t> moves_; ///< The number of moves of each shard.
+  std::vector<std::size_t> move_counts_; ///< The number of moves of each shard.
   std::uint64_t now_ = 0;
 };
 
 TEST(a_plan, assigns_shards_in_proportion_to_weight) {
   shard_set_model model{64};
   const auto first = model.join();
-  EXPECT_EQ(model.settle(), 64U);
+  EXPECT_EQ(model.apply_plans_until_stable(), 64U);
   const auto second = model.join();
   const auto third = model.join(2);
-  EXPECT_EQ(model.settle(), 48U);
+  EXPECT_EQ(model.apply_plans_until_stable(), 48U);
   EXPECT_EQ(model.shard_count(first), 16U);
   EXPECT_EQ(model.shard_count(second), 16U);
   EXPECT_EQ(model.shard_count(third), 32U);
@@ -86,7 +86,7 @@ TEST(a_plan, moves_no_more_than_a_newcomer_gets) {
   shard_set_model model{100};
   for (std::size_t count = 1; count <= 30; ++count) {
     model.join();
-    const auto moved = model.settle();
+    const auto moved = model.apply_plans_until_stable();
     EXPECT_LE(moved, count == 1 ? 100 : 100 / count + 1) << count << " processes";
     EXPECT_EQ(plan_shards(model.input(), true).size(), 0U);
   }
@@ -97,10 +97,10 @@ TEST(a_plan, moves_only_the_shards_of_a_leaving_process) {
   std::vector<member_index> members(7);
   for (auto& each : members)
     each = model.join();
-  model.settle();
+  model.apply_plans_until_stable();
   const auto had = model.shard_count(members[3]);
   model.leave(members[3]);
-  EXPECT_EQ(model.settle(), had);
+  EXPECT_EQ(model.apply_plans_until_stable(), had);
 }
 
 /// Restarts in random order. A replacement joins either before or after the old process leaves.
@@ -111,22 +111,22 @@ TEST(a_plan, moves_each_shard_twice_at_most_in_a_rolling_restart) {
     std::vector<member_index> members(rng.between(2, 14));
     for (auto& each : members)
       each = model.join();
-    model.settle();
-    model.reset_moves();
+    model.apply_plans_until_stable();
+    model.reset_move_counts();
     for (std::size_t i = members.size(); rng.chance(70) && i > 1; --i)
       std::swap(members[i - 1], members[rng.below(i)]);
     const bool comes_first = rng.chance(30);
     for (const auto each : members) {
       if (comes_first)
         model.join();
-      model.settle();
+      model.apply_plans_until_stable();
       model.leave(each);
-      model.settle();
+      model.apply_plans_until_stable();
       if (!comes_first)
         model.join();
-      model.settle();
+      model.apply_plans_until_stable();
     }
-    EXPECT_LE(model.most_moves(), 2U) << "seed " << seed;
+    EXPECT_LE(model.max_moves_of_any_shard(), 2U) << "seed " << seed;
   }
 }
 
@@ -134,9 +134,9 @@ TEST(a_plan, does_not_assign_a_shard_until_it_is_released) {
   shard_set_model model{1};
   const auto first = model.join();
   model.input().shards[0].is_owned = true;
-  EXPECT_EQ(model.settle(), 0U);
+  EXPECT_EQ(model.apply_plans_until_stable(), 0U);
   model.input().shards[0].is_owned = false;
-  EXPECT_EQ(model.settle(), 1U);
+  EXPECT_EQ(model.apply_plans_until_stable(), 1U);
   EXPECT_EQ(model.shard_count(first), 1U);
 }
 
@@ -145,10 +145,10 @@ TEST(a_plan, avoids_a_member_that_failed_to_claim_the_shard) {
   const auto first = model.join();
   const auto second = model.join();
   model.input().shards[0].avoided_member = second;
-  model.settle();
+  model.apply_plans_until_stable();
   EXPECT_EQ(model.shard_count(first), 1U);
   model.leave(first);
-  model.settle();
+  model.apply_plans_until_stable();
   EXPECT_EQ(model.shard_count(second), 1U) << "there is no other";
 }
 
@@ -156,19 +156,19 @@ TEST(a_plan, gives_a_new_member_shards_that_avoid_other_members) {
   shard_set_model model{4};
   const auto first = model.join();
   const auto second = model.join();
-  model.settle();
+  model.apply_plans_until_stable();
   for (auto& each : model.input().shards)
     each.avoided_member = each.assigned_to == first ? second : first;
   const auto newcomer = model.join();
-  EXPECT_EQ(model.settle(), 1U);
+  EXPECT_EQ(model.apply_plans_until_stable(), 1U);
   EXPECT_EQ(model.shard_count(newcomer), 1U);
 }
 
 TEST(a_plan, is_empty_without_eligible_members) {
   shard_set_model model{8};
-  EXPECT_EQ(model.settle(), 0U);
+  EXPECT_EQ(model.apply_plans_until_stable(), 0U);
   model.join(0);
-  EXPECT_EQ(model.settle(), 0U);
+  EXPECT_EQ(model.apply_plans_until_stable(), 0U);
 }
 
 } // namespace

@@ -9,9 +9,9 @@
 namespace quorate::calls {
 namespace {
 
-class a_local_shard_call : public ::testing::Test {
+class local_shard_call_test : public ::testing::Test {
 protected:
-  a_local_shard_call() {
+  local_shard_call_test() {
     calls_.set_owner(0, owner_endpoint{"n1", "host1:1", revision{70}}, 0);
   }
   void acquire_shard() {
@@ -27,7 +27,7 @@ protected:
   shard_calls calls_{{"carts", 1}, {"carts", {1}}, "n1"};
 };
 
-TEST_F(a_local_shard_call, needs_no_connection) {
+TEST_F(local_shard_call_test, needs_no_connection) {
   acquire_shard();
   const auto call = start("a");
   auto effects = calls_.take_effects(0);
@@ -44,7 +44,7 @@ TEST_F(a_local_shard_call, needs_no_connection) {
 }
 
 /// The store shows the process as owner before its `on_begin` has returned.
-TEST_F(a_local_shard_call, waits_until_on_begin_has_returned) {
+TEST_F(local_shard_call_test, waits_until_on_begin_has_returned) {
   start("a");
   start("a");
   EXPECT_TRUE(calls_.take_effects(0).completed_calls.empty());

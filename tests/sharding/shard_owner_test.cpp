@@ -14,11 +14,11 @@
 namespace quorate::sharding {
 namespace {
 
-class a_shard_owner : public ::testing::Test {
+class shard_owner_test : public ::testing::Test {
 protected:
   static constexpr std::uint64_t callback_timeout_ms = 1'000;
 
-  a_shard_owner() {
+  shard_owner_test() {
     store_.enable_history();
     store_.execute(kv::change{kv::lease_grant{lease_id{5}, 100'000}});
     owner_.set_lease(lease_id{5}, name_registration_state::registered, 0);
@@ -33,14 +33,14 @@ protected:
   }
 
   /// Executes the next request, and returns its reply without delivering it.
-  std::optional<store_response> execute_next(std::uint64_t now_ms) {
+  std::optional<store_response> execute_next_request(std::uint64_t now_ms) {
     auto wanted = owner_.next_request(now_ms);
     if (!wanted)
       return std::nullopt;
     return kv::store_reply{store_.execute(std::get<kv::change>(std::move(wanted->content)))};
   }
   void serve_requests(std::uint64_t now_ms) {
-    while (auto said = execute_next(now_ms))
+    while (auto said = execute_next_request(now_ms))
       owner_.on_reply(std::move(*said), now_ms);
   }
 
@@ -52,7 +52,7 @@ protected:
     added.create_revision = added.mod_revision = store_.current_revision();
     owner_.on_assignments_changed({{key, added}}, store_.current_revision(), now_ms);
   }
-  bool is_held(std::uint32_t number) const {
+  bool is_owned_in_store(std::uint32_t number) const {
     return store_.get(keys_.ownership_key(number)).value.has_value();
   }
 
@@ -61,35 +61,35 @@ protected:
   shard_owner owner_{options(), "p1"};
 };
 
-TEST_F(a_shard_owner, releases_a_shard_whose_callback_times_out) {
+TEST_F(shard_owner_test, releases_a_shard_whose_callback_times_out) {
   assign(0, 0);
   serve_requests(0);
   ASSERT_EQ(owner_.take_events().size(), 1U);
   serve_requests(callback_timeout_ms - 1);
-  EXPECT_TRUE(is_held(0));
+  EXPECT_TRUE(is_owned_in_store(0));
   serve_requests(callback_timeout_ms);
-  EXPECT_FALSE(is_held(0));
+  EXPECT_FALSE(is_owned_in_store(0));
 }
 
 /// After a process pause, the callback's timeout fires before its return is reported.
-TEST_F(a_shard_owner, waits_for_on_end_even_if_on_begin_timed_out) {
+TEST_F(shard_owner_test, waits_for_on_end_even_if_on_begin_timed_out) {
   assign(0, 0);
   serve_requests(0);
   ASSERT_EQ(owner_.take_events().size(), 1U);
   assign(1, 1);
-  auto in_flight = execute_next(1);
+  auto in_flight = execute_next_request(1);
   ASSERT_TRUE(in_flight);
-  EXPECT_FALSE(execute_next(callback_timeout_ms + 1));
+  EXPECT_FALSE(execute_next_request(callback_timeout_ms + 1));
   owner_.on_callback_returned(0, false, callback_timeout_ms + 1);
   const auto calls = owner_.take_events();
   ASSERT_EQ(calls.size(), 1U);
   EXPECT_FALSE(calls.front().is_start);
   owner_.on_reply(std::move(*in_flight), callback_timeout_ms + 2);
   serve_requests(callback_timeout_ms + 2);
-  EXPECT_TRUE(is_held(0)) << "its user is still at work";
+  EXPECT_TRUE(is_owned_in_store(0)) << "its user is still at work";
   owner_.on_callback_returned(0, false, callback_timeout_ms + 3);
   serve_requests(callback_timeout_ms + 3);
-  EXPECT_FALSE(is_held(0));
+  EXPECT_FALSE(is_owned_in_store(0));
 }
 
 } // namespace

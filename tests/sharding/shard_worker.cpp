@@ -42,13 +42,13 @@ void print_event(const std::string& event, const quorate::shard& shard) {
   std::fflush(stdout);
 }
 
-int fail(const quorate::error& why) {
+int report_failure(const quorate::error& why) {
   std::cerr << "shard_worker: " << to_string(why) << '\n';
   return 1;
 }
 
 /// The shards that this process owns, according to its callbacks.
-class known_shards {
+class owned_shard_tracker {
 public:
   void add(const quorate::shard& x) {
     print_event("begins", x);
@@ -72,8 +72,8 @@ private:
 
 /// Keeps writing for the shards that the process owned a moment ago, as a slow service would. Any
 /// long pause therefore causes a write with a stale fencing token.
-void write_late(quorate::client store, const known_shards& owned,
-                const std::atomic<bool>& stop_signal) {
+void write_with_delayed_tokens(quorate::client store, const owned_shard_tracker& owned,
+                               const std::atomic<bool>& stop_signal) {
   for (auto former = owned.snapshot(); !stop_signal;) {
     const auto late = std::exchange(former, owned.snapshot());
     std::this_thread::sleep_for(50ms);
@@ -91,7 +91,7 @@ void write_late(quorate::client store, const known_shards& owned,
 int call_once(const quorate::shards& all, const std::string& key) {
   const auto answer = all.call(key, key + " asks 1", 20s);
   if (!answer)
-    return fail(answer.error());
+    return report_failure(answer.error());
   std::cout << *answer << '\n';
   return 0;
 }
@@ -99,7 +99,7 @@ int call_once(const quorate::shards& all, const std::string& key) {
 /// Joins the shard set, and runs until SIGTERM.
 int run_worker(const quorate::client& store, const std::string& name, const po::variables_map& line,
                const sigset_t& stop_signal) {
-  known_shards owned;
+  owned_shard_tracker owned;
   quorate::shards_options options;
   options.count = line["shards"].as<std::uint32_t>();
   options.weight = line["weight"].as<std::uint32_t>();
@@ -120,16 +120,16 @@ int run_worker(const quorate::client& store, const std::string& name, const po::
   call_load calls{name + '.' + std::to_string(::getpid())};
   const bool has_calls = line.count("calls") > 0;
   if (has_calls && line.count("cluster") == 0)
-    callbacks.on_call = [&calls](quorate::incoming_call x) { calls.handle(std::move(x)); };
+    callbacks.on_call = [&calls](quorate::incoming_call x) { calls.handle_call(std::move(x)); };
   auto set = quorate::shards::join(store, "jobs", callbacks, options);
   if (!set)
-    return fail(set.error());
+    return report_failure(set.error());
   if (line.count("ask") > 0)
     return call_once(*set, line["ask"].as<std::string>());
   if (has_calls)
     calls.start(*set);
   std::atomic<bool> has_to_end{false};
-  std::thread writes{[&] { write_late(store, owned, has_to_end); }};
+  std::thread writes{[&] { write_with_delayed_tokens(store, owned, has_to_end); }};
   int signal = 0;
   sigwait(&stop_signal, &signal);
   has_to_end = true;
@@ -153,19 +153,19 @@ int run_as_client(const std::string& addresses, const quorate::node_options& lik
   options.deadline = 30s;
   auto cluster = quorate::remote_cluster::connect(options);
   return cluster ? run_worker(cluster->client(), like.name, line, stop_signal)
-                 : fail(cluster.error());
+                 : report_failure(cluster.error());
 }
 
 int run_with_node(const quorate::node_options& options, const po::variables_map& line,
                   const sigset_t& stop_signal) {
   auto node = quorate::node::start(options);
   if (!node)
-    return fail(node.error());
+    return report_failure(node.error());
   if (const auto joined = node->wait_until_joined(1min); !joined)
-    return fail(joined.error());
+    return report_failure(joined.error());
   const auto result = run_worker(node->client(), options.name, line, stop_signal);
   const auto stopped = node->stop();
-  return stopped ? result : fail(stopped.error());
+  return stopped ? result : report_failure(stopped.error());
 }
 
 } // namespace
@@ -189,10 +189,10 @@ int main(int argc, char** argv) {
   add("hangs", "as soon as a shard begins");
   const auto line = quorate::parse_command_line({argv + 1, argv + argc}, known);
   if (!line)
-    return fail(line.error());
+    return report_failure(line.error());
   const auto options = quorate::read_options<quorate::node_options>(*line);
   if (!options)
-    return fail(options.error());
+    return report_failure(options.error());
   return line->count("cluster") > 0
            ? run_as_client((*line)["cluster"].as<std::string>(), *options, *line, stop_signal)
            : run_with_node(*options, *line, stop_signal);

@@ -25,7 +25,7 @@ namespace {
 using namespace std::chrono_literals;
 
 /// Tracks each shard's owner from the callbacks, and records violations.
-class ledger {
+class ownership_checker {
 public:
   shard_callbacks callbacks_of(int process) {
     return {[this, process](const shard& x) { on_begin(process, x); },
@@ -33,7 +33,7 @@ public:
   }
 
   /// Waits until each process owns the given number of shards.
-  bool wait_for(const std::map<int, std::size_t>& wanted) {
+  bool wait_for_shard_counts(const std::map<int, std::size_t>& wanted) {
     std::unique_lock lock{mutex_};
     return changed_.wait_for(lock, 30s, [&] {
       std::map<int, std::size_t> now;
@@ -43,19 +43,19 @@ public:
     });
   }
   /// Returns the recorded violations.
-  std::vector<std::string> faults() {
+  std::vector<std::string> violations() {
     const std::lock_guard guard{mutex_};
-    return faults_;
+    return violations_;
   }
 
 private:
   void on_begin(int process, const shard& started) {
     const std::lock_guard guard{mutex_};
     if (owners_.count(started.number) != 0)
-      faults_.push_back("shard " + std::to_string(started.number) + " begins twice");
-    if (started.token <= newest_[started.number])
-      faults_.push_back("shard " + std::to_string(started.number) + " has an old token");
-    newest_[started.number] = started.token;
+      violations_.push_back("shard " + std::to_string(started.number) + " begins twice");
+    if (started.token <= newest_tokens_[started.number])
+      violations_.push_back("shard " + std::to_string(started.number) + " has an old token");
+    newest_tokens_[started.number] = started.token;
     owners_[started.number] = {process, started.token};
     changed_.notify_all();
   }
@@ -63,7 +63,7 @@ private:
     const std::lock_guard guard{mutex_};
     const auto found = owners_.find(x.number);
     if (found == owners_.end() || found->second != std::pair{process, x.token})
-      faults_.push_back("shard " + std::to_string(x.number) + " ends where it didn't begin");
+      violations_.push_back("shard " + std::to_string(x.number) + " ends where it didn't begin");
     else
       owners_.erase(found);
     changed_.notify_all();
@@ -72,13 +72,13 @@ private:
   std::mutex mutex_;
   std::condition_variable changed_;
   std::map<std::uint32_t, std::pair<int, fencing_token>> owners_;
-  std::map<std::uint32_t, fencing_token> newest_;
-  std::vector<std::string> faults_;
+  std::map<std::uint32_t, fencing_token> newest_tokens_;
+  std::vector<std::string> violations_;
 };
 
-class processes : public ::testing::Test {
+class sharded_processes : public ::testing::Test {
 protected:
-  processes() {
+  sharded_processes() {
     local_cluster_options options;
     options.nodes = 1;
     options.deadline = 20s;
@@ -93,7 +93,7 @@ protected:
   shards join(int process, shards_options set_options = {}) {
     set_options.count = 12;
     set_options.value = "at " + std::to_string(process);
-    auto joined = shards::join(cluster_->client(), "jobs", ledger_.callbacks_of(process),
+    auto joined = shards::join(cluster_->client(), "jobs", ownership_checker_.callbacks_of(process),
                                set_options);
     if (!joined)
       throw std::runtime_error{to_string(joined.error())};
@@ -101,28 +101,28 @@ protected:
   }
 
   std::optional<local_cluster> cluster_;
-  ledger ledger_;
+  ownership_checker ownership_checker_;
 };
 
-TEST_F(processes, rebalance_shards_on_join_and_leave) {
+TEST_F(sharded_processes, rebalance_shards_on_join_and_leave) {
   auto first = join(1);
-  ASSERT_TRUE(ledger_.wait_for({{1, 12}}));
+  ASSERT_TRUE(ownership_checker_.wait_for_shard_counts({{1, 12}}));
   {
     auto second = join(2);
-    ASSERT_TRUE(ledger_.wait_for({{1, 6}, {2, 6}}));
+    ASSERT_TRUE(ownership_checker_.wait_for_shard_counts({{1, 6}, {2, 6}}));
     EXPECT_EQ(second.mine().size(), 6U);
     EXPECT_TRUE(second.takes_part());
   }
-  ASSERT_TRUE(ledger_.wait_for({{1, 12}}));
+  ASSERT_TRUE(ownership_checker_.wait_for_shard_counts({{1, 12}}));
   first.drain();
-  EXPECT_TRUE(ledger_.wait_for({}));
+  EXPECT_TRUE(ownership_checker_.wait_for_shard_counts({}));
   EXPECT_EQ(first.mine().size(), 0U);
-  EXPECT_EQ(ledger_.faults(), std::vector<std::string>{});
+  EXPECT_EQ(ownership_checker_.violations(), std::vector<std::string>{});
 }
 
-TEST_F(processes, know_the_owner_of_a_key) {
+TEST_F(sharded_processes, know_the_owner_of_a_key) {
   auto first = join(1);
-  ASSERT_TRUE(ledger_.wait_for({{1, 12}}));
+  ASSERT_TRUE(ownership_checker_.wait_for_shard_counts({{1, 12}}));
   const auto number = first.of("customer/17");
   std::optional<shard_holder> has;
   for (int i = 0; i < 100 && !has; ++i) {
@@ -134,19 +134,19 @@ TEST_F(processes, know_the_owner_of_a_key) {
   EXPECT_EQ(has->token, first.mine().at(number).token);
 }
 
-TEST_F(processes, are_fenced_after_releasing_a_shard) {
+TEST_F(sharded_processes, are_fenced_after_releasing_a_shard) {
   auto client = cluster_->client();
   std::optional<shard> kept;
   {
     auto first = join(1);
-    ASSERT_TRUE(ledger_.wait_for({{1, 12}}));
+    ASSERT_TRUE(ownership_checker_.wait_for_shard_counts({{1, 12}}));
     kept = first.mine().front();
     EXPECT_TRUE(client.run({{kept->still_held}, {put_request{"report", "one"}}, {}})->succeeded);
   }
   EXPECT_FALSE(client.run({{kept->still_held}, {put_request{"report", "two"}}, {}})->succeeded);
 }
 
-TEST_F(processes, have_to_agree_on_the_number_of_shards) {
+TEST_F(sharded_processes, have_to_agree_on_the_number_of_shards) {
   auto first = join(1);
   shards_options other;
   other.count = 5;
@@ -157,7 +157,7 @@ TEST_F(processes, have_to_agree_on_the_number_of_shards) {
             "requests 5. All processes need the same count; to change it, stop all of them first.");
 }
 
-TEST_F(processes, join_once) {
+TEST_F(sharded_processes, cannot_join_the_same_set_twice) {
   auto client = cluster_->client();
   {
     const auto first = shards::join(client, "jobs", {});
@@ -199,7 +199,7 @@ TEST(a_process, rejoins_a_set_that_it_failed_to_leave) {
   EXPECT_TRUE(again);
 }
 
-TEST_F(processes, lose_a_shard_whose_callback_fails_or_hangs) {
+TEST_F(sharded_processes, lose_a_shard_whose_callback_fails_or_hangs) {
   std::atomic<int> begun{0};
   std::atomic<bool> may_return{false};
   shards_options set_options;
@@ -219,12 +219,12 @@ TEST_F(processes, lose_a_shard_whose_callback_fails_or_hangs) {
     while (begun < 12)
       std::this_thread::sleep_for(1ms);
     auto second = join(2);
-    EXPECT_TRUE(ledger_.wait_for({{2, 12}}));
+    EXPECT_TRUE(ownership_checker_.wait_for_shard_counts({{2, 12}}));
     may_return = true;
   }
 }
 
-TEST_F(processes, see_each_other) {
+TEST_F(sharded_processes, see_each_others_presence) {
   const auto first = presence::announce(cluster_->client(), "10.0.0.1:80");
   ASSERT_TRUE(first);
   std::mutex mutex;

@@ -11,34 +11,34 @@
 namespace quorate::sharding {
 namespace {
 
-class some_processes : public ::testing::Test {
+class simulated_processes : public ::testing::Test {
 protected:
-  void start(int count) {
+  void start_processes(int count) {
     for (int i = 1; i <= count; ++i)
       world_.start("p" + std::to_string(i));
-    ASSERT_TRUE(world_.run_until([this] { return world_.is_settled(); }, 10'000));
+    ASSERT_TRUE(world_.run_until([this] { return world_.are_shards_balanced(); }, 10'000));
     world_.run_for(100);
   }
 
   world world_{1, {}};
 };
 
-TEST_F(some_processes, share_the_shards_equally) {
-  start(3);
+TEST_F(simulated_processes, share_the_shards_equally) {
+  start_processes(3);
 }
 
-TEST_F(some_processes, only_renew_their_leases_when_idle) {
-  start(3);
-  const auto before = world_.shard_starts();
-  const auto requests = world_.process_named("p1").requests();
+TEST_F(simulated_processes, only_renew_their_leases_when_idle) {
+  start_processes(3);
+  const auto before = world_.shard_start_count();
+  const auto requests = world_.process_named("p1").request_count();
   world_.run_for(60'000);
-  EXPECT_EQ(world_.shard_starts(), before);
-  EXPECT_LE(world_.process_named("p1").requests() - requests, 61U + 20U)
+  EXPECT_EQ(world_.shard_start_count(), before);
+  EXPECT_LE(world_.process_named("p1").request_count() - requests, 61U + 20U)
     << "only the renewals of the lease, and one check of the presence entry per TTL";
 }
 
-TEST_F(some_processes, take_over_released_shards_within_milliseconds) {
-  start(3);
+TEST_F(simulated_processes, take_over_released_shards_within_milliseconds) {
+  start_processes(3);
   world_.process_named("p2").drain();
   const auto took = world_.run_until(
     [this] {
@@ -58,48 +58,48 @@ TEST(three_processes, hand_off_quickly_even_from_the_coordinator) {
     world sim{1, {}};
     for (const auto* each : {"p1", "p2", "p3"})
       sim.start(each);
-    ASSERT_TRUE(sim.run_until([&sim] { return sim.is_settled(); }, 10'000));
+    ASSERT_TRUE(sim.run_until([&sim] { return sim.are_shards_balanced(); }, 10'000));
     sim.run_for(1'000);
     auto& ends = sim.process_named(name);
     ends.drain();
-    const auto took = sim.run_until([&sim] { return sim.is_settled(); }, 5'000);
+    const auto took = sim.run_until([&sim] { return sim.are_shards_balanced(); }, 5'000);
     ASSERT_TRUE(took);
     EXPECT_LE(*took, 20U) << name;
     EXPECT_TRUE(sim.run_until([&ends] { return ends.is_drained(); }, 100));
   }
 }
 
-TEST_F(some_processes, take_over_a_dead_owners_shards_when_its_lease_expires) {
-  start(3);
+TEST_F(simulated_processes, take_over_a_dead_owners_shards_when_its_lease_expires) {
+  start_processes(3);
   const auto had = world_.process_named("p2").running_shards().size();
-  const auto before = world_.shard_starts();
+  const auto before = world_.shard_start_count();
   world_.kill("p2");
-  ASSERT_TRUE(world_.run_until([this] { return world_.is_settled(); }, 3'150));
-  EXPECT_EQ(world_.shard_starts() - before, had);
+  ASSERT_TRUE(world_.run_until([this] { return world_.are_shards_balanced(); }, 3'150));
+  EXPECT_EQ(world_.shard_start_count() - before, had);
 }
 
-TEST_F(some_processes, survive_the_death_of_the_coordinator) {
-  start(3);
+TEST_F(simulated_processes, survive_the_death_of_the_coordinator) {
+  start_processes(3);
   world_.kill("p1");
-  ASSERT_TRUE(world_.run_until([this] { return world_.is_settled(); }, 3'250));
+  ASSERT_TRUE(world_.run_until([this] { return world_.are_shards_balanced(); }, 3'250));
 }
 
-TEST_F(some_processes, return_shards_to_a_quickly_restarted_process) {
-  start(3);
+TEST_F(simulated_processes, return_shards_to_a_quickly_restarted_process) {
+  start_processes(3);
   const auto had = world_.process_named("p2").running_shards();
-  const auto before = world_.shard_starts();
+  const auto before = world_.shard_start_count();
   world_.kill("p2");
   world_.run_for(500);
   world_.start("p2");
-  ASSERT_TRUE(world_.run_until([this] { return world_.is_settled(); }, 5'000));
+  ASSERT_TRUE(world_.run_until([this] { return world_.are_shards_balanced(); }, 5'000));
   world_.run_for(3'000);
-  EXPECT_EQ(world_.shard_starts() - before, had.size());
+  EXPECT_EQ(world_.shard_start_count() - before, had.size());
   for (const auto& [number, x] : had)
     EXPECT_EQ(world_.process_named("p2").running_shards().count(number), 1U);
 }
 
-TEST_F(some_processes, rarely_assign_shards_to_a_crash_looping_process) {
-  start(3);
+TEST_F(simulated_processes, rarely_assign_shards_to_a_crash_looping_process) {
+  start_processes(3);
   world_.kill("p2");
   std::size_t got = 0;
   for (int life = 0; life < 20; ++life) {
@@ -112,8 +112,8 @@ TEST_F(some_processes, rarely_assign_shards_to_a_crash_looping_process) {
   EXPECT_LE(got, 5U);
 }
 
-TEST_F(some_processes, recover_from_a_pause_longer_than_the_lease) {
-  start(3);
+TEST_F(simulated_processes, recover_from_a_pause_longer_than_the_lease) {
+  start_processes(3);
   world_.process_named("p2").freeze(20'000);
   ASSERT_TRUE(world_.run_until(
     [this] {
@@ -123,11 +123,11 @@ TEST_F(some_processes, recover_from_a_pause_longer_than_the_lease) {
     },
     3'150));
   world_.run_for(20'000);
-  EXPECT_TRUE(world_.is_settled());
+  EXPECT_TRUE(world_.are_shards_balanced());
 }
 
-TEST_F(some_processes, refuse_a_process_with_a_different_shard_count) {
-  start(2);
+TEST_F(simulated_processes, refuse_a_process_with_a_different_shard_count) {
+  start_processes(2);
   world other{2, {}};
   shard_options options;
   options.name = "jobs";
@@ -148,25 +148,25 @@ TEST_F(some_processes, refuse_a_process_with_a_different_shard_count) {
 /// The cost of a join doesn't grow with the number of members.
 TEST(a_thousand_processes, admit_another_process_at_constant_cost) {
   world_options options;
-  options.shards = 4'096;
+  options.shard_count = 4'096;
   options.ttl_ms = 60'000;
   world sim{1, options};
   for (int i = 0; i < 1'000; ++i)
     sim.start("p" + std::to_string(i));
-  for (int i = 0; i < 50 && !sim.is_settled(); ++i)
+  for (int i = 0; i < 50 && !sim.are_shards_balanced(); ++i)
     sim.run_for(100);
-  ASSERT_TRUE(sim.is_settled());
-  const auto requests_before = sim.requests();
-  const auto begun = sim.shard_starts();
-  const auto sent = sim.bytes();
+  ASSERT_TRUE(sim.are_shards_balanced());
+  const auto requests_before = sim.request_count();
+  const auto begun = sim.shard_start_count();
+  const auto sent = sim.bytes_transferred();
   const auto& late = sim.start("late");
   const auto took = sim.run_until([&late] { return late.running_shards().size() == 4; }, 1'000);
   ASSERT_TRUE(took);
   EXPECT_LE(*took, 300U) << "a quarter of a second in which others may join, too";
-  EXPECT_EQ(sim.shard_starts() - begun, 4U);
-  EXPECT_LE(sim.requests() - requests_before, 20U);
-  EXPECT_LE(sim.bytes() - sent, 20'000U);
-  RecordProperty("bytes", std::to_string(sim.bytes() - sent));
+  EXPECT_EQ(sim.shard_start_count() - begun, 4U);
+  EXPECT_LE(sim.request_count() - requests_before, 20U);
+  EXPECT_LE(sim.bytes_transferred() - sent, 20'000U);
+  RecordProperty("bytes", std::to_string(sim.bytes_transferred() - sent));
 }
 
 /// Takes the entry's next request, and returns an error as its reply.
@@ -233,14 +233,14 @@ TEST(shards, converge_to_one_owner_after_random_faults) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     base::random rng{seed};
     world_options options;
-    options.shards = static_cast<std::uint32_t>(rng.between(1, 40));
-    options.lost_percent = rng.below(6);
-    options.users = {rng.below(50), rng.below(3), rng.below(3)};
+    options.shard_count = static_cast<std::uint32_t>(rng.between(1, 40));
+    options.lost_reply_percent = rng.below(6);
+    options.callback_behavior = {rng.below(50), rng.below(3), rng.below(3)};
     world sim{seed, options};
     const auto name = [&rng] { return "p" + std::to_string(rng.between(1, 6)); };
     for (int step = 0; step < 60; ++step) {
       const auto chosen = name();
-      if (!sim.has(chosen))
+      if (!sim.has_process(chosen))
         sim.start(chosen);
       else if (rng.chance(20))
         sim.kill(chosen);
@@ -252,17 +252,18 @@ TEST(shards, converge_to_one_owner_after_random_faults) {
         sim.process_named(chosen).partition(rng.below(8'000));
       sim.run_for(rng.below(1'500));
     }
-    for (const auto& each : sim.names())
+    for (const auto& each : sim.process_names())
       if (rng.chance(30))
         sim.kill(each);
     sim.start("last");
     sim.stop_faults();
-    EXPECT_TRUE(sim.run_until([&sim] { return sim.is_settled(); }, 1'000'000)) << sim.keys();
+    EXPECT_TRUE(sim.run_until([&sim] { return sim.are_shards_balanced(); }, 1'000'000))
+      << sim.dump_store();
     sim.run_for(20'000); // Let the leases of paused processes expire.
-    const auto before = sim.shard_starts();
+    const auto before = sim.shard_start_count();
     sim.run_for(100'000);
-    EXPECT_TRUE(sim.is_settled()) << sim.keys();
-    EXPECT_EQ(sim.shard_starts(), before) << "nothing moves in peace" << sim.keys();
+    EXPECT_TRUE(sim.are_shards_balanced()) << sim.dump_store();
+    EXPECT_EQ(sim.shard_start_count(), before) << "nothing moves in peace" << sim.dump_store();
     if (::testing::Test::HasFailure())
       return;
   }

@@ -15,10 +15,10 @@ namespace {
 
 constexpr std::uint64_t callback_timeout_ms = 2'000;
 
-shard_options options_for(const world_options& options, std::uint32_t weight) {
+shard_options make_shard_options(const world_options& options, std::uint32_t weight) {
   shard_options out;
   out.name = "jobs";
-  out.shard_count = options.shards;
+  out.shard_count = options.shard_count;
   out.weight = weight;
   out.callback_timeout_ms = callback_timeout_ms;
   return out;
@@ -32,19 +32,19 @@ process::process(world& sim, std::string name, std::uint32_t weight)
   : world_(sim),
     name_(std::move(name)),
     participant_({name_, sim.options_.ttl_ms}, sim.rng_.fork(sim.rng_.next())),
-    set_(participant_.join(options_for(sim.options_, weight))),
-    watcher_{++sim.last_watcher_} {
+    joined_set_id_(participant_.join(make_shard_options(sim.options_, weight))),
+    watcher_{++sim.last_watcher_id_} {
   sim.watchers_[watcher_] = this;
 }
 
 void process::drain() {
   is_draining_ = true;
-  participant_.drain(set_, world_.now_ms());
+  participant_.drain(joined_set_id_, world_.now_ms());
   run_effects();
 }
 
 bool process::is_drained() const {
-  return participant_.find_shard_owner(set_)->is_drained();
+  return participant_.find_shard_owner(joined_set_id_)->is_drained();
 }
 
 void process::freeze(std::uint64_t for_ms) {
@@ -55,13 +55,13 @@ void process::partition(std::uint64_t for_ms) {
   partitioned_until_ms_ = world_.now_ms() + for_ms;
 }
 
-void process::lose_history() {
+void process::fail_watches_as_compacted() {
   for (const auto id : std::exchange(watches_, {}))
     participant_.on_watch_event(id, make_error(errc::compacted), world_.now_ms());
   run_effects();
 }
 
-void process::wake() {
+void process::on_wakeup_timer() {
   if (world_.now_ms() < wakeup_ms_)
     return;
   wakeup_ms_ = never;
@@ -84,7 +84,7 @@ void process::run_effects() {
       x.world_.deliver_watch_events();
     });
   for (const auto& each : todo.callbacks)
-    call_user(each);
+    simulate_callback(each);
   const auto due = participant_.due_ms();
   EXPECT_GT(due, world_.now_ms()) << name_ << " has done all that it can do now";
   if (due >= wakeup_ms_ || due == never)
@@ -92,19 +92,19 @@ void process::run_effects() {
   wakeup_ms_ = due;
   const auto now = world_.now_ms();
   world_.schedule(*this, std::max(due, now + 1) * 1'000 - world_.now_us_,
-                  [](process& x) { x.wake(); });
+                  [](process& x) { x.on_wakeup_timer(); });
 }
 
 /// Sends a request. A lost reply times out as `outcome_unknown`, and the request may or may not
 /// have been executed.
 void process::send(const request& sent, const reply_handler& then) {
-  ++requests_;
-  ++world_.requests_;
+  ++request_count_;
+  ++world_.request_count_;
   const auto timeout_ms = std::min(sent.deadline_ms, world_.now_ms() + 5'000) - world_.now_ms();
   const bool is_cut = world_.now_ms() < partitioned_until_ms_;
-  if (is_cut || world_.rng_.chance(world_.options_.lost_percent)) {
+  if (is_cut || world_.rng_.chance(world_.options_.lost_reply_percent)) {
     if (!is_cut && world_.rng_.chance(50))
-      static_cast<void>(world_.execute(sent));
+      static_cast<void>(world_.execute_and_count_bytes(sent));
     world_.schedule(*this, timeout_ms * 1'000, [then](process& x) {
       then(x, make_error(errc::outcome_unknown));
       x.run_effects();
@@ -112,7 +112,7 @@ void process::send(const request& sent, const reply_handler& then) {
     return;
   }
   world_.schedule(*this, world_.rng_.between(100, 1'500), [then, sent](process& x) {
-    auto reply = std::make_shared<store_response>(x.world_.execute(sent));
+    auto reply = std::make_shared<store_response>(x.world_.execute_and_count_bytes(sent));
     x.world_.deliver_watch_events();
     x.world_.schedule(x, x.world_.rng_.between(100, 1'500), [then, reply](process& y) {
       then(y, std::move(*reply));
@@ -121,27 +121,28 @@ void process::send(const request& sent, const reply_handler& then) {
   });
 }
 
-void process::call_user(const participant::user_callback& callback) {
-  const auto& habits = world_.options_.users;
-  const bool fails = world_.rng_.chance(habits.fail_percent) || is_broken_;
+void process::simulate_callback(const participant::user_callback& callback) {
+  const auto& habits = world_.options_.callback_behavior;
+  const bool fails = world_.rng_.chance(habits.fail_percent) || callbacks_fail_;
   const bool hangs = world_.rng_.chance(habits.hang_percent);
   const auto number = callback.event.shard_number;
   if (callback.event.is_start) {
-    world_.check_begin(*this, number, callback.event.token);
+    world_.check_exclusive_shard_start(*this, number, callback.event.token);
     const auto lease = participant_.own_process_entry().lease(world_.now_ms());
-    EXPECT_TRUE(running_.emplace(number, running_shard{callback.event.token, lease}).second)
+    EXPECT_TRUE(running_shards_.emplace(number, running_shard{callback.event.token, lease}).second)
       << "begins and ends alternate";
   } else {
-    EXPECT_EQ(running_.count(number), 1U) << "begins and ends alternate";
+    EXPECT_EQ(running_shards_.count(number), 1U) << "begins and ends alternate";
   }
-  const auto takes_ms = hangs ? 3 * callback_timeout_ms : world_.rng_.below(habits.call_ms_max + 1);
+  const auto takes_ms = hangs ? 3 * callback_timeout_ms
+                              : world_.rng_.below(habits.callback_duration_ms_max + 1);
   world_.schedule(*this, takes_ms * 1'000 + 10,
                   [callback, fails](process& y) { y.finish_callback(callback, fails); });
 }
 
 void process::finish_callback(const participant::user_callback& x, bool failed) {
   if (!x.event.is_start || failed)
-    running_.erase(x.event.shard_number);
+    running_shards_.erase(x.event.shard_number);
   participant_.on_callback_returned(x.set, x.event.shard_number, failed, world_.now_ms());
   run_effects();
 }
@@ -169,7 +170,7 @@ void world::kill(const std::string& name) {
   processes_.erase(found);
 }
 
-std::vector<std::string> world::names() const {
+std::vector<std::string> world::process_names() const {
   std::vector<std::string> out;
   for (const auto& [name, x] : processes_)
     out.push_back(name);
@@ -177,7 +178,7 @@ std::vector<std::string> world::names() const {
 }
 
 void world::schedule(std::uint64_t delay_us, std::function<void()> action) {
-  events_.emplace(now_us_ + delay_us, std::move(action));
+  scheduled_actions_.emplace(now_us_ + delay_us, std::move(action));
 }
 
 /// Schedules an action for a process. It is dropped if the process has died, and delayed while it
@@ -194,22 +195,23 @@ void world::schedule(const process& target, std::uint64_t delay_us,
   });
 }
 
-store_response world::execute(const request& sent) {
-  std::visit([this](const auto& content) { bytes_ += base::encode(content).size(); }, sent.content);
-  auto out = execute_now(sent);
+store_response world::execute_and_count_bytes(const request& sent) {
+  std::visit([this](const auto& content) { bytes_transferred_ += base::encode(content).size(); },
+             sent.content);
+  auto out = execute_on_store(sent);
   if (out)
-    bytes_ += base::encode(*out).size();
+    bytes_transferred_ += base::encode(*out).size();
   return out;
 }
 
-store_response world::execute_now(const request& sent) {
+store_response world::execute_on_store(const request& sent) {
   if (const auto* change = std::get_if<kv::change>(&sent.content)) {
     const auto done = store_.execute(kv::change{*change});
     if (const auto* grant = std::get_if<kv::lease_grant>(change);
         grant && done.outcome == errc::none)
-      leases_[grant->lease] = now_ms() + done.ttl_ms;
+      lease_expiry_ms_[grant->lease] = now_ms() + done.ttl_ms;
     if (const auto* gone = std::get_if<kv::lease_revocation>(change))
-      leases_.erase(gone->lease);
+      lease_expiry_ms_.erase(gone->lease);
     return kv::store_reply{done};
   }
   const auto& query = std::get<kv::store_request>(sent.content);
@@ -221,23 +223,23 @@ store_response world::execute_now(const request& sent) {
   }
   kv::lease_reply out;
   for (const auto id : std::get<kv::keep_alive_request>(query).leases) {
-    const auto found = leases_.find(id);
-    if (found != leases_.end())
+    const auto found = lease_expiry_ms_.find(id);
+    if (found != lease_expiry_ms_.end())
       found->second = now_ms() + options_.ttl_ms;
-    out.leases.push_back({id, found != leases_.end() ? options_.ttl_ms : 0, 0, {}});
+    out.leases.push_back({id, found != lease_expiry_ms_.end() ? options_.ttl_ms : 0, 0, {}});
   }
   return kv::store_reply{std::move(out)};
 }
 
 void world::expire_leases() {
   kv::housekeeping over;
-  for (const auto& [id, until_ms] : leases_)
+  for (const auto& [id, until_ms] : lease_expiry_ms_)
     if (until_ms <= now_ms())
       over.expired_leases.push_back(id);
   if (over.expired_leases.empty())
     return;
   for (const auto id : over.expired_leases)
-    leases_.erase(id);
+    lease_expiry_ms_.erase(id);
   store_.execute(over);
 }
 
@@ -245,7 +247,7 @@ void world::expire_leases() {
 void world::deliver_watch_events() {
   watches_.scan(store_);
   for (auto& notification : watches_.take_updates()) {
-    bytes_ += base::encode(notification.update).size();
+    bytes_transferred_ += base::encode(notification.update).size();
     const auto found = watchers_.find(notification.recipient);
     if (found == watchers_.end())
       continue;
@@ -268,7 +270,8 @@ void world::deliver_watch_events() {
 }
 
 void world::write(kv::txn_step step) {
-  EXPECT_TRUE(execute({kv::change{txns::single_block_txn({{}, {std::move(step)}, {}})}}));
+  EXPECT_TRUE(
+    execute_and_count_bytes({kv::change{txns::single_block_txn({{}, {std::move(step)}, {}})}}));
   deliver_watch_events();
 }
 
@@ -284,8 +287,8 @@ std::optional<std::uint64_t> world::run_until(const std::function<bool()>& condi
   while (!condition()) {
     // The leader's next lease check.
     next_check_us = std::max(next_check_us, now_us_ / 10'000 * 10'000 + 10'000);
-    const auto next = events_.begin();
-    const bool has_event = next != events_.end() && next->first < next_check_us;
+    const auto next = scheduled_actions_.begin();
+    const bool has_event = next != scheduled_actions_.end() && next->first < next_check_us;
     now_us_ = std::max(now_us_, has_event ? next->first : next_check_us);
     if (now_us_ >= until_us)
       return std::nullopt;
@@ -296,13 +299,13 @@ std::optional<std::uint64_t> world::run_until(const std::function<bool()>& condi
       continue;
     }
     const auto action = std::move(next->second);
-    events_.erase(next);
+    scheduled_actions_.erase(next);
     action();
   }
   return now_ms() - began;
 }
 
-std::string world::keys() const {
+std::string world::dump_store() const {
   std::string out;
   store_.for_each([&out](const auto& key, std::string_view value, revision) {
     out += std::string{key} + " = " + std::string{value} + '\n';
@@ -312,7 +315,7 @@ std::string world::keys() const {
   return out;
 }
 
-bool world::is_settled() const {
+bool world::are_shards_balanced() const {
   std::size_t begun = 0;
   std::size_t least = SIZE_MAX;
   std::size_t most = 0;
@@ -323,22 +326,24 @@ bool world::is_settled() const {
     least = std::min(least, member->running_shards().size());
     most = std::max(most, member->running_shards().size());
   }
-  return begun == options_.shards && most - least <= 1;
+  return begun == options_.shard_count && most - least <= 1;
 }
 
 /// Checks that any other process still running the shard has lost it, by lease expiry or a callback
 /// timeout.
-void world::check_begin(const process& owner, std::uint32_t number, revision token) {
-  ++shard_starts_;
-  EXPECT_GT(token, newest_tokens_[number]) << "tokens rise";
-  newest_tokens_[number] = token;
+void world::check_exclusive_shard_start(const process& owner, std::uint32_t number,
+                                        revision token) {
+  ++shard_start_count_;
+  EXPECT_GT(token, newest_tokens_by_shard_[number]) << "tokens rise";
+  newest_tokens_by_shard_[number] = token;
   for (const auto& [name, x] : processes_) {
     const auto had = x->running_shards().find(number);
     if (x.get() == &owner || had == x->running_shards().end())
       continue;
-    const auto hanging = x->state().find_shard_owner(x->set())->stuck_shards();
+    const auto
+      hanging = x->participant_state().find_shard_owner(x->joined_set_id())->stuck_shards();
     const bool hangs = std::count(hanging.begin(), hanging.end(), number) != 0;
-    EXPECT_TRUE(hangs || leases_.count(had->second.lease) == 0)
+    EXPECT_TRUE(hangs || lease_expiry_ms_.count(had->second.lease) == 0)
       << "shard " << number << " begins at " << owner.name() << ", and " << name << " still has it";
   }
 }

@@ -23,16 +23,16 @@ namespace quorate::sharding {
 
 /// How callbacks behave.
 struct callback_faults {
-  std::uint64_t call_ms_max = 5;
+  std::uint64_t callback_duration_ms_max = 5;
   std::uint64_t hang_percent = 0; ///< Callbacks that exceed their timeout.
   std::uint64_t fail_percent = 0;
 };
 
 struct world_options {
-  std::uint32_t shards = 16;
+  std::uint32_t shard_count = 16;
   std::uint64_t ttl_ms = 3'000;
-  std::uint64_t lost_percent = 0; ///< The share of replies that are lost.
-  callback_faults users;
+  std::uint64_t lost_reply_percent = 0; ///< The share of replies that are lost.
+  callback_faults callback_behavior;
 };
 
 class world;
@@ -55,59 +55,59 @@ public:
   /// Partitions the process from the store for the given time.
   void partition(std::uint64_t for_ms);
   /// Whether all of its callbacks throw.
-  void set_broken(bool is_broken) noexcept {
-    is_broken_ = is_broken;
+  void set_callbacks_fail(bool is_broken) noexcept {
+    callbacks_fail_ = is_broken;
   }
   /// Passes an event to the participant, and performs the effects.
-  void apply(const std::function<void(participant&)>& event) {
+  void apply_participant_event(const std::function<void(participant&)>& event) {
     event(participant_);
     run_effects();
   }
   /// Fails all of its watches, as a restore does.
-  void lose_history();
+  void fail_watches_as_compacted();
 
   const std::string& name() const noexcept {
     return name_;
   }
-  const participant& state() const noexcept {
+  const participant& participant_state() const noexcept {
     return participant_;
   }
   /// Returns the shards that the application is running.
   const std::map<std::uint32_t, running_shard>& running_shards() const noexcept {
-    return running_;
+    return running_shards_;
   }
   bool is_drained() const;
-  std::size_t requests() const noexcept {
-    return requests_;
+  std::size_t request_count() const noexcept {
+    return request_count_;
   }
-  shard_set_id set() const noexcept {
-    return set_;
+  shard_set_id joined_set_id() const noexcept {
+    return joined_set_id_;
   }
 
 private:
   friend class world;
 
-  void wake();
+  void on_wakeup_timer();
   void run_effects();
   using reply_handler = std::function<void(process&, store_response)>;
   void send(const request& sent, const reply_handler& then);
-  void call_user(const participant::user_callback& callback);
+  void simulate_callback(const participant::user_callback& callback);
   void finish_callback(const participant::user_callback& x, bool failed);
 
   world& world_;
   std::string name_;
   participant participant_;
-  shard_set_id set_;
+  shard_set_id joined_set_id_;
   kv::watcher_id watcher_;
   bool is_alive_ = true;
   bool is_draining_ = false;
-  bool is_broken_ = false;
+  bool callbacks_fail_ = false;
   std::set<kv::watch_id> watches_;
   std::uint64_t frozen_until_ms_ = 0;
   std::uint64_t partitioned_until_ms_ = 0;
   std::uint64_t wakeup_ms_ = never;
-  std::map<std::uint32_t, running_shard> running_;
-  std::size_t requests_ = 0;
+  std::map<std::uint32_t, running_shard> running_shards_;
+  std::size_t request_count_ = 0;
 };
 
 class world {
@@ -117,20 +117,21 @@ public:
   process& start(const std::string& name, std::uint32_t weight = 1);
   /// Kills the process without a graceful shutdown.
   void kill(const std::string& name);
-  bool has(const std::string& name) const {
+  bool has_process(const std::string& name) const {
     return processes_.count(name) != 0;
   }
   process& process_named(const std::string& name) {
     return *processes_.at(name);
   }
-  std::vector<std::string> names() const;
+  std::vector<std::string> process_names() const;
 
   /// Stops injecting lost replies and callback faults.
   void stop_faults() noexcept {
-    options_.lost_percent = options_.users.hang_percent = options_.users.fail_percent = 0;
+    options_.lost_reply_percent = options_.callback_behavior
+                                    .hang_percent = options_.callback_behavior.fail_percent = 0;
   }
   /// Dumps all keys and values, for failure messages.
-  std::string keys() const;
+  std::string dump_store() const;
 
   /// Changes the store as an operator does.
   void write(kv::txn_step step);
@@ -140,7 +141,7 @@ public:
   std::optional<std::uint64_t> run_until(const std::function<bool()>& condition,
                                          std::uint64_t timeout_ms);
   /// Returns whether all shards are running and evenly distributed.
-  bool is_settled() const;
+  bool are_shards_balanced() const;
 
   std::uint64_t now_ms() const noexcept {
     return now_us_ / 1'000;
@@ -152,15 +153,15 @@ public:
     return store_;
   }
   /// Returns the total number of `on_begin` calls.
-  std::size_t shard_starts() const noexcept {
-    return shard_starts_;
+  std::size_t shard_start_count() const noexcept {
+    return shard_start_count_;
   }
   /// Returns the encoded size of all requests, replies and events so far.
-  std::size_t bytes() const noexcept {
-    return bytes_;
+  std::size_t bytes_transferred() const noexcept {
+    return bytes_transferred_;
   }
-  std::size_t requests() const noexcept {
-    return requests_;
+  std::size_t request_count() const noexcept {
+    return request_count_;
   }
 
 private:
@@ -169,29 +170,29 @@ private:
   void schedule(std::uint64_t delay_us, std::function<void()> action);
   void schedule(const process& target, std::uint64_t delay_us,
                 std::function<void(process&)> action);
-  store_response execute(const request& sent);
-  store_response execute_now(const request& sent);
+  store_response execute_and_count_bytes(const request& sent);
+  store_response execute_on_store(const request& sent);
   void deliver_watch_events();
   void expire_leases();
-  void check_begin(const process& owner, std::uint32_t number, revision token);
+  void check_exclusive_shard_start(const process& owner, std::uint32_t number, revision token);
 
   world_options options_;
   base::random rng_;
   kv::store store_;
   kv::watches watches_;
-  std::map<lease_id, std::uint64_t> leases_; ///< The expiry times at the leader.
+  std::map<lease_id, std::uint64_t> lease_expiry_ms_; ///< The expiry times at the leader.
   std::map<std::string, std::unique_ptr<process>> processes_;
   std::vector<std::unique_ptr<process>> dead_processes_;
-  std::multimap<std::uint64_t, std::function<void()>> events_;
+  std::multimap<std::uint64_t, std::function<void()>> scheduled_actions_;
   std::map<kv::watcher_id, process*> watchers_;
   /// Keeps each watcher's events in order.
   std::map<kv::watcher_id, std::uint64_t> last_delivery_us_;
-  std::map<std::uint32_t, revision> newest_tokens_;
+  std::map<std::uint32_t, revision> newest_tokens_by_shard_;
   std::uint64_t now_us_ = 1'000'000;
-  std::uint64_t last_watcher_ = 0;
-  std::size_t shard_starts_ = 0;
-  std::size_t bytes_ = 0;
-  std::size_t requests_ = 0;
+  std::uint64_t last_watcher_id_ = 0;
+  std::size_t shard_start_count_ = 0;
+  std::size_t bytes_transferred_ = 0;
+  std::size_t request_count_ = 0;
 };
 
 } // namespace quorate::sharding

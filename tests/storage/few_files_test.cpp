@@ -24,7 +24,7 @@ using rocksdb::IOStatus;
 using testing::HasSubstr;
 
 /// Fails every open while `open_errno` is nonzero. Open files keep working.
-class limited_files final : public rocksdb::FileSystemWrapper {
+class open_failing_file_system final : public rocksdb::FileSystemWrapper {
 public:
   using FileSystemWrapper::FileSystemWrapper;
 
@@ -76,9 +76,9 @@ private:
   }
 };
 
-class a_process_without_files : public testing::TestWithParam<int> {
+class storage_out_of_descriptors : public testing::TestWithParam<int> {
 public:
-  a_process_without_files() {
+  storage_out_of_descriptors() {
     store_options.engine.directory = "/n1";
     store_options.engine.files = files;
     store_options.engine.buffer_bytes = std::size_t{64} << 10;
@@ -89,60 +89,60 @@ public:
     store.emplace(store_options);
     auto found = store->load();
     EXPECT_TRUE(found) << to_string(found.error());
-    sequence = 0;
-    EXPECT_TRUE(store->write(batch(++sequence).identity("n1", ++boots).state(1)));
+    last_write_sequence = 0;
+    EXPECT_TRUE(store->write(batch(++last_write_sequence).identity("n1", ++boot_count).state(1)));
     return found ? *found : recovered{};
   }
   /// Appends and syncs one 16 KiB entry.
-  result<write_sequence> append() {
+  result<write_sequence> append_and_sync_entry() {
     const auto accepted = store->write(
-      batch(++sequence).entry(entry_at(++entries, 1, std::string(16'384, 'x'))));
+      batch(++last_write_sequence).entry(entry_at(++entry_count, 1, std::string(16'384, 'x'))));
     return accepted ? store->sync() : accepted.error();
   }
 
-  std::shared_ptr<limited_files> files = std::make_shared<limited_files>(
+  std::shared_ptr<open_failing_file_system> files = std::make_shared<open_failing_file_system>(
     files_on(std::make_shared<simulated_disk>()));
   rocksdb_store::options store_options;
   std::optional<rocksdb_store> store;
-  std::uint64_t sequence = 0;
-  std::uint64_t boots = 0;
-  std::uint64_t entries = 0;
+  std::uint64_t last_write_sequence = 0;
+  std::uint64_t boot_count = 0;
+  std::uint64_t entry_count = 0;
 };
 
-TEST_P(a_process_without_files, acknowledges_nothing_until_descriptors_are_available) {
+TEST_P(storage_out_of_descriptors, acknowledges_nothing_until_descriptors_are_available) {
   open();
-  ASSERT_TRUE(append());
+  ASSERT_TRUE(append_and_sync_entry());
   EXPECT_EQ(store->waits_for().code, errc::none);
   files->open_errno = GetParam();
-  auto done = append();
-  for (int i = 0; done && done->value == sequence && i < 2'000; ++i)
-    done = append();
+  auto done = append_and_sync_entry();
+  for (int i = 0; done && done->value == last_write_sequence && i < 2'000; ++i)
+    done = append_and_sync_entry();
   ASSERT_TRUE(done) << to_string(done.error());
-  ASSERT_LT(done->value, sequence);
+  ASSERT_LT(done->value, last_write_sequence);
   const auto acknowledged = done->value;
   EXPECT_EQ(store->room(), disk_room::none);
   EXPECT_THAT(store->waits_for().message, HasSubstr(std::generic_category().message(GetParam())));
   for (int i = 0; i < 3; ++i) {
-    done = append();
+    done = append_and_sync_entry();
     ASSERT_TRUE(done) << to_string(done.error());
     EXPECT_EQ(done->value, acknowledged);
   }
   files->open_errno = 0;
   done = store->sync();
   ASSERT_TRUE(done) << to_string(done.error());
-  EXPECT_EQ(done->value, sequence);
+  EXPECT_EQ(done->value, last_write_sequence);
   EXPECT_EQ(store->room(), disk_room::enough);
   EXPECT_EQ(store->waits_for().code, errc::none);
   store->abandon();
-  EXPECT_EQ(open().entries.size(), entries);
+  EXPECT_EQ(open().entries.size(), entry_count);
 }
 
-TEST_P(a_process_without_files, postpones_a_snapshot) {
+TEST_P(storage_out_of_descriptors, postpones_a_snapshot) {
   open();
-  ASSERT_TRUE(append());
-  auto image = std::make_shared<raft::snapshot>(*image_at(entries, 1));
+  ASSERT_TRUE(append_and_sync_entry());
+  auto image = std::make_shared<raft::snapshot>(*image_at(entry_count, 1));
   image->image = shared_bytes{std::string(std::size_t{256} << 10, 'i')};
-  write_batch taken = batch(++sequence);
+  write_batch taken = batch(++last_write_sequence);
   taken.image = image;
   ASSERT_TRUE(store->write(std::move(taken)));
   ASSERT_TRUE(store->sync());
@@ -162,9 +162,9 @@ TEST_P(a_process_without_files, postpones_a_snapshot) {
   EXPECT_EQ(found.image->image, image->image);
 }
 
-TEST_P(a_process_without_files, fails_to_load_with_a_transient_error) {
+TEST_P(storage_out_of_descriptors, fails_to_load_with_a_transient_error) {
   open();
-  ASSERT_TRUE(append());
+  ASSERT_TRUE(append_and_sync_entry());
   store->abandon();
   files->open_errno = GetParam();
   store.emplace(store_options);
@@ -175,7 +175,7 @@ TEST_P(a_process_without_files, fails_to_load_with_a_transient_error) {
   EXPECT_EQ(open().entries.size(), 1u);
 }
 
-INSTANTIATE_TEST_SUITE_P(for_one_reason_or_another, a_process_without_files,
+INSTANTIATE_TEST_SUITE_P(for_one_reason_or_another, storage_out_of_descriptors,
                          testing::Values(EMFILE, ENFILE, ENOMEM));
 
 } // namespace

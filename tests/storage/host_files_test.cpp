@@ -25,7 +25,7 @@ namespace fs = std::filesystem;
 
 // -- free space -----------------------------------------------------------------------------------
 
-struct statvfs full_for_users() {
+struct statvfs stats_with_only_root_blocks() {
   struct statvfs out {};
   out.f_bsize = 1 << 20; // The preferred I/O size.
   out.f_frsize = 4'096;
@@ -35,7 +35,7 @@ struct statvfs full_for_users() {
 }
 
 TEST(free_space, excludes_blocks_reserved_for_root) {
-  auto found = full_for_users();
+  auto found = stats_with_only_root_blocks();
   EXPECT_EQ(free_bytes_of(found), 0u);
   found.f_bavail = 3;
   EXPECT_EQ(free_bytes_of(found), 3u * 4'096);
@@ -100,7 +100,7 @@ TEST_F(on_disk, a_lock_survives_closing_another_descriptor_of_its_file) {
 
 // -- file ownership -------------------------------------------------------------------------------
 
-class with_default_umask : public on_disk {
+class storage_with_default_umask : public on_disk {
 public:
   void SetUp() override {
     saved_umask_ = ::umask(022);
@@ -125,14 +125,14 @@ private:
   mode_t saved_umask_ = 0;
 };
 
-TEST_F(with_default_umask, files_are_accessible_only_to_their_owner) {
+TEST_F(storage_with_default_umask, files_are_accessible_only_to_their_owner) {
   create_all_files();
   EXPECT_EQ(mode_of(directory), 0700U);
   for (const auto& x : fs::recursive_directory_iterator{directory})
     EXPECT_EQ(mode_of(x), x.is_directory() ? 0700U : 0600U) << x.path();
 }
 
-TEST_F(with_default_umask, world_access_is_removed_but_group_only_access_is_kept) {
+TEST_F(storage_with_default_umask, world_access_is_removed_but_group_only_access_is_kept) {
   create_all_files();
   for (const auto& x : fs::recursive_directory_iterator{directory})
     ASSERT_EQ(::chmod(x.path().c_str(), x.is_directory() ? 0755 : 0644), 0);
@@ -146,14 +146,14 @@ TEST_F(with_default_umask, world_access_is_removed_but_group_only_access_is_kept
 }
 
 /// Records each directory sync, with the directory's entries at that time.
-class sync_recording_files final : public rocksdb::FileSystemWrapper {
+class sync_recording_file_system final : public rocksdb::FileSystemWrapper {
 public:
   struct sync_record {
     fs::path directory;
-    std::set<std::string> names;
+    std::set<std::string> entry_names;
   };
 
-  explicit sync_recording_files(const std::string& on)
+  explicit sync_recording_file_system(const std::string& on)
     : FileSystemWrapper(make_host_file_system(on)) {
     // nop
   }
@@ -174,9 +174,9 @@ public:
 private:
   class recording_directory final : public rocksdb::FSDirectoryWrapper {
   public:
-    recording_directory(std::unique_ptr<rocksdb::FSDirectory> of, fs::path path,
+    recording_directory(std::unique_ptr<rocksdb::FSDirectory> wrapped, fs::path path,
                         std::vector<sync_record>& to)
-      : FSDirectoryWrapper(std::move(of)),
+      : FSDirectoryWrapper(std::move(wrapped)),
         path_(std::move(path)),
         syncs_(to) {
       // nop
@@ -185,7 +185,7 @@ private:
                             rocksdb::IODebugContext* debug) override {
       sync_record made{fs::canonical(path_), {}};
       for (const auto& one : fs::directory_iterator{path_})
-        made.names.insert(one.path().filename());
+        made.entry_names.insert(one.path().filename());
       syncs_.push_back(std::move(made));
       return FSDirectoryWrapper::Fsync(options, debug);
     }
@@ -198,15 +198,15 @@ private:
 
 // Otherwise a power failure could lose a directory entry, and all acknowledged data under it.
 TEST_F(on_disk, new_directories_are_synced_on_open) {
-  const auto noting = std::make_shared<sync_recording_files>(directory);
+  const auto recorder = std::make_shared<sync_recording_file_system>(directory);
   rocksdb_engine::settings options;
   options.directory = directory;
-  options.files = noting;
+  options.files = recorder;
   const auto engine = rocksdb_engine::open(options);
   ASSERT_TRUE(engine) << to_string(engine.error());
   const auto synced_with = [&](const fs::path& parent, const std::string& name) {
-    return std::any_of(noting->syncs.begin(), noting->syncs.end(), [&](const auto& x) {
-      return x.directory == fs::canonical(parent) && x.names.count(name) != 0;
+    return std::any_of(recorder->syncs.begin(), recorder->syncs.end(), [&](const auto& x) {
+      return x.directory == fs::canonical(parent) && x.entry_names.count(name) != 0;
     });
   };
   EXPECT_TRUE(synced_with(where.path(), name));
@@ -216,7 +216,7 @@ TEST_F(on_disk, new_directories_are_synced_on_open) {
 constexpr uid_t service_uid = 4'711;
 
 /// Gives the directory tree to the service user, with read access for its group.
-void give_to_service(const std::string& directory) {
+void chown_to_service_user(const std::string& directory) {
   const auto give = [](const std::string& path, bool is_directory) {
     ASSERT_EQ(::lchown(path.c_str(), service_uid, service_uid), 0);
     ASSERT_EQ(::chmod(path.c_str(), is_directory ? 0750 : 0640), 0);
@@ -241,7 +241,7 @@ void expect_owned_by_service(const std::string& directory, unsigned readers = 04
   }
 }
 
-class as_root : public on_disk {
+class storage_run_as_root : public on_disk {
 public:
   void SetUp() override {
     if (::geteuid() != 0)
@@ -269,17 +269,17 @@ private:
   mode_t saved_umask_ = 0;
 };
 
-TEST_F(as_root, new_files_belong_to_the_owner_of_the_data) {
+TEST_F(storage_run_as_root, new_files_belong_to_the_owner_of_the_data) {
   write_log(3);
-  give_to_service(directory);
+  chown_to_service_user(directory);
   create_all_files();
   expect_owned_by_service(directory);
 }
 
 // A volume often belongs to the user who mounted it, and the service has only group access.
-TEST_F(as_root, files_keep_their_owner_in_a_root_owned_directory) {
+TEST_F(storage_run_as_root, files_keep_their_owner_in_a_root_owned_directory) {
   write_log(3);
-  give_to_service(directory);
+  chown_to_service_user(directory);
   ASSERT_EQ(::chown(directory.c_str(), 0, service_uid), 0);
   create_all_files();
   expect_owned_by_service(directory);
@@ -288,16 +288,16 @@ TEST_F(as_root, files_keep_their_owner_in_a_root_owned_directory) {
   EXPECT_EQ(found.st_uid, 0u) << "nobody asked for that";
 }
 
-TEST_F(as_root, a_new_node_gives_its_files_to_the_directory_owner) {
+TEST_F(storage_run_as_root, a_new_node_gives_its_files_to_the_directory_owner) {
   fs::create_directory(directory);
-  give_to_service(directory);
+  chown_to_service_user(directory);
   write_log(3);
   create_all_files();
   expect_owned_by_service(directory, 0400);
 }
 
 /// Runs in a child process as the service user, and overwrites snapshot files owned by root.
-void take_snapshots_as_service(on_disk& on) {
+void snapshot_as_service_user(on_disk& on) {
   if (::setgid(service_uid) != 0 || ::setuid(service_uid) != 0)
     std::_Exit(2);
   on.open();
@@ -309,7 +309,7 @@ void take_snapshots_as_service(on_disk& on) {
   std::_Exit(testing::Test::HasFailure() ? 1 : 0);
 }
 
-TEST_F(as_root, the_next_snapshot_replaces_a_root_owned_file) {
+TEST_F(storage_run_as_root, the_next_snapshot_replaces_a_root_owned_file) {
   testing::FLAGS_gtest_death_test_style = "threadsafe"; // Engine threads don't survive a fork.
   write_log(9);
   open();
@@ -317,11 +317,11 @@ TEST_F(as_root, the_next_snapshot_replaces_a_root_owned_file) {
   write(batch(2).image(3, 1, false));
   sync();
   store.abandon();
-  give_to_service(directory);
+  chown_to_service_user(directory);
   ASSERT_EQ(::chmod(where.path().c_str(), 0755), 0);
   for (const auto* image : {"image-1", "image-2"})
     ASSERT_EQ(::chown(path(image).c_str(), 0, service_uid), 0);
-  EXPECT_EXIT(take_snapshots_as_service(*this), testing::ExitedWithCode(0), "");
+  EXPECT_EXIT(snapshot_as_service_user(*this), testing::ExitedWithCode(0), "");
 }
 
 } // namespace

@@ -34,7 +34,7 @@ private:
 };
 
 /// A storage whose log starts after a snapshot.
-class with_a_snapshot : public on_disk {
+class storage_with_snapshot : public on_disk {
 public:
   void SetUp() override {
     write_log(9);
@@ -52,7 +52,7 @@ public:
   }
 };
 
-TEST_F(with_a_snapshot, an_unopenable_file_is_not_reported_as_lost) {
+TEST_F(storage_with_snapshot, an_unopenable_file_is_not_reported_as_lost) {
   for (const auto* name : {"image-1", "durable_mark", "table/CURRENT"}) {
     {
       const unopenable_file now{path(name)};
@@ -62,13 +62,13 @@ TEST_F(with_a_snapshot, an_unopenable_file_is_not_reported_as_lost) {
   }
 }
 
-TEST_F(with_a_snapshot, a_missing_snapshot_file_is_reported_as_data_loss) {
+TEST_F(storage_with_snapshot, a_missing_snapshot_file_is_reported_as_data_loss) {
   fs::remove(path("image-1"));
   open();
   EXPECT_EQ(found.damage.code, errc::storage_amnesiac) << to_string(found.damage);
 }
 
-TEST_F(with_a_snapshot, a_table_of_a_newer_rocksdb_is_not_reported_as_corrupt) {
+TEST_F(storage_with_snapshot, a_table_of_a_newer_rocksdb_is_not_reported_as_corrupt) {
   expect_intact(); // Opening flushes the WAL to an SST file.
   // A footer ends with the format version in four bytes, and a magic number in eight.
   const auto replace_version = [this](char expected, char replacement) {
@@ -132,7 +132,7 @@ void write_raw_batch(const std::string& directory, const std::vector<raft::entry
   ASSERT_TRUE(table->Write(durable, &writes).ok());
 }
 
-class with_several_wal_files : public on_disk {
+class storage_with_several_wals : public on_disk {
 public:
   /// Overwrites entries 5 to 7 in one WAL file, and writes entry 8 to another. Returns the first
   /// file's path.
@@ -154,7 +154,7 @@ public:
   }
 };
 
-TEST_F(with_several_wal_files, all_files_are_replayed) {
+TEST_F(storage_with_several_wals, all_files_are_replayed) {
   overwrite_entries();
   open();
   EXPECT_EQ(found.damage.code, errc::none) << to_string(found.damage);
@@ -162,7 +162,7 @@ TEST_F(with_several_wal_files, all_files_are_replayed) {
   EXPECT_EQ(found.entries[6].entry_term, term{2});
 }
 
-TEST_F(with_several_wal_files, a_missing_file_is_reported_as_corruption_on_every_open) {
+TEST_F(storage_with_several_wals, a_missing_file_is_reported_as_corruption_on_every_open) {
   fs::remove(overwrite_entries());
   open();
   EXPECT_EQ(found.damage.code, errc::storage_corrupt)

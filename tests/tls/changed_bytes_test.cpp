@@ -24,7 +24,7 @@ TEST(handshakes, that_end_early_establish_nothing) {
 
 /// Whether the byte is in the version field of an unencrypted record. TLS 1.3 doesn't authenticate
 /// that field, and receivers ignore it (RFC 8446, section 5.1).
-bool is_legacy_version(const std::string& records, std::size_t position) {
+bool is_in_legacy_version_field(const std::string& records, std::size_t position) {
   constexpr std::size_t header_bytes = 5;
   constexpr unsigned char encrypted = 23;
   const auto byte = [&records](std::size_t at) { return static_cast<unsigned char>(records[at]); };
@@ -35,9 +35,9 @@ bool is_legacy_version(const std::string& records, std::size_t position) {
   return false;
 }
 
-void change_a_byte(std::string& records, base::random& rng) {
+void corrupt_random_byte(std::string& records, base::random& rng) {
   auto position = rng.below(records.size());
-  while (is_legacy_version(records, position))
+  while (is_in_legacy_version_field(records, position))
     position = rng.below(records.size());
   records[position] ^= static_cast<char>(rng.between(1, 255));
 }
@@ -54,11 +54,11 @@ TEST(handshakes, with_any_byte_changed_establish_nothing) {
     const bool early = rng.chance(50);
     auto& first = hello;
     if (early)
-      change_a_byte(first, rng);
+      corrupt_random_byte(first, rng);
     static_cast<void>(server.received(first));
     auto answer = server.take_output();
     if (!early)
-      change_a_byte(answer, rng);
+      corrupt_random_byte(answer, rng);
     static_cast<void>(initiator.received(answer));
     static_cast<void>(server.received(initiator.take_output()));
     EXPECT_FALSE(server.established());

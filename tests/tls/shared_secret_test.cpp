@@ -15,27 +15,29 @@ namespace {
 const std::string old_secret(32, 'a');
 const std::string new_secret(64, 'b');
 
-std::shared_ptr<const credentials> from_secret(const std::string& content, const identity& owner) {
+std::shared_ptr<const credentials> credentials_from_secret(const std::string& content,
+                                                           const identity& owner) {
   return *credentials::make(*derive_pem_files_from_secret(content, owner), now_s());
 }
 
-bool secrets_connect(const std::string& dialer_file, const std::string& acceptor_file) {
-  connection link{from_secret(dialer_file, node("a")), from_secret(acceptor_file, node("b"))};
+bool can_connect_with_secrets(const std::string& dialer_file, const std::string& acceptor_file) {
+  connection link{credentials_from_secret(dialer_file, node("a")),
+                  credentials_from_secret(acceptor_file, node("b"))};
   link.talk();
   return link.acceptor.established() && link.acceptor.peer() == node("a")
          && link.dialer.peer() == node("b");
 }
 
 TEST(shared_secret, connects_its_holders_only) {
-  EXPECT_TRUE(secrets_connect(old_secret, old_secret));
-  EXPECT_FALSE(secrets_connect(old_secret, new_secret));
-  EXPECT_FALSE(secrets_connect(old_secret + '\n' + new_secret, new_secret))
+  EXPECT_TRUE(can_connect_with_secrets(old_secret, old_secret));
+  EXPECT_FALSE(can_connect_with_secrets(old_secret, new_secret));
+  EXPECT_FALSE(can_connect_with_secrets(old_secret + '\n' + new_secret, new_secret))
     << "the dialer trusts the acceptor, but signs with a retired secret";
 }
 
 TEST(shared_secret, keeps_cluster_names_apart) {
-  connection link{from_secret(old_secret, node("a")),
-                  from_secret(old_secret, {"other", wire::peer_role::node, "b"})};
+  connection link{credentials_from_secret(old_secret, node("a")),
+                  credentials_from_secret(old_secret, {"other", wire::peer_role::node, "b"})};
   link.talk();
   EXPECT_EQ(link.dialer_error.code, errc::untrusted_peer);
 }
@@ -44,11 +46,11 @@ TEST(shared_secret, rotates_in_three_compatible_steps) {
   const std::array steps{old_secret, old_secret + '\n' + new_secret, new_secret + '\n' + old_secret,
                          new_secret};
   for (std::size_t i = 1; i < steps.size(); ++i)
-    EXPECT_TRUE(secrets_connect(steps[i - 1], steps[i])) << i;
+    EXPECT_TRUE(can_connect_with_secrets(steps[i - 1], steps[i])) << i;
 }
 
 TEST(shared_secret, ignores_line_ends_and_a_byte_order_mark) {
-  EXPECT_TRUE(secrets_connect(old_secret, "\xEF\xBB\xBF " + old_secret + " \r\n\r\n"));
+  EXPECT_TRUE(can_connect_with_secrets(old_secret, "\xEF\xBB\xBF " + old_secret + " \r\n\r\n"));
 }
 
 TEST(shared_secret, is_refused_if_short_binary_or_commented) {

@@ -18,12 +18,12 @@ namespace {
 using std::chrono::milliseconds;
 
 /// `/stream` streams, `/lock` waits indefinitely, and all other paths respond immediately.
-class port_with_sixteen_slots : public ::testing::Test {
+class server_with_connection_limit : public ::testing::Test {
 protected:
-  port_with_sixteen_slots() : server_(start_test_server(options())) {
+  server_with_connection_limit() : server_(start_test_server(options())) {
     // nop
   }
-  ~port_with_sixteen_slots() override {
+  ~server_with_connection_limit() override {
     server_.stop();
   }
 
@@ -58,7 +58,7 @@ protected:
   server server_;
 };
 
-TEST_F(port_with_sixteen_slots, reserves_slots_for_short_requests_despite_streams) {
+TEST_F(server_with_connection_limit, reserves_slots_for_short_requests_despite_streams) {
   for (int i = 0; i < 14; ++i)
     EXPECT_EQ(start_long_request("/stream"), "HTTP/1.1 200") << i;
   for (int i = 0; i < 5; ++i) {
@@ -78,7 +78,7 @@ TEST_F(port_with_sixteen_slots, reserves_slots_for_short_requests_despite_stream
   EXPECT_TRUE(wait_until([&] { return start_long_request("/stream") == "HTTP/1.1 200"; }));
 }
 
-TEST_F(port_with_sixteen_slots, reserves_slots_for_short_requests_despite_lock_waits) {
+TEST_F(server_with_connection_limit, reserves_slots_for_short_requests_despite_lock_waits) {
   for (int i = 0; i < 14; ++i)
     EXPECT_EQ(start_long_request("/lock"), "") << i;
   EXPECT_EQ(start_long_request("/lock"), "HTTP/1.1 409");

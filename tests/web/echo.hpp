@@ -12,9 +12,9 @@
 
 namespace quorate::web {
 
-class echo final : public connection_base {
+class echo_connection final : public connection_base {
 public:
-  echo(server_context& context, http2_handoff from)
+  echo_connection(server_context& context, http2_handoff from)
     : context_(context),
       socket_(context.loop, from.socket.release()),
       channel_(std::move(from.channel)),
@@ -50,8 +50,9 @@ private:
   std::string received_;
 };
 
-inline std::shared_ptr<connection_base> make_echo(server_context& context, http2_handoff&& from) {
-  return std::make_shared<echo>(context, std::move(from));
+inline std::shared_ptr<connection_base> make_echo_connection(server_context& context,
+                                                             http2_handoff&& from) {
+  return std::make_shared<echo_connection>(context, std::move(from));
 }
 
 } // namespace quorate::web

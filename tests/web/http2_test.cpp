@@ -12,7 +12,7 @@ constexpr std::string_view preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 TEST(http_2, is_handed_off_with_all_received_bytes) {
   server_options options;
-  options.accept_http2 = make_echo;
+  options.accept_http2 = make_echo_connection;
   const auto server = start_test_server(std::move(options));
   http_client client{server.address()};
   for (const char c : preface) {
@@ -32,7 +32,7 @@ TEST(http_2, is_not_detected_from_a_partial_preface) {
   server_options options;
   options.accept_http2 = [](server_context& context, http2_handoff&& from) {
     ADD_FAILURE();
-    return make_echo(context, std::move(from));
+    return make_echo_connection(context, std::move(from));
   };
   const auto server = start_test_server(std::move(options));
   http_client slow{server.address()};
@@ -45,7 +45,7 @@ TEST(http_2, is_not_detected_from_a_partial_preface) {
   http_client short_one{server.address()};
   short_one.send("PRI");
   short_one.shutdown_output();
-  EXPECT_TRUE(short_one.is_closed(std::chrono::seconds{2}));
+  EXPECT_TRUE(short_one.wait_until_closed(std::chrono::seconds{2}));
 }
 
 } // namespace

@@ -18,13 +18,13 @@ namespace {
 
 constexpr std::chrono::seconds read_timeout{10};
 
-std::string lower(std::string x) {
+std::string to_lower_case(std::string x) {
   std::transform(x.begin(), x.end(), x.begin(),
                  [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
   return x;
 }
 
-std::map<std::string, std::string> fields_of(std::string_view head) {
+std::map<std::string, std::string> parse_headers(std::string_view head) {
   std::map<std::string, std::string> out;
   for (auto line = head.find("\r\n"); line != std::string_view::npos;) {
     const auto next = head.find("\r\n", line + 2);
@@ -32,7 +32,7 @@ std::map<std::string, std::string> fields_of(std::string_view head) {
                                     next == std::string_view::npos ? next : next - line - 2);
     const auto colon = header.find(": ");
     if (colon != std::string_view::npos)
-      out[lower(std::string{header.substr(0, colon)})] = header.substr(colon + 2);
+      out[to_lower_case(std::string{header.substr(0, colon)})] = header.substr(colon + 2);
     line = next;
   }
   return out;
@@ -85,43 +85,43 @@ bool http_client::read_more(std::chrono::milliseconds timeout) {
   std::array<char, 65'536> piece{};
   const auto got = ::recv(socket_, piece.data(), piece.size(), 0);
   is_eof_ = got <= 0;
-  received_.append(piece.data(), static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
+  input_buffer_.append(piece.data(), static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
   return !is_eof_;
 }
 
 std::string http_client::read_some(std::size_t bytes_max, std::chrono::milliseconds timeout) {
-  if (received_.empty())
+  if (input_buffer_.empty())
     read_more(timeout);
-  auto out = received_.substr(0, bytes_max);
-  received_.erase(0, out.size());
+  auto out = input_buffer_.substr(0, bytes_max);
+  input_buffer_.erase(0, out.size());
   return out;
 }
 
-bool http_client::is_closed(std::chrono::milliseconds timeout) {
+bool http_client::wait_until_closed(std::chrono::milliseconds timeout) {
   const auto until = std::chrono::steady_clock::now() + timeout;
   while (!is_eof_) {
     const auto left = until - std::chrono::steady_clock::now();
     if (left <= left.zero() || !read_more(std::chrono::ceil<std::chrono::milliseconds>(left)))
       break;
-    received_.clear();
+    input_buffer_.clear();
   }
   return is_eof_;
 }
 
 bool http_client::read_chunks(std::string& body) {
   for (;;) {
-    auto line = received_.find("\r\n");
+    auto line = input_buffer_.find("\r\n");
     while (line == std::string::npos) {
       if (!read_more(read_timeout))
         return false;
-      line = received_.find("\r\n");
+      line = input_buffer_.find("\r\n");
     }
-    const auto size = std::strtoul(received_.c_str(), nullptr, 16);
-    while (received_.size() < line + size + 4)
+    const auto size = std::strtoul(input_buffer_.c_str(), nullptr, 16);
+    while (input_buffer_.size() < line + size + 4)
       if (!read_more(read_timeout))
         return false;
-    body += received_.substr(line + 2, size);
-    received_.erase(0, line + size + 4);
+    body += input_buffer_.substr(line + 2, size);
+    input_buffer_.erase(0, line + size + 4);
     if (size == 0)
       return true;
   }
@@ -129,13 +129,13 @@ bool http_client::read_chunks(std::string& body) {
 
 std::optional<http_response> http_client::read_response(bool is_head) {
   std::size_t end = 0;
-  while ((end = received_.find("\r\n\r\n")) == std::string::npos)
+  while ((end = input_buffer_.find("\r\n\r\n")) == std::string::npos)
     if (!read_more(read_timeout))
       return std::nullopt;
   http_response out;
-  out.status = std::atoi(received_.c_str() + std::string_view{"HTTP/1.1 "}.size());
-  out.fields = fields_of(std::string_view{received_}.substr(0, end));
-  received_.erase(0, end + 4);
+  out.status = std::atoi(input_buffer_.c_str() + std::string_view{"HTTP/1.1 "}.size());
+  out.fields = parse_headers(std::string_view{input_buffer_}.substr(0, end));
+  input_buffer_.erase(0, end + 4);
   if (is_head || out.status < 200 || out.status == 204)
     return out;
   if (out.field("transfer-encoding") == "chunked")
@@ -143,15 +143,15 @@ std::optional<http_response> http_client::read_response(bool is_head) {
   if (out.fields.count("content-length") == 0) {
     while (read_more(read_timeout))
       continue;
-    out.body = std::exchange(received_, {});
+    out.body = std::exchange(input_buffer_, {});
     return out;
   }
   const auto size = std::strtoul(out.field("content-length").c_str(), nullptr, 10);
-  while (received_.size() < size)
+  while (input_buffer_.size() < size)
     if (!read_more(read_timeout))
       return std::nullopt;
-  out.body = received_.substr(0, size);
-  received_.erase(0, size);
+  out.body = input_buffer_.substr(0, size);
+  input_buffer_.erase(0, size);
   return out;
 }
 

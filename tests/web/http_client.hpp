@@ -29,7 +29,7 @@ public:
   explicit http_client(const std::string& address);
   http_client(http_client&& from) noexcept
     : socket_(std::exchange(from.socket_, -1)),
-      received_(std::move(from.received_)) {
+      input_buffer_(std::move(from.input_buffer_)) {
     // nop
   }
   http_client& operator=(http_client&&) = delete;
@@ -52,7 +52,7 @@ public:
   std::string read_some(std::size_t bytes_max = 65'536,
                         std::chrono::milliseconds timeout = std::chrono::seconds{10});
   /// Returns whether the peer closes within `timeout`. Discards any input.
-  bool is_closed(std::chrono::milliseconds timeout = std::chrono::seconds{10});
+  bool wait_until_closed(std::chrono::milliseconds timeout = std::chrono::seconds{10});
 
   std::optional<http_response> send_request(
     const std::string& method, const std::string& path, const std::string& body = {},
@@ -66,7 +66,7 @@ private:
   bool read_chunks(std::string& body);
 
   int socket_ = -1;
-  std::string received_;
+  std::string input_buffer_;
   bool is_eof_ = false;
 };
 

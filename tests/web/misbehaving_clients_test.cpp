@@ -13,19 +13,19 @@ namespace {
 
 using std::chrono::milliseconds;
 
-void expect_served(const server& x) {
+void expect_server_responds(const server& x) {
   const auto reply = get(x.address(), "/");
   EXPECT_TRUE(reply && reply->status == 200);
 }
 
 /// Larger than a connection's socket buffers.
-constexpr std::size_t large_bytes = 16U << 20;
+constexpr std::size_t large_response_bytes = 16U << 20;
 
-server_options with_large_responses() {
+server_options large_response_options() {
   server_options out;
   out.on_request = [](const exchange_ptr& x) {
-    x->respond(
-      {200, "text/plain", x->request().path == "/large" ? std::string(large_bytes, 'x') : ""});
+    x->respond({200, "text/plain",
+                x->request().path == "/large" ? std::string(large_response_bytes, 'x') : ""});
   };
   return out;
 }
@@ -33,27 +33,27 @@ server_options with_large_responses() {
 TEST(idle_web_clients, hit_the_request_timeout) {
   server_limits limits;
   limits.request_timeout = milliseconds{50};
-  const auto server = start_with_limits(limits);
+  const auto server = start_test_server_with_limits(limits);
   http_client silent{server.address()};
-  EXPECT_TRUE(silent.is_closed());
+  EXPECT_TRUE(silent.wait_until_closed());
   http_client slow{server.address()};
-  for (int i = 0; i < 200 && !slow.is_closed(milliseconds{5}); ++i)
+  for (int i = 0; i < 200 && !slow.wait_until_closed(milliseconds{5}); ++i)
     slow.send_nonblocking("G");
-  EXPECT_TRUE(slow.is_closed());
+  EXPECT_TRUE(slow.wait_until_closed());
   EXPECT_EQ(server.counts().timed_out, 2u);
-  expect_served(server);
+  expect_server_responds(server);
 }
 
 TEST(idle_web_clients, stay_connected_until_the_idle_timeout) {
   server_limits limits;
   limits.request_timeout = milliseconds{20};
   limits.idle_timeout = milliseconds{200};
-  const auto server = start_with_limits(limits);
+  const auto server = start_test_server_with_limits(limits);
   http_client client{server.address()};
   EXPECT_TRUE(client.get("/"));
   std::this_thread::sleep_for(milliseconds{60});
   EXPECT_TRUE(client.get("/"));
-  EXPECT_TRUE(client.is_closed());
+  EXPECT_TRUE(client.wait_until_closed());
   EXPECT_EQ(server.counts().timed_out, 0u);
 }
 
@@ -78,25 +78,25 @@ TEST(idle_web_clients, are_evicted_before_active_clients) {
   silent.reserve(20);
   for (int i = 0; i < 20; ++i)
     silent.emplace_back(server.address());
-  expect_served(server);
-  EXPECT_TRUE(resting.is_closed());
+  expect_server_responds(server);
+  EXPECT_TRUE(resting.wait_until_closed());
   EXPECT_GE(server.counts().crowded_out, 18u);
   kept->respond({200, "text/plain", "at last"});
   EXPECT_EQ(served.read_response()->body, "at last");
 }
 
 TEST(slow_web_readers, hit_the_write_timeout) {
-  auto options = with_large_responses();
+  auto options = large_response_options();
   options.limits.write_timeout = milliseconds{100};
   const auto server = start_test_server(std::move(options));
   http_client non_reader{server.address()};
   non_reader.send("GET /large HTTP/1.1\r\n\r\n");
   EXPECT_TRUE(wait_until([&] { return server.counts().timed_out == 1; }));
-  expect_served(server);
+  expect_server_responds(server);
 }
 
 TEST(slow_web_readers, restart_the_write_timeout_by_reading) {
-  auto options = with_large_responses();
+  auto options = large_response_options();
   options.limits.write_timeout = milliseconds{300};
   const auto server = start_test_server(std::move(options));
   http_client slow{server.address()};
@@ -107,19 +107,19 @@ TEST(slow_web_readers, restart_the_write_timeout_by_reading) {
     got += slow.read_some(1U << 20).size();
     std::this_thread::sleep_for(milliseconds{5});
   }
-  while (got <= large_bytes) {
+  while (got <= large_response_bytes) {
     const auto some = slow.read_some(1U << 20).size();
     if (some == 0)
       break;
     got += some;
   }
-  EXPECT_GT(got, large_bytes);
+  EXPECT_GT(got, large_response_bytes);
   EXPECT_EQ(server.counts().timed_out, 0u);
 }
 
 TEST(slow_web_readers, get_one_pipelined_response_at_a_time) {
   std::atomic<int> request_count{0};
-  auto options = with_large_responses();
+  auto options = large_response_options();
   options.on_request = [&, reply = options.on_request](const exchange_ptr& x) {
     ++request_count;
     reply(x);
@@ -128,7 +128,7 @@ TEST(slow_web_readers, get_one_pipelined_response_at_a_time) {
   http_client non_reader{server.address()};
   for (int i = 0; i < 100; ++i)
     non_reader.send("GET /large HTTP/1.1\r\n\r\n");
-  expect_served(server);
+  expect_server_responds(server);
   std::this_thread::sleep_for(milliseconds{50});
   EXPECT_EQ(request_count, 2); // One request came from `expect_served`.
 }
@@ -186,12 +186,12 @@ TEST(flooding_web_clients, are_not_read_while_a_request_is_pending) {
 }
 
 TEST(disconnecting_web_clients, do_not_affect_the_server) {
-  const auto server = start_test_server(with_large_responses());
+  const auto server = start_test_server(large_response_options());
   for (int i = 0; i < 12; ++i) { // Every other client abandons a large response.
     const http_client gone{server.address()};
     gone.send(i % 2 == 0 ? "GET /large HTTP/1.1\r\n\r\n" : "GET /lar");
   }
-  expect_served(server);
+  expect_server_responds(server);
 }
 
 TEST(malformed_web_requests, get_status_400) {
@@ -209,9 +209,9 @@ TEST(malformed_web_requests, get_status_400) {
     const auto reply = client.read_response();
     ASSERT_TRUE(reply) << bytes;
     EXPECT_EQ(reply->status, 400) << bytes;
-    EXPECT_TRUE(client.is_closed());
+    EXPECT_TRUE(client.wait_until_closed());
   }
-  expect_served(server);
+  expect_server_responds(server);
 }
 
 } // namespace

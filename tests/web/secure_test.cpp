@@ -18,7 +18,7 @@ namespace {
 using testing::HasSubstr;
 using testing::StartsWith;
 
-std::string content_of(const std::string& path) {
+std::string read_file_content(const std::string& path) {
   std::ifstream file{path};
   return {std::istreambuf_iterator<char>{file}, {}};
 }
@@ -31,7 +31,7 @@ public:
     : client_(address),
       session_(credentials_of(files, std::move(protocols)), tls::side::dialer) {
     session_.start();
-    while (!session_.established() && exchange_records())
+    while (!session_.established() && exchange_tls_records())
       continue;
     client_.send(session_.take_output()); // The final handshake message.
   }
@@ -46,7 +46,7 @@ public:
     std::string out;
     while (out.size() < bytes) {
       const auto got = session_.read(out, bytes - out.size());
-      if (!got || (*got == 0 && !exchange_records()))
+      if (!got || (*got == 0 && !exchange_tls_records()))
         break;
     }
     return out;
@@ -75,14 +75,15 @@ public:
 private:
   static std::shared_ptr<const tls::credentials> credentials_of(
     const tls_options& files, std::vector<std::string> protocols) {
-    auto made = tls::credentials::make(
-      {content_of(files.ca_file), content_of(files.certificate_file), content_of(files.key_file)},
-      network::now_s(), {std::move(protocols), true});
+    auto made = tls::credentials::make({read_file_content(files.ca_file),
+                                        read_file_content(files.certificate_file),
+                                        read_file_content(files.key_file)},
+                                       network::now_s(), {std::move(protocols), true});
     EXPECT_TRUE(made);
     return made ? std::move(*made) : nullptr;
   }
 
-  bool exchange_records() {
+  bool exchange_tls_records() {
     client_.send(session_.take_output());
     const auto came = client_.read_some();
     return !came.empty() && session_.received(came);
@@ -92,11 +93,11 @@ private:
   tls::session session_;
 };
 
-struct secure_port {
+struct tls_server_fixture {
   network::certificate_files files;
 
   server_options options() const {
-    auto out = with_bodies();
+    auto out = options_with_request_bodies();
     out.tls = files.make(certificate_role::node, "n1");
     out.on_request = [](const exchange_ptr& x) {
       const auto& from = x->request().from;
@@ -108,22 +109,22 @@ struct secure_port {
   }
 };
 
-constexpr std::string_view hello = "GET / HTTP/1.1\r\n\r\n";
+constexpr std::string_view simple_get_request = "GET / HTTP/1.1\r\n\r\n";
 
 TEST(secure_web_server, identifies_clients_by_certificate) {
-  const secure_port port;
+  const tls_server_fixture port;
   const auto server = start_test_server(port.options());
   for (const auto role : {certificate_role::client, certificate_role::operator_}) {
     secure_client client{server.address(), port.files.make(role, "ann"), {"http/1.1"}};
     for (int i = 0; i < 3; ++i) {
-      client.send(hello);
+      client.send(simple_get_request);
       EXPECT_THAT(client.read_until(" ann ."), HasSubstr(std::string{to_string(role)} + " ann ."));
     }
   }
 }
 
 TEST(secure_web_server, passes_long_bodies_in_both_directions) {
-  const secure_port port;
+  const tls_server_fixture port;
   const auto server = start_test_server(port.options());
   secure_client client{
     server.address(), port.files.make(certificate_role::client, "ann"), {"http/1.1"}};
@@ -135,7 +136,7 @@ TEST(secure_web_server, passes_long_bodies_in_both_directions) {
 }
 
 TEST(secure_web_server, sends_close_notify) {
-  const secure_port port;
+  const tls_server_fixture port;
   const auto server = start_test_server(port.options());
   secure_client client{
     server.address(), port.files.make(certificate_role::client, "ann"), {"http/1.1"}};
@@ -145,9 +146,9 @@ TEST(secure_web_server, sends_close_notify) {
 }
 
 TEST(secure_web_server, prefers_http_1_1_in_alpn) {
-  const secure_port port;
+  const tls_server_fixture port;
   auto options = port.options();
-  options.accept_http2 = make_echo;
+  options.accept_http2 = make_echo_connection;
   const auto server = start_test_server(std::move(options));
   const auto files = port.files.make(certificate_role::client, "ann");
   const auto chosen = [&](std::vector<std::string> offered) {
@@ -160,7 +161,7 @@ TEST(secure_web_server, prefers_http_1_1_in_alpn) {
 }
 
 TEST(secure_web_server, rejects_plaintext_and_foreign_certificates) {
-  const secure_port port;
+  const tls_server_fixture port;
   const auto server = start_test_server(port.options());
   const network::certificate_files elsewhere{"elsewhere"};
   // A certificate from another cluster's CA.
@@ -175,13 +176,13 @@ TEST(secure_web_server, rejects_plaintext_and_foreign_certificates) {
 }
 
 TEST(http_2_over_tls, is_handed_off_decrypted) {
-  const secure_port port;
+  const tls_server_fixture port;
   auto options = port.options();
   std::promise<std::string> identity;
   options.accept_http2 = [&](server_context& context, http2_handoff&& from) {
     const auto& there = from.channel.secure()->peer();
     identity.set_value(std::string{to_string(there.role)} + ' ' + there.name);
-    return make_echo(context, std::move(from));
+    return make_echo_connection(context, std::move(from));
   };
   const auto server = start_test_server(std::move(options));
   secure_client client{

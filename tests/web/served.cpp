@@ -19,13 +19,13 @@ server start_test_server(server_options options) {
   return std::move(out).value();
 }
 
-server start_with_limits(const server_limits& limits) {
+server start_test_server_with_limits(const server_limits& limits) {
   server_options options;
   options.limits = limits;
   return start_test_server(std::move(options));
 }
 
-server_options with_bodies() {
+server_options options_with_request_bodies() {
   server_options out;
   out.limits.body_bytes_max = 1'000'000;
   return out;

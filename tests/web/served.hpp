@@ -14,9 +14,9 @@ namespace quorate::web {
 server start_test_server(server_options options = {});
 
 /// Starts a server with the given limits.
-server start_with_limits(const server_limits& limits);
+server start_test_server_with_limits(const server_limits& limits);
 
 /// Returns options that allow request bodies of up to 1 MB.
-server_options with_bodies();
+server_options options_with_request_bodies();
 
 } // namespace quorate::web

@@ -15,19 +15,19 @@ namespace {
 using testing::HasSubstr;
 
 /// Holds an incoming request until the test takes it.
-class inbox {
+class request_inbox {
 public:
   std::function<void(const exchange_ptr&)> handler() {
-    return [this](const exchange_ptr& x) { next_.set_value(x); };
+    return [this](const exchange_ptr& x) { next_request_.set_value(x); };
   }
   exchange_ptr take() {
-    auto out = next_.get_future().get();
-    next_ = {};
+    auto out = next_request_.get_future().get();
+    next_request_ = {};
     return out;
   }
 
 private:
-  std::promise<exchange_ptr> next_;
+  std::promise<exchange_ptr> next_request_;
 };
 
 std::string body_of(const std::optional<http_response>& x) {
@@ -35,7 +35,7 @@ std::string body_of(const std::optional<http_response>& x) {
 }
 
 TEST(web_server, answers_many_requests_of_one_connection) {
-  const auto server = start_test_server(with_bodies());
+  const auto server = start_test_server(options_with_request_bodies());
   http_client client{server.address()};
   for (int i = 0; i < 100; ++i) {
     const auto path = "/" + std::to_string(i);
@@ -46,7 +46,7 @@ TEST(web_server, answers_many_requests_of_one_connection) {
 }
 
 TEST(web_server, takes_a_body_with_any_method) {
-  const auto server = start_test_server(with_bodies());
+  const auto server = start_test_server(options_with_request_bodies());
   http_client client{server.address()};
   EXPECT_EQ(body_of(client.send_request("GET", "/version", "{}")), "GET /version {}");
   EXPECT_EQ(body_of(client.send_request("POST", "/", std::string(500'000, 'x'))),
@@ -58,7 +58,7 @@ TEST(web_server, takes_a_body_with_any_method) {
 }
 
 TEST(web_server, sends_100_continue) {
-  const auto server = start_test_server(with_bodies());
+  const auto server = start_test_server(options_with_request_bodies());
   http_client client{server.address()};
   client.send("POST / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 3\r\n\r\n");
   EXPECT_EQ(client.read_response()->status, 100);
@@ -66,11 +66,11 @@ TEST(web_server, sends_100_continue) {
   EXPECT_EQ(body_of(client.read_response()), "POST / abc");
   client.send("POST / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 1000001\r\n\r\n");
   EXPECT_EQ(client.read_response()->status, 413);
-  EXPECT_TRUE(client.is_closed());
+  EXPECT_TRUE(client.wait_until_closed());
 }
 
 TEST(web_server, answers_requests_in_their_order) {
-  auto options = with_bodies();
+  auto options = options_with_request_bodies();
   options.on_request = [](const exchange_ptr& x) {
     // Another thread responds, after the next request has arrived.
     std::thread{[x] {
@@ -101,7 +101,7 @@ TEST(web_server, responds_to_a_half_closed_client) {
   client.shutdown_output();
   EXPECT_EQ(body_of(client.read_response()), "GET /1 ");
   EXPECT_EQ(body_of(client.read_response()), "GET /2 ");
-  EXPECT_TRUE(client.is_closed());
+  EXPECT_TRUE(client.wait_until_closed());
 }
 
 TEST(web_server, honours_connection_close) {
@@ -110,11 +110,11 @@ TEST(web_server, honours_connection_close) {
   const auto reply = client.send_request("GET", "/", {}, {{"Connection", "close"}});
   ASSERT_TRUE(reply);
   EXPECT_EQ(reply->field("connection"), "close");
-  EXPECT_TRUE(client.is_closed());
+  EXPECT_TRUE(client.wait_until_closed());
 }
 
 TEST(web_server, streams_chunks_immediately) {
-  inbox requests;
+  request_inbox requests;
   server_options options;
   options.on_request = requests.handler();
   const auto server = start_test_server(std::move(options));
@@ -152,7 +152,7 @@ TEST(web_server, ends_a_stream_by_closing_for_http_1_0) {
 }
 
 TEST(web_server, reports_client_disconnects) {
-  inbox requests;
+  request_inbox requests;
   server_options options;
   options.on_request = requests.handler();
   const auto server = start_test_server(std::move(options));
@@ -214,7 +214,7 @@ TEST(web_server, sends_only_the_first_response) {
 }
 
 TEST(web_server, calls_nothing_once_it_has_stopped) {
-  inbox requests;
+  request_inbox requests;
   server_options options;
   options.on_request = requests.handler();
   auto server = start_test_server(std::move(options));
@@ -229,7 +229,7 @@ TEST(web_server, calls_nothing_once_it_has_stopped) {
   pending->on_disconnect([&] { ++gone; });
   pending->begin_stream({});
   pending->send_chunk("more", [&](bool) { ++gone; });
-  EXPECT_TRUE(client.is_closed());
+  EXPECT_TRUE(client.wait_until_closed());
   EXPECT_FALSE(http_client{server.address()}.is_connected());
   EXPECT_EQ(gone, 1);
 }
@@ -255,7 +255,7 @@ TEST(web_server, rejects_invalid_options) {
 }
 
 TEST(web_server, serves_concurrent_clients) {
-  const auto server = start_test_server(with_bodies());
+  const auto server = start_test_server(options_with_request_bodies());
   std::vector<std::future<int>> clients;
   clients.reserve(8);
   for (int i = 0; i < 8; ++i)

@@ -9,7 +9,7 @@ namespace quorate::wire {
 namespace {
 
 /// Takes as many shared slots as possible, up to a million, and returns their number.
-std::size_t fill(connection_budget& budget, connection_budget::port_id port) {
+std::size_t take_all_shared_slots(connection_budget& budget, connection_budget::port_id port) {
   std::size_t out = 0;
   while (out < 1'000'000 && budget.try_set_shared_slots(port, out + 1))
     ++out;
@@ -22,7 +22,7 @@ TEST(connection_budget, reserves_slots_for_each_port) {
     const auto cluster = budget.add_port(port_use::cluster);
     const auto probes = budget.add_port(port_use::other);
     const auto etcd = budget.add_port(port_use::other);
-    const auto taken = fill(budget, etcd);
+    const auto taken = take_all_shared_slots(budget, etcd);
     EXPECT_GT(taken, slots / 2) << "most of them are for whoever comes";
     EXPECT_EQ(taken + budget.reserved_slots_of(cluster) + budget.reserved_slots_of(probes)
                 + budget.reserved_slots_of(etcd),
@@ -37,7 +37,7 @@ TEST(connection_budget, reuses_released_slots) {
   connection_budget budget{768};
   const auto first = budget.add_port(port_use::other);
   const auto second = budget.add_port(port_use::cluster);
-  const auto all = fill(budget, first);
+  const auto all = take_all_shared_slots(budget, first);
   EXPECT_FALSE(budget.try_set_shared_slots(second, 1));
   EXPECT_TRUE(budget.try_set_shared_slots(first, all - 10));
   EXPECT_TRUE(budget.try_set_shared_slots(second, 10));
@@ -57,7 +57,7 @@ TEST(connection_budget, keeps_half_of_the_slots_shared_with_many_ports) {
 TEST(connection_budget, evicts_idle_connections_when_few_slots_are_left) {
   connection_budget budget{768};
   const auto port = budget.add_port(port_use::other);
-  const auto all = fill(budget, port);
+  const auto all = take_all_shared_slots(budget, port);
   EXPECT_GT(budget.connections_to_close(port).idle, 0u);
   EXPECT_EQ(budget.connections_to_close(port).any, 0u);
   EXPECT_TRUE(budget.try_set_shared_slots(port, all / 2));

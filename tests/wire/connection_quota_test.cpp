@@ -12,25 +12,25 @@ namespace {
 /// A quota for 16 clients, 4 nodes and 2 operators, with all client slots in use.
 class a_full_quota : public ::testing::Test {
 protected:
-  a_full_quota() : subject_({16, 4, 2, 8}) {
+  a_full_quota() : quota_({16, 4, 2, 8}) {
     while (try_admit(peer_role::client))
-      ++clients_;
+      ++admitted_clients_;
   }
 
   bool try_admit(peer_role role) {
-    const auto refusal = subject_.admit(connection_id{++last_}, role);
+    const auto refusal = quota_.admit(connection_id{++last_connection_id_}, role);
     EXPECT_TRUE(refusal.code == errc::none || refusal.code == errc::overloaded);
     return refusal.code == errc::none;
   }
 
-  connection_quota subject_;
-  std::uint64_t last_ = 0;
-  std::size_t clients_ = 0;
+  connection_quota quota_;
+  std::uint64_t last_connection_id_ = 0;
+  std::size_t admitted_clients_ = 0;
 };
 
 TEST_F(a_full_quota, admits_exactly_the_configured_number_of_clients) {
-  EXPECT_EQ(clients_, 16u);
-  subject_.release(connection_id{3});
+  EXPECT_EQ(admitted_clients_, 16u);
+  quota_.release(connection_id{3});
   EXPECT_TRUE(try_admit(peer_role::client));
   EXPECT_FALSE(try_admit(peer_role::client));
 }
@@ -39,7 +39,7 @@ TEST_F(a_full_quota, still_admits_nodes) {
   for (int i = 0; i < 4; ++i)
     EXPECT_TRUE(try_admit(peer_role::node));
   EXPECT_FALSE(try_admit(peer_role::node));
-  subject_.release(connection_id{1});
+  quota_.release(connection_id{1});
   EXPECT_TRUE(try_admit(peer_role::node)) << "in place of a client";
 }
 
@@ -47,10 +47,10 @@ TEST_F(a_full_quota, admits_operators_until_they_use_the_store) {
   EXPECT_TRUE(try_admit(peer_role::operator_));
   EXPECT_TRUE(try_admit(peer_role::operator_));
   EXPECT_FALSE(try_admit(peer_role::operator_));
-  const connection_id first{last_ - 2};
-  EXPECT_EQ(subject_.admit_as_store_client(first).code, errc::overloaded);
-  subject_.release(connection_id{1});
-  EXPECT_EQ(subject_.admit_as_store_client(first).code, errc::none) << "it is one of sixteen now";
+  const connection_id first{last_connection_id_ - 2};
+  EXPECT_EQ(quota_.admit_as_store_client(first).code, errc::overloaded);
+  quota_.release(connection_id{1});
+  EXPECT_EQ(quota_.admit_as_store_client(first).code, errc::none) << "it is one of sixteen now";
   EXPECT_TRUE(try_admit(peer_role::operator_)) << "in its place";
 }
 

@@ -12,20 +12,20 @@
 namespace quorate::wire {
 namespace {
 
-enclosed_request a_read() {
+enclosed_request make_read_request() {
   return encode_for_forwarding(kv::request{kv::read_request{"key", kv::consistency::linearizable}});
 }
 
-enclosed_request a_membership_change() {
+enclosed_request make_reconfigure_request() {
   return encode_for_forwarding(membership::reconfigure_request{});
 }
 
-enclosed_request a_backup_request() {
+enclosed_request make_backup_request() {
   return encode_for_forwarding(kv::store_request{kv::image_request{kv::image_id{7}, "", 0}});
 }
 
 /// Delivers the single sent message, and returns the peer's refusal code, or `errc::none`.
-errc refusal_in(connection& x) {
+errc deliver_and_get_refusal(connection& x) {
   x.settle();
   const auto got = x.dialer.take_messages();
   const auto passed = x.answerer.take_messages().size();
@@ -37,20 +37,20 @@ errc refusal_in(connection& x) {
 errc send_forward_request(peer_role role, enclosed_request request) {
   auto x = greeted(role);
   EXPECT_TRUE(x.dialer.send(call<forward_request>{call_id{5}, {"c:7400", std::move(request)}}));
-  return refusal_in(x);
+  return deliver_and_get_refusal(x);
 }
 
 errc send_forwarded_request(peer_role role, enclosed_request request) {
   auto x = greeted(peer_role::node);
   EXPECT_TRUE(
     x.dialer.send(call<forwarded_request>{call_id{5}, {role, "web", std::move(request)}}));
-  return refusal_in(x);
+  return deliver_and_get_refusal(x);
 }
 
 TEST(a_forwarded_request, is_handled_like_a_direct_request) {
   auto x = greeted(peer_role::node);
-  ASSERT_TRUE(
-    x.dialer.send(call<forwarded_request>{call_id{5}, {peer_role::client, "web", a_read()}}));
+  ASSERT_TRUE(x.dialer.send(
+    call<forwarded_request>{call_id{5}, {peer_role::client, "web", make_read_request()}}));
   x.settle();
   const auto got = x.answerer.take_messages();
   ASSERT_EQ(got.size(), 1U);
@@ -60,36 +60,38 @@ TEST(a_forwarded_request, is_handled_like_a_direct_request) {
 }
 
 TEST(a_forwarded_request, is_authorized_by_the_role_of_its_caller) {
-  EXPECT_EQ(send_forwarded_request(peer_role::client, a_read()), errc::none);
-  EXPECT_EQ(send_forwarded_request(peer_role::client, a_membership_change()), errc::not_authorised);
-  EXPECT_EQ(send_forwarded_request(peer_role::client, a_backup_request()), errc::not_authorised);
-  EXPECT_EQ(send_forwarded_request(peer_role::operator_, a_membership_change()), errc::none);
-  EXPECT_EQ(send_forwarded_request(peer_role::operator_, a_backup_request()), errc::none);
+  EXPECT_EQ(send_forwarded_request(peer_role::client, make_read_request()), errc::none);
+  EXPECT_EQ(send_forwarded_request(peer_role::client, make_reconfigure_request()),
+            errc::not_authorised);
+  EXPECT_EQ(send_forwarded_request(peer_role::client, make_backup_request()), errc::not_authorised);
+  EXPECT_EQ(send_forwarded_request(peer_role::operator_, make_reconfigure_request()), errc::none);
+  EXPECT_EQ(send_forwarded_request(peer_role::operator_, make_backup_request()), errc::none);
 }
 
 TEST(a_forwarded_request, comes_from_nodes_only) {
   for (const auto role : {peer_role::client, peer_role::operator_}) {
     auto x = greeted(role);
-    ASSERT_TRUE(
-      x.dialer.send(call<forwarded_request>{call_id{5}, {peer_role::operator_, "jo", a_read()}}));
-    EXPECT_EQ(refusal_in(x), errc::not_authorised);
+    ASSERT_TRUE(x.dialer.send(
+      call<forwarded_request>{call_id{5}, {peer_role::operator_, "jo", make_read_request()}}));
+    EXPECT_EQ(deliver_and_get_refusal(x), errc::not_authorised);
   }
 }
 
 TEST(a_forwarded_request, that_is_malformed_leaves_the_connection_open) {
-  auto garbage = a_read();
+  auto garbage = make_read_request();
   garbage.payload = shared_bytes{"garbage"};
   EXPECT_EQ(send_forwarded_request(peer_role::client, garbage), errc::malformed);
-  auto nested = a_read();
+  auto nested = make_read_request();
   nested.kind = static_cast<std::uint8_t>(kind::forwarded_request);
   EXPECT_EQ(send_forwarded_request(peer_role::operator_, nested), errc::invalid_argument);
 }
 
 TEST(a_node, forwards_only_requests_that_the_caller_may_send) {
-  EXPECT_EQ(send_forward_request(peer_role::client, a_read()), errc::none);
-  EXPECT_EQ(send_forward_request(peer_role::client, a_membership_change()), errc::not_authorised);
-  EXPECT_EQ(send_forward_request(peer_role::operator_, a_membership_change()), errc::none);
-  auto provision = a_read();
+  EXPECT_EQ(send_forward_request(peer_role::client, make_read_request()), errc::none);
+  EXPECT_EQ(send_forward_request(peer_role::client, make_reconfigure_request()),
+            errc::not_authorised);
+  EXPECT_EQ(send_forward_request(peer_role::operator_, make_reconfigure_request()), errc::none);
+  auto provision = make_read_request();
   provision.kind = static_cast<std::uint8_t>(kind::provision_request);
   EXPECT_EQ(send_forward_request(peer_role::operator_, provision), errc::invalid_argument);
 }
@@ -99,12 +101,13 @@ TEST(a_node, of_an_older_release_gets_no_forwarding_frames_and_the_error_names_i
   older.versions.feature_level = 3;
   connection ends{node_named("a"), older};
   ends.settle();
-  const auto to_forward = ends.dialer.send(call<forward_request>{call_id{1}, {"c:7400", a_read()}});
+  const auto to_forward = ends.dialer.send(
+    call<forward_request>{call_id{1}, {"c:7400", make_read_request()}});
   ASSERT_FALSE(to_forward);
   EXPECT_EQ(to_forward.error().code, errc::feature_level_too_low);
   EXPECT_NE(to_forward.error().message.find("b runs release 0.2.0"), std::string::npos);
   const auto sent = ends.dialer.send(
-    call<forwarded_request>{call_id{2}, {peer_role::client, "web", a_read()}});
+    call<forwarded_request>{call_id{2}, {peer_role::client, "web", make_read_request()}});
   ASSERT_FALSE(sent);
   EXPECT_NE(sent.error().message.find("b runs release 0.2.0"), std::string::npos);
   EXPECT_NE(sent.error().message.find("b:7400"), std::string::npos);

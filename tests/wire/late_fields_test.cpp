@@ -21,13 +21,13 @@ using namespace std::string_literals;
 /// A hypothetical message of a future release.
 struct extended_message {
   std::uint16_t size = 3;
-  bool whole = true; ///< A late field whose default isn't zero.
-  std::string note;  ///< Another late field.
+  bool is_whole = true; ///< A late field whose default isn't zero.
+  std::string note;     ///< Another late field.
 };
 
 template <class Visitor>
 void late_fields(Visitor& f, extended_message& x) {
-  f(1, x.whole);
+  f(1, x.is_whole);
   f(4, x.note);
 }
 
@@ -37,14 +37,14 @@ extended_call make_extended_call(bool whole, std::string note) {
   return {call_id{1}, extended_message{3, whole, std::move(note)}};
 }
 
-std::string tail_of(const extended_call& x) {
+std::string encoded_late_fields_of(const extended_call& x) {
   std::string out;
   write_late_fields(out, x);
   return out;
 }
 
 /// Decodes a tail, and returns `whole` and `note` as text, or the error.
-std::string read_tail(std::string_view tail) {
+std::string decode_late_fields_as_text(std::string_view tail) {
   auto decoded = make_extended_call(true, {});
   base::decoder f{tail};
   const auto fields = late_field_reader::parse(f);
@@ -53,15 +53,15 @@ std::string read_tail(std::string_view tail) {
   if (const auto done = fields->read(decoded); !done)
     return to_string(done.error());
   const auto& got = std::get<extended_message>(decoded.content);
-  return (got.whole ? "whole " : "part ") + got.note;
+  return (got.is_whole ? "whole " : "part ") + got.note;
 }
 
-frame frame_with(const message& x, const std::string& tail) {
+frame make_frame_with_extra_bytes(const message& x, const std::string& tail) {
   const auto payload = frame_of(x).substr(frame_header_bytes);
   return {kind_of(x), version_minor, shared_bytes{payload + tail}};
 }
 
-node_status waiting_status() {
+node_status make_status_with_late_fields() {
   node_status x;
   x.waits_for = make_error(errc::no_leader, "It waits.");
   x.serves = {{"etcd", "http://b:2379"}, {"http", "b:80"}};
@@ -69,25 +69,28 @@ node_status waiting_status() {
 }
 
 TEST(late_fields, round_trip_inside_a_variant_in_a_call) {
-  EXPECT_EQ(read_tail(tail_of(make_extended_call(false, "new"))), "part new");
-  EXPECT_EQ(read_tail(tail_of(make_extended_call(true, "new"))), "whole new");
-  EXPECT_EQ(tail_of({call_id{1}, kv::read_request{}}), "") << "the other alternative has none";
+  EXPECT_EQ(decode_late_fields_as_text(encoded_late_fields_of(make_extended_call(false, "new"))),
+            "part new");
+  EXPECT_EQ(decode_late_fields_as_text(encoded_late_fields_of(make_extended_call(true, "new"))),
+            "whole new");
+  EXPECT_EQ(encoded_late_fields_of({call_id{1}, kv::read_request{}}), "")
+    << "the other alternative has none";
 }
 
 TEST(late_fields, take_no_bytes_at_their_default_values) {
-  EXPECT_EQ(tail_of(make_extended_call(true, "")), "");
-  EXPECT_EQ(tail_of(make_extended_call(false, "")), "\x01\x01\x00"s);
-  EXPECT_EQ(tail_of(make_extended_call(true, "a")), "\x04\x02\x01"s + "a");
+  EXPECT_EQ(encoded_late_fields_of(make_extended_call(true, "")), "");
+  EXPECT_EQ(encoded_late_fields_of(make_extended_call(false, "")), "\x01\x01\x00"s);
+  EXPECT_EQ(encoded_late_fields_of(make_extended_call(true, "a")), "\x04\x02\x01"s + "a");
   const call<node_status> blank;
   EXPECT_EQ(frame_of(blank, true), frame_of(blank, false));
 }
 
 TEST(late_fields, that_a_build_does_not_know_are_skipped) {
-  EXPECT_EQ(read_tail("\x02\x01?\x04\x02\x01"s + "a" + "\xFF\x03new"), "whole a");
+  EXPECT_EQ(decode_late_fields_as_text("\x02\x01?\x04\x02\x01"s + "a" + "\xFF\x03new"), "whole a");
   for (const auto& [name, example] : examples()) {
     const auto greets = std::holds_alternative<hello>(example)
                         || std::holds_alternative<hello_ack>(example);
-    const auto got = read(frame_with(example, "\xF0\x03new\xF1\x00"s));
+    const auto got = read(make_frame_with_extra_bytes(example, "\xF0\x03new\xF1\x00"s));
     ASSERT_EQ(static_cast<bool>(got), !greets) << name;
     if (got) {
       EXPECT_EQ(text_of(*got), text_of(example)) << name;
@@ -106,16 +109,16 @@ TEST(late_fields, that_are_damaged_make_a_message_malformed) {
          {"\x01\x02\x01\x01"s, "Late field 1: "},
          {"\x01\x00"s, "Late field 1: "},
        }) {
-    const auto refusal = read_tail(tail);
+    const auto refusal = decode_late_fields_as_text(tail);
     EXPECT_EQ(refusal.rfind("malformed: ", 0), 0U) << refusal;
     EXPECT_NE(refusal.find(expected), std::string::npos) << refusal;
   }
-  EXPECT_FALSE(read(frame_with(call<node_status>{}, "\x01\x02no")));
+  EXPECT_FALSE(read(make_frame_with_extra_bytes(call<node_status>{}, "\x01\x02no")));
 }
 
 /// Returns `status` as decoded by a requester, given the feature levels of both sides.
-node_status as_received(const node_status& status, std::uint16_t requester_level,
-                        std::uint16_t sender) {
+node_status round_trip_status(const node_status& status, std::uint16_t requester_level,
+                              std::uint16_t sender) {
   auto requester = node_named("a");
   auto responder = node_named("b");
   requester.versions.feature_level = requester_level;
@@ -130,24 +133,24 @@ node_status as_received(const node_status& status, std::uint16_t requester_level
 }
 
 TEST(late_fields, go_only_to_builds_that_read_them) {
-  const auto status = waiting_status();
-  EXPECT_EQ(as_received(status, 4, 4).waits_for.message, "It waits.");
-  EXPECT_EQ(as_received(status, 4, 4).serves.size(), 2U);
+  const auto status = make_status_with_late_fields();
+  EXPECT_EQ(round_trip_status(status, 4, 4).waits_for.message, "It waits.");
+  EXPECT_EQ(round_trip_status(status, 4, 4).serves.size(), 2U);
   for (const std::uint16_t older : {2, 3}) {
-    const auto got = as_received(status, older, 4);
+    const auto got = round_trip_status(status, older, 4);
     EXPECT_EQ(got.waits_for.code, errc::none) << older;
     EXPECT_TRUE(got.serves.empty()) << older;
   }
 }
 
 TEST(a_status, of_an_older_node_gets_its_late_fields_from_its_counters) {
-  auto status = waiting_status();
+  auto status = make_status_with_late_fields();
   base::add_legacy_counter_rows(status);
   status.waits_for = {};
   status.serves = {};
   EXPECT_EQ(waits_for(status).message, "It waits.") << "as programs of release 0.2.0 ask";
   EXPECT_EQ(served_at(status, "http"), "b:80");
-  const auto got = as_received(status, 4, 3);
+  const auto got = round_trip_status(status, 4, 3);
   EXPECT_EQ(got.waits_for.code, errc::no_leader);
   EXPECT_EQ(got.waits_for.message, "It waits.");
   ASSERT_EQ(got.serves.size(), 2U);

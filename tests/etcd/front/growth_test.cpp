@@ -27,9 +27,9 @@ constexpr std::size_t growth_per_write_bytes_max = 1'500;
 
 struct etcd_server_memory : testing::Test {
   std::vector<node> nodes = network::joined_nodes(1);
-  result<front> open = start();
+  result<front> etcd_server = start_etcd_server();
 
-  result<front> start() {
+  result<front> start_etcd_server() {
     front_options options;
     options.listen = "127.0.0.1:0";
     return front::start(nodes[0], options);
@@ -39,14 +39,14 @@ struct etcd_server_memory : testing::Test {
   /// iterations, because HTTP/2 closes a connection after a burst of 1,000 resets.
   template <class Client>
   void expect_no_leak(std::size_t bytes_each_max, const std::function<bool(Client&)>& use) {
-    ASSERT_TRUE(open);
+    ASSERT_TRUE(etcd_server);
     EXPECT_TRUE(web::does_not_leak(500, bytes_each_max,
                                    [&] {
-                                     Client client{open->address()};
+                                     Client client{etcd_server->address()};
                                      EXPECT_TRUE(use(client));
                                    }))
       << "with new connections";
-    Client client{open->address()};
+    Client client{etcd_server->address()};
     EXPECT_TRUE(web::does_not_leak(400, bytes_each_max, [&] { EXPECT_TRUE(use(client)); }))
       << "with one connection";
   }
@@ -96,10 +96,10 @@ TEST_F(etcd_server_memory, json_requests_do_not_leak) {
 }
 
 TEST_F(etcd_server_memory, json_watches_do_not_leak) {
-  ASSERT_TRUE(open);
+  ASSERT_TRUE(etcd_server);
   const std::string body = R"({"create_request":{"key":"aw=="}})";
   EXPECT_TRUE(web::does_not_leak(1'000, growth_per_rpc_bytes_max, [&] {
-    web::http_client client{open->address()};
+    web::http_client client{etcd_server->address()};
     client.send("POST /v3/watch HTTP/1.1\r\nHost: test\r\nContent-Length: "
                 + std::to_string(body.size()) + "\r\n\r\n" + body);
     EXPECT_FALSE(client.read_some().empty());

@@ -11,7 +11,7 @@ namespace quorate::etcd {
 
 namespace {
 
-nghttp2_nv field(std::string_view name, std::string_view value) {
+nghttp2_nv make_http2_header(std::string_view name, std::string_view value) {
   const auto bytes = [](std::string_view x) {
     return reinterpret_cast<std::uint8_t*>(const_cast<char*>(x.data()));
   };
@@ -28,7 +28,7 @@ grpc_client::grpc_client(const std::string& address) : connection_(address) {
                   std::size_t length, void* me) {
       auto& self = *static_cast<grpc_client*>(me);
       if (id == self.stream_id_) // Ignore data of cancelled RPCs.
-        self.received_.append(reinterpret_cast<const char*>(bytes), length);
+        self.received_bytes_.append(reinterpret_cast<const char*>(bytes), length);
       return 0;
     });
   nghttp2_session_callbacks_set_on_stream_close_callback(
@@ -48,25 +48,25 @@ grpc_client::~grpc_client() {
 
 bool grpc_client::call(const std::string& path, const google::protobuf::MessageLite& request,
                        google::protobuf::MessageLite& response, bool is_stream) {
-  unsent_ = frame_message(request);
-  received_.clear();
+  unsent_request_ = frame_message(request);
+  received_bytes_.clear();
   is_stream_ = is_stream;
   is_closed_ = false;
-  const std::array<nghttp2_nv, 6> head{field(":method", "POST"),
-                                       field(":scheme", "http"),
-                                       field(":path", path),
-                                       field(":authority", "test"),
-                                       field("content-type", "application/grpc"),
-                                       field("te", "trailers")};
+  const std::array<nghttp2_nv, 6> head{make_http2_header(":method", "POST"),
+                                       make_http2_header(":scheme", "http"),
+                                       make_http2_header(":path", path),
+                                       make_http2_header(":authority", "test"),
+                                       make_http2_header("content-type", "application/grpc"),
+                                       make_http2_header("te", "trailers")};
   nghttp2_data_provider body{};
   body.read_callback = [](nghttp2_session*, std::int32_t, std::uint8_t* buffer, std::size_t bytes,
                           std::uint32_t* flags, nghttp2_data_source*, void* me) {
     auto& self = *static_cast<grpc_client*>(me);
-    if (self.unsent_.empty()) // A stream stays open for further requests.
+    if (self.unsent_request_.empty()) // A stream stays open for further requests.
       return ssize_t{NGHTTP2_ERR_DEFERRED};
-    const auto length = self.unsent_.copy(reinterpret_cast<char*>(buffer), bytes);
-    self.unsent_.erase(0, length);
-    if (self.unsent_.empty() && !self.is_stream_)
+    const auto length = self.unsent_request_.copy(reinterpret_cast<char*>(buffer), bytes);
+    self.unsent_request_.erase(0, length);
+    if (self.unsent_request_.empty() && !self.is_stream_)
       *flags |= NGHTTP2_DATA_FLAG_EOF;
     return static_cast<ssize_t>(length);
   };
@@ -74,10 +74,10 @@ bool grpc_client::call(const std::string& path, const google::protobuf::MessageL
   message_reader reader{std::make_shared<reassembly_budget>()};
   bool is_answered = false;
   while (!is_closed_ && !(is_stream && is_answered) && exchange_bytes()) {
-    const auto read = reader.read(received_, [&](std::string_view x) {
+    const auto read = reader.read(received_bytes_, [&](std::string_view x) {
       is_answered = is_answered || response.ParseFromArray(x.data(), static_cast<int>(x.size()));
     });
-    received_.clear();
+    received_bytes_.clear();
     if (!read)
       return false;
   }

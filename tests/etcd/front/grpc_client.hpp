@@ -40,8 +40,8 @@ private:
   web::http_client connection_;
   nghttp2_session* session_ = nullptr;
   std::int32_t stream_id_ = 0; ///< The stream of the RPC in flight.
-  std::string unsent_;         ///< Request bytes not yet sent.
-  std::string received_;       ///< Response bytes, including frame headers.
+  std::string unsent_request_; ///< Request bytes not yet sent.
+  std::string received_bytes_; ///< Response bytes, including frame headers.
   bool is_stream_ = false;
   bool is_closed_ = false;
 };

@@ -25,24 +25,24 @@ using testing::HasSubstr;
 /// Records the client's input of one RPC.
 struct recording_listener final : grpc_listener {
   void on_data(std::string_view bytes) override {
-    received += bytes;
+    received_bytes += bytes;
   }
   void on_half_close() override {
-    received += '.';
+    received_bytes += '.';
   }
   void on_closed() override {
     is_closed = true;
   }
 
-  std::int32_t call = 0;
+  std::int32_t stream_id = 0;
   grpc_request request;
-  std::string received;
+  std::string received_bytes;
   bool is_closed = false;
 };
 
 /// The response to one RPC, as the client received it.
 struct received_response {
-  std::map<std::string, std::string> fields;
+  std::map<std::string, std::string> header_fields;
   std::string body;
   bool is_closed = false;
 };
@@ -57,7 +57,7 @@ public:
                     std::size_t name_bytes, const std::uint8_t* value, std::size_t value_bytes,
                     std::uint8_t, void* me) {
         response_of(me, frame->hd.stream_id)
-          .fields[{reinterpret_cast<const char*>(name), name_bytes}] = {
+          .header_fields[{reinterpret_cast<const char*>(name), name_bytes}] = {
           reinterpret_cast<const char*>(value), value_bytes};
         return 0;
       });
@@ -94,13 +94,13 @@ public:
       head.push_back({reinterpret_cast<std::uint8_t*>(const_cast<char*>(name.data())),
                       reinterpret_cast<std::uint8_t*>(const_cast<char*>(value.data())), name.size(),
                       value.size(), NGHTTP2_NV_FLAG_NONE});
-    bodies_.push_back(std::make_unique<std::string>(body));
+    request_bodies_.push_back(std::make_unique<std::string>(body));
     nghttp2_data_provider from{};
-    from.source.ptr = bodies_.back().get();
+    from.source.ptr = request_bodies_.back().get();
     from.read_callback = [](nghttp2_session*, std::int32_t, std::uint8_t* buffer, std::size_t bytes,
                             std::uint32_t* flags, nghttp2_data_source* source, void* me) {
       auto& left = *static_cast<std::string*>(source->ptr);
-      if (left.empty() && static_cast<grpc_sessions*>(me)->sends_more_later)
+      if (left.empty() && static_cast<grpc_sessions*>(me)->keeps_requests_open)
         return ssize_t{NGHTTP2_ERR_DEFERRED};
       const auto some = left.copy(reinterpret_cast<char*>(buffer), bytes);
       left.erase(0, some);
@@ -110,14 +110,14 @@ public:
     };
     const auto call = nghttp2_submit_request(client_, nullptr, head.data(), head.size(), &from,
                                              nullptr);
-    pump();
+    exchange_until_idle();
     return call;
   }
 
-  bool sends_more_later = false; ///< Makes the client keep its request streams open.
+  bool keeps_requests_open = false; ///< Makes the client keep its request streams open.
 
   /// Exchanges bytes until both sides are idle.
-  void pump() {
+  void exchange_until_idle() {
     for (bool more = true; more;) {
       const std::uint8_t* some = nullptr;
       const auto length = nghttp2_session_mem_send(client_, &some);
@@ -137,7 +137,7 @@ public:
 
   void cancel(std::int32_t call) {
     nghttp2_submit_rst_stream(client_, NGHTTP2_FLAG_NONE, call, NGHTTP2_CANCEL);
-    pump();
+    exchange_until_idle();
   }
 
   std::vector<std::shared_ptr<recording_listener>> listeners;
@@ -147,36 +147,36 @@ public:
       if (request.method != "/a.B/C")
         return nullptr;
       listeners.push_back(std::make_shared<recording_listener>());
-      listeners.back()->call = call;
+      listeners.back()->stream_id = call;
       listeners.back()->request = std::move(request);
       return listeners.back();
     }};
 
 private:
   nghttp2_session* client_ = nullptr;
-  std::vector<std::unique_ptr<std::string>> bodies_;
+  std::vector<std::unique_ptr<std::string>> request_bodies_;
 };
 
 TEST_F(grpc_sessions, outlive_thousands_of_cancelled_calls) {
   for (int i = 0; i < 3'000; ++i)
     cancel(start_rpc("/a.B/C", "question"));
   start_rpc("/a.B/C", "one more");
-  EXPECT_EQ(listeners.back()->received, "one more.");
+  EXPECT_EQ(listeners.back()->received_bytes, "one more.");
 }
 
 TEST_F(grpc_sessions, deliver_a_request_and_its_response) {
   const auto call = start_rpc("/a.B/C", "question");
   ASSERT_EQ(listeners.size(), 1U);
-  EXPECT_EQ(listeners[0]->received, "question.");
+  EXPECT_EQ(listeners[0]->received_bytes, "question.");
   EXPECT_TRUE(listeners[0]->request.needs_leader);
   server.send(call, "answer", {});
   server.finish(call, {});
-  pump();
+  exchange_until_idle();
   const auto& got = responses[call];
   EXPECT_EQ(got.body, "answer");
-  EXPECT_EQ(got.fields.at(":status"), "200");
-  EXPECT_EQ(got.fields.at("content-type"), "application/grpc");
-  EXPECT_EQ(got.fields.at("grpc-status"), "0");
+  EXPECT_EQ(got.header_fields.at(":status"), "200");
+  EXPECT_EQ(got.header_fields.at("content-type"), "application/grpc");
+  EXPECT_EQ(got.header_fields.at("grpc-status"), "0");
   EXPECT_TRUE(got.is_closed && listeners[0]->is_closed);
   EXPECT_EQ(server.open_rpc_count(), 0U);
 }
@@ -184,21 +184,22 @@ TEST_F(grpc_sessions, deliver_a_request_and_its_response) {
 TEST_F(grpc_sessions, report_error_statuses) {
   const auto call = start_rpc("/a.B/C", "");
   server.finish(call, {status_code::not_found, "100 % d\u00e9j\u00e0"});
-  pump();
-  EXPECT_EQ(responses[call].fields.at("grpc-status"), "5");
-  EXPECT_EQ(responses[call].fields.at("grpc-message"), "100 %25 d%C3%A9j%C3%A0");
+  exchange_until_idle();
+  EXPECT_EQ(responses[call].header_fields.at("grpc-status"), "5");
+  EXPECT_EQ(responses[call].header_fields.at("grpc-message"), "100 %25 d%C3%A9j%C3%A0");
   const auto unknown = start_rpc("/a.B/D", "");
-  EXPECT_EQ(responses[unknown].fields.at("grpc-status"), "12");
-  EXPECT_EQ(responses[unknown].fields.at("grpc-message"), "unknown method D for service a.B");
+  EXPECT_EQ(responses[unknown].header_fields.at("grpc-status"), "12");
+  EXPECT_EQ(responses[unknown].header_fields.at("grpc-message"),
+            "unknown method D for service a.B");
   const auto page = start_rpc("/a.B/C", "", "text/html");
-  EXPECT_EQ(responses[page].fields.at(":status"), "415");
+  EXPECT_EQ(responses[page].header_fields.at(":status"), "415");
   EXPECT_EQ(listeners.size(), 1U);
 }
 
 TEST_F(grpc_sessions, close_a_completed_rpc_while_the_client_is_still_sending) {
-  sends_more_later = true;
+  keeps_requests_open = true;
   const auto call = start_rpc("/a.B/D", "");
-  EXPECT_EQ(responses[call].fields.at("grpc-status"), "12");
+  EXPECT_EQ(responses[call].header_fields.at("grpc-status"), "12");
   EXPECT_EQ(server.open_rpc_count(), 0U);
 }
 
@@ -220,13 +221,13 @@ TEST_F(grpc_sessions, resume_a_stream_when_more_messages_are_queued) {
   const auto call = start_rpc("/a.B/C", "");
   for (const char* each : {"one ", "two ", "three"}) {
     server.send(call, each, {});
-    pump();
+    exchange_until_idle();
   }
   EXPECT_EQ(responses[call].body, "one two three");
   EXPECT_FALSE(responses[call].is_closed);
   server.finish(call, {status_code::unavailable, "stopped"});
-  pump();
-  EXPECT_EQ(responses[call].fields.at("grpc-status"), "14");
+  exchange_until_idle();
+  EXPECT_EQ(responses[call].header_fields.at("grpc-status"), "14");
   EXPECT_TRUE(responses[call].is_closed);
 }
 

@@ -13,7 +13,7 @@ namespace {
 namespace pb = ::etcdserverpb;
 
 template <class Message>
-Message read(const std::string& text) {
+Message parse_json_message(const std::string& text) {
   Message out;
   const auto status = read_json(text, out);
   EXPECT_TRUE(status) << status.message;
@@ -50,19 +50,19 @@ TEST(json, omits_default_values) {
 TEST(json, keeps_all_digits_of_a_number) {
   for (const char* text :
        {R"({"ID":1353510433780988127,"TTL":10})", R"({"ID":"1353510433780988127","TTL":"10"})"}) {
-    const auto x = read<pb::LeaseGrantRequest>(text);
+    const auto x = parse_json_message<pb::LeaseGrantRequest>(text);
     EXPECT_EQ(x.id(), 1353510433780988127);
     EXPECT_EQ(x.ttl(), 10);
   }
-  EXPECT_EQ(read<pb::LeaseRevokeRequest>(R"({"ID":9223372036854775807})").id(),
+  EXPECT_EQ(parse_json_message<pb::LeaseRevokeRequest>(R"({"ID":9223372036854775807})").id(),
             9223372036854775807);
 }
 
-TEST(json, is_read_by_both_forms_of_names_and_of_enums) {
+TEST(json, accepts_camel_case_names_and_numeric_enums) {
   for (const char* text :
        {R"({"key":"aGs=","range_end":"AA==","sort_order":"DESCEND","sort_target":"MOD"})",
         R"({"key":"aGs=","rangeEnd":"AA==","sortOrder":2,"sortTarget":3})"}) {
-    const auto x = read<pb::RangeRequest>(text);
+    const auto x = parse_json_message<pb::RangeRequest>(text);
     EXPECT_EQ(x.key(), "hk");
     EXPECT_EQ(x.range_end(), std::string(1, '\0'));
     EXPECT_EQ(x.sort_order(), pb::RangeRequest::DESCEND);
@@ -72,12 +72,13 @@ TEST(json, is_read_by_both_forms_of_names_and_of_enums) {
 
 TEST(json, accepts_empty_input_and_unknown_fields) {
   for (const char* text : {"", " \r\n", "{}", R"({"nofield":1,"other":{"a":[1,2]}})"})
-    EXPECT_EQ(read<pb::PutRequest>(text).ByteSizeLong(), 0U) << text;
+    EXPECT_EQ(parse_json_message<pb::PutRequest>(text).ByteSizeLong(), 0U) << text;
 }
 
 TEST(json, may_have_line_breaks_in_base64) {
-  EXPECT_EQ(read<pb::PutRequest>(R"({"key":"aGVs\r\nbG8=\n"})").key(), "hello");
-  EXPECT_EQ(read<pb::AuthUserAddRequest>(R"({"password":"a\nb"})").password(), "a\nb");
+  EXPECT_EQ(parse_json_message<pb::PutRequest>(R"({"key":"aGVs\r\nbG8=\n"})").key(), "hello");
+  EXPECT_EQ(parse_json_message<pb::AuthUserAddRequest>(R"({"password":"a\nb"})").password(),
+            "a\nb");
 }
 
 TEST(json, that_cannot_be_read_is_an_invalid_argument) {

@@ -69,9 +69,9 @@ private:
   std::optional<outcome> final_status_;
 };
 
-class slow_client final : public stream_sender<int, int> {
+class manually_acked_sender final : public stream_sender<int, int> {
 public:
-  slow_client() {
+  manually_acked_sender() {
     open([this](ready_callback on_ready) {
       return stream = std::make_shared<scripted_stream>(std::move(on_ready));
     });
@@ -82,104 +82,104 @@ public:
   }
 
   std::shared_ptr<scripted_stream> stream;
-  std::vector<int> written;
-  std::vector<outcome> finished;
+  std::vector<int> sent_responses;
+  std::vector<outcome> final_statuses;
 
 private:
   void write(int x) override {
-    written.push_back(x);
+    sent_responses.push_back(x);
   }
   void finish(outcome x) override {
-    finished.push_back(std::move(x));
+    final_statuses.push_back(std::move(x));
   }
 };
 
 TEST(stream_sender, sends_the_next_response_after_the_previous_one_completes) {
-  slow_client client;
-  EXPECT_TRUE(client.written.empty());
+  manually_acked_sender client;
+  EXPECT_TRUE(client.sent_responses.empty());
   for (int i = 1; i <= 3; ++i)
     client.stream->respond(i);
-  EXPECT_EQ(client.written, (std::vector{1}));
+  EXPECT_EQ(client.sent_responses, (std::vector{1}));
   client.complete_write();
   client.complete_write();
-  EXPECT_EQ(client.written, (std::vector{1, 2, 3}));
+  EXPECT_EQ(client.sent_responses, (std::vector{1, 2, 3}));
   client.complete_write();
   client.stream->respond(4);
-  EXPECT_EQ(client.written, (std::vector{1, 2, 3, 4}));
-  EXPECT_TRUE(client.finished.empty());
+  EXPECT_EQ(client.sent_responses, (std::vector{1, 2, 3, 4}));
+  EXPECT_TRUE(client.final_statuses.empty());
 }
 
 TEST(stream_sender, finishes_after_the_last_response) {
-  slow_client client;
+  manually_acked_sender client;
   client.stream->respond(1);
   client.stream->finish({});
-  EXPECT_TRUE(client.finished.empty());
+  EXPECT_TRUE(client.final_statuses.empty());
   client.complete_write();
-  ASSERT_EQ(client.finished.size(), 1U);
-  EXPECT_TRUE(client.finished[0]);
+  ASSERT_EQ(client.final_statuses.size(), 1U);
+  EXPECT_TRUE(client.final_statuses[0]);
   client.stream->respond(2);
   client.cancel({status_code::unavailable, ""});
-  EXPECT_EQ(client.written, (std::vector{1}));
-  EXPECT_EQ(client.finished.size(), 1U);
+  EXPECT_EQ(client.sent_responses, (std::vector{1}));
+  EXPECT_EQ(client.final_statuses.size(), 1U);
 }
 
 TEST(stream_sender, cancellation_waits_for_the_response_in_flight) {
-  slow_client client;
+  manually_acked_sender client;
   client.stream->respond(1);
   client.stream->respond(2);
   client.cancel({status_code::unavailable, "stopped"});
   client.cancel({status_code::cancelled, "gone"});
-  EXPECT_TRUE(client.finished.empty());
+  EXPECT_TRUE(client.final_statuses.empty());
   client.complete_write();
-  EXPECT_EQ(client.written, (std::vector{1}));
-  ASSERT_EQ(client.finished.size(), 1U);
-  EXPECT_EQ(client.finished[0].message, "stopped");
+  EXPECT_EQ(client.sent_responses, (std::vector{1}));
+  ASSERT_EQ(client.final_statuses.size(), 1U);
+  EXPECT_EQ(client.final_statuses[0].message, "stopped");
 
-  slow_client idle;
+  manually_acked_sender idle;
   idle.cancel({status_code::unavailable, "stopped"});
-  EXPECT_EQ(idle.finished.size(), 1U);
+  EXPECT_EQ(idle.final_statuses.size(), 1U);
 }
 
 TEST(stream_sender, finishes_when_the_client_disconnects) {
-  slow_client client;
+  manually_acked_sender client;
   client.stream->respond(1);
   client.stream->respond(2);
   client.complete_write(false);
-  EXPECT_EQ(client.written, (std::vector{1}));
-  ASSERT_EQ(client.finished.size(), 1U);
-  EXPECT_EQ(client.finished[0].code, status_code::cancelled);
+  EXPECT_EQ(client.sent_responses, (std::vector{1}));
+  ASSERT_EQ(client.final_statuses.size(), 1U);
+  EXPECT_EQ(client.final_statuses[0].code, status_code::cancelled);
 }
 
 /// Completes each write on a separate thread, as a server does.
-class quick_client final : public stream_sender<int, int> {
+class auto_acked_sender final : public stream_sender<int, int> {
 public:
-  quick_client() {
+  auto_acked_sender() {
     open([this](ready_callback on_ready) {
       return stream = std::make_shared<scripted_stream>(std::move(on_ready));
     });
     thread_ = std::thread{[this] {
-      while (!finished)
+      while (!is_finished)
         if (write_pending_.exchange(false))
           on_sent(true);
         else
           std::this_thread::yield();
     }};
   }
-  ~quick_client() override {
+  ~auto_acked_sender() override {
     thread_.join();
   }
 
   std::shared_ptr<scripted_stream> stream;
-  std::vector<int> written; ///< Written by whichever thread is sending.
-  std::atomic<bool> finished{false};
+  std::vector<int> sent_responses; ///< Written by whichever thread is sending.
+  std::atomic<bool> is_finished{false};
 
 private:
   void write(int x) override {
-    written.push_back(x);
+    sent_responses.push_back(x);
     write_pending_ = true;
   }
   void finish(outcome) override {
-    finished = true;
+    is_finished = true;
   }
 
   std::atomic<bool> write_pending_{false};
@@ -188,15 +188,15 @@ private:
 
 TEST(stream_sender, neither_loses_nor_duplicates_responses_under_concurrency) {
   constexpr int count = 20'000;
-  quick_client client;
+  auto_acked_sender client;
   for (int i = 0; i < count; ++i)
     client.stream->respond(i);
   client.stream->finish({});
-  EXPECT_TRUE(wait_until([&] { return bool{client.finished}; }));
+  EXPECT_TRUE(wait_until([&] { return bool{client.is_finished}; }));
   client.cancel({});
-  ASSERT_EQ(client.written.size(), static_cast<std::size_t>(count));
+  ASSERT_EQ(client.sent_responses.size(), static_cast<std::size_t>(count));
   for (int i = 0; i < count; ++i)
-    ASSERT_EQ(client.written[static_cast<std::size_t>(i)], i);
+    ASSERT_EQ(client.sent_responses[static_cast<std::size_t>(i)], i);
 }
 
 } // namespace

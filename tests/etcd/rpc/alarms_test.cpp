@@ -13,11 +13,11 @@ namespace {
 
 class etcd_alarms : public cluster_fixture {
 public:
-  static constexpr auto no_space = "etcdserver: mvcc: database space exceeded";
+  static constexpr auto no_space_message = "etcdserver: mvcc: database space exceeded";
 
   /// Sends an alarm request. Returns the member ids in the response, or the error message.
-  std::string alarm(pb::AlarmRequest::AlarmAction action, std::uint64_t member = 0,
-                    pb::AlarmType type = pb::NOSPACE) {
+  std::string send_alarm_request(pb::AlarmRequest::AlarmAction action, std::uint64_t member = 0,
+                                 pb::AlarmType type = pb::NOSPACE) {
     pb::AlarmRequest x;
     x.set_action(action);
     x.set_memberid(member);
@@ -29,38 +29,39 @@ public:
     return out;
   }
 
-  static std::string put_error(rpc_service& endpoint) {
+  static std::string error_message_of_put(rpc_service& endpoint) {
     pb::PutRequest x;
     x.set_key("a");
-    return call_at<pb::PutResponse>(endpoint, x).status.message;
+    return call_endpoint<pb::PutResponse>(endpoint, x).status.message;
   }
 };
 
 TEST_F(etcd_alarms, refuse_puts_until_the_last_one_is_disarmed) {
-  EXPECT_EQ(alarm(pb::AlarmRequest::ACTIVATE, 7), "7;");
-  EXPECT_EQ(alarm(pb::AlarmRequest::ACTIVATE, 0), "0;");
-  EXPECT_EQ(alarm(pb::AlarmRequest::GET, 0, pb::NONE), "0;7;");
-  EXPECT_EQ(alarm(pb::AlarmRequest::DEACTIVATE, 0), "0;");
-  EXPECT_EQ(put_error(subject), no_space);
-  EXPECT_TRUE(subject.cached_cluster_state().is_out_of_space);
+  EXPECT_EQ(send_alarm_request(pb::AlarmRequest::ACTIVATE, 7), "7;");
+  EXPECT_EQ(send_alarm_request(pb::AlarmRequest::ACTIVATE, 0), "0;");
+  EXPECT_EQ(send_alarm_request(pb::AlarmRequest::GET, 0, pb::NONE), "0;7;");
+  EXPECT_EQ(send_alarm_request(pb::AlarmRequest::DEACTIVATE, 0), "0;");
+  EXPECT_EQ(error_message_of_put(service), no_space_message);
+  EXPECT_TRUE(service.cached_cluster_state().is_out_of_space);
   EXPECT_EQ(call<pb::StatusResponse>(pb::StatusRequest{})->errors_size(), 1);
-  EXPECT_EQ(alarm(pb::AlarmRequest::DEACTIVATE, 7), "7;");
+  EXPECT_EQ(send_alarm_request(pb::AlarmRequest::DEACTIVATE, 7), "7;");
   EXPECT_EQ(get(std::string(1, '\0'), std::string(1, '\0'))->count(), 0);
-  EXPECT_EQ(put_error(subject), "");
-  EXPECT_FALSE(subject.cached_cluster_state().is_out_of_space);
+  EXPECT_EQ(error_message_of_put(service), "");
+  EXPECT_FALSE(service.cached_cluster_state().is_out_of_space);
 }
 
 TEST_F(etcd_alarms, refuse_only_requests_that_add_data) {
   put("a", "1");
-  alarm(pb::AlarmRequest::ACTIVATE);
-  EXPECT_EQ(call<pb::LeaseGrantResponse>(pb::LeaseGrantRequest{}).status.message, no_space);
+  send_alarm_request(pb::AlarmRequest::ACTIVATE);
+  EXPECT_EQ(call<pb::LeaseGrantResponse>(pb::LeaseGrantRequest{}).status.message, no_space_message);
   stream_reader<locks::LockRequest, locks::LockResponse> waiting{
-    [this](ready_callback on_ready) { return subject.lock(std::move(on_ready)); }};
+    [this](ready_callback on_ready) { return service.lock(std::move(on_ready)); }};
   locks::LockRequest acquire;
   acquire.set_name("lock");
   waiting.send(acquire);
   EXPECT_FALSE(waiting.next());
-  EXPECT_EQ(waiting.source().final_outcome().value_or(outcome{}).message, no_space);
+  EXPECT_EQ(waiting.underlying_stream().final_outcome().value_or(outcome{}).message,
+            no_space_message);
   pb::TxnRequest request;
   request.add_success()->mutable_request_delete_range()->set_key("a");
   auto& first = *request.add_failure()->mutable_request_txn();
@@ -70,24 +71,24 @@ TEST_F(etcd_alarms, refuse_only_requests_that_add_data) {
   for (auto* nested : {&first, &second}) {
     nested->add_success()->mutable_request_txn()->add_failure()->mutable_request_put()->set_key(
       "b");
-    EXPECT_EQ(call<pb::TxnResponse>(request).status.message, no_space);
+    EXPECT_EQ(call<pb::TxnResponse>(request).status.message, no_space_message);
     nested->Clear();
   }
 }
 
 TEST_F(etcd_alarms, apply_and_clear_immediately_at_a_newly_started_endpoint) {
-  alarm(pb::AlarmRequest::ACTIVATE);
-  rpc_service later{cluster_of(nodes, "n1")};
-  EXPECT_EQ(put_error(later), no_space);
-  alarm(pb::AlarmRequest::DEACTIVATE);
-  EXPECT_EQ(put_error(later), "");
+  send_alarm_request(pb::AlarmRequest::ACTIVATE);
+  rpc_service later{make_local_backend(nodes, "n1")};
+  EXPECT_EQ(error_message_of_put(later), no_space_message);
+  send_alarm_request(pb::AlarmRequest::DEACTIVATE);
+  EXPECT_EQ(error_message_of_put(later), "");
 }
 
 TEST_F(etcd_alarms, cost_no_revision_unless_one_is_raised) {
   const auto before = put("a", "1")->header().revision();
-  EXPECT_EQ(alarm(pb::AlarmRequest::DEACTIVATE), "");
-  EXPECT_EQ(alarm(pb::AlarmRequest::ACTIVATE, 0, pb::NONE), "");
-  EXPECT_EQ(alarm(pb::AlarmRequest::ACTIVATE, 0, pb::CORRUPT),
+  EXPECT_EQ(send_alarm_request(pb::AlarmRequest::DEACTIVATE), "");
+  EXPECT_EQ(send_alarm_request(pb::AlarmRequest::ACTIVATE, 0, pb::NONE), "");
+  EXPECT_EQ(send_alarm_request(pb::AlarmRequest::ACTIVATE, 0, pb::CORRUPT),
             "etcdserver: the only alarm is NOSPACE");
   EXPECT_EQ(put("a", "2")->header().revision(), before + 1);
 }

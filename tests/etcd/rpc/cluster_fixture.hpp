@@ -14,7 +14,8 @@
 
 namespace quorate::etcd {
 
-inline cluster cluster_of(local_cluster& nodes, const std::string& name, std::size_t clients = 2) {
+inline cluster make_local_backend(local_cluster& nodes, const std::string& name,
+                                  std::size_t clients = 2) {
   cluster out;
   for (std::size_t i = 0; i < clients; ++i)
     out.clients.push_back(nodes.client());
@@ -42,7 +43,7 @@ class cluster_fixture : public testing::Test {
 public:
   explicit cluster_fixture(std::size_t count = 1)
     : nodes(start(count)),
-      subject(cluster_of(nodes, "n1")) {
+      service(make_local_backend(nodes, "n1")) {
     // nop
   }
 
@@ -56,11 +57,11 @@ public:
 
   template <class Response, class Request>
   rpc_result<Response> call(const Request& request) {
-    return call_at<Response>(subject, request);
+    return call_endpoint<Response>(service, request);
   }
 
   template <class Response, class Request>
-  static rpc_result<Response> call_at(rpc_service& endpoint, const Request& request) {
+  static rpc_result<Response> call_endpoint(rpc_service& endpoint, const Request& request) {
     rpc_result<Response> out;
     std::promise<outcome> promise;
     endpoint.handle(request, out.response,
@@ -86,7 +87,7 @@ public:
   }
 
   local_cluster nodes;
-  rpc_service subject;
+  rpc_service service;
 };
 
 } // namespace quorate::etcd

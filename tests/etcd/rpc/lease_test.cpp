@@ -67,7 +67,7 @@ TEST_F(etcd_leases, are_kept_alive_in_the_order_of_the_requests) {
   const std::vector<std::int64_t> ids{grant(60), 12'345, grant(7), grant(1)};
   std::promise<void> ready;
   auto waits = ready.get_future();
-  const auto stream = subject.keep_alive([&] { std::exchange(ready, {}).set_value(); });
+  const auto stream = service.keep_alive([&] { std::exchange(ready, {}).set_value(); });
   for (const auto id : ids) {
     pb::LeaseKeepAliveRequest x;
     x.set_id(id);

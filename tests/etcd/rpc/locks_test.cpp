@@ -20,34 +20,35 @@ using std::chrono::seconds;
 template <class Request, class Response>
 class pending_rpc : public stream_reader<Request, Response> {
 public:
-  using method = stream_ptr<Request, Response> (rpc_service::*)(ready_callback, bool);
+  using stream_factory_method = stream_ptr<Request, Response> (rpc_service::*)(ready_callback,
+                                                                               bool);
 
-  pending_rpc(rpc_service& service, method open, const Request& request)
+  pending_rpc(rpc_service& service, stream_factory_method open, const Request& request)
     : stream_reader<Request, Response>(
       [&](ready_callback on_ready) { return (service.*open)(std::move(on_ready), false); }) {
     this->send(request);
-    this->source().on_half_close();
+    this->underlying_stream().on_half_close();
   }
 
   void cancel() {
-    this->source().on_disconnect();
+    this->underlying_stream().on_disconnect();
   }
 };
 
 using pending_lock = pending_rpc<locks::LockRequest, locks::LockResponse>;
-using campaign = pending_rpc<elections::CampaignRequest, elections::CampaignResponse>;
+using pending_campaign = pending_rpc<elections::CampaignRequest, elections::CampaignResponse>;
 using observer = pending_rpc<elections::LeaderRequest, elections::LeaderResponse>;
 
 constexpr milliseconds short_wait{150};
 
 class etcd_locks : public cluster_fixture {
 public:
-  std::int64_t grant() {
+  std::int64_t grant_lease() {
     pb::LeaseGrantRequest request;
     request.set_ttl(60);
     return call<pb::LeaseGrantResponse>(request)->id();
   }
-  void revoke(std::int64_t lease) {
+  void revoke_lease(std::int64_t lease) {
     pb::LeaseRevokeRequest request;
     request.set_id(lease);
     EXPECT_TRUE(call<pb::LeaseRevokeResponse>(request).status);
@@ -82,19 +83,19 @@ public:
 };
 
 TEST_F(etcd_locks, are_held_by_one_client_after_the_other) {
-  pending_lock first{subject, &rpc_service::lock, make_lock_request(grant())};
+  pending_lock first{service, &rpc_service::lock, make_lock_request(grant_lease())};
   const auto held = first.next();
   ASSERT_TRUE(held);
-  pending_lock second{subject, &rpc_service::lock, make_lock_request(grant())};
+  pending_lock second{service, &rpc_service::lock, make_lock_request(grant_lease())};
   EXPECT_FALSE(second.next(short_wait));
   unlock(held->key());
   EXPECT_TRUE(second.next());
 }
 
 TEST_F(etcd_locks, have_the_keys_and_revisions_of_etcd) {
-  const auto lease = grant();
+  const auto lease = grant_lease();
   const auto before = put("a", "1")->header().revision();
-  pending_lock call{subject, &rpc_service::lock, make_lock_request(lease)};
+  pending_lock call{service, &rpc_service::lock, make_lock_request(lease)};
   const auto held = call.next();
   ASSERT_TRUE(held);
   char digits[17];
@@ -109,55 +110,56 @@ TEST_F(etcd_locks, have_the_keys_and_revisions_of_etcd) {
 
 TEST_F(etcd_locks, stay_held_after_the_rpc_completes) {
   {
-    pending_lock first{subject, &rpc_service::lock, make_lock_request(grant())};
+    pending_lock first{service, &rpc_service::lock, make_lock_request(grant_lease())};
     ASSERT_TRUE(first.next());
   }
-  pending_lock second{subject, &rpc_service::lock, make_lock_request(grant())};
+  pending_lock second{service, &rpc_service::lock, make_lock_request(grant_lease())};
   EXPECT_FALSE(second.next(short_wait));
 }
 
 TEST_F(etcd_locks, drop_a_waiter_that_disconnects) {
-  pending_lock first{subject, &rpc_service::lock, make_lock_request(grant())};
+  pending_lock first{service, &rpc_service::lock, make_lock_request(grant_lease())};
   const auto held = first.next();
   ASSERT_TRUE(held);
-  pending_lock second{subject, &rpc_service::lock, make_lock_request(grant())};
-  pending_lock third{subject, &rpc_service::lock, make_lock_request(grant())};
+  pending_lock second{service, &rpc_service::lock, make_lock_request(grant_lease())};
+  pending_lock third{service, &rpc_service::lock, make_lock_request(grant_lease())};
   EXPECT_FALSE(third.next(short_wait));
   second.cancel();
   unlock(held->key());
   EXPECT_TRUE(third.next()) << "it waits for one that has gone";
 }
 
-TEST_F(etcd_locks, end_with_their_lease) {
-  const auto lease = grant();
-  pending_lock first{subject, &rpc_service::lock, make_lock_request(lease)};
+TEST_F(etcd_locks, are_released_when_their_lease_is_revoked) {
+  const auto lease = grant_lease();
+  pending_lock first{service, &rpc_service::lock, make_lock_request(lease)};
   ASSERT_TRUE(first.next());
-  pending_lock second{subject, &rpc_service::lock, make_lock_request(0)};
+  pending_lock second{service, &rpc_service::lock, make_lock_request(0)};
   EXPECT_FALSE(second.next(short_wait));
-  revoke(lease);
+  revoke_lease(lease);
   EXPECT_TRUE(second.next());
 }
 
 TEST_F(etcd_locks, tell_a_waiting_client_that_its_lease_has_ended) {
-  pending_lock first{subject, &rpc_service::lock, make_lock_request(grant())};
+  pending_lock first{service, &rpc_service::lock, make_lock_request(grant_lease())};
   ASSERT_TRUE(first.next());
-  const auto lease = grant();
-  pending_lock second{subject, &rpc_service::lock, make_lock_request(lease)};
+  const auto lease = grant_lease();
+  pending_lock second{service, &rpc_service::lock, make_lock_request(lease)};
   EXPECT_FALSE(second.next(short_wait));
-  revoke(lease);
+  revoke_lease(lease);
   unlock(get("door/", "door0")->kvs(0).key());
   EXPECT_FALSE(second.next());
-  ASSERT_TRUE(second.source().final_outcome());
-  EXPECT_EQ(second.source().final_outcome()->message, "mutex: session is expired");
-  pending_lock third{subject, &rpc_service::lock, make_lock_request(lease)};
+  ASSERT_TRUE(second.underlying_stream().final_outcome());
+  EXPECT_EQ(second.underlying_stream().final_outcome()->message, "mutex: session is expired");
+  pending_lock third{service, &rpc_service::lock, make_lock_request(lease)};
   EXPECT_FALSE(third.next());
-  EXPECT_EQ(third.source().final_outcome()->message, "etcdserver: requested lease not found");
+  EXPECT_EQ(third.underlying_stream().final_outcome()->message,
+            "etcdserver: requested lease not found");
 }
 
 TEST_F(etcd_locks, ignore_locks_with_nested_names) {
-  pending_lock inner{subject, &rpc_service::lock, make_lock_request(grant(), "door/inner")};
+  pending_lock inner{service, &rpc_service::lock, make_lock_request(grant_lease(), "door/inner")};
   ASSERT_TRUE(inner.next());
-  pending_lock outer{subject, &rpc_service::lock, make_lock_request(grant())};
+  pending_lock outer{service, &rpc_service::lock, make_lock_request(grant_lease())};
   EXPECT_TRUE(outer.next());
 }
 
@@ -165,24 +167,26 @@ TEST_F(etcd_locks, exclude_clients_of_the_store) {
   auto client = nodes.client();
   auto native_lock = client.lock("door");
   ASSERT_TRUE(native_lock) << to_string(native_lock.error());
-  pending_lock other{subject, &rpc_service::lock, make_lock_request(grant())};
+  pending_lock other{service, &rpc_service::lock, make_lock_request(grant_lease())};
   EXPECT_FALSE(other.next(short_wait));
   EXPECT_TRUE(native_lock->release());
   EXPECT_TRUE(other.next());
 }
 
-TEST_F(etcd_locks, elect_a_leader_whom_all_see) {
+TEST_F(etcd_locks, report_the_election_leader_to_observers) {
   EXPECT_EQ(call<elections::LeaderResponse>(make_leader_request()).status.message,
             "election: no leader");
-  observer sees{subject, &rpc_service::observe, make_leader_request()};
+  observer sees{service, &rpc_service::observe, make_leader_request()};
   EXPECT_FALSE(sees.next(short_wait));
-  campaign anna{subject, &rpc_service::campaign, make_campaign_request(grant(), "anna")};
+  pending_campaign anna{service, &rpc_service::campaign,
+                        make_campaign_request(grant_lease(), "anna")};
   const auto won = anna.next();
   ASSERT_TRUE(won);
   EXPECT_EQ(call<elections::LeaderResponse>(make_leader_request())->kv().value(), "anna");
   EXPECT_EQ(sees.next()->kv().value(), "anna");
 
-  campaign ben{subject, &rpc_service::campaign, make_campaign_request(grant(), "ben")};
+  pending_campaign ben{service, &rpc_service::campaign,
+                       make_campaign_request(grant_lease(), "ben")};
   EXPECT_FALSE(ben.next(short_wait));
   elections::ProclaimRequest proclaims;
   *proclaims.mutable_leader() = won->leader();
@@ -199,13 +203,15 @@ TEST_F(etcd_locks, elect_a_leader_whom_all_see) {
 }
 
 TEST_F(etcd_locks, keep_the_position_of_a_candidate_that_campaigns_again) {
-  const auto lease = grant();
-  campaign first{subject, &rpc_service::campaign, make_campaign_request(lease, "anna")};
+  const auto lease = grant_lease();
+  pending_campaign first{service, &rpc_service::campaign, make_campaign_request(lease, "anna")};
   const auto won = first.next();
   ASSERT_TRUE(won);
-  campaign other{subject, &rpc_service::campaign, make_campaign_request(grant(), "ben")};
+  pending_campaign other{service, &rpc_service::campaign,
+                         make_campaign_request(grant_lease(), "ben")};
   EXPECT_FALSE(other.next(short_wait));
-  campaign again{subject, &rpc_service::campaign, make_campaign_request(lease, "anna again")};
+  pending_campaign again{service, &rpc_service::campaign,
+                         make_campaign_request(lease, "anna again")};
   const auto still = again.next();
   ASSERT_TRUE(still);
   EXPECT_EQ(still->leader().rev(), won->leader().rev());
@@ -213,15 +219,16 @@ TEST_F(etcd_locks, keep_the_position_of_a_candidate_that_campaigns_again) {
 }
 
 TEST_F(etcd_locks, ignore_candidates_of_nested_election_names) {
-  campaign inner{subject, &rpc_service::campaign,
-                 make_campaign_request(grant(), "inner", "chair/inner")};
+  pending_campaign inner{service, &rpc_service::campaign,
+                         make_campaign_request(grant_lease(), "inner", "chair/inner")};
   ASSERT_TRUE(inner.next());
   EXPECT_EQ(call<elections::LeaderResponse>(make_leader_request()).status.message,
             "election: no leader");
-  campaign outer{subject, &rpc_service::campaign, make_campaign_request(grant(), "outer")};
+  pending_campaign outer{service, &rpc_service::campaign,
+                         make_campaign_request(grant_lease(), "outer")};
   ASSERT_TRUE(outer.next());
   EXPECT_EQ(call<elections::LeaderResponse>(make_leader_request())->kv().value(), "outer");
-  observer sees{subject, &rpc_service::observe, make_leader_request()};
+  observer sees{service, &rpc_service::observe, make_leader_request()};
   EXPECT_EQ(sees.next()->kv().value(), "outer");
 }
 

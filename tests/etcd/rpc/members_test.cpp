@@ -28,11 +28,11 @@ struct etcd_cluster : cluster_fixture {
     // nop
   }
 
-  std::uint64_t leader() {
+  std::uint64_t leader_member_id() {
     const auto found = nodes.status("n1");
     return found ? etcd_member_id(found->leader) : 0;
   }
-  std::uint64_t id_of(const std::string& name) {
+  std::uint64_t member_id_of(const std::string& name) {
     const auto found = nodes.status(name);
     return found ? etcd_member_id(found->id) : 0;
   }
@@ -58,13 +58,13 @@ TEST_F(etcd_cluster, lists_each_member_with_its_own_url) {
 
 TEST_F(etcd_cluster, status_reports_the_leader) {
   const auto found = call<pb::StatusResponse>(pb::StatusRequest{});
-  EXPECT_EQ(found->leader(), leader());
+  EXPECT_EQ(found->leader(), leader_member_id());
   EXPECT_EQ(found->errors_size(), 0);
   EXPECT_GT(found->dbsize(), 0);
   EXPECT_EQ(call<pb::AlarmResponse>(pb::AlarmRequest{})->alarms_size(), 0);
 }
 
-TEST_F(etcd_cluster, has_a_size_that_grows_with_its_history_until_that_is_compacted) {
+TEST_F(etcd_cluster, db_size_grows_with_history_until_compaction) {
   const auto size = [this] { return call<pb::StatusResponse>(pb::StatusRequest{})->dbsize(); };
   constexpr std::int64_t value_bytes = 4'096;
   constexpr std::int64_t puts = 25;
@@ -77,20 +77,20 @@ TEST_F(etcd_cluster, has_a_size_that_grows_with_its_history_until_that_is_compac
 }
 
 TEST_F(etcd_cluster, transfers_leadership) {
-  ASSERT_EQ(leader(), id_of("n1"));
+  ASSERT_EQ(leader_member_id(), member_id_of("n1"));
   pb::MoveLeaderRequest request;
   request.set_targetid(etcd_member_id(node_id{99}));
   EXPECT_EQ(call<pb::MoveLeaderResponse>(request).status.message,
             "etcdserver: bad leader transferee");
-  request.set_targetid(id_of("n2"));
+  request.set_targetid(member_id_of("n2"));
   EXPECT_TRUE(call<pb::MoveLeaderResponse>(request).status);
-  EXPECT_EQ(leader(), id_of("n2"));
+  EXPECT_EQ(leader_member_id(), member_id_of("n2"));
   EXPECT_EQ(call<pb::MoveLeaderResponse>(request).status.message, "etcdserver: not leader");
 }
 
 TEST_F(etcd_cluster, removes_one_of_three_members) {
   pb::MemberRemoveRequest x;
-  x.set_id(id_of("n3"));
+  x.set_id(member_id_of("n3"));
   EXPECT_EQ(call<pb::MemberRemoveResponse>(x)->members_size(), 2);
 }
 
@@ -129,25 +129,25 @@ TEST_F(etcd_cluster, lists_an_added_member_everywhere_until_it_is_removed) {
   EXPECT_EQ(added->member().peerurls(0), "http://n9:2380");
   EXPECT_EQ(added->members_size(), 4);
   EXPECT_EQ(target(), 4U);
-  rpc_service other{cluster_of(nodes, "n2")};
-  EXPECT_EQ(call_at<pb::MemberAddResponse>(other, add).status.message,
+  rpc_service other{make_local_backend(nodes, "n2")};
+  EXPECT_EQ(call_endpoint<pb::MemberAddResponse>(other, add).status.message,
             "etcdserver: Peer URLs already exists");
   pb::MemberRemoveRequest x;
   x.set_id(added->member().id());
-  EXPECT_EQ(call_at<pb::MemberRemoveResponse>(other, x)->members_size(), 3);
+  EXPECT_EQ(call_endpoint<pb::MemberRemoveResponse>(other, x)->members_size(), 3);
   EXPECT_EQ(target(), 3U);
   EXPECT_EQ(get(member_announcements_key)->count(), 0);
 }
 
 TEST_F(etcd_cluster, has_every_acknowledged_change_in_a_linearizable_list) {
-  rpc_service other{cluster_of(nodes, "n2")};
+  rpc_service other{make_local_backend(nodes, "n2")};
   pb::MemberListRequest request;
   request.set_linearizable(true);
-  EXPECT_EQ(call_at<pb::MemberListResponse>(other, request)->members_size(), 3);
+  EXPECT_EQ(call_endpoint<pb::MemberListResponse>(other, request)->members_size(), 3);
   pb::MemberAddRequest add;
   add.add_peerurls("http://n9:2380");
   ASSERT_TRUE(call<pb::MemberAddResponse>(add).status);
-  EXPECT_EQ(call_at<pb::MemberListResponse>(other, request)->members_size(), 4);
+  EXPECT_EQ(call_endpoint<pb::MemberListResponse>(other, request)->members_size(), 4);
 }
 
 TEST_F(etcd_cluster, removes_only_a_dead_voter_while_an_added_member_has_no_vote) {
@@ -155,7 +155,7 @@ TEST_F(etcd_cluster, removes_only_a_dead_voter_while_an_added_member_has_no_vote
   add.add_peerurls("http://n9:2380");
   ASSERT_TRUE(call<pb::MemberAddResponse>(add).status);
   pb::MemberRemoveRequest remove;
-  remove.set_id(id_of("n3"));
+  remove.set_id(member_id_of("n3"));
   EXPECT_THAT(call<pb::MemberRemoveResponse>(remove).status.message,
               HasSubstr("n9:2380 isn't a voter yet"));
   ASSERT_TRUE(nodes.kill("n3"));
@@ -165,10 +165,10 @@ TEST_F(etcd_cluster, removes_only_a_dead_voter_while_an_added_member_has_no_vote
 
 TEST_F(etcd_cluster, keeps_both_of_two_concurrently_added_members) {
   const auto add = [this](const std::string& url) {
-    rpc_service endpoint{cluster_of(nodes, "n2")};
+    rpc_service endpoint{make_local_backend(nodes, "n2")};
     pb::MemberAddRequest x;
     x.add_peerurls(url);
-    EXPECT_NE(call_at<pb::MemberAddResponse>(endpoint, x)->member().id(), 0U);
+    EXPECT_NE(call_endpoint<pb::MemberAddResponse>(endpoint, x)->member().id(), 0U);
   };
   std::thread beside{add, "http://n8:2380"};
   add("http://n9:2380");
@@ -192,12 +192,12 @@ TEST_F(etcd_cluster, adds_no_member_beyond_the_highest_target) {
 
 TEST_F(etcd_cluster, promotes_a_warm_spare_but_no_member) {
   pb::MemberPromoteRequest request;
-  request.set_id(id_of("n1"));
+  request.set_id(member_id_of("n1"));
   EXPECT_EQ(call<pb::MemberPromoteResponse>(request).status.message,
             "etcdserver: can only promote a learner member");
   const auto name = nodes.start_node();
   ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{10}));
-  request.set_id(id_of(*name));
+  request.set_id(member_id_of(*name));
   ASSERT_TRUE(wait_until([&] { return bool{call<pb::MemberPromoteResponse>(request).status}; }));
   const auto after = nodes.membership().nodes();
   EXPECT_EQ(after->rows.back().role, node_role::voter);
@@ -206,7 +206,7 @@ TEST_F(etcd_cluster, promotes_a_warm_spare_but_no_member) {
 
 TEST_F(etcd_cluster, lists_updated_peer_urls) {
   pb::MemberUpdateRequest request;
-  request.set_id(id_of("n1"));
+  request.set_id(member_id_of("n1"));
   request.add_peerurls("http://n9:2380");
   EXPECT_EQ(call<pb::MemberUpdateResponse>(request)->members(0).peerurls(0), "http://n9:2380");
   request.set_peerurls(0, "http://" + nodes.status("n1")->address);
@@ -216,15 +216,15 @@ TEST_F(etcd_cluster, lists_updated_peer_urls) {
   EXPECT_EQ(call<pb::MemberUpdateResponse>(request).status.message, "etcdserver: member not found");
 }
 
-TEST_F(etcd_cluster, says_how_a_parked_node_is_promoted) {
+TEST_F(etcd_cluster, refuses_to_promote_a_parked_node_with_a_hint) {
   local_node_options parked;
   parked.parked = true;
   const auto name = nodes.start_node(parked);
   ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{10}));
-  rpc_service its_own{cluster_of(nodes, *name)};
+  rpc_service its_own{make_local_backend(nodes, *name)};
   pb::MemberPromoteRequest x;
-  x.set_id(id_of(*name));
-  EXPECT_THAT(call_at<pb::MemberPromoteResponse>(its_own, x).status.message,
+  x.set_id(member_id_of(*name));
+  EXPECT_THAT(call_endpoint<pb::MemberPromoteResponse>(its_own, x).status.message,
               HasSubstr("quorate node activate " + *name));
 }
 
@@ -240,7 +240,7 @@ TEST_F(etcd_cluster, adds_a_parked_node_and_removes_it) {
   EXPECT_EQ(call<pb::MemberAddResponse>(add).status.message,
             "etcdserver: Peer URLs already exists");
   pb::MemberRemoveRequest request;
-  request.set_id(id_of(*name));
+  request.set_id(member_id_of(*name));
   const auto removed = call<pb::MemberRemoveResponse>(request);
   EXPECT_TRUE(removed.status) << removed.status.message;
   EXPECT_EQ(removed->members_size(), 3);
@@ -271,7 +271,7 @@ TEST_F(etcd_cluster, writes_exactly_once_across_failovers) {
   }};
   for (int i = 0; i < 3; ++i) {
     const std::string dies = i % 2 == 0 ? "n2" : "n3";
-    EXPECT_TRUE(nodes.membership().transfer_leadership(node_id_of_member(id_of(dies))));
+    EXPECT_TRUE(nodes.membership().transfer_leadership(node_id_of_member(member_id_of(dies))));
     EXPECT_TRUE(nodes.kill(dies));
     std::this_thread::sleep_for(std::chrono::milliseconds{500});
     EXPECT_TRUE(nodes.restart(dies));
@@ -285,15 +285,15 @@ TEST_F(etcd_cluster, writes_exactly_once_across_failovers) {
 
 TEST_F(etcd_cluster, closes_streams_that_require_a_leader_when_there_is_none) {
   stream_reader<pb::WatchRequest, pb::WatchResponse> patient{
-    [this](ready_callback on_ready) { return subject.watch(std::move(on_ready)); }};
+    [this](ready_callback on_ready) { return service.watch(std::move(on_ready)); }};
   stream_reader<pb::WatchRequest, pb::WatchResponse> other{
-    [this](ready_callback on_ready) { return subject.watch(std::move(on_ready), true); }};
+    [this](ready_callback on_ready) { return service.watch(std::move(on_ready), true); }};
   EXPECT_TRUE(nodes.kill("n2"));
   EXPECT_TRUE(nodes.kill("n3"));
   EXPECT_FALSE(other.next(std::chrono::seconds{15}));
-  ASSERT_TRUE(other.source().final_outcome());
-  EXPECT_EQ(other.source().final_outcome()->message, "etcdserver: no leader");
-  EXPECT_FALSE(patient.source().final_outcome());
+  ASSERT_TRUE(other.underlying_stream().final_outcome());
+  EXPECT_EQ(other.underlying_stream().final_outcome()->message, "etcdserver: no leader");
+  EXPECT_FALSE(patient.underlying_stream().final_outcome());
   EXPECT_EQ(call<pb::MemberListResponse>(pb::MemberListRequest{}).status.message, "");
 }
 

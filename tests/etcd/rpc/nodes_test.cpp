@@ -51,7 +51,7 @@ TEST(etcd_endpoints, report_the_current_term_of_their_node) {
   put.set_key("k");
   const auto done = [&] {
     rpc_service endpoint{std::move(backend)};
-    return cluster_fixture::call_at<pb::PutResponse>(endpoint, put);
+    return cluster_fixture::call_endpoint<pb::PutResponse>(endpoint, put);
   }();
   const auto wanted = nodes[0].status()->current_term;
   ASSERT_TRUE(wanted);

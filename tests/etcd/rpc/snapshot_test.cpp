@@ -21,7 +21,7 @@ public:
 
   std::unique_ptr<snapshot_reader> request_snapshot() {
     auto out = std::make_unique<snapshot_reader>(
-      [this](ready_callback on_ready) { return subject.snapshot(std::move(on_ready)); });
+      [this](ready_callback on_ready) { return service.snapshot(std::move(on_ready)); });
     out->send({});
     return out;
   }
@@ -37,7 +37,7 @@ TEST_F(a_snapshot_stream, reports_remaining_bytes_with_each_chunk) {
     EXPECT_EQ(file.size() + next->remaining_bytes(), total_bytes);
     EXPECT_LT(next->blob().size(), 1U << 20);
   }
-  EXPECT_TRUE(reader->source().final_outcome().value());
+  EXPECT_TRUE(reader->underlying_stream().final_outcome().value());
   EXPECT_EQ(file.size(), total_bytes);
   EXPECT_NE(file.find(std::string(1 << 20, 'e')), std::string::npos);
 }

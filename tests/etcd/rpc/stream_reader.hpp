@@ -47,7 +47,7 @@ public:
     }
   }
 
-  stream<Request, Response>& source() noexcept {
+  stream<Request, Response>& underlying_stream() noexcept {
     return *stream_;
   }
 

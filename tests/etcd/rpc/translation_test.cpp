@@ -18,7 +18,7 @@ namespace {
 
 using testing::ElementsAre;
 
-key_value entry(std::string key, std::uint64_t created, std::uint64_t version = 1) {
+key_value make_key_value(std::string key, std::uint64_t created, std::uint64_t version = 1) {
   key_value out;
   out.key = std::move(key);
   out.value = "v";
@@ -27,14 +27,14 @@ key_value entry(std::string key, std::uint64_t created, std::uint64_t version = 
   return out;
 }
 
-std::vector<std::string> keys_in(const pb::RangeResponse& x) {
+std::vector<std::string> response_keys(const pb::RangeResponse& x) {
   std::vector<std::string> out;
   for (const auto& each : x.kvs())
     out.push_back(each.key());
   return out;
 }
 
-TEST(etcd_ranges, end_where_the_request_says) {
+TEST(etcd_ranges, convert_range_end) {
   EXPECT_EQ(to_key_range("a", "").to, only("a").to);
   EXPECT_EQ(to_key_range("a", std::string(1, '\0')).to, "") << "there is no end";
   EXPECT_EQ(to_key_range("a", "c").to, "c");
@@ -50,11 +50,11 @@ TEST(etcd_ranges, sort_only_the_first_keys_if_the_order_is_none) {
   EXPECT_EQ(converted.how.limit, 3u);
   EXPECT_EQ(converted.how.order, sort_by::key);
   range_result found;
-  found.entries = {entry("a", 9), entry("b", 5), entry("c", 7)};
+  found.entries = {make_key_value("a", 9), make_key_value("b", 5), make_key_value("c", 7)};
   found.more = true;
   pb::RangeResponse to;
   fill_proto(to, request, found);
-  EXPECT_THAT(keys_in(to), ElementsAre("b", "c"));
+  EXPECT_THAT(response_keys(to), ElementsAre("b", "c"));
   EXPECT_TRUE(to.more());
 }
 
@@ -149,7 +149,7 @@ TEST(etcd_watches, convert_key_ranges_and_filters) {
   EXPECT_TRUE(to_create_request(request).options.erasures);
 }
 
-TEST(etcd_watches, say_that_a_fragment_follows) {
+TEST(etcd_watches, set_the_fragment_flag) {
   headers known;
   const auto part = to_proto_response({response_kind::events, 3, revision{8}, {}, {{}, {}}, true},
                                       known);
@@ -159,7 +159,7 @@ TEST(etcd_watches, say_that_a_fragment_follows) {
   EXPECT_EQ(part.header().revision(), 8);
 }
 
-node_row row_of(std::uint32_t id, node_role role) {
+node_row make_node_row(std::uint32_t id, node_role role) {
   node_row out;
   out.record.id = node_id{id};
   out.record.name = "n" + std::to_string(id);
@@ -169,9 +169,9 @@ node_row row_of(std::uint32_t id, node_role role) {
 
 TEST(etcd_members, are_listed_with_their_own_url_or_none) {
   nodes_view view;
-  view.rows = {row_of(1, node_role::voter), row_of(2, node_role::voter),
-               row_of(3, node_role::learner), row_of(4, node_role::outsider),
-               row_of(5, node_role::outsider)};
+  view.rows = {make_node_row(1, node_role::voter), make_node_row(2, node_role::voter),
+               make_node_row(3, node_role::learner), make_node_row(4, node_role::outsider),
+               make_node_row(5, node_role::outsider)};
   view.labels = {{node_id{2}, "", "http://b"}};
   const auto all = to_etcd_members(
     roster{view, {}},

@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 
 struct etcd_watch : cluster_fixture {
   stream_reader<pb::WatchRequest, pb::WatchResponse> stream{
-    [this](ready_callback on_ready) { return subject.watch(std::move(on_ready)); }};
+    [this](ready_callback on_ready) { return service.watch(std::move(on_ready)); }};
 
   void watch(const std::string& key, std::int64_t from = 0, std::int64_t id = 0) {
     pb::WatchRequest request;

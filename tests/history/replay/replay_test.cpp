@@ -53,8 +53,8 @@ verdict check_lines(const std::vector<std::string>& lines) {
   return check(read_txn_history(file));
 }
 
-std::vector<std::string> with_replacement(std::size_t line, const std::string& from,
-                                          const std::string& to) {
+std::vector<std::string> history_with_replacement(std::size_t line, const std::string& from,
+                                                  const std::string& to) {
   auto out = valid_history;
   auto& text = out.at(line - 1);
   const auto position = text.rfind(from);
@@ -63,7 +63,7 @@ std::vector<std::string> with_replacement(std::size_t line, const std::string& f
   return out;
 }
 
-std::vector<std::string> without_line(std::size_t line) {
+std::vector<std::string> history_without_line(std::size_t line) {
   auto out = valid_history;
   out.erase(out.begin() + static_cast<std::ptrdiff_t>(line) - 1);
   return out;
@@ -85,26 +85,30 @@ TEST(replay, accepts_a_valid_history) {
 
 TEST(replay, finds_a_wrong_branch) {
   expect_violation(
-    with_replacement(3, R"("number":2)", R"("number":3)"),
+    history_with_replacement(3, R"("number":2)", R"("number":3)"),
     "line 3 (txn of client 1, revision 3) took effect though its comparisons didn't hold");
-  expect_violation(with_replacement(4, R"("value":"a"}])", R"("value":""}])"),
+  expect_violation(history_with_replacement(4, R"("value":"a"}])", R"("value":""}])"),
                    "took the other branch though its comparisons held");
 }
 
 TEST(replay, finds_a_wrong_answer_of_a_step) {
-  expect_violation(with_replacement(3, R"(["k2","b",3,3,1])", R"(["k2","b",3,3,2])"),
+  expect_violation(history_with_replacement(3, R"(["k2","b",3,3,1])", R"(["k2","b",3,3,2])"),
                    "step 2, was told");
-  expect_violation(with_replacement(3, R"(["k1","a",2,2,1],)", ""), "step 2, was told k2 = 'b'");
-  expect_violation(with_replacement(3, R"("entries":[],)", R"("entries":[["k2","a",2,2,1]],)"),
-                   "step 1, was told");
-  expect_violation(with_replacement(4, R"("count":2)", R"("count":3)"), "3 keys; there was");
-  expect_violation(with_replacement(7, R"("count":1)", R"("count":0)"), "step 2, was told");
+  expect_violation(history_with_replacement(3, R"(["k1","a",2,2,1],)", ""),
+                   "step 2, was told k2 = 'b'");
+  expect_violation(
+    history_with_replacement(3, R"("entries":[],)", R"("entries":[["k2","a",2,2,1]],)"),
+    "step 1, was told");
+  expect_violation(history_with_replacement(4, R"("count":2)", R"("count":3)"),
+                   "3 keys; there was");
+  expect_violation(history_with_replacement(7, R"("count":1)", R"("count":0)"), "step 2, was told");
 }
 
 TEST(replay, finds_a_stale_range) {
-  expect_violation(with_replacement(7, R"("revision":5)", R"("revision":4)"), "there was nothing");
+  expect_violation(history_with_replacement(7, R"("revision":5)", R"("revision":4)"),
+                   "there was nothing");
   // A range that is correct for its revision must also be recent enough.
-  auto old = with_replacement(7, R"([["k3",null,5,5,1]],"count":1)", R"([],"count":0)");
+  auto old = history_with_replacement(7, R"([["k3",null,5,5,1]],"count":1)", R"([],"count":0)");
   const auto replace = [&](const std::string& from, const std::string& to) {
     old[6].replace(old[6].find(from), from.size(), to);
   };
@@ -115,47 +119,49 @@ TEST(replay, finds_a_stale_range) {
 }
 
 TEST(replay, finds_writes_out_of_order) {
-  expect_violation(with_replacement(2, R"("call":10,"return":20)", R"("call":43,"return":44)"),
-                   "though the store had come to 3 before it began");
+  expect_violation(
+    history_with_replacement(2, R"("call":10,"return":20)", R"("call":43,"return":44)"),
+    "though the store had come to 3 before it began");
 }
 
 TEST(replay, finds_an_event_received_before_its_write) {
-  expect_violation(with_replacement(17, R"("at":180)", R"("at":115)"),
+  expect_violation(history_with_replacement(17, R"("at":180)", R"("at":115)"),
                    "before it began: line 17 (a watch)");
 }
 
 TEST(replay, finds_an_unknown_write_with_two_revisions) {
   expect_violation(
-    with_replacement(15, R"(["k3","c",5,5,1])", R"(["k3","c",5,5,1],["k4","c",6,6,1])"),
+    history_with_replacement(15, R"(["k3","c",5,5,1])", R"(["k3","c",5,5,1],["k4","c",6,6,1])"),
     "too: line 5");
 }
 
 TEST(replay, finds_a_lost_write) {
-  auto lost = with_replacement(8, R"("key":"k3")", R"("key":"k1")");
+  auto lost = history_with_replacement(8, R"("key":"k3")", R"("key":"k1")");
   lost[7].replace(lost[7].find(R"("call":100,"return":110)"), 23, R"("call":135,"return":137)");
   expect_violation(lost, "found no value where there was one");
 }
 
 TEST(replay, finds_stale_reads_of_one_key) {
   expect_violation(
-    with_replacement(
+    history_with_replacement(
       8,
       R"("value":null,"pre":"none","expect":0,"call":100,"return":110,"outcome":"ok","revision":0)",
       R"("value":"c","pre":"none","expect":0,"call":135,"return":137,"outcome":"ok","revision":5)"),
     "saw a stale value: the key was written again at revision 6");
-  expect_violation(with_replacement(11, R"("revision":7)", R"("revision":5)"),
+  expect_violation(history_with_replacement(11, R"("revision":7)", R"("revision":5)"),
                    "saw what its key never was");
 }
 
 TEST(replay, finds_an_erase_that_left_its_key) {
-  expect_violation(with_replacement(10, R"("key":"k9")", R"("key":"k1")"),
+  expect_violation(history_with_replacement(10, R"("key":"k9")", R"("key":"k1")"),
                    "changed nothing, though it had to change");
 }
 
 TEST(replay, finds_events_that_a_watch_missed) {
   for (const std::size_t line : {12, 13, 14, 17})
-    expect_violation(without_line(line), "the watch of line 1 missed revision");
-  expect_violation(with_replacement(14, R"(["k1"],)", ""), "was told k2 erased of revision 4");
+    expect_violation(history_without_line(line), "the watch of line 1 missed revision");
+  expect_violation(history_with_replacement(14, R"(["k1"],)", ""),
+                   "was told k2 erased of revision 4");
 }
 
 TEST(replay, finds_duplicate_watch_events) {
@@ -168,14 +174,15 @@ TEST(replay, finds_duplicate_watch_events) {
 }
 
 TEST(replay, finds_spurious_watch_events) {
-  expect_violation(with_replacement(13, R"(["k2","b",3,3,1])", R"(["k2","b",3,3,1],["k7"])"),
-                   "k7 erased of revision 3, and it changed k2");
-  expect_violation(with_replacement(12, R"(["k1","a",2,2,1])", R"(["k1","a",2,2,7])"),
+  expect_violation(
+    history_with_replacement(13, R"(["k2","b",3,3,1])", R"(["k2","b",3,3,1],["k7"])"),
+    "k7 erased of revision 3, and it changed k2");
+  expect_violation(history_with_replacement(12, R"(["k1","a",2,2,1])", R"(["k1","a",2,2,7])"),
                    "of revision 2");
 }
 
 TEST(replay, lets_a_watch_miss_what_is_compacted) {
-  auto lines = without_line(13);
+  auto lines = history_without_line(13);
   lines[12] = R"({"op":"compacted","watch":0,"at":65,"revision":4})";
   EXPECT_TRUE(check_lines(lines)) << check_lines(lines).reason;
   lines[12] = R"({"op":"compacted","watch":0,"at":65,"revision":3})";

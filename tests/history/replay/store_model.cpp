@@ -8,7 +8,7 @@ namespace quorate::history {
 namespace {
 
 template <class T>
-bool satisfies(relation how, const T& a, const T& b) {
+bool satisfies_relation(relation how, const T& a, const T& b) {
   switch (how) {
   case relation::equal:
     return a == b;
@@ -22,54 +22,55 @@ bool satisfies(relation how, const T& a, const T& b) {
 }
 
 /// For a missing key, all numbers are zero and every value comparison fails.
-bool holds_for(const comparison& test, const entry& has) {
+bool comparison_holds_for_entry(const comparison& test, const entry& has) {
   switch (test.field) {
-  case compared::value:
-    return has.version != 0 && satisfies(test.op, has.value, test.value);
-  case compared::version:
-    return satisfies(test.op, has.version, test.number);
-  case compared::created:
-    return satisfies(test.op, has.created, test.number);
-  case compared::modified:
-    return satisfies(test.op, has.modified, test.number);
+  case compare_target::value:
+    return has.version != 0 && satisfies_relation(test.op, has.value, test.value);
+  case compare_target::version:
+    return satisfies_relation(test.op, has.version, test.number);
+  case compare_target::created:
+    return satisfies_relation(test.op, has.create_revision, test.number);
+  case compare_target::modified:
+    return satisfies_relation(test.op, has.mod_revision, test.number);
   default:
-    return satisfies(test.op, std::uint64_t{0}, test.number);
+    return satisfies_relation(test.op, std::uint64_t{0}, test.number);
   }
 }
 
 } // namespace
 
-store_model::map::const_iterator store_model::end_of(const interval& keys) const {
+store_model::map::const_iterator store_model::range_end(const key_interval& keys) const {
   return keys.to ? entries_.lower_bound(*keys.to) : entries_.end();
 }
 
-bool store_model::holds(const comparison& test) const {
+bool store_model::comparison_holds(const comparison& test) const {
   const auto first = entries_.lower_bound(test.keys.from);
-  const auto end = end_of(test.keys);
+  const auto end = range_end(test.keys);
   if (first == end)
-    return holds_for(test, {});
-  return std::all_of(first, end, [&](const auto& each) { return holds_for(test, each.second); });
+    return comparison_holds_for_entry(test, {});
+  return std::all_of(
+    first, end, [&](const auto& each) { return comparison_holds_for_entry(test, each.second); });
 }
 
 step_result store_model::put(const step& op, std::uint64_t rev) {
   step_result out;
   auto& stored = entries_[op.keys.from];
-  if (op.previous && stored.version != 0)
+  if (op.returns_previous && stored.version != 0)
     out.entries.push_back(stored);
   stored.key = op.keys.from;
   stored.value = op.value;
-  stored.created = stored.version == 0 ? rev : stored.created;
-  stored.modified = rev;
+  stored.create_revision = stored.version == 0 ? rev : stored.create_revision;
+  stored.mod_revision = rev;
   ++stored.version;
   return out;
 }
 
 step_result store_model::erase(const step& op, std::vector<observed_event>& changes) {
   step_result out;
-  const auto end = end_of(op.keys);
+  const auto end = range_end(op.keys);
   for (auto next = entries_.lower_bound(op.keys.from); next != end; next = entries_.erase(next)) {
     changes.push_back({true, {next->first, {}, 0, 0, 0}});
-    if (op.previous)
+    if (op.returns_previous)
       out.entries.push_back(next->second);
     ++out.count;
   }
@@ -78,7 +79,7 @@ step_result store_model::erase(const step& op, std::vector<observed_event>& chan
 
 step_result store_model::range(const step& op) const {
   step_result out;
-  for (auto next = entries_.lower_bound(op.keys.from); next != end_of(op.keys); ++next) {
+  for (auto next = entries_.lower_bound(op.keys.from); next != range_end(op.keys); ++next) {
     out.entries.push_back(next->second);
     if (op.keys_only)
       out.entries.back().value.clear();
@@ -86,28 +87,30 @@ step_result store_model::range(const step& op) const {
   if (op.descending)
     std::reverse(out.entries.begin(), out.entries.end());
   out.count = out.entries.size();
-  out.more = op.limit != 0 && op.limit < out.count;
-  if (out.more)
+  out.has_more = op.limit != 0 && op.limit < out.count;
+  if (out.has_more)
     out.entries.resize(op.limit);
   return out;
 }
 
-store_model::execution store_model::run(const request& req, std::uint64_t rev) {
-  execution out;
+store_model::execution_result store_model::run(const request& req, std::uint64_t rev) {
+  execution_result out;
   out.succeeded = std::all_of(req.conditions.begin(), req.conditions.end(),
-                              [this](const comparison& x) { return holds(x); });
+                              [this](const comparison& x) { return comparison_holds(x); });
   for (const auto& op : out.succeeded ? req.then : req.otherwise) {
     if (op.kind == step_kind::put) {
-      out.answers.push_back(put(op, rev));
+      out.step_results.push_back(put(op, rev));
       out.changes.push_back({false, entries_[op.keys.from]});
     } else if (op.kind == step_kind::erase) {
-      out.answers.push_back(erase(op, out.changes));
+      out.step_results.push_back(erase(op, out.changes));
     } else {
-      out.answers.push_back(range(op));
+      out.step_results.push_back(range(op));
     }
   }
   std::sort(out.changes.begin(), out.changes.end(),
-            [](const observed_event& a, const observed_event& b) { return a.now.key < b.now.key; });
+            [](const observed_event& a, const observed_event& b) {
+              return a.new_entry.key < b.new_entry.key;
+            });
   return out;
 }
 

@@ -12,28 +12,28 @@ namespace quorate::history {
 
 class store_model {
 public:
-  struct execution {
+  struct execution_result {
     bool succeeded = false;
-    std::vector<step_result> answers;
+    std::vector<step_result> step_results;
     std::vector<observed_event> changes; ///< Sorted by key.
   };
 
   /// Executes a request at revision `rev`. All comparisons are evaluated first; each step sees the
   /// effects of earlier steps.
-  execution run(const request& req, std::uint64_t rev);
+  execution_result run(const request& req, std::uint64_t rev);
 
-  bool has(const std::string& key) const {
+  bool has_key(const std::string& key) const {
     return entries_.count(key) != 0;
   }
 
 private:
   using map = std::map<std::string, entry>;
 
-  bool holds(const comparison& test) const;
+  bool comparison_holds(const comparison& test) const;
   step_result put(const step& op, std::uint64_t rev);
   step_result erase(const step& op, std::vector<observed_event>& changes);
   step_result range(const step& op) const;
-  map::const_iterator end_of(const interval& keys) const;
+  map::const_iterator range_end(const key_interval& keys) const;
 
   map entries_;
 };

@@ -28,28 +28,28 @@ public:
   void check() const;
 
 private:
-  enum class kind : std::uint8_t { writes, reads, reads_key, watch_event };
+  enum class observation_kind : std::uint8_t { write, store_read, single_key_read, watch_event };
   struct observation {
-    kind type;
+    observation_kind type;
     std::uint64_t revision;
-    std::int64_t call;
-    std::int64_t ret;
-    std::uint32_t line;
+    std::int64_t call_time;
+    std::int64_t return_time;
+    std::uint32_t line_number;
     const request* source; ///< Null for a watch.
   };
-  struct state {
-    std::uint64_t from;
+  struct key_version {
+    std::uint64_t since_revision;
     std::string value;
   };
 
   static std::string label_of(const observation& x);
-  void add(kind type, const request& x, std::uint64_t revision);
+  void add_observation(observation_kind type, const request& x, std::uint64_t revision);
   std::uint64_t lowest_matching_revision(const observation& observed, std::uint64_t reached) const;
-  [[noreturn]] static void refute_order(const observation& observed, std::uint64_t at,
-                                        const observation& before, std::uint64_t reached);
+  [[noreturn]] static void throw_order_violation(const observation& observed, std::uint64_t at,
+                                                 const observation& before, std::uint64_t reached);
 
   std::vector<observation> observations_;
-  std::map<std::string, std::vector<state>> keys_;
+  std::map<std::string, std::vector<key_version>> versions_by_key_;
 };
 
 } // namespace quorate::history

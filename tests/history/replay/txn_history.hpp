@@ -12,7 +12,7 @@
 namespace quorate::history {
 
 /// The key range [from, to); unbounded if `to` is unset.
-struct interval {
+struct key_interval {
   std::string from;
   std::optional<std::string> to;
 
@@ -24,23 +24,23 @@ struct interval {
 struct entry {
   std::string key;
   std::string value; ///< Empty if not requested; clients never put empty values.
-  std::uint64_t created = 0;
-  std::uint64_t modified = 0;
+  std::uint64_t create_revision = 0;
+  std::uint64_t mod_revision = 0;
   std::uint64_t version = 0;
 };
 
 inline bool operator==(const entry& a, const entry& b) {
-  return a.key == b.key && a.value == b.value && a.created == b.created && a.modified == b.modified
-         && a.version == b.version;
+  return a.key == b.key && a.value == b.value && a.create_revision == b.create_revision
+         && a.mod_revision == b.mod_revision && a.version == b.version;
 }
 
 /// These histories use no leases, so a key's lease is always zero.
-enum class compared : std::uint8_t { value, version, created, modified, lease };
+enum class compare_target : std::uint8_t { value, version, created, modified, lease };
 enum class relation : std::uint8_t { equal, unequal, less, greater };
 
 struct comparison {
-  interval keys;
-  compared field = compared::version;
+  key_interval keys;
+  compare_target field = compare_target::version;
   relation op = relation::equal;
   std::uint64_t number = 0;
   std::string value;
@@ -50,9 +50,9 @@ enum class step_kind : std::uint8_t { put, erase, range };
 
 struct step {
   step_kind kind = step_kind::range;
-  interval keys; ///< For a put, `from` is the key.
+  key_interval keys; ///< For a put, `from` is the key.
   std::string value;
-  bool previous = false;
+  bool returns_previous = false;
   bool descending = false;
   bool keys_only = false;
   std::uint64_t limit = 0;
@@ -61,7 +61,7 @@ struct step {
 struct step_result {
   std::vector<entry> entries; ///< The entries read, or the previous entries of a write.
   std::uint64_t count = 0;    ///< Number of keys deleted or found.
-  bool more = false;          ///< The limit truncated the result, and `count` is meaningless.
+  bool has_more = false;      ///< The limit truncated the result, and `count` is meaningless.
 };
 
 enum class request_kind : std::uint8_t { get, put, erase, txn };
@@ -69,12 +69,12 @@ enum class request_kind : std::uint8_t { get, put, erase, txn };
 /// A client request. A range is recorded as a single-step transaction; the precondition of a
 /// single-key write is recorded as a comparison.
 struct request {
-  std::int64_t call = 0;
-  std::int64_t ret = never;
+  std::int64_t call_time = 0;
+  std::int64_t return_time = never;
   /// See `operation::revision`. For a transaction, the store revision after it.
   std::uint64_t revision = 0;
   std::uint32_t client = 0;
-  std::uint32_t line = 0;
+  std::uint32_t line_number = 0;
   request_kind kind = request_kind::txn;
   outcome result = outcome::ok;
   bool succeeded = true;
@@ -94,30 +94,31 @@ struct request {
 
 struct observed_event {
   bool erased = false;
-  entry now; ///< For a deletion, only the key is set.
+  entry new_entry; ///< For a deletion, only the key is set.
 };
 
 inline bool operator==(const observed_event& a, const observed_event& b) {
-  return a.erased == b.erased && (a.erased ? a.now.key == b.now.key : a.now == b.now);
+  return a.erased == b.erased
+         && (a.erased ? a.new_entry.key == b.new_entry.key : a.new_entry == b.new_entry);
 }
 
 /// The events that a watch received for one revision. No events means a compaction up to that
 /// revision.
-struct notification {
+struct watch_notification {
   std::uint64_t revision = 0;
   std::int64_t received_at = 0;
-  std::uint32_t line = 0;
+  std::uint32_t line_number = 0;
   std::vector<observed_event> events;
 };
 
 struct watch {
-  interval keys;
-  std::int64_t call = 0;
-  std::int64_t ret = 0;
-  std::uint64_t first = 0; ///< The watch's start revision.
-  std::uint64_t until = 0; ///< The watch must receive all events up to this revision.
-  std::uint32_t line = 0;
-  std::vector<notification> notifications;
+  key_interval keys;
+  std::int64_t call_time = 0;
+  std::int64_t return_time = 0;
+  std::uint64_t start_revision = 0;  ///< The watch's start revision.
+  std::uint64_t target_revision = 0; ///< The watch must receive all events up to this revision.
+  std::uint32_t line_number = 0;
+  std::vector<watch_notification> notifications;
 };
 
 struct txn_history {

@@ -34,7 +34,7 @@ std::int64_t time_or_never(const json& from) {
   return from.is_null() ? never : from.get<std::int64_t>();
 }
 
-interval interval_of(const json& from) {
+key_interval interval_of(const json& from) {
   const auto first = from.at(0).get<std::string>();
   if (from.size() == 1)
     return {first, first + '\0'};
@@ -42,7 +42,7 @@ interval interval_of(const json& from) {
   return {first, end.empty() ? std::nullopt : std::optional{end}};
 }
 
-interval only(const std::string& key) {
+key_interval single_key_interval(const std::string& key) {
   return {key, key + '\0'};
 }
 
@@ -55,10 +55,10 @@ entry entry_of(const json& from) {
 comparison comparison_of(const json& from) {
   comparison out;
   out.keys = interval_of(from.at("keys"));
-  out.field = parse_enum<compared>({"value", "version", "created", "modified", "lease"},
-                                   from.at("field"));
+  out.field = parse_enum<compare_target>({"value", "version", "created", "modified", "lease"},
+                                         from.at("field"));
   out.op = parse_enum<relation>({"equal", "unequal", "less", "greater"}, from.at("how"));
-  if (out.field == compared::value)
+  if (out.field == compare_target::value)
     out.value = from.at("value").get<std::string>();
   else
     out.number = from.at("number").get<std::uint64_t>();
@@ -67,13 +67,13 @@ comparison comparison_of(const json& from) {
 
 step step_of(const json& from) {
   step out;
-  out.previous = from.value("previous", false);
+  out.returns_previous = from.value("previous", false);
   out.descending = from.value("descending", false);
   out.keys_only = from.value("keys_only", false);
   out.limit = from.value("limit", std::uint64_t{0});
   if (const auto put = from.find("put"); put != from.end()) {
     out.kind = step_kind::put;
-    out.keys = only(put->get<std::string>());
+    out.keys = single_key_interval(put->get<std::string>());
     out.value = from.at("value").get<std::string>();
   } else if (const auto erase = from.find("erase"); erase != from.end()) {
     out.kind = step_kind::erase;
@@ -89,7 +89,7 @@ step_result step_result_of(const json& from) {
   for (const auto& each : from.at("entries"))
     out.entries.push_back(entry_of(each));
   out.count = from.at("count").get<std::uint64_t>();
-  out.more = from.at("more").get<bool>();
+  out.has_more = from.at("more").get<bool>();
   return out;
 }
 
@@ -118,14 +118,14 @@ void read_single_key_request(request& parsed, const json& from) {
   const auto pre = parse_enum<condition>({"none", "absent", "matches"}, from.at("pre"));
   if (pre != condition::none)
     parsed.conditions.push_back(
-      {only(parsed.key),
-       compared::modified,
+      {single_key_interval(parsed.key),
+       compare_target::modified,
        relation::equal,
        pre == condition::absent ? 0 : from.at("expect").get<std::uint64_t>(),
        {}});
   step todo;
   todo.kind = parsed.kind == request_kind::put ? step_kind::put : step_kind::erase;
-  todo.keys = only(parsed.key);
+  todo.keys = single_key_interval(parsed.key);
   todo.value = parsed.kind == request_kind::put ? from.at("value").get<std::string>()
                                                 : std::string{};
   parsed.then.push_back(std::move(todo));
@@ -134,12 +134,13 @@ void read_single_key_request(request& parsed, const json& from) {
 request request_of(const std::string& op, const json& from) {
   request out;
   out.client = from.at("client").get<std::uint32_t>();
-  out.call = from.at("call").get<std::int64_t>();
-  out.ret = time_or_never(from.at("return"));
+  out.call_time = from.at("call").get<std::int64_t>();
+  out.return_time = time_or_never(from.at("return"));
   out.revision = from.at("revision").get<std::uint64_t>();
   out.result = parse_enum<outcome>({"ok", "precondition_failed", "rejected", "unknown"},
                                    from.at("outcome"));
-  if ((out.ret == never) != (out.result == outcome::unknown) || out.ret < out.call)
+  if ((out.return_time == never) != (out.result == outcome::unknown)
+      || out.return_time < out.call_time)
     throw bad_history{"its outcome and its times contradict each other"};
   if (op == "txn" || op == "range") {
     read_txn(out, from);
@@ -150,8 +151,8 @@ request request_of(const std::string& op, const json& from) {
   return out;
 }
 
-notification notification_of(const json& from) {
-  notification out;
+watch_notification notification_of(const json& from) {
+  watch_notification out;
   out.revision = from.at("revision").get<std::uint64_t>();
   out.received_at = from.at("at").get<std::int64_t>();
   const auto events = from.find("events");
@@ -168,14 +169,14 @@ notification notification_of(const json& from) {
 
 class txn_history_parser {
 public:
-  void add(const std::string& text, std::uint32_t line) {
+  void parse_line(const std::string& text, std::uint32_t line) {
     const auto from = json::parse(text);
     const auto op = from.at("op").get<std::string>();
     if (const auto number = from.find("watch"); number != from.end())
       return add_watch_line(op, number->get<std::uint32_t>(), from, line);
-    out.requests.push_back(request_of(op, from));
-    auto& x = out.requests.back();
-    x.line = line;
+    parsed_history.requests.push_back(request_of(op, from));
+    auto& x = parsed_history.requests.back();
+    x.line_number = line;
     for (const auto* steps : {&x.then, &x.otherwise})
       for (const auto& each : *steps)
         if (each.kind == step_kind::put)
@@ -184,7 +185,7 @@ public:
                               + " already"};
   }
 
-  txn_history out;
+  txn_history parsed_history;
 
 private:
   void add_watch_line(const std::string& op, std::uint32_t number, const json& from,
@@ -192,24 +193,24 @@ private:
     if (op == "watch") {
       watch fresh;
       fresh.keys = interval_of(from.at("keys"));
-      fresh.call = from.at("call").get<std::int64_t>();
-      fresh.ret = from.at("return").get<std::int64_t>();
-      fresh.first = from.at("revision").get<std::uint64_t>();
-      fresh.line = line;
-      if (!watch_indexes_.emplace(number, out.watches.size()).second)
+      fresh.call_time = from.at("call").get<std::int64_t>();
+      fresh.return_time = from.at("return").get<std::int64_t>();
+      fresh.start_revision = from.at("revision").get<std::uint64_t>();
+      fresh.line_number = line;
+      if (!watch_indexes_.emplace(number, parsed_history.watches.size()).second)
         throw bad_history{"there is another watch of that number"};
-      out.watches.push_back(std::move(fresh));
+      parsed_history.watches.push_back(std::move(fresh));
       return;
     }
     const auto position = watch_indexes_.find(number);
     if (position == watch_indexes_.end())
       throw bad_history{"that watch hasn't begun"};
-    auto& target = out.watches[position->second];
+    auto& target = parsed_history.watches[position->second];
     if (op == "end") {
-      target.until = from.at("revision").get<std::uint64_t>();
+      target.target_revision = from.at("revision").get<std::uint64_t>();
     } else if (op == "told" || op == "compacted") {
       target.notifications.push_back(notification_of(from));
-      target.notifications.back().line = line;
+      target.notifications.back().line_number = line;
       if (target.notifications.back().events.empty() == (op == "told"))
         throw bad_history{"exactly what is told has events"};
     } else {
@@ -239,7 +240,7 @@ txn_history read_txn_history(std::istream& in) {
       throw bad_history{"line " + std::to_string(line) + ": " + why};
     };
     try {
-      parser.add(text, line);
+      parser.parse_line(text, line);
     } catch (const bad_history& wrong) {
       fail(wrong.what());
     } catch (const json::exception& wrong) {
@@ -248,7 +249,7 @@ txn_history read_txn_history(std::istream& in) {
   }
   if (in.bad())
     throw bad_history{"the file cannot be read to its end"};
-  return std::move(parser.out);
+  return std::move(parser.parsed_history);
 }
 
 } // namespace quorate::history

@@ -10,7 +10,7 @@ namespace quorate::history {
 namespace {
 
 /// Returns whether the request must have modified the store.
-bool surely_wrote(const request& req) {
+bool definitely_modified_store(const request& req) {
   if (req.result != outcome::ok || req.kind == request_kind::get)
     return false;
   if (req.kind == request_kind::put)
@@ -33,58 +33,64 @@ bool reports_store_revision(const request& x) {
 
 std::string describe_request(const request& req) {
   static const char* const names[] = {"get ", "put ", "erase ", "txn"};
-  auto text = "line " + std::to_string(req.line) + " (" + names[static_cast<int>(req.kind)]
+  auto text = "line " + std::to_string(req.line_number) + " (" + names[static_cast<int>(req.kind)]
               + req.key + " of client " + std::to_string(req.client);
   if (req.result == outcome::ok || req.result == outcome::precondition_failed)
     return text + ", revision " + std::to_string(req.revision) + ')';
   return text + (req.result == outcome::unknown ? ", unknown)" : ", rejected)");
 }
 
-void refute(const std::string& reason, std::vector<std::uint32_t> lines) {
+void throw_refutation(const std::string& reason, std::vector<std::uint32_t> lines) {
   throw refutation{reason, std::move(lines)};
 }
 
-writers::writers(const txn_history& from) : history_(from), seen_at_(from.requests.size(), 0) {
+revision_writers::revision_writers(const txn_history& from)
+  : history_(from),
+    observed_revision_by_request_(from.requests.size(), 0) {
   find_last_revision();
-  by_revision.resize(last + 1, nothing);
-  reported_by.resize(last + 1);
-  index_values();
-  observe_all();
+  writer_by_revision.resize(last_revision + 1, nothing);
+  requests_by_reply_revision.resize(last_revision + 1);
+  index_writers_by_value();
+  record_observed_values();
   for (std::uint32_t i = 0; i < history_.requests.size(); ++i) {
     const auto& req = history_.requests[i];
     if (reports_store_revision(req) && req.revision < empty_store_revision)
-      refute(describe_request(req) + " names no revision of the store", {req.line});
-    if (surely_wrote(req))
+      throw_refutation(describe_request(req) + " names no revision of the store",
+                       {req.line_number});
+    if (definitely_modified_store(req))
       set_writer(req.revision, i);
     else if (reports_store_revision(req))
-      reported_by[req.revision].push_back(i);
-    else if (req.result == outcome::unknown && req.kind != request_kind::get && seen_at_[i] == 0)
+      requests_by_reply_revision[req.revision].push_back(i);
+    else if (req.result == outcome::unknown && req.kind != request_kind::get
+             && observed_revision_by_request_[i] == 0)
       unobserved_writes.push_back(i);
   }
 }
 
 /// Rejects a revision above the number of writes, which bounds the per-revision tables.
-void writers::find_last_revision() {
+void revision_writers::find_last_revision() {
   std::uint64_t writes = 0;
   const request* source = nullptr;
   for (const auto& x : history_.requests) {
     writes += x.kind != request_kind::get && x.result != outcome::rejected ? 1 : 0;
-    if (x.revision > last) {
-      last = x.revision;
+    if (x.revision > last_revision) {
+      last_revision = x.revision;
       source = &x;
     }
   }
   for (const auto& each : history_.watches)
     for (const auto& x : each.notifications)
-      last = std::max(last, x.revision);
-  if (last <= empty_store_revision + writes)
+      last_revision = std::max(last_revision, x.revision);
+  if (last_revision <= empty_store_revision + writes)
     return;
-  refute("revision " + std::to_string(last) + " was seen after at most " + std::to_string(writes)
-           + " writes" + (source != nullptr ? ", by " + describe_request(*source) : ""),
-         source != nullptr ? std::vector{source->line} : std::vector<std::uint32_t>{});
+  throw_refutation("revision " + std::to_string(last_revision) + " was seen after at most "
+                     + std::to_string(writes) + " writes"
+                     + (source != nullptr ? ", by " + describe_request(*source) : ""),
+                   source != nullptr ? std::vector{source->line_number}
+                                     : std::vector<std::uint32_t>{});
 }
 
-void writers::index_values() {
+void revision_writers::index_writers_by_value() {
   for (std::uint32_t i = 0; i < history_.requests.size(); ++i) {
     const auto& x = history_.requests[i];
     for (const auto* steps : {&x.then, &x.otherwise})
@@ -94,57 +100,60 @@ void writers::index_values() {
   }
 }
 
-void writers::observe_all() {
+void revision_writers::record_observed_values() {
   for (const auto& req : history_.requests) {
     if (req.kind == request_kind::get && req.result == outcome::ok && !req.value.empty())
-      observe({req.key, req.value, 0, req.revision, 0}, req.line);
+      record_observed_value({req.key, req.value, 0, req.revision, 0}, req.line_number);
     for (const auto& answer : req.results)
       for (const auto& each : answer.entries)
-        observe(each, req.line);
+        record_observed_value(each, req.line_number);
   }
   for (const auto& watched : history_.watches)
     for (const auto& x : watched.notifications) {
-      notifications_at[x.revision].emplace_back(&watched, &x);
+      notifications_by_revision[x.revision].emplace_back(&watched, &x);
       for (const auto& each : x.events)
         if (!each.erased)
-          observe(each.now, x.line);
+          record_observed_value(each.new_entry, x.line_number);
     }
 }
 
 /// Values are unique, so an observed value identifies its put and that put's revision.
-void writers::observe(const entry& observed, std::uint32_t line) {
+void revision_writers::record_observed_value(const entry& observed, std::uint32_t line) {
   if (observed.value.empty())
     return;
   const auto text = "line " + std::to_string(line) + " saw '" + observed.value + "' of revision "
-                    + std::to_string(observed.modified);
+                    + std::to_string(observed.mod_revision);
   const auto found = writer_by_value_.find(observed.value);
   if (found == writer_by_value_.end())
-    refute(text + ", which nobody wrote", {line});
+    throw_refutation(text + ", which nobody wrote", {line});
   const auto& source = history_.requests[found->second];
-  auto& seen_at = seen_at_[found->second];
+  auto& seen_at = observed_revision_by_request_[found->second];
   if (source.result == outcome::rejected || source.result == outcome::precondition_failed)
-    refute(text + ", whose write was refused: " + describe_request(source), {line, source.line});
-  if (observed.modified == 0 || observed.modified > last
-      || (source.result == outcome::ok && source.revision != observed.modified))
-    refute(text + ", which isn't its own: " + describe_request(source), {line, source.line});
-  if (seen_at != 0 && seen_at != observed.modified)
-    refute(text + ", which took effect at revision " + std::to_string(seen_at)
-             + ", too: " + describe_request(source),
-           {line, source.line});
-  seen_at = observed.modified;
+    throw_refutation(text + ", whose write was refused: " + describe_request(source),
+                     {line, source.line_number});
+  if (observed.mod_revision == 0 || observed.mod_revision > last_revision
+      || (source.result == outcome::ok && source.revision != observed.mod_revision))
+    throw_refutation(text + ", which isn't its own: " + describe_request(source),
+                     {line, source.line_number});
+  if (seen_at != 0 && seen_at != observed.mod_revision)
+    throw_refutation(text + ", which took effect at revision " + std::to_string(seen_at)
+                       + ", too: " + describe_request(source),
+                     {line, source.line_number});
+  seen_at = observed.mod_revision;
   if (source.result == outcome::unknown)
     set_writer(seen_at, found->second);
 }
 
-void writers::set_writer(std::uint64_t revision, std::uint32_t writer) {
+void revision_writers::set_writer(std::uint64_t revision, std::uint32_t writer) {
   const auto& req = history_.requests[writer];
   if (revision <= empty_store_revision)
-    refute(describe_request(req) + " wrote, and has no revision of its own", {req.line});
-  auto& known = by_revision[revision];
+    throw_refutation(describe_request(req) + " wrote, and has no revision of its own",
+                     {req.line_number});
+  auto& known = writer_by_revision[revision];
   if (known != nothing && known != writer)
-    refute("two writes with one revision: " + describe_request(history_.requests[known]) + " and "
-             + describe_request(req),
-           {history_.requests[known].line, req.line});
+    throw_refutation("two writes with one revision: " + describe_request(history_.requests[known])
+                       + " and " + describe_request(req),
+                     {history_.requests[known].line_number, req.line_number});
   known = writer;
 }
 

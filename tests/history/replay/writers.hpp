@@ -16,33 +16,34 @@ constexpr std::uint64_t empty_store_revision = 1;
 std::string describe_request(const request& req);
 
 /// Throws a `refutation` with the reason and the offending line numbers.
-[[noreturn]] void refute(const std::string& reason, std::vector<std::uint32_t> lines);
+[[noreturn]] void throw_refutation(const std::string& reason, std::vector<std::uint32_t> lines);
 
-class writers {
+class revision_writers {
 public:
   /// Throws a `refutation` if two observations contradict each other.
-  explicit writers(const txn_history& recorded);
+  explicit revision_writers(const txn_history& recorded);
 
-  std::uint64_t last = empty_store_revision; ///< The highest observed revision.
-  std::vector<std::uint32_t> by_revision;    ///< Request indexes; `nothing` if not yet known.
+  std::uint64_t last_revision = empty_store_revision; ///< The highest observed revision.
+  std::vector<std::uint32_t> writer_by_revision; ///< Request indexes; `nothing` if not yet known.
   /// For each revision, the requests that reported it but are not known to have produced it.
-  std::vector<std::vector<std::uint32_t>> reported_by;
+  std::vector<std::vector<std::uint32_t>> requests_by_reply_revision;
   /// Writes with an unknown outcome whose values were never observed.
   std::vector<std::uint32_t> unobserved_writes;
   /// The watch notifications for each revision.
-  std::unordered_map<std::uint64_t, std::vector<std::pair<const watch*, const notification*>>>
-    notifications_at;
+  std::unordered_map<std::uint64_t, std::vector<std::pair<const watch*, const watch_notification*>>>
+    notifications_by_revision;
 
 private:
   void find_last_revision();
-  void index_values();
-  void observe_all();
-  void observe(const entry& observed, std::uint32_t line);
+  void index_writers_by_value();
+  void record_observed_values();
+  void record_observed_value(const entry& observed, std::uint32_t line);
   void set_writer(std::uint64_t revision, std::uint32_t writer);
 
   const txn_history& history_;
   std::unordered_map<std::string, std::uint32_t> writer_by_value_;
-  std::vector<std::uint64_t> seen_at_; ///< For each request, the revision of its observed values.
+  std::vector<std::uint64_t> observed_revision_by_request_; ///< For each request, the revision of
+                                                            ///< its observed values.
 };
 
 } // namespace quorate::history

@@ -17,7 +17,7 @@ namespace quorate::sim {
 
 class store_model {
 public:
-  using table = kv::naive_store::table; ///< Records by key.
+  using table = kv::naive_store::records_by_key; ///< Records by key.
 
   /// One key that changed at one revision.
   struct event {
