@@ -18,7 +18,11 @@ namespace {
 
 /// The extra fault of a run, in addition to crashes and partitions. These are never combined: a
 /// mistaken operator together with lost disks does lose data.
-enum class bootstrap_fault : std::uint8_t { lost_disks, changed_lists, mistaken_operators };
+enum class bootstrap_fault : std::uint8_t {
+  lost_disks,
+  changed_node_lists,
+  wrongly_forced_bootstraps
+};
 
 using node_list = std::vector<std::size_t>;
 
@@ -26,20 +30,23 @@ class bootstrap_run {
 public:
   bootstrap_run(std::uint64_t seed, trace& lines, coverage& situations)
     : rng_(base::random{seed}.fork(4'711)),
-      world_(seed, conditions(), lines, situations),
-      kind_(static_cast<bootstrap_fault>(rng_.below(3))) {
-    const std::size_t nodes = kind_ == bootstrap_fault::lost_disks      ? 3
-                              : kind_ == bootstrap_fault::changed_lists ? 4
-                                                                        : 5;
+      world_(seed, make_world_conditions(), lines, situations),
+      fault_kind_(static_cast<bootstrap_fault>(rng_.below(3))) {
+    const std::size_t nodes = fault_kind_ == bootstrap_fault::lost_disks           ? 3
+                              : fault_kind_ == bootstrap_fault::changed_node_lists ? 4
+                                                                                   : 5;
     for (std::size_t i = 0; i < nodes; ++i) {
       auto o = quick_options();
       o.name = name_of(i);
       world_.add(std::move(o));
     }
-    first_list_ = random_node_list(kind_ == bootstrap_fault::changed_lists ? 3 : nodes);
-    other_list_ = kind_ == bootstrap_fault::changed_lists ? random_node_list(3) : first_list_;
+    initial_node_list_ = random_node_list(
+      fault_kind_ == bootstrap_fault::changed_node_lists ? 3 : nodes);
+    alternative_node_list_ = fault_kind_ == bootstrap_fault::changed_node_lists
+                               ? random_node_list(3)
+                               : initial_node_list_;
     for (std::size_t i = 0; i < nodes; ++i)
-      set_initial_nodes(i, first_list_);
+      set_initial_nodes(i, initial_node_list_);
     auto& net = world_.net().conditions;
     net.latency_min = 100;
     net.latency_max = rng_.between(200, 20'000);
@@ -49,21 +56,21 @@ public:
     net.replay_delay_max = ms(rng_.between(10, 2'000));
   }
 
-  void play() {
+  void run_scenario() {
     for (std::size_t i = 0; i < world_.size(); ++i)
       if (rng_.chance(70))
         world_.start(i);
     for (auto left = rng_.between(10, 50); left > 0; --left) {
-      run(rng_.chance(50) ? rng_.below(3'000) : rng_.below(ms(300)));
+      run_for(rng_.chance(50) ? rng_.below(3'000) : rng_.below(ms(300)));
       inject_fault(rng_.below(world_.size()));
     }
-    heal();
+    heal_and_await_convergence();
   }
 
 private:
   /// Disables the world's checkers, which assume one cluster. Here, several clusters may form
   /// without ever serving clients.
-  static world_conditions conditions() {
+  static world_conditions make_world_conditions() {
     world_conditions out;
     out.control.liveness_window_ms = 800;
     out.watched = false;
@@ -121,7 +128,7 @@ private:
   }
 
   void inject_bootstrap_fault(std::size_t i) {
-    switch (kind_) {
+    switch (fault_kind_) {
     case bootstrap_fault::lost_disks:
       if (rng_.chance(50) && may_lose_disk()) {
         world_.crash(i, true);
@@ -130,11 +137,11 @@ private:
         force_bootstrap(i); // Safe, because no node has data.
       }
       break;
-    case bootstrap_fault::changed_lists:
+    case bootstrap_fault::changed_node_lists:
       world_.crash(i, true);
-      set_initial_nodes(i, rng_.chance(50) ? first_list_ : other_list_);
+      set_initial_nodes(i, rng_.chance(50) ? initial_node_list_ : alternative_node_list_);
       break;
-    case bootstrap_fault::mistaken_operators:
+    case bootstrap_fault::wrongly_forced_bootstraps:
       force_bootstrap(i);
       break;
     }
@@ -151,13 +158,13 @@ private:
   bool may_lose_disk() {
     for (const auto& [cluster, disks] : clusters_on_disks())
       if (has_lost_member_disk_ || world_.at(disks.front()).disk.durable_state().entries().empty()
-          || members_of(world_.at(disks.front())) < 3)
+          || initial_voter_count(world_.at(disks.front())) < 3)
         return false;
     has_lost_member_disk_ |= !clusters_on_disks().empty();
     return true;
   }
 
-  static std::size_t members_of(const process& p) {
+  static std::size_t initial_voter_count(const process& p) {
     const auto& first = p.disk.durable_state().entries().front();
     return first.config != nullptr ? first.config->voters.size() : 0;
   }
@@ -169,7 +176,7 @@ private:
   }
 
   /// Includes lost disks, whose acknowledgements counted at the time.
-  bool had_log(const raft::replica& member) const {
+  bool has_ever_stored_log(const raft::replica& member) const {
     for (std::size_t i = 0; i < world_.size(); ++i)
       for (const auto* disk : {&world_.at(i).disk.durable_state(), &world_.at(i).lost_disk})
         if (has_log(*disk) && disk->identity()->storage == member.storage)
@@ -181,22 +188,22 @@ private:
     return disk.identity() && disk.identity()->id && (disk.snapshot() || !disk.entries().empty());
   }
 
-  using clusters = std::map<std::pair<std::uint64_t, std::uint64_t>, node_list>;
+  using nodes_by_cluster = std::map<std::pair<std::uint64_t, std::uint64_t>, node_list>;
 
   /// Maps each cluster to the nodes whose disks hold its log.
-  clusters clusters_on_disks() const {
-    clusters out;
+  nodes_by_cluster clusters_on_disks() const {
+    nodes_by_cluster out;
     for (std::size_t i = 0; i < world_.size(); ++i)
       if (const auto& p = world_.at(i); has_log(p))
-        out[key_of(p.disk.durable_state().identity()->cluster)].push_back(i);
+        out[cluster_key(p.disk.durable_state().identity()->cluster)].push_back(i);
     return out;
   }
 
-  static std::pair<std::uint64_t, std::uint64_t> key_of(const fingerprint& x) {
+  static std::pair<std::uint64_t, std::uint64_t> cluster_key(const fingerprint& x) {
     return {x.high, x.low};
   }
 
-  void run(micros duration) {
+  void run_for(micros duration) {
     const auto until = world_.now() + duration;
     while (world_.time().step(until))
       check_invariants();
@@ -207,38 +214,40 @@ private:
       const auto& p = world_.at(i);
       if (!p.running() || !p.node->is_established_leader())
         continue;
-      const auto cluster = key_of(p.node->identity().cluster);
-      if (!served_.insert(cluster).second)
+      const auto cluster = cluster_key(p.node->identity().cluster);
+      if (!clusters_that_had_leader_.insert(cluster).second)
         continue;
       const auto found = clusters_on_disks();
       const auto& voters = p.core()->active_config().voters;
-      const auto have = std::count_if(voters.begin(), voters.end(),
-                                      [this](const auto& voter) { return had_log(voter); });
+      const auto have = std::count_if(voters.begin(), voters.end(), [this](const auto& voter) {
+        return has_ever_stored_log(voter);
+      });
       require(2 * static_cast<std::size_t>(have) > voters.size(),
               "nobody serves clients before a majority has the first entry", p.options.name, "of",
               voters.size(), "members have it", have);
       for (const auto& [other, disks] : found)
-        require(other == cluster || served_.count(other) == 0, "never two clusters", p.options.name,
-                "leads one, another is on the disk of", disks.front());
+        require(other == cluster || clusters_that_had_leader_.count(other) == 0,
+                "never two clusters", p.options.name, "leads one, another is on the disk of",
+                disks.front());
     }
   }
 
   // -- healing ------------------------------------------------------------------------------------
 
-  void heal() {
+  void heal_and_await_convergence() {
     world_.net().mend();
     world_.net().conditions.drop_percent = 0;
     for (std::size_t i = 0; i < world_.size(); ++i) {
       world_.crash(i, true);
-      set_initial_nodes(i, first_list_);
+      set_initial_nodes(i, initial_node_list_);
       world_.start(i);
     }
     const auto until = world_.now() + seconds(60);
     while (!has_converged() && world_.now() < until)
-      run(ms(100));
+      run_for(ms(100));
     require_in_time(has_converged() || has_lost_majority(),
                     "nodes that know each other become one cluster", "kind",
-                    static_cast<int>(kind_), "clusters", clusters_on_disks().size());
+                    static_cast<int>(fault_kind_), "clusters", clusters_on_disks().size());
   }
 
   /// Returns whether so many initial members lost their disks that an operator must intervene.
@@ -252,7 +261,7 @@ private:
     };
     for (std::size_t i = 0; i < world_.size(); ++i) {
       const auto& p = world_.at(i);
-      if (!has_log(p) || p.disk.durable_state().entries().empty() || members_of(p) == 0)
+      if (!has_log(p) || p.disk.durable_state().entries().empty() || initial_voter_count(p) == 0)
         continue;
       const auto& members = p.disk.durable_state().entries().front().config->voters;
       const auto left = std::count_if(members.begin(), members.end(), is_there);
@@ -272,7 +281,7 @@ private:
     for (std::size_t i = 0; i < world_.size(); ++i) {
       const auto& identity = world_.at(i).node->identity();
       const bool stranded = identity.id && identity.cluster != cluster
-                            && served_.count(key_of(identity.cluster)) == 0;
+                            && clusters_that_had_leader_.count(cluster_key(identity.cluster)) == 0;
       if (!stranded && (!identity.id || identity.cluster != cluster))
         return false;
     }
@@ -281,17 +290,17 @@ private:
 
   base::random rng_;
   world world_;
-  bootstrap_fault kind_;
-  node_list first_list_;
-  node_list other_list_;
+  bootstrap_fault fault_kind_;
+  node_list initial_node_list_;
+  node_list alternative_node_list_;
   bool has_lost_member_disk_ = false;
-  std::set<std::pair<std::uint64_t, std::uint64_t>> served_;
+  std::set<std::pair<std::uint64_t, std::uint64_t>> clusters_that_had_leader_;
 };
 
 } // namespace
 
 void simulate_bootstrap(std::uint64_t seed, trace& lines, coverage& situations) {
-  bootstrap_run{seed, lines, situations}.play();
+  bootstrap_run{seed, lines, situations}.run_scenario();
 }
 
 } // namespace quorate::sim

@@ -39,8 +39,8 @@ TEST(simulated_bootstrap, converges_to_one_cluster_despite_faults) {
 }
 
 /// Returns the first seed up to `seeds` that exposes the mutant, if any.
-std::optional<std::uint64_t> first_seed_exposing(base::mutant planted, std::uint64_t seeds) {
-  base::set_mutant(planted);
+std::optional<std::uint64_t> find_seed_exposing_mutant(base::mutant mutation, std::uint64_t seeds) {
+  base::set_mutant(mutation);
   std::optional<std::uint64_t> out;
   for (std::uint64_t seed = 1; seed <= seeds && !out; ++seed) {
     trace silent{trace::mode::off};
@@ -56,8 +56,8 @@ std::optional<std::uint64_t> first_seed_exposing(base::mutant planted, std::uint
 TEST(simulated_bootstrap, exposes_the_bootstrap_mutants) {
   if (!base::hunts_planted_bugs)
     GTEST_SKIP() << "hunted in the plain build";
-  EXPECT_TRUE(first_seed_exposing(base::mutant::founded_by_a_majority, 2'000));
-  EXPECT_TRUE(first_seed_exposing(base::mutant::forced_founding_given_up, 60'000));
+  EXPECT_TRUE(find_seed_exposing_mutant(base::mutant::founded_by_a_majority, 2'000));
+  EXPECT_TRUE(find_seed_exposing_mutant(base::mutant::forced_founding_given_up, 60'000));
 }
 
 } // namespace

@@ -289,7 +289,7 @@ void change_checks::check_patience(const process& p, const memory& m,
       continue; // By proof.
     if (const auto joining = without(change.config.voters, before.voters);
         joining.size() == 1
-        && improves_spread(p.node->state_machine()->nodes(), who.id, joining[0].id))
+        && improves_zone_spread(p.node->state_machine()->nodes(), who.id, joining[0].id))
       continue;
     const auto found = m.gaps.find(who.id);
     const auto heard_at = found != m.gaps.end() ? found->second.heard_at : m.leads_since;

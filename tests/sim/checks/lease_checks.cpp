@@ -11,7 +11,7 @@ namespace quorate::sim {
 namespace {
 
 /// Returns the entry's housekeeping command, if it is one.
-std::optional<kv::housekeeping> housekeeping_in(const raft::entry& x) {
+std::optional<kv::housekeeping> parse_housekeeping_entry(const raft::entry& x) {
   if (x.kind != raft::entry_kind::command || kv::write_id_of(x.payload))
     return std::nullopt;
   auto command = kv::read_command(x.payload);
@@ -21,7 +21,7 @@ std::optional<kv::housekeeping> housekeeping_in(const raft::entry& x) {
 
 } // namespace
 
-lease_checks::tenure& lease_checks::tenure_of(const process& p) {
+lease_checks::leader_tenure& lease_checks::tenure_of(const process& p) {
   if (tenures_.size() <= p.index)
     tenures_.resize(p.index + 1);
   return tenures_[p.index];
@@ -29,9 +29,9 @@ lease_checks::tenure& lease_checks::tenure_of(const process& p) {
 
 void lease_checks::observe(const process& p, micros now) {
   scan_leader_log(p, now);
-  for (; seen_ < log_.last();) {
-    ++seen_.value;
-    on_committed(p, log_.at(seen_).entry, now);
+  for (; last_checked_index_ < log_.last();) {
+    ++last_checked_index_.value;
+    on_committed(p, log_.at(last_checked_index_).entry, now);
   }
 }
 
@@ -45,29 +45,29 @@ void lease_checks::scan_leader_log(const process& p, micros now) {
   if (r.incarnation != p.life || r.leader_term != term)
     r = {p.life, term, p.awake_at(now), core.current_status().commit};
   const auto& log = core.entries();
-  for (r.scanned_to = std::max(r.scanned_to, log.position_before_first().index);
-       r.scanned_to < log.last().index;) {
-    ++r.scanned_to.value;
-    const auto& x = log.entry_at(r.scanned_to);
+  for (r.last_scanned_index = std::max(r.last_scanned_index, log.position_before_first().index);
+       r.last_scanned_index < log.last().index;) {
+    ++r.last_scanned_index.value;
+    const auto& x = log.entry_at(r.last_scanned_index);
     if (x.entry_term == term)
-      record_decision(p, r, x, now);
+      record_expiry_decision(p, r, x, now);
   }
 }
 
-void lease_checks::record_decision(const process& p, const tenure& r, const raft::entry& entry,
-                                   micros now) {
-  const auto found = housekeeping_in(entry);
+void lease_checks::record_expiry_decision(const process& p, const leader_tenure& r,
+                                          const raft::entry& entry, micros now) {
+  const auto found = parse_housekeeping_entry(entry);
   if (!found || found->expired_leases.empty())
     return;
   const auto timeout_ms = p.options.tick_ms * p.options.consensus.election_ticks;
-  require(p.woke_ms <= r.awake_ms || p.awake_ms >= p.woke_ms + timeout_ms,
+  require(p.woke_ms <= r.unpaused_time_ms || p.awake_ms >= p.woke_ms + timeout_ms,
           "a leader that stood still reads its mail before leases end", p.options.name, "awake for",
           p.awake_ms - p.woke_ms);
   // A clock jump counts as a late tick, and clock readings are rounded.
   constexpr std::uint64_t rounded_ms = 5;
   const auto unsure_ms = rounded_ms + 2 * p.clock_leaps * p.options.tick_ms;
-  decisions_[{entry.index, entry.entry_term}] = {p.index, r,         p.awake_at(now),
-                                                 now,     unsure_ms, p.rate_ppm};
+  expiry_decisions_[{entry.index, entry.entry_term}] = {p.index, r,         p.awake_at(now),
+                                                        now,     unsure_ms, p.rate_ppm};
 }
 
 void lease_checks::on_committed(const process& p, const raft::entry& entry, micros now) {
@@ -76,60 +76,64 @@ void lease_checks::on_committed(const process& p, const raft::entry& entry, micr
   for (const auto& [id, ttl_ms] : log_.store().leases())
     if (ttls_ms_.try_emplace(id, ttl_ms).second) // The grant was requested before now.
       record_promise(id, {p.index, tenure_of(p), {now, p.awake_at(now)}, ttl_ms});
-  const auto found = housekeeping_in(entry);
-  const auto known = decisions_.find({entry.index, entry.entry_term});
-  if (!found || known == decisions_.end())
+  const auto found = parse_housekeeping_entry(entry);
+  const auto known = expiry_decisions_.find({entry.index, entry.entry_term});
+  if (!found || known == expiry_decisions_.end())
     return;
   for (const auto id : found->expired_leases) {
     // The lease may have been revoked meanwhile.
     if (ttls_ms_.count(id) == 0)
       continue;
-    situations_.hit(situation::lease_ended);
-    expired_[id] = known->second;
+    coverage_.hit(situation::lease_ended);
+    expired_leases_[id] = known->second;
     check_expiry(id, known->second);
   }
 }
 
 void lease_checks::check_expiry(lease_id id, const expiry_decision& d) const {
   const auto ttl_ms = ttls_ms_.at(id);
-  require(d.awake_ms >= d.leadership.awake_ms + ttl_ms, "each leader gives a lease its full time",
-          id.value, "of ms", ttl_ms, "after", d.awake_ms - d.leadership.awake_ms);
+  require(d.unpaused_time_ms >= d.leadership.unpaused_time_ms + ttl_ms,
+          "each leader gives a lease its full time", id.value, "of ms", ttl_ms, "after",
+          d.unpaused_time_ms - d.leadership.unpaused_time_ms);
   if (const auto given = promises_.find(id); given != promises_.end())
     require_promise_kept(id, given->second, d);
 }
 
 /// Checks a promise by the expiring leader's clock. Allows for clock drift if another leader made
 /// the promise.
-void lease_checks::require_promise_kept(lease_id id, const promise& given,
+void lease_checks::require_promise_kept(lease_id id, const lease_ttl_promise& given,
                                         const expiry_decision& d) {
   constexpr const char* text = "a lease lives for as long as was answered";
-  if (given.leader == d.leader && given.leadership.incarnation == d.leadership.incarnation
+  if (given.leader_index == d.leader_index
+      && given.leadership.incarnation == d.leadership.incarnation
       && given.leadership.leader_term == d.leadership.leader_term)
-    return require(d.awake_ms >= given.arrival.awake_ms + given.left_ms, text, id.value, "of ms",
-                   given.left_ms, "after", d.awake_ms - given.arrival.awake_ms);
+    return require(d.unpaused_time_ms >= given.arrival.unpaused_time_ms + given.left_ms, text,
+                   id.value, "of ms", given.left_ms, "after",
+                   d.unpaused_time_ms - given.arrival.unpaused_time_ms);
   const auto surely_ms = given.left_ms - std::min(given.left_ms, d.clock_error_ms);
-  const auto lasts = ms(surely_ms) * 1'000'000 / d.rate_ppm;
-  require(d.decided_at >= given.arrival.since + lasts, text, id.value, "of us", lasts, "since",
-          given.arrival.since, "ended at", d.decided_at);
+  const auto lasts = ms(surely_ms) * 1'000'000 / d.clock_rate_ppm;
+  require(d.decided_at >= given.arrival.simulated_time + lasts, text, id.value, "of us", lasts,
+          "since", given.arrival.simulated_time, "ended at", d.decided_at);
 }
 
-void lease_checks::record_promise(lease_id id, const promise& given) {
+void lease_checks::record_promise(lease_id id, const lease_ttl_promise& given) {
   auto& last = promises_[id];
-  if (last.arrival.since + ms(last.left_ms) < given.arrival.since + ms(given.left_ms))
+  if (last.arrival.simulated_time + ms(last.left_ms)
+      < given.arrival.simulated_time + ms(given.left_ms))
     last = given;
-  if (const auto end = expired_.find(id); end != expired_.end())
+  if (const auto end = expired_leases_.find(id); end != expired_leases_.end())
     require_promise_kept(id, given, end->second);
 }
 
-micros lease_checks::promised_until(lease_id id) const {
-  const auto found = promised_until_.find(id);
-  return found != promised_until_.end() ? found->second : 0;
+micros lease_checks::promised_expiry(lease_id id) const {
+  const auto found = promised_expiries_.find(id);
+  return found != promised_expiries_.end() ? found->second : 0;
 }
 
 void lease_checks::on_reply(const process& p, const arrival_time& arrival,
                             const kv::store_reply& reply, micros now) {
   const auto lives_on = [&](lease_id id, std::uint64_t left_ms) {
-    auto& until = promised_until_[id];
+    auto& until = promised_expiries_[id];
     until = std::max(until, now + ms(left_ms));
   };
   if (const auto* done = std::get_if<kv::change_result>(&reply); done != nullptr && done->lease)
@@ -140,7 +144,7 @@ void lease_checks::on_reply(const process& p, const arrival_time& arrival,
   for (const auto& state : found->leases) {
     if (state.remaining_ms == 0)
       continue;
-    situations_.hit(situation::lease_kept);
+    coverage_.hit(situation::lease_kept);
     lives_on(state.lease, state.remaining_ms);
     record_promise(state.lease, {p.index, tenure_of(p), arrival, state.remaining_ms});
   }

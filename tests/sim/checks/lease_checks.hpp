@@ -18,13 +18,13 @@ namespace quorate::sim {
 
 /// The time at which a request reached its node.
 struct arrival_time {
-  micros since = 0;
-  std::uint64_t awake_ms = 0; ///< The node's running time, excluding pauses.
+  micros simulated_time = 0;
+  std::uint64_t unpaused_time_ms = 0; ///< The node's running time, excluding pauses.
 };
 
 class lease_checks {
 public:
-  lease_checks(const ledger& log, coverage& situations) : log_(log), situations_(situations) {
+  lease_checks(const ledger& log, coverage& situations) : log_(log), coverage_(situations) {
     // nop
   }
 
@@ -35,51 +35,53 @@ public:
                 micros now);
   /// Returns the latest expiry that any reply promised, or zero. A retried grant also promises the
   /// full TTL.
-  micros promised_until(lease_id id) const;
+  micros promised_expiry(lease_id id) const;
 
 private:
   /// The leadership of one process incarnation in one term.
-  struct tenure {
+  struct leader_tenure {
     std::uint64_t incarnation = 0;
     quorate::term leader_term{};
-    std::uint64_t awake_ms = 0; ///< When leadership was established.
-    log_index scanned_to{};     ///< The last inspected index of the leader's log.
+    std::uint64_t unpaused_time_ms = 0; ///< When leadership was established.
+    log_index last_scanned_index{};     ///< The last inspected index of the leader's log.
   };
   /// A leader's decision to expire leases.
   struct expiry_decision {
-    std::size_t leader = 0;
-    tenure leadership;
-    std::uint64_t awake_ms = 0;
+    std::size_t leader_index = 0;
+    leader_tenure leadership;
+    std::uint64_t unpaused_time_ms = 0;
     micros decided_at = 0;
     std::uint64_t clock_error_ms = 0; ///< How far the leader's clock may run ahead of elapsed time.
-    std::uint64_t rate_ppm = 0;
+    std::uint64_t clock_rate_ppm = 0;
   };
   /// A promise that a lease lasts `left_ms` from the request's arrival.
-  struct promise {
-    std::size_t leader = 0;
-    tenure leadership;
+  struct lease_ttl_promise {
+    std::size_t leader_index = 0;
+    leader_tenure leadership;
     arrival_time arrival;
     std::uint64_t left_ms = 0;
   };
 
-  tenure& tenure_of(const process& p);
+  leader_tenure& tenure_of(const process& p);
   void scan_leader_log(const process& p, micros now);
-  void record_decision(const process& p, const tenure& r, const raft::entry& entry, micros now);
+  void record_expiry_decision(const process& p, const leader_tenure& r, const raft::entry& entry,
+                              micros now);
   void on_committed(const process& p, const raft::entry& entry, micros now);
-  void record_promise(lease_id id, const promise& given);
+  void record_promise(lease_id id, const lease_ttl_promise& given);
   void check_expiry(lease_id id, const expiry_decision& d) const;
-  static void require_promise_kept(lease_id id, const promise& given, const expiry_decision& d);
+  static void require_promise_kept(lease_id id, const lease_ttl_promise& given,
+                                   const expiry_decision& d);
 
   const ledger& log_;
-  coverage& situations_;
-  std::vector<tenure> tenures_; ///< Indexed by process.
-  std::map<std::pair<log_index, quorate::term>, expiry_decision> decisions_;
+  coverage& coverage_;
+  std::vector<leader_tenure> tenures_; ///< Indexed by process.
+  std::map<std::pair<log_index, quorate::term>, expiry_decision> expiry_decisions_;
   std::map<lease_id, std::uint64_t> ttls_ms_;
-  std::map<lease_id, promise> promises_;      ///< The longest-lasting promise for each lease.
-  std::map<lease_id, micros> promised_until_; ///< Measured from reply time, not request time.
+  std::map<lease_id, lease_ttl_promise> promises_; ///< The longest-lasting promise for each lease.
+  std::map<lease_id, micros> promised_expiries_;   ///< Measured from reply time, not request time.
   /// Leases that expired, as opposed to being revoked.
-  std::map<lease_id, expiry_decision> expired_;
-  log_index seen_{};
+  std::map<lease_id, expiry_decision> expired_leases_;
+  log_index last_checked_index_{};
 };
 
 } // namespace quorate::sim

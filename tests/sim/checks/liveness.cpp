@@ -104,7 +104,7 @@ bool has_crowded_zone(const world& in, const membership::nodes_config& nodes) {
   for (const auto spare : nodes.learners())
     for (const auto voter : voters)
       if (nodes.find(spare)->versions.kind == node_kind::durable && is_up(spare)
-          && improves_spread(nodes, voter, spare))
+          && improves_zone_spread(nodes, voter, spare))
         return true;
   return false;
 }

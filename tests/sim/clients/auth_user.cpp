@@ -14,8 +14,8 @@
 namespace quorate::sim {
 
 void auth_user::begin() {
-  administer();
-  read_everywhere();
+  send_next_auth_change();
+  read_at_every_node();
 }
 
 void auth_user::stop() {
@@ -36,7 +36,7 @@ std::string auth_user::random_auth_key() {
 
 // -- changes and writes: the ledger checks their outcome ------------------------------------------
 
-auth::change auth_user::random_change() {
+auth::change auth_user::random_auth_change() {
   using auth::operation;
   const auto& registry = world_.log().state().auth_registry();
   const std::string name = draw_.chance(50) ? "ann" : "bob";
@@ -60,42 +60,42 @@ auth::change auth_user::random_change() {
     draw_.chance(70) ? operation::grant_keys : operation::revoke_keys, {}, name, {}, permission};
 }
 
-void auth_user::administer() {
+void auth_user::send_next_auth_change() {
   if (stopped_)
     return;
-  after(2 * shared_.pause, [this] { administer(); });
+  after(2 * workload_.pause, [this] { send_next_auth_change(); });
   const auto leader = world_.leader();
   if (!leader)
     return;
   if (!session_ || draw_.chance(1)) {
     return world_.ask(
       *leader, kv::request{kv::open_session_request{}}, [this](const driver::reply_body& reply) {
-        if (refusal_in(reply) == nullptr)
+        if (find_error_in_reply(reply) == nullptr)
           session_ = std::get<kv::session_opened>(std::get<kv::reply>(reply)).session;
       });
   }
   ++sequence_;
   world_.ask(*leader,
-             kv::store_request{auth::session_change{session_, sequence_, 1, random_change()}},
+             kv::store_request{auth::session_change{session_, sequence_, 1, random_auth_change()}},
              nullptr);
-  write(*leader); // Races with the auth change.
+  write_as_random_user(*leader); // Races with the auth change.
   if (draw_.chance(30))
-    watch();
+    start_random_watch();
 }
 
-void auth_user::write(std::size_t leader) {
+void auth_user::write_as_random_user(std::size_t leader) {
   const auto user = random_user();
-  const kv::put put{random_auth_key(), value_with_writer(user, ++sequence_), {}};
+  const kv::put put{random_auth_key(), make_value_naming_writer(user, ++sequence_), {}};
   world_.ask(leader, kv::request{kv::make_write_request({session_, sequence_, 1, put})}, nullptr,
              user);
 }
 
 // -- local reads ----------------------------------------------------------------------------------
 
-void auth_user::read_everywhere() {
+void auth_user::read_at_every_node() {
   if (stopped_)
     return;
-  after(ms(15), [this] { read_everywhere(); });
+  after(ms(15), [this] { read_at_every_node(); });
   for (std::size_t node = 0; node < world_.size(); ++node) {
     if (world_.at(node).core() == nullptr || world_.now() < world_.at(node).paused_until)
       continue;
@@ -110,8 +110,9 @@ void auth_user::read_everywhere() {
                        : world::question{kv::request{kv::read_request{key, range.level}}},
       [this, node, user, key, request_index = world_.at(node).core()->current_status().applied](
         const driver::reply_body& reply) {
-        const auto* refusal = refusal_in(reply);
-        check_read(node, request_index, user, key, refusal != nullptr ? refusal->code : errc::none);
+        const auto* refusal = find_error_in_reply(reply);
+        check_read_authorization(node, request_index, user, key,
+                                 refusal != nullptr ? refusal->code : errc::none);
       },
       user);
   }
@@ -119,7 +120,7 @@ void auth_user::read_everywhere() {
 
 /// Returns the index of the entry that admitted this replica, or the last index if that entry is
 /// uncommitted.
-log_index auth_user::admission_of(const process& node) const {
+log_index auth_user::replica_admission_index(const process& node) const {
   const raft::replica self{node.node->identity().id, node.storage()};
   for (const auto& [index, config] : world_.log().configs())
     if (config->version > node.node->log_floor().version && raft::has_replica(*config, self))
@@ -128,14 +129,15 @@ log_index auth_user::admission_of(const process& node) const {
 }
 
 /// The read must match the auth state at some index between the request and the reply.
-void auth_user::check_read(std::size_t node, log_index request_index, const principal& user,
-                           const std::string& key, errc outcome) {
+void auth_user::check_read_authorization(std::size_t node, log_index request_index,
+                                         const principal& user, const std::string& key,
+                                         errc outcome) {
   const auto& process = world_.at(node);
   if (!world_.watched() || process.core() == nullptr
-      || (outcome != errc::none && !is_denial(outcome)))
+      || (outcome != errc::none && !is_access_denial(outcome)))
     return;
-  auto& enforced = enforced_[process.storage()];
-  const auto from = std::max({request_index, enforced, admission_of(process)});
+  auto& enforced = enforced_auth_index_[process.storage()];
+  const auto from = std::max({request_index, enforced, replica_admission_index(process)});
   const auto to = std::max(from, process.node->state_machine()->applied().index);
   // A denial by an older state is safe.
   const auto first = outcome == errc::none ? from : std::min(request_index, from);
@@ -153,7 +155,7 @@ void auth_user::check_read(std::size_t node, log_index request_index, const prin
 
 // -- watches --------------------------------------------------------------------------------------
 
-void auth_user::watch() {
+void auth_user::start_random_watch() {
   constexpr std::size_t watchers_max = 6;
   if (watchers_.size() == watchers_max) {
     world_.hang_up(watchers_.front());
@@ -164,19 +166,19 @@ void auth_user::watch() {
   request.keys = kv::single_key(random_auth_key());
   request.caller = random_user();
   const auto watcher = std::make_shared<kv::watcher_id>();
-  const auto on_news = [this, watcher, request](const kv::watch_notification& news) {
-    const auto* batch = std::get_if<kv::watch_batch>(&news);
+  const auto on_update = [this, watcher, request](const kv::watch_notification& update) {
+    const auto* batch = std::get_if<kv::watch_batch>(&update);
     if (batch == nullptr)
       return;
     for (const auto& event : batch->events)
       require(!world_.watched()
-                || world_.log().auth().has_allowed_since(event.current.mod_revision, request.caller,
-                                                         request.keys.from),
+                || world_.log().auth().was_readable_since(event.current.mod_revision,
+                                                          request.caller, request.keys.from),
               "a watch gets no event after its permission was lost", "user", request.caller.user,
               request.keys.from, "revision", event.current.mod_revision.value);
     world_.watch(*watcher, {kv::watch_acknowledge{request.id}});
   };
-  *watcher = world_.connect(draw_.below(world_.size()), draw_.fork(sequence_), on_news, [] {});
+  *watcher = world_.connect(draw_.below(world_.size()), draw_.fork(sequence_), on_update, [] {});
   if (!*watcher)
     return;
   watchers_.push_back(*watcher);

@@ -16,7 +16,7 @@ namespace quorate::sim {
 
 class auth_user final : public caller {
 public:
-  auth_user(world& in, base::random rng, workload& shared) : caller(in, rng), shared_(shared) {
+  auth_user(world& in, base::random rng, workload& shared) : caller(in, rng), workload_(shared) {
     // nop
   }
 
@@ -24,22 +24,22 @@ public:
   void stop();
 
 private:
-  void administer();
-  auth::change random_change();
+  void send_next_auth_change();
+  auth::change random_auth_change();
   principal random_user();
   std::string random_auth_key();
-  void write(std::size_t leader);
-  void read_everywhere();
-  void check_read(std::size_t node, log_index request_index, const principal& user,
-                  const std::string& key, errc outcome);
-  log_index admission_of(const process& node) const;
-  void watch();
+  void write_as_random_user(std::size_t leader);
+  void read_at_every_node();
+  void check_read_authorization(std::size_t node, log_index request_index, const principal& user,
+                                const std::string& key, errc outcome);
+  log_index replica_admission_index(const process& node) const;
+  void start_random_watch();
 
-  workload& shared_;
+  workload& workload_;
   kv::session_id session_{};
   std::uint64_t sequence_ = 0;
   /// For each disk, the highest log index that has authorized a read, across restarts.
-  std::map<storage_id, log_index> enforced_;
+  std::map<storage_id, log_index> enforced_auth_index_;
   std::deque<kv::watcher_id> watchers_;
 };
 

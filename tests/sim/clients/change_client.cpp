@@ -16,15 +16,15 @@ constexpr std::uint64_t change_attempts_max = 12;
 
 } // namespace
 
-const error* refusal_in(const driver::reply_body& reply) {
+const error* find_error_in_reply(const driver::reply_body& reply) {
   if (const auto* plain = std::get_if<kv::reply>(&reply))
     return std::get_if<error>(plain);
   const auto* refusal = std::get_if<kv::refusal>(&std::get<kv::store_reply>(reply));
   return refusal != nullptr ? &refusal->reason : nullptr;
 }
 
-void change_client::change(kv::change content, result_handler then) {
-  content_ = std::move(content);
+void change_client::send_change(kv::change content, result_handler then) {
+  pending_change_ = std::move(content);
   on_result_ = std::move(then);
   if (session_)
     begin_change();
@@ -34,9 +34,9 @@ void change_client::change(kv::change content, result_handler then) {
 
 void change_client::open_session() {
   attempt(
-    kv::request{kv::open_session_request{}}, shared_.patience,
+    kv::request{kv::open_session_request{}}, workload_.patience,
     [this](const driver::reply_body& reply) {
-      if (const auto* refusal = refusal_in(reply)) {
+      if (const auto* refusal = find_error_in_reply(reply)) {
         follow(*refusal);
         return finish(nullptr);
       }
@@ -54,15 +54,15 @@ void change_client::begin_change() {
   ++sequence_;
   attempts_ = 0;
   maybe_applied_ = false;
-  revision_min_ = shared_.newest_acknowledged;
+  acked_revision_at_start_ = workload_.newest_acknowledged;
   attempt_change();
 }
 
 void change_client::attempt_change() {
   ++attempts_;
   attempt(
-    kv::store_request{kv::make_change_request({session_, sequence_, sequence_, content_})},
-    shared_.patience, [this](const driver::reply_body& reply) { on_reply(reply); },
+    kv::store_request{kv::make_change_request({session_, sequence_, sequence_, pending_change_})},
+    workload_.patience, [this](const driver::reply_body& reply) { on_reply(reply); },
     [this] {
       maybe_applied_ = true;
       ask_another();
@@ -73,7 +73,7 @@ void change_client::attempt_change() {
 }
 
 void change_client::on_reply(const driver::reply_body& reply) {
-  const auto* refusal = refusal_in(reply);
+  const auto* refusal = find_error_in_reply(reply);
   if (refusal == nullptr)
     return check_result(std::get<kv::change_result>(std::get<kv::store_reply>(reply)));
   maybe_applied_ |= !is_definite(refusal->code);
@@ -97,13 +97,13 @@ void change_client::check_result(const kv::change_result& result) {
           "sequence", sequence_, "outcome", to_string(result.outcome));
   require(base::encode(committed->result) == base::encode(result), "an answer is what the log says",
           "session", session_.value, "sequence", sequence_);
-  ++shared_.acknowledged;
+  ++workload_.acknowledged;
   if (result.outcome == errc::none) {
-    require(result.at_revision > revision_min_
-              || (!committed->wrote && result.at_revision >= revision_min_),
+    require(result.at_revision > acked_revision_at_start_
+              || (!committed->wrote && result.at_revision >= acked_revision_at_start_),
             "a change comes after all that was acknowledged before it began", "at",
-            result.at_revision.value, "acknowledged", revision_min_.value);
-    shared_.newest_acknowledged = std::max(shared_.newest_acknowledged, result.at_revision);
+            result.at_revision.value, "acknowledged", acked_revision_at_start_.value);
+    workload_.newest_acknowledged = std::max(workload_.newest_acknowledged, result.at_revision);
   }
   finish(&result);
 }

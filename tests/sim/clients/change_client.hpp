@@ -14,11 +14,13 @@
 namespace quorate::sim {
 
 /// Returns the error in a reply, or null on success.
-const error* refusal_in(const driver::reply_body& reply);
+const error* find_error_in_reply(const driver::reply_body& reply);
 
 class change_client : public caller {
 protected:
-  change_client(world& in, base::random rng, workload& shared) : caller(in, rng), shared_(shared) {
+  change_client(world& in, base::random rng, workload& shared)
+    : caller(in, rng),
+      workload_(shared) {
     // nop
   }
   ~change_client() = default;
@@ -27,9 +29,9 @@ protected:
   using result_handler = std::function<void(const kv::change_result*)>;
 
   /// Sends a change. No other change or `attempt` may be in flight.
-  void change(kv::change content, result_handler then);
+  void send_change(kv::change content, result_handler then);
 
-  workload& shared_;
+  workload& workload_;
 
 private:
   void open_session();
@@ -42,11 +44,11 @@ private:
 
   kv::session_id session_{};
   std::uint64_t sequence_ = 0;
-  kv::change content_;
+  kv::change pending_change_;
   result_handler on_result_;
   std::uint64_t attempts_ = 0;
   bool maybe_applied_ = false;
-  revision revision_min_{};
+  revision acked_revision_at_start_{};
 };
 
 } // namespace quorate::sim

@@ -13,7 +13,7 @@ namespace quorate::sim {
 
 class hasty_caller final : public caller {
 public:
-  hasty_caller(world& in, base::random rng, workload& shared) : caller(in, rng), shared_(shared) {
+  hasty_caller(world& in, base::random rng, workload& shared) : caller(in, rng), workload_(shared) {
     // nop
   }
 
@@ -26,7 +26,7 @@ private:
   void open_session();
   void send_reordered_calls();
 
-  workload& shared_;
+  workload& workload_;
   kv::session_id session_{};
   std::uint64_t sequence_ = 0;
 };

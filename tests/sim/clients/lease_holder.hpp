@@ -22,8 +22,8 @@ public:
   }
 
 private:
-  void next_action();
-  void schedule_next();
+  void run_next_action();
+  void schedule_next_action();
   void grant();
   void attach_key();
   void revoke();

@@ -15,13 +15,13 @@ namespace quorate::sim {
 
 namespace {
 
-kv::put_step put_of_size(std::string key, std::size_t value_bytes) {
+kv::put_step make_put_of_size(std::string key, std::size_t value_bytes) {
   return {std::move(key), std::string(value_bytes, 'x'), {}, false, false, false};
 }
 
 /// `steps` are encoded and checked, but not executed.
-kv::change_request request_with_untaken_steps(kv::session_id session, std::uint64_t sequence,
-                                              std::vector<kv::txn_step> steps) {
+kv::change_request make_txn_with_else_steps(kv::session_id session, std::uint64_t sequence,
+                                            std::vector<kv::txn_step> steps) {
   kv::txn transaction;
   transaction.blocks.push_back({{}, {}, std::move(steps)});
   return kv::make_change_request({session, sequence, 1, std::move(transaction)});
@@ -29,7 +29,7 @@ kv::change_request request_with_untaken_steps(kv::session_id session, std::uint6
 
 } // namespace
 
-void require_replicable(const std::vector<raft::entry>& entries) {
+void require_entries_fit_in_frame(const std::vector<raft::entry>& entries) {
   for (const auto& entry : entries) {
     if (entry.payload.size() <= limits::append_bytes_max)
       continue;
@@ -47,17 +47,17 @@ void require_replicable(const std::vector<raft::entry>& entries) {
   }
 }
 
-kv::change_request request_of_size(kv::session_id session, std::uint64_t sequence,
-                                   std::size_t bytes) {
+kv::change_request make_txn_request_of_size(kv::session_id session, std::uint64_t sequence,
+                                            std::size_t bytes) {
   constexpr std::size_t value_bytes = limits::value_bytes_max / 2;
   std::vector<kv::txn_step> steps;
   // The last value takes the rest, with a length that is encoded in the same number of bytes.
   for (auto left = bytes; left > value_bytes / 2; left -= std::min(left, value_bytes))
-    steps.emplace_back(put_of_size("large/" + std::to_string(steps.size()), value_bytes));
-  const auto draft_bytes = request_with_untaken_steps(session, sequence, steps).command.size();
-  steps.back() = put_of_size("large/" + std::to_string(steps.size() - 1),
-                             value_bytes + bytes - draft_bytes);
-  return request_with_untaken_steps(session, sequence, std::move(steps));
+    steps.emplace_back(make_put_of_size("large/" + std::to_string(steps.size()), value_bytes));
+  const auto draft_bytes = make_txn_with_else_steps(session, sequence, steps).command.size();
+  steps.back() = make_put_of_size("large/" + std::to_string(steps.size() - 1),
+                                  value_bytes + bytes - draft_bytes);
+  return make_txn_with_else_steps(session, sequence, std::move(steps));
 }
 
 void limit_client::begin() {
@@ -67,42 +67,42 @@ void limit_client::begin() {
   after(seconds(2), [this] { begin(); });
   const auto leader = world_.leader();
   if (leader && session_)
-    return send(*leader);
+    return send_request_near_limit(*leader);
   if (leader)
     world_.ask(*leader, kv::request{kv::open_session_request{}},
                [this](const driver::reply_body& reply) {
-                 if (refusal_in(reply) == nullptr)
+                 if (find_error_in_reply(reply) == nullptr)
                    session_ = std::get<kv::session_opened>(std::get<kv::reply>(reply)).session;
                });
 }
 
-void limit_client::send(std::size_t leader) {
+void limit_client::send_request_near_limit(std::size_t leader) {
   const std::size_t beyond = draw_.below(2);
   auto expected = beyond != 0 ? errc::value_too_large : errc::none;
   kv::change_request request;
   ++sequence_;
   switch (draw_.below(5)) {
   case 0:
-    request = request_with_untaken_steps(
-      session_, sequence_, {put_of_size(std::string(limits::key_bytes_max + beyond, 'k'), 1)});
+    request = make_txn_with_else_steps(
+      session_, sequence_, {make_put_of_size(std::string(limits::key_bytes_max + beyond, 'k'), 1)});
     expected = beyond != 0 ? errc::key_too_large : errc::none;
     break;
   case 1:
-    request = request_with_untaken_steps(session_, sequence_,
-                                         {put_of_size("large", limits::value_bytes_max + beyond)});
+    request = make_txn_with_else_steps(
+      session_, sequence_, {make_put_of_size("large", limits::value_bytes_max + beyond)});
     break;
   case 2: // A client's frame carries this, but an append doesn't.
-    request = request_of_size(session_, sequence_,
-                              limits::frame_payload_bytes_max - draw_.between(16, 64));
+    request = make_txn_request_of_size(session_, sequence_,
+                                       limits::frame_payload_bytes_max - draw_.between(16, 64));
     expected = errc::value_too_large;
     break;
   default:
-    request = request_of_size(session_, sequence_, limits::request_bytes_max + beyond);
+    request = make_txn_request_of_size(session_, sequence_, limits::request_bytes_max + beyond);
   }
   world_.situations().hit(situation::request_at_its_limit);
   world_.ask(
     leader, kv::store_request{std::move(request)}, [expected](const driver::reply_body& reply) {
-      const auto* refusal = refusal_in(reply);
+      const auto* refusal = find_error_in_reply(reply);
       const auto code = refusal != nullptr ? refusal->code : errc::none;
       const bool is_about_size = code == errc::key_too_large || code == errc::value_too_large;
       require(code == expected || (!is_about_size && code != errc::none),

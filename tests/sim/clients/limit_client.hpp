@@ -12,12 +12,12 @@
 namespace quorate::sim {
 
 /// Fails unless a frame can carry an append of each entry, between the longest addresses.
-void require_replicable(const std::vector<raft::entry>& entries);
+void require_entries_fit_in_frame(const std::vector<raft::entry>& entries);
 
 /// A transaction whose encoded request has exactly `bytes`, which is above 14 MiB. Its puts are in
 /// a branch that is never taken, so only the log gets large.
-kv::change_request request_of_size(kv::session_id session, std::uint64_t sequence,
-                                   std::size_t bytes);
+kv::change_request make_txn_request_of_size(kv::session_id session, std::uint64_t sequence,
+                                            std::size_t bytes);
 
 class limit_client final : public caller {
 public:
@@ -31,7 +31,7 @@ public:
   }
 
 private:
-  void send(std::size_t leader);
+  void send_request_near_limit(std::size_t leader);
 
   kv::session_id session_{};
   std::uint64_t sequence_ = 0;

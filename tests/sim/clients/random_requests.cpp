@@ -32,14 +32,15 @@ namespace {
 revision random_revision(base::random& rng, const store_model& store) {
   const auto near = rng.below(6);
   if (rng.chance(40))
-    return revision{store.retained_from().value + near};
-  const auto newest = store.current().value + 2;
+    return revision{store.oldest_retained_revision().value + near};
+  const auto newest = store.current_revision().value + 2;
   return revision{newest - std::min(newest, rng.chance(50) ? near : rng.below(200))};
 }
 
 } // namespace
 
-kv::range_query random_query(base::random& rng, const workload& load, const store_model& store) {
+kv::range_query random_range_query(base::random& rng, const workload& load,
+                                   const store_model& store) {
   kv::range_query out;
   out.keys = random_key_range(rng, load);
   if (rng.chance(50))
@@ -77,8 +78,8 @@ kv::comparison random_comparison(base::random& rng, const workload& in, const st
   out.target = static_cast<kv::compare_target>(rng.between(1, 5));
   out.op = static_cast<kv::relation>(rng.between(1, 4));
   // Compare with the current state, which often still holds at execution.
-  const auto known = store.now().find(key);
-  if (known == store.now().end())
+  const auto known = store.current_records().find(key);
+  if (known == store.current_records().end())
     return out;
   const auto& has = known->second;
   out.value = has.value;
@@ -104,18 +105,18 @@ kv::put_step random_put(base::random& rng, workload& load) {
   return out;
 }
 
-kv::txn_step random_step(base::random& rng, workload& load, const store_model& store) {
+kv::txn_step random_txn_step(base::random& rng, workload& load, const store_model& store) {
   if (rng.chance(60))
     return random_put(rng, load);
   if (rng.chance(50))
     return kv::erase_step{random_key_range(rng, load), !load.large_values && rng.chance(50)};
-  auto query = random_query(rng, load, store);
+  auto query = random_range_query(rng, load, store);
   if (rng.chance(80))
     query.at_revision = {}; // Past revisions would make most transactions fail.
   return query;
 }
 
-kv::txn random_unchecked_txn(base::random& rng, workload& load, const store_model& store) {
+kv::txn random_unvalidated_txn(base::random& rng, workload& load, const store_model& store) {
   kv::txn out;
   out.blocks.resize(rng.chance(70) ? 1 : rng.between(2, 3));
   for (std::size_t i = 0; i < out.blocks.size(); ++i) {
@@ -124,7 +125,7 @@ kv::txn random_unchecked_txn(base::random& rng, workload& load, const store_mode
       block.conditions.push_back(random_comparison(rng, load, store));
     for (auto* branch : {&block.then, &block.otherwise})
       for (auto left = rng.below(4); left > 0; --left)
-        branch->push_back(random_step(rng, load, store));
+        branch->push_back(random_txn_step(rng, load, store));
     if (i + 1 == out.blocks.size())
       continue;
     auto& around = rng.chance(60) ? block.then : block.otherwise;
@@ -154,7 +155,7 @@ kv::txn random_txn(base::random& rng, workload& load, const store_model& store) 
   if (load.large_values && rng.chance(20))
     return make_large_txn(load);
   for (int attempt = 0; attempt < 5; ++attempt)
-    if (auto out = random_unchecked_txn(rng, load, store); kv::check_txn(out))
+    if (auto out = random_unvalidated_txn(rng, load, store); kv::check_txn(out))
       return out;
   kv::txn out;
   out.blocks.push_back({{}, {random_put(rng, load)}, {}});

@@ -17,7 +17,8 @@ namespace quorate::sim {
 std::string random_key(base::random& rng, const workload& in);
 kv::key_range random_key_range(base::random& rng, const workload& load);
 /// Returns a range query at a current, past, compacted or future revision.
-kv::range_query random_query(base::random& rng, const workload& load, const store_model& store);
+kv::range_query random_range_query(base::random& rng, const workload& load,
+                                   const store_model& store);
 /// Returns a watch, without an id, that starts now or at the last acknowledged revision.
 kv::watch_begin random_watch(base::random& rng, const workload& load);
 /// Returns a valid transaction whose values are unique within the run.

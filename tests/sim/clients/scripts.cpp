@@ -19,19 +19,20 @@ namespace quorate::sim {
 namespace {
 
 struct script {
-  std::uint64_t number = 0; ///< Makes the script unique.
+  std::uint64_t unique_id = 0; ///< Makes the script unique.
   std::vector<kv::comparison> comparisons;
-  std::vector<kv::txn_step> steps; ///< A range without a limit is a `get` of its first key.
-  std::uint64_t more_keys = 0;     ///< Number of extra keys to put at the end.
-  bool refuses = false;            ///< Return an error after all steps.
-  std::uint64_t takes_us = 0;
+  std::vector<kv::txn_step> steps;   ///< A range without a limit is a `get` of its first key.
+  std::uint64_t extra_put_count = 0; ///< Number of extra keys to put at the end.
+  bool returns_error = false;        ///< Return an error after all steps.
+  std::uint64_t duration_us = 0;
 };
 
 template <class Inspector>
 inspected<Inspector, script> inspect(Inspector& f, script& x) {
-  return f.object(x).fields(f.field("number", x.number), f.field("comparisons", x.comparisons),
-                            f.field("steps", x.steps), f.field("more_keys", x.more_keys),
-                            f.field("refuses", x.refuses), f.field("takes_us", x.takes_us));
+  return f.object(x).fields(f.field("number", x.unique_id), f.field("comparisons", x.comparisons),
+                            f.field("steps", x.steps), f.field("more_keys", x.extra_put_count),
+                            f.field("refuses", x.returns_error),
+                            f.field("takes_us", x.duration_us));
 }
 
 /// Returns the value's suffix, which is where long values differ.
@@ -48,7 +49,7 @@ result<std::string> interpret_script(const script& program, Store& on) {
       base::hasher sum;
       sum.add(seen);
       on.put(put->key,
-             "p" + std::to_string(program.number) + ':' + std::to_string(sum.value() % 1'000),
+             "p" + std::to_string(program.unique_id) + ':' + std::to_string(sum.value() % 1'000),
              put->lease);
     } else if (const auto* erase = std::get_if<kv::erase_step>(&step)) {
       on.erase(erase->keys.from);
@@ -61,15 +62,18 @@ result<std::string> interpret_script(const script& program, Store& on) {
   }
   for (const auto& each : program.comparisons)
     seen += on.evaluate_comparison(each) ? '1' : '0';
-  for (std::uint64_t i = 0; i < program.more_keys; ++i)
+  for (std::uint64_t i = 0; i < program.extra_put_count; ++i)
     on.put("more" + std::to_string(i), "x", {});
-  return program.refuses ? result<std::string>{make_error(errc::procedure_failed, seen)} : seen;
+  return program.returns_error ? result<std::string>{make_error(errc::procedure_failed, seen)}
+                               : seen;
 }
 
 /// A procedure execution context over a copy of the whole model.
-class model_context {
+class model_procedure_context {
 public:
-  explicit model_context(const store_model& on) : model_(on), records_(on.now()) {
+  explicit model_procedure_context(const store_model& on)
+    : model_(on),
+      records_(on.current_records()) {
     // nop
   }
 
@@ -92,16 +96,16 @@ public:
     if (lease && model_.leases().count(lease) == 0 && failure == errc::none)
       failure = errc::lease_unknown;
     records_[key].value = value;
-    steps[key] = kv::put_step{key, value, lease, false, false, false};
-    if (steps.size() > limits::txn_steps_max && failure == errc::none)
+    last_write_by_key[key] = kv::put_step{key, value, lease, false, false, false};
+    if (last_write_by_key.size() > limits::txn_steps_max && failure == errc::none)
       failure = errc::too_many_keys;
   }
   void erase(const std::string& key) {
     records_.erase(key);
-    steps[key] = kv::erase_step{kv::single_key(key), false};
+    last_write_by_key[key] = kv::erase_step{kv::single_key(key), false};
   }
 
-  std::map<std::string, kv::txn_step> steps; ///< The last write of each key.
+  std::map<std::string, kv::txn_step> last_write_by_key; ///< The last write of each key.
   errc failure = errc::none;
 
 private:
@@ -128,10 +132,10 @@ kv::txn_step random_script_step(base::random& rng, workload& load) {
 
 } // namespace
 
-std::shared_ptr<const procedures::table> script_procedures() {
+std::shared_ptr<const procedures::table> make_script_procedure_table() {
   const auto run = [](procedures::execution_context& in) {
     const auto program = base::decode<script>(in.input()).value();
-    return procedures::timed_result{interpret_script(program, in), program.takes_us};
+    return procedures::timed_result{interpret_script(program, in), program.duration_us};
   };
   return std::make_shared<procedures::table>(procedures::table{{"script", run}});
 }
@@ -139,7 +143,7 @@ std::shared_ptr<const procedures::table> script_procedures() {
 kv::procedure_invocation random_script(base::random& rng, workload& load,
                                        const store_model& store) {
   script out;
-  out.number = load.next_value++;
+  out.unique_id = load.next_value++;
   for (auto left = rng.between(1, 4); left > 0; --left)
     out.steps.push_back(random_script_step(rng, load));
   if (rng.chance(25))
@@ -148,23 +152,23 @@ kv::procedure_invocation random_script(base::random& rng, workload& load,
     out.comparisons.push_back({kv::single_key(random_key(rng, load)),
                                kv::compare_target::modified,
                                kv::relation::greater,
-                               store.current().value + rng.below(4),
+                               store.current_revision().value + rng.below(4),
                                {}});
-  out.more_keys = rng.chance(1) ? limits::txn_steps_max + 1 : 0;
-  out.refuses = rng.chance(5);
-  out.takes_us = rng.chance(5) ? 5'000 : 1; // A slow run defers the following calls.
+  out.extra_put_count = rng.chance(1) ? limits::txn_steps_max + 1 : 0;
+  out.returns_error = rng.chance(5);
+  out.duration_us = rng.chance(5) ? 5'000 : 1; // A slow run defers the following calls.
   return {"script", base::encode(out)};
 }
 
-kv::procedure_reply run_script(const std::string& input, store_model& on) {
-  model_context context{on};
+kv::procedure_reply run_script_on_model(const std::string& input, store_model& on) {
+  model_procedure_context context{on};
   const auto output = interpret_script(base::decode<script>(input).value(), context);
   if (context.failure != errc::none)
-    return {errc::none, on.current(), {context.failure, {}}};
+    return {errc::none, on.current_revision(), {context.failure, {}}};
   if (!output)
-    return {errc::none, on.current(), {output.error().code, output.error().message}};
+    return {errc::none, on.current_revision(), {output.error().code, output.error().message}};
   kv::txn writes{{{}}};
-  for (const auto& each : context.steps)
+  for (const auto& each : context.last_write_by_key)
     writes.blocks.front().then.push_back(each.second);
   return {errc::none, on.execute(writes).at_revision, {errc::none, *output}};
 }

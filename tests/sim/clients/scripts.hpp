@@ -18,12 +18,12 @@ namespace quorate::sim {
 struct workload;
 
 /// Returns the procedure table for simulated nodes.
-std::shared_ptr<const procedures::table> script_procedures();
+std::shared_ptr<const procedures::table> make_script_procedure_table();
 
 /// Generates a random, unique call of the script procedure.
 kv::procedure_invocation random_script(base::random& rng, workload& load, const store_model& store);
 
 /// Runs the script on the model, and returns the expected reply.
-kv::procedure_reply run_script(const std::string& input, store_model& on);
+kv::procedure_reply run_script_on_model(const std::string& input, store_model& on);
 
 } // namespace quorate::sim

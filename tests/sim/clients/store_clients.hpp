@@ -20,11 +20,11 @@ public:
   }
 
 private:
-  void next_operation();
-  void schedule_next();
+  void start_next_operation();
+  void schedule_next_operation();
   void write();
   void compact();
-  void next_page(kv::range_request request, const kv::range_reply& found);
+  void read_next_page(kv::range_request request, const kv::range_reply& found);
   void read(kv::store_request request);
   void check_read_reply(const kv::store_request& request, const driver::reply_body& reply,
                         revision at_least, kv::consistency level);

@@ -15,16 +15,16 @@
 
 namespace quorate::sim {
 
-struct connection {
+struct watch_connection {
   std::size_t node = 0;
   std::uint64_t incarnation = 0; ///< The incarnation of the node's process.
   base::random rng;
   std::function<void(const kv::watch_notification&)> on_update;
   std::function<void()> on_closed; ///< Called when the node's process exits.
-  micros last_request_at = 0;      ///< Arrival time of the last request sent.
-  micros last_update_at = 0;       ///< Arrival time of the last update sent.
+  micros last_request_arrival = 0; ///< Arrival time of the last request sent.
+  micros last_update_arrival = 0;  ///< Arrival time of the last update sent.
 };
 
-using connections = std::map<kv::watcher_id, connection>;
+using watch_connection_map = std::map<kv::watcher_id, watch_connection>;
 
 } // namespace quorate::sim

@@ -100,7 +100,7 @@ void world::write(process& p, storage::write_batch batch) {
   if (!is_foreign(p))
     checks_.written(p, batch);
   if (watched())
-    require_replicable(batch.entries);
+    require_entries_fit_in_frame(batch.entries);
   if (batch.drop_log)
     situations_.hit(situation::log_retired);
   if (p.disk_failed)

@@ -29,7 +29,8 @@ kv::watcher_id world::connect(std::size_t i, base::random draw,
   if (!p.running())
     return {};
   const kv::watcher_id id{next_watcher_++};
-  connections_.emplace(id, connection{i, p.life, draw, std::move(hears), std::move(closed), 0, 0});
+  connections_.emplace(
+    id, watch_connection{i, p.life, draw, std::move(hears), std::move(closed), 0, 0});
   return id;
 }
 
@@ -39,10 +40,9 @@ void world::say(kv::watcher_id client, on_process action) {
   if (found == connections_.end())
     return;
   auto& c = found->second;
-  c.last_request_at = std::max(c.last_request_at, now() + network_.latency(c.rng));
-  time_.at(c.last_request_at, [this, i = c.node, life = c.incarnation, what = std::move(action)] {
-    run_on(i, life, what);
-  });
+  c.last_request_arrival = std::max(c.last_request_arrival, now() + network_.latency(c.rng));
+  time_.at(c.last_request_arrival, [this, i = c.node, life = c.incarnation,
+                                    what = std::move(action)] { run_on(i, life, what); });
 }
 
 void world::watch(kv::watcher_id client, std::vector<kv::watch_request> requests) {
@@ -92,8 +92,8 @@ void world::tell(process& p, kv::watcher_update update) {
   if (found == connections_.end())
     return;
   auto& c = found->second;
-  c.last_update_at = std::max(c.last_update_at, now() + network_.latency(c.rng));
-  time_.at(c.last_update_at, [this, sent = std::move(update)] {
+  c.last_update_arrival = std::max(c.last_update_arrival, now() + network_.latency(c.rng));
+  time_.at(c.last_update_arrival, [this, sent = std::move(update)] {
     const auto known = connections_.find(sent.recipient);
     if (known == connections_.end())
       return;

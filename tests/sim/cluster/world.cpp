@@ -297,8 +297,9 @@ void world::forget_callers() {
 
 void world::require_answered(micros patience) const {
   for (const auto& [token, caller] : callers_)
-    require_in_time(now() - caller.since.since <= patience, "each caller is answered", "token",
-                    token.value, "of", caller.node, "asked at", caller.since.since);
+    require_in_time(now() - caller.since.simulated_time <= patience, "each caller is answered",
+                    "token", token.value, "of", caller.node, "asked at",
+                    caller.since.simulated_time);
 }
 
 // -- time -----------------------------------------------------------------------------------------------------------

@@ -236,7 +236,7 @@ private:
   std::uint64_t next_token_ = 1;
   std::map<driver::request_token, waiting> callers_;
   std::uint64_t next_watcher_ = 1;
-  connections connections_;
+  watch_connection_map connections_;
 };
 
 } // namespace quorate::sim

@@ -124,7 +124,7 @@ void draw_leases(base::random draw, swarm& out) {
 /// Beside transactions and leases, which have the same keys.
 void draw_procedures(base::random& draw, swarm& out) {
   out.procedures = true;
-  out.options.procedures = script_procedures();
+  out.options.procedures = make_script_procedure_table();
   out.users = draw.between(1, 3);
   out.hasty_callers = draw.below(2);
   out.store_clients = out.workers == 0 ? draw.below(3) : 0;

@@ -21,11 +21,11 @@ namespace quorate::sim {
 
 /// Returns a value that identifies its writer, because an entry that the leader has conclusively
 /// authorized carries no principal.
-std::string value_with_writer(const principal& requester, std::uint64_t number);
+std::string make_value_naming_writer(const principal& requester, std::uint64_t number);
 std::optional<principal> writer_of(std::string_view value);
 
 /// Whether the error is a decision about the user, not about the cluster.
-bool is_denial(errc code) noexcept;
+bool is_access_denial(errc code) noexcept;
 
 class auth_model {
 public:
@@ -37,12 +37,12 @@ public:
   bool allows(log_index index, const principal& requester, auth::mode wanted,
               const std::string& key) const;
   /// Returns whether `requester` could read the key at revision `written` or at any later time.
-  bool has_allowed_since(revision written, const principal& requester,
-                         const std::string& key) const;
+  bool was_readable_since(revision written, const principal& requester,
+                          const std::string& key) const;
 
 private:
-  struct state {
-    revision store{};
+  struct auth_state {
+    revision store_revision{};
     bool enabled = false;
     std::set<std::string> users;
     std::set<std::string> users_with_role;
@@ -51,7 +51,7 @@ private:
     bool allows(const principal& requester, auth::mode wanted, const std::string& key) const;
   };
 
-  std::map<log_index, state> states_{{log_index{}, state{}}};
+  std::map<log_index, auth_state> states_by_index_{{log_index{}, auth_state{}}};
 };
 
 } // namespace quorate::sim

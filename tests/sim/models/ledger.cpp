@@ -51,13 +51,14 @@ void ledger::commit(const raft::entry& x, quorate::term in) {
   if (machine_.store().has_history())
     model_.begin_history();
   const auto& store = machine_.store();
-  require(store.current_revision() == model_.current() && store.size() == model_.now().size()
+  require(store.current_revision() == model_.current_revision()
+            && store.size() == model_.current_records().size()
             && store.leases().size() == model_.leases().size()
-            && store.oldest_revision_in_memory() == model_.readable_from()
-            && store.oldest_retained_revision() == model_.retained_from(),
+            && store.oldest_revision_in_memory() == model_.oldest_readable_revision()
+            && store.oldest_retained_revision() == model_.oldest_retained_revision(),
           "the store is what was written", "index", x.index.value, "revision",
-          store.current_revision().value, "expected", model_.current().value, "keys", store.size(),
-          "expected", model_.now().size());
+          store.current_revision().value, "expected", model_.current_revision().value, "keys",
+          store.size(), "expected", model_.current_records().size());
   if (const auto* change = std::get_if<machine::config_changed>(&what))
     membership_.applied(*config_before, machine_.nodes(), *change->change, x);
 }
@@ -163,11 +164,11 @@ void ledger::wrote(const raft::entry& x, const kv::session_write& asked,
   if (const auto* put = std::get_if<kv::put>(&asked.content))
     if (const auto writer = writer_of(put->value.view())) {
       require(auth_.allows(x.index, *writer, auth::mode::write, put->key)
-                ? !is_denial(result.outcome)
-                : is_denial(result.outcome) && !changed,
+                ? !is_access_denial(result.outcome)
+                : is_access_denial(result.outcome) && !changed,
               "a write is authorized by all entries before it", "user", writer->user, put->key,
               "index", x.index.value);
-      if (is_denial(result.outcome))
+      if (is_access_denial(result.outcome))
         return;
     }
   check_condition(asked.content, result, before);
@@ -190,8 +191,9 @@ void ledger::check_condition(const kv::write& asked, const kv::write_result& res
                              revision before) const {
   std::visit(
     [&](const auto& x) {
-      const auto known = model_.now().find(x.key);
-      const auto found = known != model_.now().end() ? known->second.mod_revision : revision{};
+      const auto known = model_.current_records().find(x.key);
+      const auto found = known != model_.current_records().end() ? known->second.mod_revision
+                                                                 : revision{};
       const bool holds = x.pre.kind == kv::condition::none
                          || (x.pre.kind == kv::condition::absent ? !found
                                                                  : found == x.pre.expected);
@@ -215,7 +217,7 @@ void ledger::forbid(kv::session_id session, std::uint64_t sequence) {
 }
 
 std::uint64_t ledger::times_put(const std::string& key, const std::string& value) const {
-  return model_.times_put(key, value);
+  return model_.count_puts_of_value(key, value);
 }
 
 void ledger::forbid_value(const std::string& key, const std::string& value) {

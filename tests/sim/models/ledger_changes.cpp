@@ -15,13 +15,14 @@ bool encodings_equal(const T& a, const T& b) {
   return base::encode(a) == base::encode(b);
 }
 
-void require_justified_refusal(const store_model& store, const kv::refusal& reply,
-                               revision requested) {
+void require_valid_revision_error(const store_model& store, const kv::refusal& reply,
+                                  revision requested) {
   const bool gone = reply.reason.code == errc::compacted;
   if (!gone && reply.reason.code != errc::future_revision)
     return;
-  require(gone ? requested < reply.at_revision && reply.at_revision <= store.readable_from()
-               : requested > reply.at_revision && reply.at_revision <= store.current(),
+  require(gone
+            ? requested < reply.at_revision && reply.at_revision <= store.oldest_readable_revision()
+            : requested > reply.at_revision && reply.at_revision <= store.current_revision(),
           "what can be read is read", to_string(reply.reason.code), "asked for", requested.value,
           "said", reply.at_revision.value);
 }
@@ -71,11 +72,11 @@ void ledger::require_found(const kv::store_request& request, const kv::store_rep
   const auto* range = std::get_if<kv::range_request>(&request);
   if (const auto* refusal = std::get_if<kv::refusal>(&reply)) {
     if (range != nullptr)
-      require_justified_refusal(model_, *refusal, range->query.at_revision);
+      require_valid_revision_error(model_, *refusal, range->query.at_revision);
     return;
   }
   if (const auto* found = std::get_if<kv::range_reply>(&reply)) {
-    require(range != nullptr && found->store_revision <= model_.current(),
+    require(range != nullptr && found->store_revision <= model_.current_revision(),
             "a range sees what is committed", "store", found->store_revision.value);
     require(encodings_equal(found->range, model_.range(range->query, found->store_revision)),
             "a range is what was there", "from", range->query.keys.from, "to", range->query.keys.to,
@@ -83,7 +84,7 @@ void ledger::require_found(const kv::store_request& request, const kv::store_rep
             found->range.records.size());
   } else if (const auto* read = std::get_if<kv::txn_read_reply>(&reply)) {
     const auto* txn = std::get_if<kv::txn_read_request>(&request);
-    require(txn != nullptr && read->store_revision <= model_.current(),
+    require(txn != nullptr && read->store_revision <= model_.current_revision(),
             "a transaction that reads sees what is committed", "store", read->store_revision.value);
     require(encodings_equal(read->results, model_.read(txn->transaction, read->store_revision)),
             "a transaction reads one state", "store", read->store_revision.value);

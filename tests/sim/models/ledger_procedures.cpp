@@ -45,7 +45,7 @@ void ledger::called(const raft::entry& x, const kv::session_procedure& entry,
   if (reply->output.failure == errc::unknown_procedure)
     return situations_.hit(situation::procedure_unknown);
   situations_.hit(situation::procedure_done);
-  const auto expected = run_script(input, model_);
+  const auto expected = run_script_on_model(input, model_);
   const bool is_own_text = expected.output.failure == errc::none
                            || expected.output.failure == errc::procedure_failed;
   require(reply->at_revision == expected.at_revision
@@ -55,7 +55,7 @@ void ledger::called(const raft::entry& x, const kv::session_procedure& entry,
           to_string(reply->output.failure), reply->output.text.view(), "at",
           reply->at_revision.value, "expected", to_string(expected.output.failure),
           expected.output.text.view(), "at", expected.at_revision.value);
-  for (const auto& [key, has] : model_.now())
+  for (const auto& [key, has] : model_.current_records())
     require(has.mod_revision <= before || machine_.store().get(key).value == has.value,
             "a procedure writes what it would have written alone", "index", index, key);
 }

@@ -25,7 +25,7 @@ public:
     revision rev{};
     bool erased = false;
     /// The record that a transaction put; the same transaction may delete the key again.
-    std::optional<kv::record> written{};
+    std::optional<kv::record> written_record{};
   };
 
   // -- committed writes ---------------------------------------------------------------------------
@@ -42,37 +42,37 @@ public:
 
   // -- state --------------------------------------------------------------------------------------
 
-  revision current() const noexcept {
-    return current_;
+  revision current_revision() const noexcept {
+    return current_revision_;
   }
   /// These return the oldest readable revision, and the oldest revision with complete events.
-  revision readable_from() const noexcept {
-    return compacted_;
+  revision oldest_readable_revision() const noexcept {
+    return compacted_revision_;
   }
-  revision events_from() const noexcept {
-    return events_from_;
+  revision oldest_event_revision() const noexcept {
+    return oldest_event_revision_;
   }
   /// Returns the oldest readable revision, including the on-disk archive.
-  revision retained_from() const noexcept {
-    return archived_from_.value_or(compacted_);
+  revision oldest_retained_revision() const noexcept {
+    return oldest_archived_revision_.value_or(compacted_revision_);
   }
   /// Returns all events, including compacted ones.
   const std::vector<event>& events() const noexcept {
     return events_;
   }
   /// Returns the index of the first event at or after revision `at`.
-  std::size_t first_event(revision at) const;
+  std::size_t first_event_index(revision at) const;
   const std::map<lease_id, std::uint64_t>& leases() const noexcept {
     return leases_; // Maps to TTLs in milliseconds.
   }
 
-  const table& now() const noexcept {
+  const table& current_records() const noexcept {
     return records_;
   }
   /// Returns the contents at revision `then`; zero means the current revision.
   table contents_at(revision then) const;
   std::optional<kv::record> find(const std::string& key, revision then) const;
-  std::uint64_t times_put(const std::string& key, const std::string& value) const;
+  std::uint64_t count_puts_of_value(const std::string& key, const std::string& value) const;
 
   // -- expected read results ----------------------------------------------------------------------
 
@@ -88,22 +88,22 @@ private:
     std::optional<kv::record> record;
   };
   /// The effects of one atomic write.
-  struct changes {
-    table now;
+  struct write_batch {
+    table new_records;
     std::vector<event> events;
   };
 
-  void commit(changes batch);
+  void commit(write_batch batch);
   void remove_lease(lease_id id);
 
   table records_;
   std::map<std::string, std::vector<version>> versions_; ///< Ascending by revision.
   std::vector<event> events_;
   std::map<lease_id, std::uint64_t> leases_;
-  revision current_{};
-  revision compacted_{};
-  revision events_from_{};
-  std::optional<revision> archived_from_;
+  revision current_revision_{};
+  revision compacted_revision_{};
+  revision oldest_event_revision_{};
+  std::optional<revision> oldest_archived_revision_;
   bool has_history_ = false;
 };
 

@@ -13,12 +13,13 @@
 namespace quorate::sim {
 
 /// Evaluates a range query on `records`.
-kv::range_result range_of(const store_model::table& records, const kv::range_query& query);
+kv::range_result evaluate_range_query(const store_model::table& records,
+                                      const kv::range_query& query);
 
 /// Puts a key and returns its previous record. `counts` is false before history is enabled, when
 /// versions are not tracked.
-std::optional<kv::record> put_into(store_model::table& records, const kv::put_step& put,
-                                   revision next, bool counts);
+std::optional<kv::record> apply_put(store_model::table& records, const kv::put_step& put,
+                                    revision next, bool tracks_versions);
 
 class txn_model {
 public:
@@ -27,33 +28,33 @@ public:
 
   /// Returns the error that rejects the transaction, and the revision reported with it; `none` if
   /// it can run.
-  std::pair<errc, revision> refusal() const;
+  std::pair<errc, revision> find_error() const;
   kv::txn_result run();
 
-  const store_model::table& after() const noexcept {
-    return after_;
+  const store_model::table& resulting_records() const noexcept {
+    return records_after_;
   }
   const std::vector<store_model::event>& events() const noexcept {
     return events_;
   }
 
 private:
-  struct branch {
+  struct chosen_branch {
     const std::vector<kv::txn_step>* steps = nullptr; ///< Null: the block isn't entered.
     bool succeeded = false;
   };
 
-  void enter(std::size_t block);
-  bool holds(const kv::comparison& test) const;
+  void choose_branch(std::size_t block);
+  bool comparison_holds(const kv::comparison& test) const;
   errc check_step(const kv::txn_step& step) const;
   kv::txn_step_result execute_step(const kv::txn_step& step);
   kv::txn_step_result erase(const kv::erase_step& step);
 
   const store_model& model_;
   const kv::txn& txn_;
-  store_model::table before_;
-  store_model::table after_;
-  std::vector<branch> branches_;
+  store_model::table records_before_;
+  store_model::table records_after_;
+  std::vector<chosen_branch> branches_;
   std::vector<store_model::event> events_;
 };
 

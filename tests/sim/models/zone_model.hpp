@@ -12,8 +12,8 @@ namespace quorate::sim {
 
 /// Whether replacing `leaving` by `joining` lowers the highest number of voters in one zone. False
 /// if a zone is unknown.
-inline bool improves_spread(const membership::nodes_config& nodes, node_id leaving,
-                            node_id joining) {
+inline bool improves_zone_spread(const membership::nodes_config& nodes, node_id leaving,
+                                 node_id joining) {
   std::map<std::string, std::size_t> before;
   std::map<std::string, std::size_t> after;
   std::size_t most_before = 0;

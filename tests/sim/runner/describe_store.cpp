@@ -18,7 +18,7 @@ std::string range_text(const kv::key_range& x) {
   return kv::is_single_key(x) ? x.from : '[' + x.from + ".." + x.to + ')';
 }
 
-struct change_text {
+struct change_formatter {
   std::string operator()(const kv::txn& x) const {
     return "txn of " + std::to_string(x.blocks.size());
   }
@@ -36,7 +36,7 @@ struct change_text {
   }
 };
 
-struct store_request_text {
+struct store_request_formatter {
   std::string operator()(const kv::range_request& x) const {
     return "range " + range_text(x.query.keys) + revision_text(x.query.at_revision);
   }
@@ -47,7 +47,7 @@ struct store_request_text {
     const auto request = kv::read_change_request(x);
     return request ? "session " + std::to_string(request->session.value) + '/'
                        + std::to_string(request->sequence) + ' '
-                       + std::visit(change_text{}, request->content)
+                       + std::visit(change_formatter{}, request->content)
                    : "nonsense";
   }
   std::string operator()(const kv::keep_alive_request& x) const {
@@ -81,7 +81,7 @@ struct store_request_text {
   }
 };
 
-struct store_reply_text {
+struct store_reply_formatter {
   std::string operator()(const kv::refusal& x) const {
     return std::string{to_string(x.reason.code)} + revision_text(x.at_revision);
   }
@@ -122,7 +122,7 @@ struct store_reply_text {
   }
 };
 
-struct watch_request_text {
+struct watch_request_formatter {
   std::string operator()(const kv::watch_begin& x) const {
     return "watch " + range_text(x.keys) + revision_text(x.start_revision);
   }
@@ -137,7 +137,7 @@ struct watch_request_text {
   }
 };
 
-struct watch_update_text {
+struct watch_update_formatter {
   std::string operator()(const kv::watch_begun& x) const {
     return "begun" + revision_text(x.next_revision);
   }
@@ -156,19 +156,19 @@ struct watch_update_text {
 } // namespace
 
 std::string describe(const kv::store_request& what) {
-  return std::visit(store_request_text{}, what);
+  return std::visit(store_request_formatter{}, what);
 }
 
 std::string describe(const kv::store_reply& what) {
-  return std::visit(store_reply_text{}, what);
+  return std::visit(store_reply_formatter{}, what);
 }
 
 std::string describe(const kv::watch_request& what) {
-  return std::visit(watch_request_text{}, what);
+  return std::visit(watch_request_formatter{}, what);
 }
 
 std::string describe(const kv::watch_notification& what) {
-  return std::visit(watch_update_text{}, what);
+  return std::visit(watch_update_formatter{}, what);
 }
 
 } // namespace quorate::sim

@@ -11,12 +11,12 @@ namespace {
 struct planted_bug {
   mutant id = mutant::none;
   std::string_view name;
-  std::string_view breaks;
+  std::string_view description;
 };
 
-#define PLANTED(name, breaks)                                                                      \
+#define PLANTED(name, description)                                                                 \
   planted_bug {                                                                                    \
-    mutant::name, #name, breaks                                                                    \
+    mutant::name, #name, description                                                               \
   }
 
 // clang-format off
@@ -220,14 +220,14 @@ constexpr planted_bug mutant_table[] = {
 
 #undef PLANTED
 
-constexpr bool are_in_order() {
+constexpr bool is_mutant_table_ordered() {
   std::size_t i = 0;
   for (const auto& bug : mutant_table)
     if (static_cast<std::size_t>(bug.id) != i++)
       return false;
   return true;
 }
-static_assert(are_in_order() && std::size(mutant_table) == std::size_t(mutant::count),
+static_assert(is_mutant_table_ordered() && std::size(mutant_table) == std::size_t(mutant::count),
               "each mutant has a row, where its number says");
 
 } // namespace
@@ -287,7 +287,7 @@ std::string name_of(base::mutant m) {
 }
 
 std::string_view mutant_description(base::mutant m) {
-  return mutant_table[static_cast<std::size_t>(m)].breaks;
+  return mutant_table[static_cast<std::size_t>(m)].description;
 }
 
 } // namespace quorate::sim

@@ -311,7 +311,7 @@ private:
       while (!leases.empty() && by && term_of_leader() == by) {
         for (const auto& [id, ttl_ms] : leases) {
           auto& until = due.try_emplace(id, world_.now() + ms(ttl_ms)).first->second;
-          until = std::max(until, world_.checks().leases().promised_until(id));
+          until = std::max(until, world_.checks().leases().promised_expiry(id));
           if (has_long_backlog())
             until = std::max(until, world_.now());
           const auto skew = ms(ttl_ms) * swarm_.world.clock_skew_percent / 80;
@@ -417,7 +417,7 @@ private:
   std::vector<std::unique_ptr<hasty_caller>> hasty_callers_;
   std::vector<std::unique_ptr<watcher>> watchers_;
   std::vector<std::unique_ptr<watch_user>> watch_users_;
-  std::vector<std::unique_ptr<stream_user>> stream_users_;
+  std::vector<std::unique_ptr<etcd_watch_client>> stream_users_;
   std::vector<std::unique_ptr<auth_user>> auth_users_;
   std::vector<std::unique_ptr<limit_client>> limit_clients_;
   std::unique_ptr<workers> workers_; ///< Null: this seed has none.

@@ -18,30 +18,30 @@ public:
   }
 
   /// Expects events from revision `from` on.
-  void begin_at(revision from, const store_model& store) {
-    seen_ = store.first_event(from);
+  void expect_from_revision(revision from, const store_model& store) {
+    next_event_index_ = store.first_event_index(from);
   }
   /// Fails unless `received` is the next expected event.
-  void check_next(const kv::watch_event& received, const store_model& store);
+  void check_next_event(const kv::watch_event& received, const store_model& store);
   /// Fails unless all events before revision `next` were received.
-  void require_complete(revision next, const store_model& store);
+  void require_no_missed_events(revision next, const store_model& store);
 
-  bool all_received(const store_model& store) const {
-    return next_matching(store) == store.events().size();
+  bool has_received_all_events(const store_model& store) const {
+    return next_matching_event_index(store) == store.events().size();
   }
   /// Returns the number of events received for revision `at`, or 0 unless it is the latest
   /// received.
   std::size_t received_count(revision at) const noexcept {
-    return last_revision_ == at ? last_revision_events_ : 0;
+    return last_revision_ == at ? last_revision_event_count_ : 0;
   }
 
 private:
-  std::size_t next_matching(const store_model& store) const;
+  std::size_t next_matching_event_index(const store_model& store) const;
 
   kv::watch_begin request_;
-  std::size_t seen_ = 0;     ///< The position in the model's event list.
-  revision last_revision_{}; ///< The revision of the latest received event.
-  std::size_t last_revision_events_ = 0;
+  std::size_t next_event_index_ = 0; ///< The position in the model's event list.
+  revision last_revision_{};         ///< The revision of the latest received event.
+  std::size_t last_revision_event_count_ = 0;
 };
 
 } // namespace quorate::sim

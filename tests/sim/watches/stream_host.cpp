@@ -12,21 +12,21 @@ namespace quorate::sim {
 
 namespace {
 
-key_value public_record(const kv::record& x) {
+key_value to_public_key_value(const kv::record& x) {
   return {x.key,  std::string{x.value.view()}, x.create_revision, x.mod_revision, x.version,
           x.lease};
 }
 
-void add_updates(std::vector<watch_update>& updates, const kv::watch_batch& batch) {
+void append_batch_as_updates(std::vector<watch_update>& updates, const kv::watch_batch& batch) {
   revision last{};
   for (const auto& change : batch.events) {
     if (std::exchange(last, change.current.mod_revision) != change.current.mod_revision)
       updates.push_back({last});
     auto& event = updates.back().events.emplace_back();
     event.erased = change.erased;
-    event.now = public_record(change.current);
+    event.now = to_public_key_value(change.current);
     if (change.previous)
-      event.before = public_record(*change.previous);
+      event.before = to_public_key_value(*change.previous);
   }
   updates.back().complete = batch.is_revision_complete;
 }
@@ -54,7 +54,7 @@ void revision_reader::query(int attempts, const std::function<void(revision)>& t
   attempt(
     kv::store_request{kv::store_status_request{}}, ms(500),
     [this, failed, then](const driver::reply_body& reply) {
-      const auto* refusal = refusal_in(reply);
+      const auto* refusal = find_error_in_reply(reply);
       if (refusal == nullptr)
         return then(std::get<kv::store_state>(std::get<kv::store_reply>(reply)).current_revision);
       follow(*refusal);
@@ -75,70 +75,71 @@ stream_host::stream_host(world& sim_world, base::random rng, const etcd::stream_
     on_progress_failed_(std::move(unanswered)),
     connections_(sim_world, rng_,
                  [this](kv::watch_id id, const auto& update) { on_update(id, update); }),
-    request_reader_(sim_world, rng.fork(2)),
-    report_reader_(sim_world, rng.fork(3)),
-    watches_(with) {
+    progress_request_reader_(sim_world, rng.fork(2)),
+    progress_notify_reader_(sim_world, rng.fork(3)),
+    multiplexer_(with) {
   // nop
 }
 
 // -- client interface -----------------------------------------------------------------------------
 
-void stream_host::request(const etcd::watch_request& message) {
-  handle([&] { watches_.on_request(message); });
+void stream_host::send_request(const etcd::watch_request& message) {
+  process_event([&] { multiplexer_.on_request(message); });
   if (const auto* canceled = std::get_if<etcd::watch_cancel_request>(&message))
-    closed_at_.erase(canceled->id); // The id may be reused by a new watch.
+    paused_at_revision_.erase(canceled->id); // The id may be reused by a new watch.
 }
 
-std::optional<etcd::watch_response> stream_host::take() {
-  if (queue_.empty())
+std::optional<etcd::watch_response> stream_host::take_response() {
+  if (response_queue_.empty())
     return std::nullopt;
-  auto out = std::move(queue_.front());
-  queue_.pop_front();
+  auto out = std::move(response_queue_.front());
+  response_queue_.pop_front();
   queued_bytes_ -= out.estimated_bytes;
-  handle([&] { watches_.on_response_taken(out.estimated_bytes); });
+  process_event([&] { multiplexer_.on_response_taken(out.estimated_bytes); });
   return out;
 }
 
 void stream_host::break_connection() {
   connections_.break_connection();
-  connections_.run_effects();
+  connections_.perform_client_effects();
 }
 
 void stream_host::close() {
   closed_ = true;
-  queue_.clear();
+  response_queue_.clear();
   for (const auto& [id, each] : std::exchange(store_watches_, {}))
     connections_.client().cancel(id);
-  connections_.run_effects();
+  connections_.perform_client_effects();
 }
 
-bool stream_host::is_idle_with(std::size_t watches) const {
-  return queue_.empty() && in_flight_ == 0 && store_watches_.size() == watches
+bool stream_host::is_idle_with_watch_count(std::size_t watches) const {
+  return response_queue_.empty() && pending_operation_count_ == 0
+         && store_watches_.size() == watches
          && std::all_of(store_watches_.begin(), store_watches_.end(),
-                        [](const auto& each) { return each.second.is_awaited; });
+                        [](const auto& each) { return each.second.is_batch_requested; });
 }
 
-void stream_host::handle(const std::function<void()>& event) {
+void stream_host::process_event(const std::function<void()>& event) {
   if (closed_ || !world_.watched())
     return;
   const bool was_full = queued_bytes_ > settings_.queued_bytes_max;
   event();
-  for (auto& each : watches_.take_responses()) {
+  for (auto& each : multiplexer_.take_responses()) {
     require(!was_full || each.events.empty(), "no events are queued for a client that is behind",
             "bytes", queued_bytes_);
     queued_bytes_ += each.estimated_bytes;
-    queue_.push_back(std::move(each));
+    response_queue_.push_back(std::move(each));
   }
-  for (const auto& each : watches_.take_actions())
+  for (const auto& each : multiplexer_.take_actions())
     std::visit([this](const auto& action) { perform(action); }, each);
-  if (!queue_.empty())
+  if (!response_queue_.empty())
     on_ready_();
 }
 
 void stream_host::run_soon(std::function<void()> task) {
   connections_.run_later(rng_.chance(95) ? 100 : ms(30), [this, message = std::move(task)] {
     message();
-    connections_.run_effects();
+    connections_.perform_client_effects();
   });
 }
 
@@ -146,7 +147,7 @@ void stream_host::run_soon(std::function<void()> task) {
 
 void stream_host::perform(const etcd::open_watch& action) {
   const auto& options = action.options;
-  if (const auto paused = closed_at_.extract(action.store_watch.id)) {
+  if (const auto paused = paused_at_revision_.extract(action.store_watch.id)) {
     world_.situations().hit(situation::stream_watch_resumed);
     require(options.from >= paused.mapped(), "a paused watch needs no history before what it lacks",
             "from", options.from.value, "lacks", paused.mapped().value);
@@ -164,18 +165,20 @@ void stream_host::perform(const etcd::open_watch& action) {
 
 void stream_host::perform(const etcd::close_watch& action) {
   const auto closed = store_watches_.extract(kv::watch_id{action.store_watch.generation});
-  require(closed && closed.mapped().begun, "a stream closes what is open", action.store_watch.id);
+  require(closed && closed.mapped().has_started, "a stream closes what is open",
+          action.store_watch.id);
   if (const auto& x = closed.mapped();
-      !x.is_awaited && x.delivered_from && x.failure.code == errc::none)
-    closed_at_[action.store_watch.id] = x.delivered_from;
+      !x.is_batch_requested && x.last_batch_start_revision && x.failure.code == errc::none)
+    paused_at_revision_[action.store_watch.id] = x.last_batch_start_revision;
   run_soon([this, id = closed.key()] { connections_.client().cancel(id); });
 }
 
 void stream_host::perform(const etcd::acknowledge_batch& action) {
   const auto found = store_watches_.find(kv::watch_id{action.store_watch.generation});
-  require(found != store_watches_.end() && found->second.begun && !found->second.is_awaited,
+  require(found != store_watches_.end() && found->second.has_started
+            && !found->second.is_batch_requested,
           "a stream waits for one batch of an open watch", action.store_watch.id);
-  found->second.is_awaited = true;
+  found->second.is_batch_requested = true;
   run_soon([this, id = found->first] { deliver_batch(id); });
 }
 
@@ -188,13 +191,14 @@ void stream_host::perform(const etcd::request_progress& action) {
 void stream_host::perform(const etcd::query_newest_revision& action) {
   constexpr int attempts = 4;
   const bool is_request = action.purpose == etcd::revision_query_purpose::client_progress_request;
-  in_flight_ += is_request ? 1 : 0;
-  (is_request ? request_reader_ : report_reader_).query(attempts, [=](revision newest) {
-    in_flight_ -= is_request ? 1 : 0;
-    if (is_request && !newest)
-      on_progress_failed_();
-    handle([&] { watches_.on_newest_revision(action.purpose, newest); });
-  });
+  pending_operation_count_ += is_request ? 1 : 0;
+  (is_request ? progress_request_reader_ : progress_notify_reader_)
+    .query(attempts, [=](revision newest) {
+      pending_operation_count_ -= is_request ? 1 : 0;
+      if (is_request && !newest)
+        on_progress_failed_();
+      process_event([&] { multiplexer_.on_newest_revision(action.purpose, newest); });
+    });
 }
 
 void stream_host::perform(const etcd::start_timer& action) {
@@ -204,10 +208,10 @@ void stream_host::perform(const etcd::start_timer& action) {
     world_.situations().hit(situation::stream_found_no_node);
   const std::size_t counts = std::holds_alternative<etcd::progress_notify_timer>(action.timer) ? 0
                                                                                                : 1;
-  in_flight_ += counts;
+  pending_operation_count_ += counts;
   world_.time().after(ms(static_cast<std::uint64_t>(action.delay.count())), [=] {
-    in_flight_ -= counts;
-    handle([&] { watches_.on_timer(action.timer); });
+    pending_operation_count_ -= counts;
+    process_event([&] { multiplexer_.on_timer(action.timer); });
   });
 }
 
@@ -220,19 +224,19 @@ void stream_host::on_update(kv::watch_id id, const client_side::watch_notificati
   auto& watched = found->second;
   const auto source = watched.source;
   if (const auto* started = std::get_if<client_side::watch_started>(&update)) {
-    watched.begun = true;
-    return handle([&] { watches_.on_opened(source, started->start_revision); });
+    watched.has_started = true;
+    return process_event([&] { multiplexer_.on_opened(source, started->start_revision); });
   }
   if (const auto* batch = std::get_if<kv::watch_batch>(&update)) {
-    add_updates(watched.waiting, *batch);
+    append_batch_as_updates(watched.undelivered_updates, *batch);
     watched.needs_acknowledgement = true;
   } else if (const auto* progress = std::get_if<client_side::watch_progress>(&update)) {
-    watched.waiting.push_back({revision{progress->next_revision.value - 1}});
+    watched.undelivered_updates.push_back({revision{progress->next_revision.value - 1}});
   } else if (const auto* failure = std::get_if<error>(&update)) {
     watched.failure = *failure;
-    if (!watched.begun) {
+    if (!watched.has_started) {
       store_watches_.erase(found);
-      return handle([&] { watches_.on_opened(source, *failure); });
+      return process_event([&] { multiplexer_.on_opened(source, *failure); });
     }
   }
   run_soon([this, id] { deliver_batch(id); });
@@ -240,24 +244,24 @@ void stream_host::on_update(kv::watch_id id, const client_side::watch_notificati
 
 void stream_host::deliver_batch(kv::watch_id id) {
   const auto found = store_watches_.find(id);
-  if (found == store_watches_.end() || !found->second.is_awaited)
+  if (found == store_watches_.end() || !found->second.is_batch_requested)
     return;
   auto& watched = found->second;
-  if (watched.waiting.empty() && watched.failure.code == errc::none)
+  if (watched.undelivered_updates.empty() && watched.failure.code == errc::none)
     return;
-  watched.is_awaited = false;
+  watched.is_batch_requested = false;
   const auto source = watched.source;
-  if (watched.waiting.empty())
-    return handle([&, why = watched.failure] { watches_.on_batch(source, why); });
-  auto batch = rng_.chance(30) ? take_partial_batch(watched.waiting)
-                               : std::exchange(watched.waiting, {});
-  if (watched.waiting.empty() && std::exchange(watched.needs_acknowledgement, false))
+  if (watched.undelivered_updates.empty())
+    return process_event([&, why = watched.failure] { multiplexer_.on_batch(source, why); });
+  auto batch = rng_.chance(30) ? take_partial_batch(watched.undelivered_updates)
+                               : std::exchange(watched.undelivered_updates, {});
+  if (watched.undelivered_updates.empty() && std::exchange(watched.needs_acknowledgement, false))
     connections_.client().acknowledge(id);
   const auto first = std::find_if(batch.begin(), batch.end(),
                                   [](const watch_update& each) { return !each.events.empty(); });
   if (first != batch.end())
-    watched.delivered_from = first->at;
-  handle([&] { watches_.on_batch(source, std::move(batch)); });
+    watched.last_batch_start_revision = first->at;
+  process_event([&] { multiplexer_.on_batch(source, std::move(batch)); });
 }
 
 } // namespace quorate::sim

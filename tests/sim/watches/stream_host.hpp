@@ -34,27 +34,28 @@ public:
   stream_host(world& sim_world, base::random rng, const etcd::stream_settings& with,
               std::function<void()> ready, std::function<void()> unanswered);
 
-  void request(const etcd::watch_request& message);
-  std::optional<etcd::watch_response> take();
+  void send_request(const etcd::watch_request& message);
+  std::optional<etcd::watch_response> take_response();
   void break_connection();
   /// Cancels all watches, and ignores further events.
   void close();
 
   /// Returns whether nothing is queued or in flight, and exactly `watches` store watches are open.
-  bool is_idle_with(std::size_t watches) const;
+  bool is_idle_with_watch_count(std::size_t watches) const;
 
 private:
   struct store_watch {
     etcd::store_watch_ref source;
-    bool begun = false;
-    bool is_awaited = false; ///< The multiplexer has requested the next batch.
+    bool has_started = false;
+    bool is_batch_requested = false; ///< The multiplexer has requested the next batch.
     bool needs_acknowledgement = false;
-    std::vector<watch_update> waiting{};
+    std::vector<watch_update> undelivered_updates{};
     error failure{};
-    revision delivered_from{}; ///< The first event revision of the last batch with events.
+    revision last_batch_start_revision{}; ///< The first event revision of the last batch with
+                                          ///< events.
   };
 
-  void handle(const std::function<void()>& event);
+  void process_event(const std::function<void()>& event);
   void run_soon(std::function<void()> task);
 
   void perform(const etcd::open_watch& action);
@@ -73,14 +74,15 @@ private:
   const std::function<void()> on_ready_;
   const std::function<void()> on_progress_failed_;
   watch_connections connections_;
-  revision_reader request_reader_;
-  revision_reader report_reader_;
-  etcd::watch_multiplexer watches_;
+  revision_reader progress_request_reader_;
+  revision_reader progress_notify_reader_;
+  etcd::watch_multiplexer multiplexer_;
   std::map<kv::watch_id, store_watch> store_watches_;
-  std::map<std::int64_t, revision> closed_at_; ///< `delivered_from` of each paused watch.
-  std::deque<etcd::watch_response> queue_;
+  std::map<std::int64_t, revision> paused_at_revision_; ///< `delivered_from` of each paused watch.
+  std::deque<etcd::watch_response> response_queue_;
   std::size_t queued_bytes_ = 0;
-  std::size_t in_flight_ = 0; ///< Pending timers and queries, excluding periodic progress.
+  std::size_t pending_operation_count_ = 0; ///< Pending timers and queries, excluding periodic
+                                            ///< progress.
   bool closed_ = false;
 };
 

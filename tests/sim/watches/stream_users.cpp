@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t stream_watches_max = 5;
 /// A small id range causes reuse, and collisions with server-assigned ids.
-constexpr std::uint64_t explicit_id_max = 4;
+constexpr std::uint64_t explicit_watch_id_max = 4;
 
 /// Picks limits small enough for a few events to reach them.
 etcd::stream_settings random_stream_settings(base::random rng) {
@@ -46,28 +46,28 @@ std::string describe_response(const etcd::watch_response& response) {
 
 } // namespace
 
-stream_user::stream_user(world& sim_world, base::random rng, const workload& shared)
+etcd_watch_client::etcd_watch_client(world& sim_world, base::random rng, const workload& shared)
   : world_(sim_world),
     rng_(rng),
-    shared_(shared),
+    workload_(shared),
     settings_(random_stream_settings(rng.fork(1))),
     checks_(sim_world, settings_),
     host_(
-      sim_world, rng.fork(2), settings_, [this] { read_soon(); },
-      [this] { checks_.waive_progress_responses(); }) {
+      sim_world, rng.fork(2), settings_, [this] { schedule_response_read(); },
+      [this] { checks_.stop_expecting_progress(); }) {
   // nop
 }
 
-void stream_user::begin() {
+void etcd_watch_client::begin() {
   schedule_random_request();
 }
 
-bool stream_user::is_up_to_date() const {
-  return checks_.is_complete() && host_.is_idle_with(checks_.size());
+bool etcd_watch_client::is_up_to_date() const {
+  return checks_.has_all_expected_responses() && host_.is_idle_with_watch_count(checks_.size());
 }
 
 /// Delays are often short, so that requests overlap with earlier responses.
-void stream_user::schedule_random_request() {
+void etcd_watch_client::schedule_random_request() {
   const auto pause = rng_.chance(50) ? rng_.below(ms(5)) : rng_.below(ms(600));
   world_.time().after(pause, [this] {
     if (quiescing_)
@@ -77,31 +77,32 @@ void stream_user::schedule_random_request() {
     const auto next = random_request();
     world_.lines().line(world_.now(), trace::nobody, "stream",
                         "is asked: ", [&] { return describe_request(next); });
-    checks_.on_request(next, shared_.newest_acknowledged);
-    host_.request(next);
+    checks_.on_request(next, workload_.newest_acknowledged);
+    host_.send_request(next);
     schedule_random_request();
   });
 }
 
-etcd::watch_request stream_user::random_request() {
+etcd::watch_request etcd_watch_client::random_request() {
   if (rng_.chance(40))
     return etcd::progress_request{};
   if (checks_.size() < stream_watches_max && rng_.chance(65))
-    return random_creation();
-  const auto known = checks_.ids();
+    return random_create_request();
+  const auto known = checks_.active_watch_ids();
   if (known.empty() || rng_.chance(50))
-    return etcd::watch_cancel_request{static_cast<std::int64_t>(rng_.between(0, explicit_id_max))};
+    return etcd::watch_cancel_request{
+      static_cast<std::int64_t>(rng_.between(0, explicit_watch_id_max))};
   return etcd::watch_cancel_request{known[rng_.below(known.size())]};
 }
 
-etcd::watch_create_request stream_user::random_creation() {
-  const auto drawn = random_watch(rng_, shared_);
+etcd::watch_create_request etcd_watch_client::random_create_request() {
+  const auto drawn = random_watch(rng_, workload_);
   etcd::watch_create_request out;
-  out.id = rng_.chance(30) ? 0 : static_cast<std::int64_t>(rng_.between(1, explicit_id_max));
+  out.id = rng_.chance(30) ? 0 : static_cast<std::int64_t>(rng_.between(1, explicit_watch_id_max));
   out.keys = rng_.chance(3) ? key_range{"k", "a"} : key_range{drawn.keys.from, drawn.keys.to};
   out.options = {drawn.start_revision, drawn.include_previous, drawn.include_puts,
                  drawn.include_deletions};
-  const auto known = shared_.newest_acknowledged.value;
+  const auto known = workload_.newest_acknowledged.value;
   if (rng_.chance(30))
     out.options.from = revision{known + 1 - std::min(known, rng_.below(100))};
   else if (rng_.chance(4))
@@ -111,16 +112,16 @@ etcd::watch_create_request stream_user::random_creation() {
   return out;
 }
 
-void stream_user::read_soon() {
+void etcd_watch_client::schedule_response_read() {
   if (std::exchange(read_scheduled_, true))
     return;
   const auto most = !quiescing_ && rng_.chance(3) ? seconds(2) : ms(2);
   world_.time().after(rng_.below(most), [this] { read(); });
 }
 
-void stream_user::read() {
+void etcd_watch_client::read() {
   read_scheduled_ = false;
-  const auto response = host_.take();
+  const auto response = host_.take_response();
   if (!response || !world_.watched())
     return;
   world_.lines().line(world_.now(), trace::nobody, "stream",

@@ -15,9 +15,9 @@
 
 namespace quorate::sim {
 
-class stream_user {
+class etcd_watch_client {
 public:
-  stream_user(world& sim_world, base::random rng, const workload& shared);
+  etcd_watch_client(world& sim_world, base::random rng, const workload& shared);
 
   void begin();
   /// Stops sending requests, but keeps reading.
@@ -34,13 +34,13 @@ public:
 private:
   void schedule_random_request();
   etcd::watch_request random_request();
-  etcd::watch_create_request random_creation();
-  void read_soon();
+  etcd::watch_create_request random_create_request();
+  void schedule_response_read();
   void read();
 
   world& world_;
   base::random rng_;
-  const workload& shared_;
+  const workload& workload_;
   const etcd::stream_settings settings_;
   stream_checks checks_;
   stream_host host_;

@@ -29,7 +29,7 @@ public:
   client_side::watch_client& client() noexcept {
     return client_;
   }
-  void run_effects();
+  void perform_client_effects();
   void break_connection();
 
   void run_later(micros about, std::function<void()> task);
@@ -40,22 +40,22 @@ public:
 private:
   struct connection {
     kv::watcher_id id{};
-    std::uint64_t number = 0;             ///< Unique among this client's connections.
-    std::vector<kv::watch_id> attempts{}; ///< Watch attempts started on this connection.
+    std::uint64_t number = 0;                      ///< Unique among this client's connections.
+    std::vector<kv::watch_id> watch_attempt_ids{}; ///< Watch attempts started on this connection.
   };
 
-  void wake();
+  void on_wakeup_timer();
   void send(const std::string& address, const kv::watch_request_batch& calls);
   void connect(const std::string& address);
-  void refuse(const std::string& from, const kv::watch_request_batch& calls);
+  void fail_watches_as_unreachable(const std::string& from, const kv::watch_request_batch& calls);
 
   world& world_;
   base::random& rng_;
   update_handler on_update_;
   client_side::watch_client client_;
   std::map<std::string, connection> connections_; ///< By address.
-  kv::watch_id last_started_{}; ///< The watch whose start the last message confirmed, if any.
-  std::uint64_t last_connection_ = 0;
+  kv::watch_id last_started_watch_{}; ///< The watch whose start the last message confirmed, if any.
+  std::uint64_t last_connection_number_ = 0;
   std::uint64_t wake_at_ms_ = ~std::uint64_t{0};
 };
 

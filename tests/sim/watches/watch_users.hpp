@@ -33,27 +33,27 @@ private:
     kv::watch_begin request;
     expected_events events;
     /// Without an explicit start, the watch must start after this revision.
-    revision starts_after{};
+    revision acked_revision_at_request{};
     revision progress_target{}; ///< The revision for which progress was requested.
-    bool begun = false;
-    bool served = true; ///< False while the watch is interrupted.
+    bool has_started = false;
+    bool is_available = true; ///< False while the watch is interrupted.
   };
 
   void add_watch(kv::watch_begin request);
   void schedule_random_action();
 
-  void on(kv::watch_id id, const client_side::watch_started& update);
-  void on(kv::watch_id id, const kv::watch_batch& update);
-  void on(kv::watch_id id, const client_side::watch_progress& update);
-  void on(kv::watch_id id, const client_side::watch_availability& update);
-  void on(kv::watch_id id, const error& failure);
+  void handle_update(kv::watch_id id, const client_side::watch_started& update);
+  void handle_update(kv::watch_id id, const kv::watch_batch& update);
+  void handle_update(kv::watch_id id, const client_side::watch_progress& update);
+  void handle_update(kv::watch_id id, const client_side::watch_availability& update);
+  void handle_update(kv::watch_id id, const error& failure);
 
   world& world_;
   base::random rng_;
-  const workload& shared_;
+  const workload& workload_;
   watch_connections connections_;
   std::map<kv::watch_id, watch> watches_;
-  std::uint64_t last_id_ = 0;
+  std::uint64_t last_watch_id_ = 0;
   bool quiescing_ = false;
 };
 

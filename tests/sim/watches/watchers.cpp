@@ -16,7 +16,7 @@ void watcher::run_later(micros about, std::function<void()> task) {
 void watcher::begin() {
   for (auto left = rng_.between(1, 3); left > 0; --left)
     add_watch();
-  run_later(shared_.pause, [this] { connect(); });
+  run_later(workload_.pause, [this] { connect(); });
   schedule_random_action();
 }
 
@@ -25,13 +25,13 @@ void watcher::begin() {
 void watcher::connect() {
   if (connection_)
     return;
-  const auto number = ++connections_;
+  const auto number = ++connection_attempt_count_;
   const auto node = rng_.below(world_.size()); // Argument evaluation order is unspecified.
   connection_ = world_.connect(
     node, rng_.fork(rng_.next()),
     [this](const kv::watch_notification& update) { on_update(update); },
     [this, number] {
-      if (number != connections_)
+      if (number != connection_attempt_count_)
         return; // This connection was already replaced.
       connection_ = {};
       run_later(ms(50), [this] { connect(); });
@@ -68,20 +68,20 @@ void watcher::schedule_random_action() {
 }
 
 void watcher::add_watch() {
-  auto request = random_watch(rng_, shared_);
-  request.id = kv::watch_id{++last_id_};
+  auto request = random_watch(rng_, workload_);
+  request.id = kv::watch_id{++last_watch_id_};
   watch x{request, expected_events{request}};
-  x.next = request.start_revision;
-  x.events.begin_at(x.next, world_.log().store());
+  x.resume_revision = request.start_revision;
+  x.events.expect_from_revision(x.resume_revision, world_.log().store());
   watches_.emplace(request.id, std::move(x));
 }
 
 /// Starts the watch. Sometimes retries with the same id, as clients of release 0.2.0 do.
 void watcher::start_watch(watch& watched) {
-  watched.begun = false;
-  watched.repeated = watched.received;
-  watched.request.start_revision = watched.next;
-  watched.starts_after = shared_.newest_acknowledged;
+  watched.has_started = false;
+  watched.expected_duplicate_count = watched.received_event_count;
+  watched.request.start_revision = watched.resume_revision;
+  watched.acked_revision_at_request = workload_.newest_acknowledged;
   const bool twice = retry_rng_.chance(15);
   watched.requested_twice |= twice;
   if (twice)
@@ -96,7 +96,7 @@ void watcher::start_watch(watch& watched) {
 void watcher::on_update(const kv::watch_notification& update) {
   if (!world_.watched())
     return; // The ledger has stopped recording commits.
-  std::visit([this](const auto& x) { on(x); }, update);
+  std::visit([this](const auto& x) { handle_update(x); }, update);
 }
 
 /// For a cancelled watch, repeats the cancellation and returns null.
@@ -108,42 +108,43 @@ watcher::watch* watcher::find(kv::watch_id id) {
   return nullptr;
 }
 
-void watcher::on(const kv::watch_begun& update) {
+void watcher::handle_update(const kv::watch_begun& update) {
   auto* watched = find(update.id);
   if (watched == nullptr)
     return;
-  watched->begun = true;
-  if (watched->next) {
-    require(update.next_revision == watched->next, "a watch goes on where it should", "from",
-            watched->next.value, "not", update.next_revision.value);
+  watched->has_started = true;
+  if (watched->resume_revision) {
+    require(update.next_revision == watched->resume_revision, "a watch goes on where it should",
+            "from", watched->resume_revision.value, "not", update.next_revision.value);
     return;
   }
-  require(update.next_revision > watched->starts_after,
+  require(update.next_revision > watched->acked_revision_at_request,
           "a watch begins after all that was acknowledged before it", "next",
-          update.next_revision.value, "acknowledged", watched->starts_after.value);
-  watched->next = update.next_revision;
-  watched->events.begin_at(update.next_revision, world_.log().store());
+          update.next_revision.value, "acknowledged", watched->acked_revision_at_request.value);
+  watched->resume_revision = update.next_revision;
+  watched->events.expect_from_revision(update.next_revision, world_.log().store());
 }
 
-void watcher::on(const kv::watch_batch& update) {
+void watcher::handle_update(const kv::watch_batch& update) {
   auto* watched = find(update.id);
   if (watched == nullptr)
     return;
   for (const auto& event : update.events)
-    if (watched->repeated > 0 && event.current.mod_revision == watched->next)
-      --watched->repeated;
+    if (watched->expected_duplicate_count > 0
+        && event.current.mod_revision == watched->resume_revision)
+      --watched->expected_duplicate_count;
     else
-      watched->events.check_next(event, world_.log().store());
+      watched->events.check_next_event(event, world_.log().store());
   if (update.is_revision_complete) {
-    watched->repeated = 0;
-    watched->events.require_complete(update.next_revision, world_.log().store());
+    watched->expected_duplicate_count = 0;
+    watched->events.require_no_missed_events(update.next_revision, world_.log().store());
   } else {
     world_.situations().hit(situation::watch_batch_in_part);
   }
-  watched->received = update.is_revision_complete
-                        ? 0
-                        : watched->events.received_count(update.next_revision);
-  watched->next = update.next_revision;
+  watched->received_event_count = update.is_revision_complete
+                                    ? 0
+                                    : watched->events.received_count(update.next_revision);
+  watched->resume_revision = update.next_revision;
   const auto taken = [this, id = update.id, on = connection_] {
     if (connection_ == on)
       world_.watch(on, {kv::watch_acknowledge{id}});
@@ -154,22 +155,22 @@ void watcher::on(const kv::watch_batch& update) {
   run_later(rng_.chance(70) ? ms(100) : ms(2'000), taken);
 }
 
-void watcher::on(const kv::watch_mark& update) {
+void watcher::handle_update(const kv::watch_mark& update) {
   for (auto& [id, watched] : watches_) {
     const bool behind = std::find(update.lagging_watches.begin(), update.lagging_watches.end(), id)
                         != update.lagging_watches.end();
     if (behind)
       world_.situations().hit(situation::watch_behind);
-    if (behind || !watched.begun || update.next_revision <= watched.next)
+    if (behind || !watched.has_started || update.next_revision <= watched.resume_revision)
       continue;
-    watched.events.require_complete(update.next_revision, world_.log().store());
-    watched.next = update.next_revision;
-    watched.received = 0;
+    watched.events.require_no_missed_events(update.next_revision, world_.log().store());
+    watched.resume_revision = update.next_revision;
+    watched.received_event_count = 0;
     world_.situations().hit(situation::watch_marked);
   }
 }
 
-void watcher::on(const kv::watch_ended& update) {
+void watcher::handle_update(const kv::watch_ended& update) {
   const auto found = watches_.find(update.id);
   if (found == watches_.end())
     return;
@@ -178,22 +179,24 @@ void watcher::on(const kv::watch_ended& update) {
           update.reason.message);
   if (update.reason.code != errc::compacted)
     return disconnect();
-  if (watched.requested_twice && watched.next == update.at_revision)
+  if (watched.requested_twice && watched.resume_revision == update.at_revision)
     return; // A duplicate reply.
   const auto& store = world_.log().store();
-  require(watched.next < update.at_revision && update.at_revision <= store.events_from(),
-          "a watch misses only what was compacted", "from", watched.next.value, "said",
-          update.at_revision.value, "history begins with", store.events_from().value);
+  require(watched.resume_revision < update.at_revision
+            && update.at_revision <= store.oldest_event_revision(),
+          "a watch misses only what was compacted", "from", watched.resume_revision.value, "said",
+          update.at_revision.value, "history begins with", store.oldest_event_revision().value);
   world_.situations().hit(situation::watch_compacted);
-  watched.next = update.at_revision;
-  watched.received = 0;
-  watched.events.begin_at(update.at_revision, store);
+  watched.resume_revision = update.at_revision;
+  watched.received_event_count = 0;
+  watched.events.expect_from_revision(update.at_revision, store);
   start_watch(watched);
 }
 
 bool watcher::is_up_to_date() const {
   return std::all_of(watches_.begin(), watches_.end(), [this](const auto& each) {
-    return each.second.begun && each.second.events.all_received(world_.log().store());
+    return each.second.has_started
+           && each.second.events.has_received_all_events(world_.log().store());
   });
 }
 

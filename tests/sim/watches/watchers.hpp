@@ -24,7 +24,7 @@ public:
     : world_(in),
       rng_(rng),
       retry_rng_(rng.fork(1)),
-      shared_(shared) {
+      workload_(shared) {
     // nop
   }
 
@@ -40,11 +40,11 @@ private:
   struct watch {
     kv::watch_begin request;
     expected_events events;
-    revision next{};              ///< The revision to resume at; zero if not yet known.
-    std::size_t received = 0;     ///< Events of revision `next` already received.
-    std::size_t repeated = 0;     ///< Events that will be redelivered after resuming.
-    revision starts_after{};      ///< The watch must start after this revision.
-    bool begun = false;           ///< Started on the current connection.
+    revision resume_revision{};               ///< The revision to resume at; zero if not yet known.
+    std::size_t received_event_count = 0;     ///< Events of revision `next` already received.
+    std::size_t expected_duplicate_count = 0; ///< Events that will be redelivered after resuming.
+    revision acked_revision_at_request{};     ///< The watch must start after this revision.
+    bool has_started = false;                 ///< Started on the current connection.
     bool requested_twice = false; ///< A duplicate request was sent, so replies may repeat.
   };
 
@@ -55,21 +55,21 @@ private:
   void start_watch(watch& watched);
 
   void on_update(const kv::watch_notification& update);
-  void on(const kv::watch_begun& update);
-  void on(const kv::watch_batch& update);
-  void on(const kv::watch_mark& update);
-  void on(const kv::watch_ended& update);
+  void handle_update(const kv::watch_begun& update);
+  void handle_update(const kv::watch_batch& update);
+  void handle_update(const kv::watch_mark& update);
+  void handle_update(const kv::watch_ended& update);
   watch* find(kv::watch_id id);
   void run_later(micros about, std::function<void()> task);
 
   world& world_;
   base::random rng_;
   base::random retry_rng_;
-  const workload& shared_;
+  const workload& workload_;
   kv::watcher_id connection_{};
   std::map<kv::watch_id, watch> watches_;
-  std::uint64_t last_id_ = 0;
-  std::uint64_t connections_ = 0; ///< Number of connection attempts so far.
+  std::uint64_t last_watch_id_ = 0;
+  std::uint64_t connection_attempt_count_ = 0; ///< Number of connection attempts so far.
   bool quiescing_ = false;
 };
 

@@ -9,7 +9,7 @@ namespace quorate::sim {
 namespace {
 
 /// Tolerance for the processes' millisecond clocks.
-constexpr micros rounding = ms(2);
+constexpr micros clock_rounding_tolerance = ms(2);
 /// The latency bound in a healed cluster, including a shard hand-off with both callbacks.
 constexpr micros success_latency_max = seconds(3);
 
@@ -19,7 +19,7 @@ constexpr micros success_latency_max = seconds(3);
 
 call_number call_checks::on_call_sent(worker_number sender, std::string key, micros until,
                                       micros now) {
-  call tracked;
+  tracked_call tracked;
   tracked.sender = sender;
   tracked.key = std::move(key);
   tracked.sent_at = now;
@@ -27,7 +27,7 @@ call_number call_checks::on_call_sent(worker_number sender, std::string key, mic
   tracked.has_to_succeed = expects_success_;
   calls_.push_back(std::move(tracked));
   const auto out = calls_.size() - 1;
-  due_[sender].emplace(until, out);
+  deadlines_by_caller_[sender].emplace(until, out);
   return out;
 }
 
@@ -35,14 +35,14 @@ void call_checks::on_call_completed(call_number id, const result<std::string>& a
                                     micros paused_until, micros now) {
   auto& tracked = call_at(id);
   require(!std::exchange(tracked.has_completed, true), "a call ends once", "call", id);
-  due_[tracked.sender].erase({tracked.deadline, id});
-  sim::require_in_time(now <= std::max(tracked.deadline, paused_until) + rounding,
+  deadlines_by_caller_[tracked.sender].erase({tracked.deadline, id});
+  sim::require_in_time(now <= std::max(tracked.deadline, paused_until) + clock_rounding_tolerance,
                        "a call ends by its deadline", "call", id, "until", tracked.deadline, "now",
                        now);
   const auto outcome = answer ? errc::none : answer.error().code;
   // The call went to a process that had released its shards and exited without reading it.
   const bool owner_exited = outcome == errc::outcome_unknown && tracked.stage == phase::waiting
-                            && tracked.sent_at <= last_exit_ + ms(100);
+                            && tracked.sent_at <= last_process_exit_at_ + ms(100);
   if (tracked.has_to_succeed && expects_success_ && !owner_exited) {
     require(outcome == errc::none, "calls succeed in a healed cluster", "call", id, "outcome",
             to_string(answer ? error{} : answer.error()));
@@ -51,42 +51,44 @@ void call_checks::on_call_completed(call_number id, const result<std::string>& a
                          tracked.sent_at, "now", now);
   }
   if (outcome == errc::outcome_unknown) {
-    situations_.hit(situation::call_unknown);
+    coverage_.hit(situation::call_unknown);
     return;
   }
   if (outcome != errc::none) {
     require(tracked.stage == phase::waiting, "a call that failed for certain was seen by nobody",
             "call", id, "error", to_string(answer.error()));
-    tracked.may_begin = false;
+    tracked.may_start = false;
     return;
   }
-  situations_.hit(situation::call_answered);
+  coverage_.hit(situation::call_answered);
   require(tracked.stage == phase::replied && *answer == std::to_string(id),
           "a call gets the answer of its handler", "call", id, "answer", *answer);
-  require(tracked.was_owned, "an answer comes from whoever holds the shard", "call", id, "holder",
-          tracked.owner, "shard", tracked.shard, "token", tracked.token.value);
+  require(tracked.owned_shard_at_reply, "an answer comes from whoever holds the shard", "call", id,
+          "holder", tracked.owner, "shard", tracked.shard, "token", tracked.token.value);
 }
 
 void call_checks::remove_caller(worker_number sender) {
-  due_.erase(sender);
+  deadlines_by_caller_.erase(sender);
 }
 
-void call_checks::require_in_time(worker_number sender, micros paused_until, micros now) const {
-  const auto due = due_.find(sender);
-  if (due == due_.end() || due->second.empty())
+void call_checks::require_no_overdue_calls(worker_number sender, micros paused_until,
+                                           micros now) const {
+  const auto due = deadlines_by_caller_.find(sender);
+  if (due == deadlines_by_caller_.end() || due->second.empty())
     return;
   const auto& [until, id] = *due->second.begin();
-  sim::require_in_time(now <= std::max(until, paused_until) + rounding,
+  sim::require_in_time(now <= std::max(until, paused_until) + clock_rounding_tolerance,
                        "a call ends by its deadline", "call", id, "until", until, "now", now);
 }
 
 // -- owner side -----------------------------------------------------------------------------------
 
-void call_checks::require_may_start(const calls::started_call& started, micros now) {
+void call_checks::require_call_may_start(const calls::started_call& started, micros now) {
   const auto& content = started.content;
-  require(shards_.may_be_held(content.shard_number, content.fencing_token, now),
-          "a call begins at whoever holds the shard", "call", std::string{content.input.view()},
-          "shard", content.shard_number, "token", content.fencing_token.value);
+  require(
+    shard_checks_.may_still_assume_ownership(content.shard_number, content.fencing_token, now),
+    "a call begins at whoever holds the shard", "call", std::string{content.input.view()}, "shard",
+    content.shard_number, "token", content.fencing_token.value);
   require(now < ms(started.deadline_ms), "an expired call doesn't start", "call",
           std::string{content.input.view()});
 }
@@ -96,17 +98,17 @@ void call_checks::record_start(call_number id, worker_number owner, std::uint32_
   auto& started = call_at(id);
   require(started.stage == phase::waiting, "a call is handled once", "call", id, "at", owner, "and",
           started.owner);
-  require(started.may_begin, "a call that failed for certain is seen by nobody", "call", id, "at",
+  require(started.may_start, "a call that failed for certain is seen by nobody", "call", id, "at",
           owner);
   started.stage = phase::running;
   started.owner = owner;
   started.shard = shard;
   started.token = token;
-  running_.emplace(owner, id);
+  running_handlers_.emplace(owner, id);
 }
 
-void call_checks::require_order(call_number id) {
-  const auto last = last_begun_.emplace(std::pair{call_at(id).sender, call_at(id).key}, id);
+void call_checks::require_per_key_order(call_number id) {
+  const auto last = last_started_calls_.emplace(std::pair{call_at(id).sender, call_at(id).key}, id);
   require(last.second || last.first->second < id, "calls of one caller for one key stay in order",
           "call", id, "after", last.first->second);
   last.first->second = id;
@@ -115,57 +117,60 @@ void call_checks::require_order(call_number id) {
 void call_checks::on_entity_delivery(call_number id, worker_number owner, std::uint32_t shard,
                                      revision token, micros now) {
   record_start(id, owner, shard, token);
-  if (shards_.is_held(shard, token, now))
-    require_order(id);
+  if (shard_checks_.is_token_current(shard, token, now))
+    require_per_key_order(id);
 }
 
 void call_checks::on_handler_returned(call_number id) {
-  running_.erase({call_at(id).owner, id});
+  running_handlers_.erase({call_at(id).owner, id});
 }
 
 void call_checks::on_handler_started(call_number id, worker_number owner, std::uint32_t shard,
                                      revision token) {
   record_start(id, owner, shard, token);
-  require_order(id);
-  for (auto each = running_.lower_bound({owner, 0}); each != running_.end() && each->first == owner;
-       ++each) {
+  require_per_key_order(id);
+  for (auto each = running_handlers_.lower_bound({owner, 0});
+       each != running_handlers_.end() && each->first == owner; ++each) {
     const auto& other = call_at(each->second);
-    require(!other.holds_key || other.key != call_at(id).key,
+    require(!other.blocks_calls_for_key || other.key != call_at(id).key,
             "calls for one key begin one after the other", "call", id, "while", each->second);
   }
-  call_at(id).holds_key = true;
+  call_at(id).blocks_calls_for_key = true;
 }
 
 void call_checks::on_key_released(call_number id) {
-  call_at(id).holds_key = false;
+  call_at(id).blocks_calls_for_key = false;
 }
 
 void call_checks::on_handler_replied(call_number id, micros now) {
   auto& x = call_at(id);
   x.stage = phase::replied;
-  x.holds_key = false;
-  x.was_owned = shards_.may_be_held(x.shard, x.token, now);
-  running_.erase({x.owner, id});
+  x.blocks_calls_for_key = false;
+  x.owned_shard_at_reply = shard_checks_.may_still_assume_ownership(x.shard, x.token, now);
+  running_handlers_.erase({x.owner, id});
 }
 
 bool call_checks::has_running_handler(worker_number owner, std::uint32_t shard) const {
-  return std::any_of(running_.lower_bound({owner, 0}), running_.lower_bound({owner + 1, 0}),
+  return std::any_of(running_handlers_.lower_bound({owner, 0}),
+                     running_handlers_.lower_bound({owner + 1, 0}),
                      [&](const auto& x) { return calls_.at(x.second).shard == shard; });
 }
 
 void call_checks::on_process_exit(worker_number id, micros now) {
-  last_exit_ = now;
-  running_.erase(running_.lower_bound({id, 0}), running_.lower_bound({id + 1, 0}));
+  last_process_exit_at_ = now;
+  running_handlers_.erase(running_handlers_.lower_bound({id, 0}),
+                          running_handlers_.lower_bound({id + 1, 0}));
   remove_caller(id);
 }
 
-bool call_checks::have_completed(std::size_t first) const {
-  return std::all_of(running_.begin(), running_.end(),
-                     [first](const auto& x) { return x.second >= first; })
-         && std::all_of(due_.begin(), due_.end(), [first](const auto& of) {
-              return std::all_of(of.second.begin(), of.second.end(),
-                                 [first](const auto& x) { return x.second >= first; });
-            });
+bool call_checks::have_first_calls_completed(std::size_t count) const {
+  return std::all_of(running_handlers_.begin(), running_handlers_.end(),
+                     [count](const auto& x) { return x.second >= count; })
+         && std::all_of(deadlines_by_caller_.begin(), deadlines_by_caller_.end(),
+                        [count](const auto& of) {
+                          return std::all_of(of.second.begin(), of.second.end(),
+                                             [count](const auto& x) { return x.second >= count; });
+                        });
 }
 
 } // namespace quorate::sim

@@ -27,8 +27,8 @@ using call_number = std::uint64_t;
 class call_checks {
 public:
   call_checks(shard_checks& shards, coverage& situations)
-    : shards_(shards),
-      situations_(situations) {
+    : shard_checks_(shards),
+      coverage_(situations) {
     // nop
   }
 
@@ -51,12 +51,12 @@ public:
   /// Stops tracking the deadlines of this process's calls.
   void remove_caller(worker_number sender);
   /// Checks that none of the process's calls is overdue. The process must not be paused.
-  void require_in_time(worker_number sender, micros paused_until, micros now) const;
+  void require_no_overdue_calls(worker_number sender, micros paused_until, micros now) const;
 
   // -- owner side ---------------------------------------------------------------------------------
 
   /// Called when a call is dequeued for execution.
-  void require_may_start(const calls::started_call& started, micros now);
+  void require_call_may_start(const calls::started_call& started, micros now);
   /// An actor may take a delivered message after its shard has moved. Its writes are fenced then.
   void on_entity_delivery(call_number id, worker_number owner, std::uint32_t shard, revision token,
                           micros now);
@@ -70,44 +70,47 @@ public:
   void on_process_exit(worker_number id, micros now);
 
   /// How many calls were made.
-  std::size_t count() const noexcept {
+  std::size_t sent_call_count() const noexcept {
     return calls_.size();
   }
   /// Returns whether the first `first` calls have completed for both caller and handler.
-  bool have_completed(std::size_t first) const;
+  bool have_first_calls_completed(std::size_t count) const;
 
 private:
   enum class phase { waiting, running, replied };
-  struct call {
+  struct tracked_call {
     worker_number sender = 0;
     std::string key;
     micros sent_at = 0;
     micros deadline = 0;
     bool has_to_succeed = false;
     bool has_completed = false;
-    bool may_begin = true; ///< False once the caller was told that the call did not run.
+    bool may_start = true; ///< False once the caller was told that the call did not run.
     phase stage = phase::waiting;
     worker_number owner = 0; ///< The process that handled the call.
     std::uint32_t shard = 0;
     revision token{};
-    bool holds_key = false;
-    bool was_owned = false; ///< The handler's process could still own the shard when it replied.
+    bool blocks_calls_for_key = false;
+    bool owned_shard_at_reply = false; ///< The handler's process could still own the shard when it
+                                       ///< replied.
   };
 
   void record_start(call_number id, worker_number owner, std::uint32_t shard, revision token);
-  void require_order(call_number id);
-  call& call_at(call_number id) {
+  void require_per_key_order(call_number id);
+  tracked_call& call_at(call_number id) {
     return calls_.at(id);
   }
 
-  shard_checks& shards_;
-  coverage& situations_;
+  shard_checks& shard_checks_;
+  coverage& coverage_;
   bool expects_success_ = false;
-  micros last_exit_ = 0; ///< When a process last exited.
-  std::vector<call> calls_;
-  std::map<std::pair<worker_number, std::string>, call_number> last_begun_; ///< By caller and key.
-  std::set<std::pair<worker_number, call_number>> running_;                 ///< Keyed by owner.
-  std::map<worker_number, std::set<std::pair<micros, call_number>>> due_;   ///< By caller.
+  micros last_process_exit_at_ = 0; ///< When a process last exited.
+  std::vector<tracked_call> calls_;
+  std::map<std::pair<worker_number, std::string>, call_number> last_started_calls_; ///< By caller
+                                                                                    ///< and key.
+  std::set<std::pair<worker_number, call_number>> running_handlers_; ///< Keyed by owner.
+  std::map<worker_number, std::set<std::pair<micros, call_number>>>
+    deadlines_by_caller_; ///< By caller.
 };
 
 } // namespace quorate::sim

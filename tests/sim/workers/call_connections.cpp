@@ -18,7 +18,7 @@ bool call_connections::is_isolated(const call_peer* peer) const {
 }
 
 /// Returns an arrival time that preserves the order on the connection.
-micros call_connections::next_arrival(micros& last) {
+micros call_connections::next_arrival_time(micros& last) {
   last = std::max(last, world_.now() + world_.net().latency(rng_));
   return last;
 }
@@ -27,22 +27,23 @@ micros call_connections::next_arrival(micros& last) {
 
 void call_connections::connect(call_peer& from, const std::string& address) {
   const auto found = peers_by_address_.find(address);
-  auto* to = found != peers_by_address_.end() ? found->second : nullptr;
+  auto* callee = found != peers_by_address_.end() ? found->second : nullptr;
   auto link = std::make_shared<channel>();
-  link->from = &from;
-  link->to = to;
-  link->address = address;
+  link->calling_peer = &from;
+  link->called_peer = callee;
+  link->callee_address = address;
   link->id = calls::caller_id{++last_channel_id_};
   channels_.emplace(link->id, link);
-  if (to == nullptr || is_isolated(&from) || is_isolated(to)) {
+  if (callee == nullptr || is_isolated(&from) || is_isolated(callee)) {
     link->is_broken = link->closed_at_callee = true;
     return world_.time().after(world_.net().latency(rng_), [this, link] { close_at_caller(link); });
   }
-  world_.time().after(world_.net().latency(rng_),
-                      [this, link] { link->to->run_when_active([this, link] { accept(link); }); });
+  world_.time().after(world_.net().latency(rng_), [this, link] {
+    link->called_peer->run_when_active([this, link] { accept(link); });
+  });
   world_.time().after(handshake_timeout, [this, link] {
     if (!link->is_open && !link->is_broken)
-      sever(link);
+      break_channel(link);
   });
 }
 
@@ -52,79 +53,82 @@ void call_connections::accept(const channel_ptr& link) {
     return;
   std::vector<channel_ptr> before;
   for (const auto& [id, each] : channels_)
-    if (id < link->id && each->from == link->from && each->to == link->to
-        && !each->closed_at_callee)
+    if (id < link->id && each->calling_peer == link->calling_peer
+        && each->called_peer == link->called_peer && !each->closed_at_callee)
       before.push_back(each);
   for (const auto& older : before) {
-    sever(older);
+    break_channel(older);
     older->closed_at_callee = true;
     if (older->closed_at_caller)
       channels_.erase(older->id);
-    older->to->on_caller_disconnected(older->id);
+    older->called_peer->on_caller_disconnected(older->id);
   }
-  world_.time().at(next_arrival(link->last_reply_at), [link] {
-    link->from->run_when_active([link] {
+  world_.time().at(next_arrival_time(link->last_reply_arrival), [link] {
+    link->calling_peer->run_when_active([link] {
       if (link->closed_at_caller)
         return;
       link->is_open = true;
-      link->from->on_open(link->address);
+      link->calling_peer->on_open(link->callee_address);
     });
   });
 }
 
 void call_connections::close_at_caller(const channel_ptr& link) {
-  link->from->run_when_active([this, link] {
+  link->calling_peer->run_when_active([this, link] {
     if (std::exchange(link->closed_at_caller, true))
       return;
     if (link->closed_at_callee)
       channels_.erase(link->id);
-    link->from->on_closed(link->address,
-                          make_error(errc::unreachable, "The connection has ended."));
+    link->calling_peer->on_closed(link->callee_address,
+                                  make_error(errc::unreachable, "The connection has ended."));
   });
 }
 
 void call_connections::close_at_callee(const channel_ptr& link) {
-  link->to->run_when_active([this, link] {
+  link->called_peer->run_when_active([this, link] {
     if (std::exchange(link->closed_at_callee, true))
       return;
     if (link->closed_at_caller)
       channels_.erase(link->id);
-    link->to->on_caller_disconnected(link->id);
+    link->called_peer->on_caller_disconnected(link->id);
   });
 }
 
 /// Breaks a connection. Requests in flight may still arrive; both sides notice after a delay.
-void call_connections::sever(const channel_ptr& link) {
+void call_connections::break_channel(const channel_ptr& link) {
   if (std::exchange(link->is_broken, true))
     return;
   if (rng_.chance(50))
     link->requests.clear();
   link->replies.clear();
   world_.time().after(rng_.between(ms(1), ms(300)), [this, link] { close_at_caller(link); });
-  world_.time().at(std::max(world_.now() + rng_.between(ms(1), ms(300)), link->last_request_at),
-                   [this, link] { close_at_callee(link); });
+  world_.time().at(
+    std::max(world_.now() + rng_.between(ms(1), ms(300)), link->last_request_arrival),
+    [this, link] { close_at_callee(link); });
 }
 
 void call_connections::isolate(const call_peer& peer, micros duration) {
   auto& until = isolated_until_[&peer];
   until = std::max(until, world_.now() + duration);
   for (const auto& [id, x] : channels_)
-    if (x->from == &peer || x->to == &peer)
-      sever(x);
+    if (x->calling_peer == &peer || x->called_peer == &peer)
+      break_channel(x);
 }
 
-void call_connections::leave(const call_peer& peer) {
+void call_connections::remove_peer(const call_peer& peer) {
   for (auto& [address, each] : peers_by_address_)
     if (each == &peer)
       each = nullptr;
   for (const auto& [id, line] : channels_) {
     const auto link = line;
-    if ((link->from != &peer && link->to != &peer) || std::exchange(link->is_broken, true))
+    if ((link->calling_peer != &peer && link->called_peer != &peer)
+        || std::exchange(link->is_broken, true))
       continue;
-    if (link->to == &peer)
-      world_.time().at(next_arrival(link->last_reply_at), [this, link] { close_at_caller(link); });
+    if (link->called_peer == &peer)
+      world_.time().at(next_arrival_time(link->last_reply_arrival),
+                       [this, link] { close_at_caller(link); });
     else
-      world_.time().at(next_arrival(link->last_request_at),
+      world_.time().at(next_arrival_time(link->last_request_arrival),
                        [this, link] { close_at_callee(link); });
   }
 }
@@ -134,7 +138,7 @@ void call_connections::leave(const call_peer& peer) {
 bool call_connections::send(const call_peer& from, const std::string& address,
                             wire::call<calls::request> message) {
   const auto found = std::find_if(channels_.rbegin(), channels_.rend(), [&](const auto& each) {
-    return each.second->from == &from && each.second->address == address;
+    return each.second->calling_peer == &from && each.second->callee_address == address;
   });
   if (found == channels_.rend() || !found->second->is_open || found->second->closed_at_caller)
     return false;
@@ -142,13 +146,13 @@ bool call_connections::send(const call_peer& from, const std::string& address,
   if (link->is_broken)
     return true; // The sender has not noticed the break yet.
   link->requests.push_back(std::move(message));
-  world_.time().at(next_arrival(link->last_request_at), [link] {
-    link->to->run_when_active([link] {
+  world_.time().at(next_arrival_time(link->last_request_arrival), [link] {
+    link->called_peer->run_when_active([link] {
       if (link->requests.empty() || link->closed_at_callee)
         return;
       auto next = std::move(link->requests.front());
       link->requests.pop_front();
-      link->to->on_request(link->id, std::move(next));
+      link->called_peer->on_request(link->id, std::move(next));
     });
   });
   return true;
@@ -160,16 +164,16 @@ void call_connections::send_reply(calls::caller_id to, reply_or_refusal message)
     return;
   const auto& link = found->second;
   link->replies.push_back(std::move(message));
-  world_.time().at(next_arrival(link->last_reply_at), [link] {
-    link->from->run_when_active([link] {
+  world_.time().at(next_arrival_time(link->last_reply_arrival), [link] {
+    link->calling_peer->run_when_active([link] {
       if (link->replies.empty() || link->closed_at_caller)
         return;
       auto next = std::move(link->replies.front());
       link->replies.pop_front();
       if (auto* reply = std::get_if<wire::call<calls::reply>>(&next))
-        link->from->on_reply(std::move(*reply));
+        link->calling_peer->on_reply(std::move(*reply));
       else
-        link->from->on_refused(std::get<wire::call_refused>(std::move(next)));
+        link->calling_peer->on_refused(std::get<wire::call_refused>(std::move(next)));
     });
   });
 }

@@ -43,15 +43,15 @@ public:
   }
 
   /// Makes `peer` reachable at `address`. It must outlive all scheduled events.
-  void join(const std::string& address, call_peer& peer) {
+  void add_peer(const std::string& address, call_peer& peer) {
     peers_by_address_[address] = &peer;
   }
   /// Reports a process exit. Its sent messages still arrive, and then its peers see the connections
   /// close.
-  void leave(const call_peer& peer);
+  void remove_peer(const call_peer& peer);
   /// Breaks all of the process's connections, and blocks new ones for `duration`.
   void isolate(const call_peer& peer, micros duration);
-  void reconnect(const call_peer& party) {
+  void end_isolation(const call_peer& party) {
     isolated_until_.erase(&party);
   }
 
@@ -66,9 +66,9 @@ private:
   using reply_or_refusal = std::variant<wire::call<calls::reply>, wire::call_refused>;
 
   struct channel {
-    call_peer* from = nullptr;
-    call_peer* to = nullptr;
-    std::string address;
+    call_peer* calling_peer = nullptr;
+    call_peer* called_peer = nullptr;
+    std::string callee_address;
     calls::caller_id id{};
     bool is_open = false;          ///< The caller has seen the connection open.
     bool is_broken = false;        ///< New messages are dropped.
@@ -76,17 +76,17 @@ private:
     bool closed_at_callee = false; ///< The callee has seen the connection close.
     std::deque<wire::call<calls::request>> requests;
     std::deque<reply_or_refusal> replies;
-    micros last_request_at = 0; ///< Arrival time of the last request sent.
-    micros last_reply_at = 0;
+    micros last_request_arrival = 0; ///< Arrival time of the last request sent.
+    micros last_reply_arrival = 0;
   };
   using channel_ptr = std::shared_ptr<channel>;
 
   bool is_isolated(const call_peer* peer) const;
   void accept(const channel_ptr& link);
-  void sever(const channel_ptr& link);
+  void break_channel(const channel_ptr& link);
   void close_at_caller(const channel_ptr& link);
   void close_at_callee(const channel_ptr& link);
-  micros next_arrival(micros& last);
+  micros next_arrival_time(micros& last);
 
   world& world_;
   base::random rng_;

@@ -16,7 +16,7 @@ constexpr std::uint64_t idle_with_ready_job_ms_max = 6'000;
 
 } // namespace
 
-std::string job_checks::value_of(const std::string& name) {
+std::string job_checks::job_value_for_name(const std::string& name) {
   auto out = "of " + name.substr(0, name.find('@')); // An occurrence has its schedule's value.
   if (name.rfind("large", 0) == 0)
     out.resize(limits::job_bytes_max, 'v');
@@ -29,31 +29,31 @@ void job_checks::on_job_started(const std::string& process, const kv::assigned_j
   require(claim && claim->create_revision == claim_token && claim->value.view() == process,
           "a job starts only after it is claimed", name, "process", process, "token",
           claim_token.value);
-  require(job.value.view() == value_of(name), "a job starts with its value", name);
-  auto& tokens = tokens_[name];
+  require(job.value.view() == job_value_for_name(name), "a job starts with its value", name);
+  auto& tokens = fencing_tokens_by_job_[name];
   require(tokens.insert(claim_token).second, "a job starts once per claim", name, "token",
           claim_token.value);
-  situations_.hit(tokens.size() == 1 ? situation::job_begun : situation::job_begun_again);
+  coverage_.hit(tokens.size() == 1 ? situation::job_begun : situation::job_begun_again);
   if (name.find('@') != std::string::npos)
-    situations_.hit(situation::job_of_a_turn);
+    coverage_.hit(situation::job_of_a_turn);
 }
 
 void job_checks::check_new_events() {
   const auto& store = log_.store();
-  for (; seen_ < store.events().size(); ++seen_) {
-    const auto& x = store.events()[seen_];
+  for (; checked_event_count_ < store.events().size(); ++checked_event_count_) {
+    const auto& x = store.events()[checked_event_count_];
     const auto now = store.find(x.key, x.rev);
-    checker_.record_event(x.key, x.rev, store.find(x.key, revision{x.rev.value - 1}),
-                          now ? &now->value : nullptr);
+    queue_history_checker_.record_event(x.key, x.rev, store.find(x.key, revision{x.rev.value - 1}),
+                                        now ? &now->value : nullptr);
   }
-  for (const auto& fault : checker_.faults())
+  for (const auto& fault : queue_history_checker_.violations())
     require(false, "a job is added once, and stays until it is recorded under its claim", fault);
 }
 
 void job_checks::require_no_ready_job(const std::string& process, std::uint64_t idle_since_ms,
                                       std::uint64_t now_ms) {
   const queues::queue_keys keys{queue_name};
-  const auto& all = log_.store().now();
+  const auto& all = log_.store().current_records();
   for (auto [next, end] = kv::find_range(all, keys.jobs_and_schedules_range()); next != end;
        ++next) {
     const auto key = queues::parse_key(next->first).value();
@@ -70,12 +70,13 @@ void job_checks::require_no_ready_job(const std::string& process, std::uint64_t 
   }
 }
 
-std::size_t job_checks::remaining_keys() const {
+std::size_t job_checks::count_unfinished_keys() const {
   // Only a leader's dispatcher removes failed jobs.
   const bool failed_expire = log_.state().nodes().feature_level() >= kv::job_dispatch_feature_level;
   std::size_t out = 0;
   for (const auto& folder : queues::queue_keys{queue_name}.all_key_ranges())
-    for (auto [next, end] = kv::find_range(log_.store().now(), folder); next != end; ++next) {
+    for (auto [next, end] = kv::find_range(log_.store().current_records(), folder); next != end;
+         ++next) {
       const auto kind = queues::parse_key(next->first).value().kind;
       const bool is_failed = kind == queues::key_kind::failed || kind == queues::key_kind::details;
       out += kind == queues::key_kind::done || (is_failed && !failed_expire) ? 0 : 1;

@@ -21,16 +21,16 @@ inline constexpr const char* schedule_name = "tick";
 
 class job_checks {
 public:
-  job_checks(const ledger& log, coverage& situations) : log_(log), situations_(situations) {
+  job_checks(const ledger& log, coverage& situations) : log_(log), coverage_(situations) {
     // nop
   }
 
   /// A unique name that starts with `kind`.
-  std::string next_name(const std::string& kind) {
-    return kind + std::to_string(++names_);
+  std::string next_job_name(const std::string& kind) {
+    return kind + std::to_string(++job_name_counter_);
   }
   /// A job's value follows from its name. The kind `large` has a value at the limit.
-  static std::string value_of(const std::string& name);
+  static std::string job_value_for_name(const std::string& name);
 
   void on_job_started(const std::string& process, const kv::assigned_job& job);
   /// Checks the newly committed events.
@@ -40,16 +40,16 @@ public:
   void require_no_ready_job(const std::string& process, std::uint64_t idle_since_ms,
                             std::uint64_t now_ms);
   /// Counts the queue's keys that must eventually disappear, which excludes completed jobs.
-  std::size_t remaining_keys() const;
+  std::size_t count_unfinished_keys() const;
 
 private:
   const ledger& log_;
-  coverage& situations_;
-  queue_checker checker_;
-  std::size_t seen_ = 0; ///< Number of store events checked so far.
-  std::size_t names_ = 0;
+  coverage& coverage_;
+  queue_checker queue_history_checker_;
+  std::size_t checked_event_count_ = 0; ///< Number of store events checked so far.
+  std::size_t job_name_counter_ = 0;
   /// The tokens under which each job has started.
-  std::map<std::string, std::set<revision>> tokens_;
+  std::map<std::string, std::set<revision>> fencing_tokens_by_job_;
   /// When `require_no_ready_job` first saw each job ready, and as of which revision.
   std::map<std::pair<std::string, revision>, std::uint64_t> ready_since_ms_;
 };

@@ -22,27 +22,29 @@ public:
   void record_event(const std::string& key, revision at, const std::optional<kv::record>& before,
                     const shared_bytes* now);
   /// All violations so far. All events of the last revision must have been noted.
-  const std::vector<std::string>& faults();
+  const std::vector<std::string>& violations();
 
 private:
   /// The changes of one revision, by job name.
   struct changed_jobs {
-    std::set<std::string> added;
-    std::set<std::string> removed;
-    std::set<std::string> dead_lettered;
-    std::map<std::string, std::string> done; ///< Maps to the token in the job's result.
-    std::map<std::string, revision> claims_ended;
-    std::vector<std::string> occurrences; ///< Occurrences that a schedule advanced past.
+    std::set<std::string> added_jobs;
+    std::set<std::string> removed_jobs;
+    std::set<std::string> dead_lettered_jobs;
+    std::map<std::string, std::string> result_token_by_job; ///< Maps to the token in the job's
+                                                            ///< result.
+    std::map<std::string, revision> released_claim_tokens;
+    std::vector<std::string> expected_scheduled_jobs; ///< Occurrences that a schedule advanced
+                                                      ///< past.
   };
 
-  void check_revision();
-  void fail(const std::string& name, const std::string& fault);
+  void check_current_revision();
+  void record_violation(const std::string& name, const std::string& fault);
 
-  revision revision_{};
-  changed_jobs changes_;
-  std::set<std::string> added_;
-  std::set<std::string> done_;
-  std::vector<std::string> faults_;
+  revision current_revision_{};
+  changed_jobs current_revision_changes_;
+  std::set<std::string> all_added_jobs_;
+  std::set<std::string> all_completed_jobs_;
+  std::vector<std::string> violations_;
 };
 
 } // namespace quorate::sim

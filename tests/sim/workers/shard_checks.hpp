@@ -24,14 +24,14 @@ using worker_number = std::uint64_t;
 
 class shard_checks {
 public:
-  struct limits {
+  struct shard_set_config {
     std::string name; ///< The shard set's name.
-    std::uint32_t count = 0;
+    std::uint32_t shard_count = 0;
     micros callback_timeout = 0; ///< A callback that takes longer may lose its shard.
-    micros ttl = 0;              ///< The TTL of process leases.
+    micros lease_ttl = 0;        ///< The TTL of process leases.
   };
 
-  shard_checks(const ledger& log, coverage& situations, limits config);
+  shard_checks(const ledger& log, coverage& situations, shard_set_config config);
 
   // -- user callbacks -----------------------------------------------------------------------------
 
@@ -48,54 +48,54 @@ public:
   /// Checks the newly committed events.
   void check_new_events(micros now);
   /// Returns the number of shard acquisitions so far.
-  std::uint64_t claims() const noexcept {
-    return claims_;
+  std::uint64_t acquisition_count() const noexcept {
+    return acquisition_count_;
   }
   /// Returns the number of assignments added or removed so far.
-  std::uint64_t assignment_changes() const noexcept {
-    return assignment_changes_;
+  std::uint64_t assignment_change_count() const noexcept {
+    return assignment_change_count_;
   }
-  std::size_t held() const noexcept {
-    return held_.size();
+  std::size_t owned_shard_count() const noexcept {
+    return owner_token_by_shard_.size();
   }
   /// Returns whether a process may still believe that it owns the shard under `token`. A release is
   /// known immediately; a lease expiry may be noticed slightly late.
-  bool may_be_held(std::uint32_t shard, revision token, micros now);
+  bool may_still_assume_ownership(std::uint32_t shard, revision token, micros now);
   /// Whether a write under this fencing token would succeed.
-  bool is_held(std::uint32_t shard, revision token, micros now);
+  bool is_token_current(std::uint32_t shard, revision token, micros now);
   /// Counts the process's active shards whose token matches the log.
-  std::size_t active_shards_of(worker_number owner) const;
+  std::size_t active_shard_count_of(worker_number owner) const;
 
 private:
-  enum class phase { acquiring, active, releasing };
+  enum class ownership_phase { acquiring, active, releasing };
   struct ownership {
-    revision token{};
+    revision fencing_token{};
     lease_id lease{}; ///< The lease that ownership is attached to.
-    phase stage = phase::acquiring;
-    micros callback_started_at = 0; ///< When the latest callback started.
-    bool was_too_slow = false;      ///< A callback timed out, so the shard may have moved.
+    ownership_phase stage = ownership_phase::acquiring;
+    micros callback_started_at = 0;  ///< When the latest callback started.
+    bool callback_timed_out = false; ///< A callback timed out, so the shard may have moved.
   };
 
   /// Returns whether the lease expired so long ago that even a process with a slow clock must have
   /// noticed.
-  bool expired_long_ago(lease_id lease, micros now) const;
+  bool must_have_noticed_expiry(lease_id lease, micros now) const;
   void apply_event(const sharding::shard_key& key, const store_model::event& event);
-  bool is_too_slow(const ownership& x, micros now) const;
+  bool has_callback_timed_out(const ownership& x, micros now) const;
 
   const ledger& log_;
-  coverage& situations_;
-  limits config_;
+  coverage& coverage_;
+  shard_set_config config_;
   sharding::shard_keys keys_;
   std::map<std::pair<worker_number, std::uint32_t>, ownership> ownerships_;
-  std::map<std::uint32_t, revision> newest_tokens_;
+  std::map<std::uint32_t, revision> newest_token_by_shard_;
   /// The lease of each acquisition.
   std::map<std::pair<std::uint32_t, revision>, lease_id> acquisition_leases_;
-  std::size_t seen_ = 0;                         ///< Store events checked so far.
-  std::map<std::uint32_t, revision> held_;       ///< Each owned shard's token.
-  std::vector<std::set<std::string>> assignees_; ///< The processes assigned to each shard.
-  std::map<lease_id, micros> lease_expired_at_;  ///< When each process lease expired.
-  std::uint64_t claims_ = 0;
-  std::uint64_t assignment_changes_ = 0;
+  std::size_t checked_event_count_ = 0;                    ///< Store events checked so far.
+  std::map<std::uint32_t, revision> owner_token_by_shard_; ///< Each owned shard's token.
+  std::vector<std::set<std::string>> assignees_by_shard_; ///< The processes assigned to each shard.
+  std::map<lease_id, micros> lease_expired_at_;           ///< When each process lease expired.
+  std::uint64_t acquisition_count_ = 0;
+  std::uint64_t assignment_change_count_ = 0;
 };
 
 } // namespace quorate::sim

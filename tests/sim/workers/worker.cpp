@@ -17,7 +17,7 @@ std::vector<std::string> addresses_of_nodes(const world& in) {
   return out;
 }
 
-client_side::caller_options calling_options(const world& in, base::random& rng) {
+client_side::caller_options random_caller_options(const world& in, base::random& rng) {
   client_side::caller_options out;
   out.nodes = addresses_of_nodes(in);
   out.deadline_ms = rng.between(1'000, 10'000);
@@ -26,7 +26,7 @@ client_side::caller_options calling_options(const world& in, base::random& rng) 
   return out;
 }
 
-client_side::watch_client_options watching_options(const world& in, base::random& rng) {
+client_side::watch_client_options random_worker_watch_options(const world& in, base::random& rng) {
   client_side::watch_client_options out;
   out.nodes = addresses_of_nodes(in);
   if (rng.chance(50))
@@ -49,40 +49,42 @@ worker::worker(world& sim_world, base::random rng, const worker_options& options
   : world_(sim_world),
     rng_(rng),
     options_(options),
-    checks_(common.shards),
-    number_(number),
-    caller_(calling_options(sim_world, rng_), rng_.fork(1)),
-    watch_client_(watching_options(sim_world, rng_), rng_.fork(2)),
+    shard_checks_(common.shard_checker),
+    incarnation_number_(number),
+    store_client_(random_caller_options(sim_world, rng_), rng_.fork(1)),
+    watch_client_(random_worker_watch_options(sim_world, rng_), rng_.fork(2)),
     participant_(options.process, rng_.fork(3)),
-    shards_(participant_.join(options.shards)),
-    calls_(sim_world, rng_.fork(4), options.calls, common.calls, common.network,
-           {options.process.name, number, options.shards.name, options.shards.layout(),
-            options.shards.callback_timeout_ms, options.process.ttl_ms,
-            [this](const calls::reachability_change& x) {
-              participant_.set_reachable(shards_, x.process, x.address, x.is_reachable);
-            },
-            [this](action what) { run_when_active(std::move(what)); },
-            [this] { return paused_until_; }}) {
-  participant_.subscribe_to_owners(shards_);
+    shard_set_id_(participant_.join(options.shards)),
+    shard_calls_(sim_world, rng_.fork(4), options.calls, common.call_checker, common.network,
+                 {options.process.name, number, options.shards.name, options.shards.layout(),
+                  options.shards.callback_timeout_ms, options.process.ttl_ms,
+                  [this](const calls::reachability_change& x) {
+                    participant_.set_reachable(shard_set_id_, x.process, x.address, x.is_reachable);
+                  },
+                  [this](action what) { run_when_active(std::move(what)); },
+                  [this] { return paused_until_; }}) {
+  participant_.subscribe_to_owners(shard_set_id_);
   if (options.durable)
     durable_.emplace(sim_world, rng_.fork(6), *options.durable, common.durable,
                      worker_durable::host{[this](action task) { run_when_active(std::move(task)); },
                                           [this](sharding::request request, store_callback then) {
-                                            submit(std::move(request), std::move(then));
+                                            submit_store_request(std::move(request),
+                                                                 std::move(then));
                                           },
                                           watch_client_});
   if (options.jobs.concurrency != 0)
-    jobs_.emplace(sim_world, rng_.fork(5), options.jobs, common.jobs,
+    jobs_.emplace(sim_world, rng_.fork(5), options.jobs, common.job_checker,
                   worker_jobs::host{options.process.name,
                                     [this](action what) { run_when_active(std::move(what)); },
                                     [this](sharding::request what, store_callback then) {
-                                      submit(std::move(what), std::move(then));
+                                      submit_store_request(std::move(what), std::move(then));
                                     }});
 }
 
 void worker::begin() {
-  world_.lines().line(world_.now(), trace::nobody, "process", name(), " starts, life ", number_);
-  calls_.begin();
+  world_.lines().line(world_.now(), trace::nobody, "process", name(), " starts, life ",
+                      incarnation_number_);
+  shard_calls_.begin();
   if (jobs_)
     jobs_->begin();
   if (durable_)
@@ -109,8 +111,8 @@ void worker::run_until_idle() {
   }
   if (!is_alive_)
     return;
-  checks_.require_released_after_expiry(number_, world_.now());
-  calls_.require_in_time();
+  shard_checks_.require_released_after_expiry(incarnation_number_, world_.now());
+  shard_calls_.require_nothing_overdue();
   const auto due_ms = std::min({participant_.due_ms(),
                                 jobs_ ? jobs_->queue().due_ms() : sharding::never,
                                 durable_ ? durable_->due_ms() : sharding::never});
@@ -123,31 +125,32 @@ void worker::run_until_idle() {
 bool worker::run_once() {
   participant_.set_has_queue_workers(jobs_ && !jobs_->queue().is_drained());
   auto wanted = participant_.take_effects(now_ms());
-  notify_user(wanted);
+  dispatch_user_callbacks(wanted);
   for (auto& [id, what] : wanted.requests)
-    submit(std::move(what), [this, id = id](sharding::store_response said) {
-      participant_.on_reply(id, std::move(said), now_ms());
+    submit_store_request(std::move(what), [this, id = id](sharding::store_response reply) {
+      participant_.on_reply(id, std::move(reply), now_ms());
     });
   for (const auto id : wanted.watches_to_cancel)
     watch_client_.cancel(id);
   for (auto& each : wanted.watches_to_open)
     watch_client_.start(std::move(each), false, now_ms());
-  const bool has_called = calls_.run_once();
+  const bool has_called = shard_calls_.run_once();
   const bool has_worked = jobs_
                           && jobs_->run_once(participant_.own_process_entry().lease(now_ms()));
   const bool has_stepped = durable_ && durable_->step();
-  auto called = caller_.take_effects();
+  auto called = store_client_.take_effects();
   for (const auto& each : called.requests)
     send(each);
   for (auto& each : called.finished_calls)
-    if (const auto found = requests_.find(each.id); found != requests_.end()) {
+    if (const auto found = pending_store_requests_.find(each.id);
+        found != pending_store_requests_.end()) {
       const auto then = std::move(found->second);
-      requests_.erase(found);
+      pending_store_requests_.erase(found);
       then(to_store_reply(std::move(each.content)));
     }
   auto watched = watch_client_.take_effects();
   for (const auto& [to, calls] : watched.requests_by_node)
-    watch(to, calls);
+    send_watch_requests(to, calls);
   for (auto& [id, update] : watched.notifications) {
     const bool is_batch = std::holds_alternative<kv::watch_batch>(update);
     if (!durable_ || !durable_->on_watch(id, update))
@@ -155,7 +158,7 @@ bool worker::run_once() {
     if (is_batch)
       watch_client_.acknowledge(id);
   }
-  return finish_retirement() || has_called || has_worked || has_stepped || !wanted.requests.empty()
+  return advance_shutdown() || has_called || has_worked || has_stepped || !wanted.requests.empty()
          || !wanted.watches_to_open.empty() || !wanted.watches_to_cancel.empty()
          || !wanted.callbacks.empty() || !called.requests.empty() || !called.finished_calls.empty()
          || !watched.requests_by_node.empty() || !watched.notifications.empty();
@@ -163,10 +166,10 @@ bool worker::run_once() {
 
 /// Schedules a wake-up for the earliest deadline.
 void worker::schedule_wakeup() {
-  const auto due = std::min({participant_.due_ms(), calls_.due_ms(),
+  const auto due = std::min({participant_.due_ms(), shard_calls_.due_ms(),
                              jobs_ ? jobs_->queue().due_ms() : sharding::never,
                              durable_ ? durable_->due_ms() : sharding::never,
-                             caller_.next_due_ms().value_or(sharding::never),
+                             store_client_.next_due_ms().value_or(sharding::never),
                              watch_client_.next_due_ms().value_or(sharding::never)});
   if (due >= wakeup_ms_)
     return;
@@ -176,20 +179,20 @@ void worker::schedule_wakeup() {
       return; // This timer was superseded by an earlier one.
     run_when_active([this] {
       wakeup_ms_ = sharding::never;
-      calls_.tick();
-      caller_.tick(now_ms());
+      shard_calls_.tick();
+      store_client_.tick(now_ms());
       watch_client_.tick(now_ms());
     });
   });
 }
 
-void worker::submit(sharding::request request, store_callback then) {
-  const client_side::call_id call{++last_call_};
-  requests_.emplace(call, std::move(then));
+void worker::submit_store_request(sharding::request request, store_callback then) {
+  const client_side::call_id call{++last_call_id_};
+  pending_store_requests_.emplace(call, std::move(then));
   const auto at_most_ms = request.deadline_ms - std::min(request.deadline_ms, now_ms());
   std::visit(
     [&](auto&& content) {
-      caller_.submit(call, std::forward<decltype(content)>(content), now_ms(), {at_most_ms});
+      store_client_.submit(call, std::forward<decltype(content)>(content), now_ms(), {at_most_ms});
     },
     std::move(request.content));
 }
@@ -198,26 +201,27 @@ void worker::submit(sharding::request request, store_callback then) {
 
 /// Uses the order of `api::participant_actor`: release lost shards, publish the new lease's
 /// validity, then run the other callbacks.
-void worker::notify_user(const sharding::participant::effects& effects) {
+void worker::dispatch_user_callbacks(const sharding::participant::effects& effects) {
   for (const auto& each : effects.callbacks)
     if (each.event.is_lost())
       start_user_callback(each);
-  calls_.set_valid_until(participant_.own_process_entry().lease_valid_until_ms());
+  shard_calls_.set_lease_valid_until(participant_.own_process_entry().lease_valid_until_ms());
   for (const auto& each : effects.callbacks)
     if (!each.event.is_lost())
       start_user_callback(each);
-  const auto* holders = participant_.owners(shards_);
+  const auto* holders = participant_.owners(shard_set_id_);
   for (const auto& [set, moved] : effects.owner_changes)
     for (const auto shard : moved)
       if (auto x = holders != nullptr ? holders->find(shard) : std::nullopt)
-        calls_.on_owner(shard, calls::owner_endpoint{x->process, x->address, x->token});
+        shard_calls_.on_owner_changed(shard,
+                                      calls::owner_endpoint{x->process, x->address, x->token});
       else
-        calls_.on_owner(shard, std::nullopt);
+        shard_calls_.on_owner_changed(shard, std::nullopt);
   for (const auto& [set, address] : effects.departed_addresses)
-    calls_.stop_probing(address);
+    shard_calls_.stop_probing(address);
   for (const auto& [set, status] : effects.changed_statuses)
     for (const auto shard : status.stuck_shards)
-      calls_.lose(shard);
+      shard_calls_.on_shard_lost(shard);
 }
 
 void worker::start_user_callback(const sharding::participant::user_callback& callback) {
@@ -226,31 +230,31 @@ void worker::start_user_callback(const sharding::participant::user_callback& cal
                       callback.event.is_start ? " begins" : " ends", " shard ", shard, " token ",
                       callback.event.token.value);
   if (callback.event.is_start) {
-    checks_.on_acquire(number_, shard, callback.event.token, world_.now());
-    calls_.prepare(shard, callback.event.token);
+    shard_checks_.on_acquire(incarnation_number_, shard, callback.event.token, world_.now());
+    shard_calls_.prepare_shard(shard, callback.event.token);
     return run_callback(callback);
   }
-  checks_.on_release(number_, shard, world_.now());
-  calls_.drain(shard, callback.event.reason,
-               [this, callback](bool is_graceful) { run_callback(callback, is_graceful); });
+  shard_checks_.on_release(incarnation_number_, shard, world_.now());
+  shard_calls_.drain(shard, callback.event.reason,
+                     [this, callback](bool is_graceful) { run_callback(callback, is_graceful); });
 }
 
 /// The participant sometimes learns of a callback's return slightly late, as with real threads.
 void worker::run_callback(const sharding::participant::user_callback& callback, bool is_graceful) {
-  const bool fails = rng_.chance(options_.fail_percent) || !is_graceful;
-  const auto lasts_ms = rng_.chance(options_.hang_percent)
+  const bool fails = rng_.chance(options_.callback_failure_percent) || !is_graceful;
+  const auto lasts_ms = rng_.chance(options_.callback_hang_percent)
                           ? 3 * options_.shards.callback_timeout_ms
                           : rng_.below(options_.callback_ms_max + 1);
   const auto is_heard_after = rng_.chance(10) ? rng_.below(ms(2)) : 0;
   const auto returned = [this, set = callback.set, shard = callback.event.shard_number, fails] {
-    checks_.on_callback_returned(number_, shard, fails, world_.now());
+    shard_checks_.on_callback_returned(incarnation_number_, shard, fails, world_.now());
     participant_.on_callback_returned(set, shard, fails, now_ms());
   };
   world_.time().after(
     ms(lasts_ms), [this, event = callback.event, fails, is_heard_after, returned] {
       run_when_active([this, event, fails, is_heard_after, returned] {
         if (event.is_start && !fails)
-          calls_.activate(event.shard_number, event.token);
+          shard_calls_.activate_shard(event.shard_number, event.token);
         if (durable_ && !event.is_start)
           durable_->release(event.shard_number);
         else if (durable_ && !fails)
@@ -273,17 +277,17 @@ void worker::pause(micros duration) {
 void worker::kill() {
   world_.lines().line(world_.now(), trace::nobody, "process", name(), " ends");
   is_alive_ = false;
-  checks_.on_process_exit(number_);
-  calls_.on_process_exit();
+  shard_checks_.on_process_exit(incarnation_number_);
+  shard_calls_.on_process_exit();
   for (const auto& [address, x] : std::exchange(connections_, {}))
     world_.hang_up(x.id);
 }
 
-void worker::retire() {
+void worker::shut_down_gracefully() {
   run_when_active([this] {
     world_.lines().line(world_.now(), trace::nobody, "process", name(), " retires");
-    is_retiring_ = true;
-    calls_.stop();
+    is_shutting_down_ = true;
+    shard_calls_.stop();
     if (jobs_)
       jobs_->queue().drain();
     participant_.shut_down(now_ms());
@@ -291,13 +295,13 @@ void worker::retire() {
 }
 
 /// Advances a graceful exit. Returns true if it closed the shard set.
-bool worker::finish_retirement() {
-  if (!is_retiring_)
+bool worker::advance_shutdown() {
+  if (!is_shutting_down_)
     return false;
-  const auto* shards = participant_.find_shard_owner(shards_);
-  if (shards != nullptr && shards->is_drained() && calls_.is_idle()
+  const auto* shards = participant_.find_shard_owner(shard_set_id_);
+  if (shards != nullptr && shards->is_drained() && shard_calls_.is_idle()
       && (!jobs_ || jobs_->queue().is_drained())) {
-    participant_.close(shards_, now_ms());
+    participant_.close(shard_set_id_, now_ms());
     return true;
   }
   if (shards == nullptr && participant_.own_process_entry().has_left())
@@ -305,9 +309,10 @@ bool worker::finish_retirement() {
   return false;
 }
 
-void worker::compact(revision to) {
+void worker::compact_store(revision to) {
   run_when_active([this, to] {
-    caller_.submit(client_side::call_id{++last_call_}, kv::change{kv::compaction{to}}, now_ms());
+    store_client_.submit(client_side::call_id{++last_call_id_}, kv::change{kv::compaction{to}},
+                         now_ms());
   });
 }
 

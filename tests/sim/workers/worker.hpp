@@ -31,8 +31,8 @@ struct worker_options {
   sharding::shard_options shards;
   // Behaviour of the user callbacks:
   std::uint64_t callback_ms_max = 5;
-  std::uint64_t hang_percent = 0; ///< Callbacks that exceed their timeout.
-  std::uint64_t fail_percent = 0;
+  std::uint64_t callback_hang_percent = 0; ///< Callbacks that exceed their timeout.
+  std::uint64_t callback_failure_percent = 0;
   call_profile calls;
   job_profile jobs;
   std::optional<durable_workload> durable;
@@ -40,10 +40,10 @@ struct worker_options {
 
 /// The checkers and connections that all workers share.
 struct worker_environment {
-  shard_checks shards;
-  call_checks calls;
+  shard_checks shard_checker;
+  call_checks call_checker;
   call_connections network;
-  job_checks jobs;
+  job_checks job_checker;
   durable_checks durable;
 };
 
@@ -60,7 +60,7 @@ public:
   void pause(micros duration);
   /// Pauses when the next call arrives, so that the call is the first event after the pause.
   void pause_at_next_call(micros duration) {
-    calls_.before_next_request([this, duration] { pause(duration); });
+    shard_calls_.inject_before_next_request([this, duration] { pause(duration); });
   }
   /// Partitions the process from the nodes in the bit mask `nodes`.
   void partition_from_nodes(std::uint64_t nodes, micros duration);
@@ -68,14 +68,14 @@ public:
   void partition_from_workers(micros duration);
   void kill();
   /// Releases all shards and exits gracefully.
-  void retire();
+  void shut_down_gracefully();
   /// Compacts the store, possibly dropping history that a watch needs.
-  void compact(revision to);
+  void compact_store(revision to);
   /// Stops injecting callback faults, and heals the process's partitions.
-  void quiesce() {
-    options_.hang_percent = options_.fail_percent = 0;
+  void stop_injecting_faults() {
+    options_.callback_hang_percent = options_.callback_failure_percent = 0;
     partitioned_until_.clear();
-    calls_.quiesce();
+    shard_calls_.stop_injecting_faults();
     if (jobs_)
       jobs_->quiesce();
     if (durable_)
@@ -87,8 +87,8 @@ public:
   const std::string& name() const noexcept {
     return options_.process.name;
   }
-  worker_number number() const noexcept {
-    return number_;
+  worker_number incarnation_number() const noexcept {
+    return incarnation_number_;
   }
   std::uint32_t weight() const noexcept {
     return options_.shards.weight;
@@ -106,8 +106,8 @@ public:
   bool awaits_durable_replies() const noexcept {
     return is_alive_ && durable_ && !durable_->is_idle();
   }
-  bool is_retiring() const noexcept {
-    return is_retiring_;
+  bool is_shutting_down() const noexcept {
+    return is_shutting_down_;
   }
 
 private:
@@ -124,21 +124,21 @@ private:
   void run_until_idle();
   bool run_once();
   void schedule_wakeup();
-  void submit(sharding::request request, store_callback then);
-  void notify_user(const sharding::participant::effects& effects);
+  void submit_store_request(sharding::request request, store_callback then);
+  void dispatch_user_callbacks(const sharding::participant::effects& effects);
   void start_user_callback(const sharding::participant::user_callback& callback);
   void run_callback(const sharding::participant::user_callback& callback, bool is_graceful = true);
-  bool finish_retirement();
+  bool advance_shutdown();
 
   // -- connections (worker_links.cpp) ---------------------------------------------------------------------------------
   std::uint64_t connect(const std::string& address);
-  void on_disconnected(const std::string& address, std::uint64_t connection);
+  void on_disconnected(const std::string& address, std::uint64_t connection_id);
   void break_connection(const std::string& address);
   void send(const client_side::outgoing_request& request);
   void deliver(const client_side::outgoing_request& request, const reply_callback& then);
   void send_to_node(std::size_t node, const client_side::request_content& request,
                     const reply_callback& then);
-  void watch(const std::string& address, const kv::watch_request_batch& calls);
+  void send_watch_requests(const std::string& address, const kv::watch_request_batch& calls);
 
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;
@@ -147,24 +147,24 @@ private:
   world& world_;
   base::random rng_;
   worker_options options_;
-  shard_checks& checks_;
-  worker_number number_;
-  client_side::caller caller_;
+  shard_checks& shard_checks_;
+  worker_number incarnation_number_;
+  client_side::caller store_client_;
   client_side::watch_client watch_client_;
   sharding::participant participant_;
-  sharding::shard_set_id shards_;
-  worker_calls calls_;
+  sharding::shard_set_id shard_set_id_;
+  worker_calls shard_calls_;
   std::optional<worker_jobs> jobs_; ///< Empty if the run has no queue.
   std::optional<worker_durable> durable_;
-  std::map<client_side::call_id, store_callback> requests_;
-  std::uint64_t last_call_ = 0;
+  std::map<client_side::call_id, store_callback> pending_store_requests_;
+  std::uint64_t last_call_id_ = 0;
   std::map<std::string, connection> connections_; ///< By address.
-  std::uint64_t last_connection_ = 0;
+  std::uint64_t last_connection_number_ = 0;
   std::map<std::size_t, micros> partitioned_until_; ///< By node.
   micros paused_until_ = 0;
   std::uint64_t wakeup_ms_ = sharding::never;
   bool is_alive_ = true;
-  bool is_retiring_ = false;
+  bool is_shutting_down_ = false;
 };
 
 } // namespace quorate::sim

@@ -14,76 +14,80 @@ namespace quorate::sim {
 namespace {
 
 /// Few keys, so that calls for the same key often overlap.
-constexpr const char* called_keys[] = {"apples", "beans", "carrots", "dates"};
+constexpr const char* call_target_keys[] = {"apples", "beans", "carrots", "dates"};
 
 } // namespace
 
 worker_calls::worker_calls(world& sim_world, base::random rng, const call_profile& profile,
-                           call_checks& checks, call_connections& lines, owner host)
+                           call_checks& checks, call_connections& lines, host_process host)
   : world_(sim_world),
     rng_(rng),
     profile_(profile),
-    checks_(checks),
+    call_checks_(checks),
     connections_(lines),
     host_(std::move(host)),
-    calls_({host_.shards, 1, host_.layout.count, host_.lease_ms},
-           {host_.shards, host_.layout, host_.callback_timeout_ms, profile.mailbox_max,
+    calls_({host_.shard_set_name, 1, host_.layout.count, host_.lease_ms},
+           {host_.shard_set_name, host_.layout, host_.callback_timeout_ms, profile.mailbox_max,
             profile.entities.has_value()},
-           host_.process) {
+           host_.process_name) {
   if (profile.entities)
-    entities_.emplace(sim_world, rng_.fork(1), *profile.entities, checks, calls_.inbound(),
-                      worker_entities::process{host_.number, host_.run_when_active});
+    entities_.emplace(
+      sim_world, rng_.fork(1), *profile.entities, checks, calls_.inbound(),
+      worker_entities::host_process{host_.incarnation_number, host_.run_when_active});
 }
 
 void worker_calls::begin() {
-  connections_.join(host_.process, *this);
+  connections_.add_peer(host_.process_name, *this);
   schedule_next_call();
 }
 
-void worker_calls::quiesce() {
-  quiescing_ = true;
-  before_next_request_ = nullptr;
-  profile_.long_percent = profile_.no_reply_percent = 0;
-  profile_.burst_max = std::min<std::uint64_t>(profile_.burst_max, 2);
-  connections_.reconnect(*this);
+void worker_calls::stop_injecting_faults() {
+  faults_stopped_ = true;
+  pending_fault_ = nullptr;
+  profile_.slow_handler_percent = profile_.no_reply_percent = 0;
+  profile_.calls_per_burst_max = std::min<std::uint64_t>(profile_.calls_per_burst_max, 2);
+  connections_.end_isolation(*this);
   if (entities_)
-    entities_->quiesce();
-  for (const auto& each : std::exchange(unanswered_, {}))
+    entities_->stop_injecting_faults();
+  for (const auto& each : std::exchange(withheld_replies_, {}))
     run_when_active([this, each] { send_reply(each.first, each.second); });
-  profile_.pause_ms_max = std::max<std::uint64_t>(profile_.pause_ms_max, 400); // Avoids backlogs.
+  profile_.call_interval_ms_max = std::max<std::uint64_t>(profile_.call_interval_ms_max,
+                                                          400); // Avoids backlogs.
 }
 
 void worker_calls::on_process_exit() {
-  checks_.on_process_exit(host_.number, world_.now());
-  connections_.leave(*this);
+  call_checks_.on_process_exit(host_.incarnation_number, world_.now());
+  connections_.remove_peer(*this);
 }
 
 // -- shards of the process ------------------------------------------------------------------------------------------
 
 void worker_calls::drain(std::uint32_t shard, stop_reason reason, std::function<void(bool)> then) {
   calls_.inbound().drain(shard, reason, now_ms());
-  calls_.outbound().shorten_deadlines_for_drain({host_.shards, shard}, now_ms());
-  draining_[shard] = {world_.now(), std::move(then)};
+  calls_.outbound().shorten_deadlines_for_drain({host_.shard_set_name, shard}, now_ms());
+  draining_shards_[shard] = {world_.now(), std::move(then)};
 }
 
 void worker_calls::on_drained(calls::drained_shard shard) {
   if (entities_)
-    entities_->require_stopped(shard.number);
+    entities_->require_entities_stopped(shard.number);
   else
-    require(!checks_.has_running_handler(host_.number, shard.number),
-            "a shard ends after its calls", "shard", shard.number, "at", host_.number);
-  calls_.outbound().clear_drain_deadline({host_.shards, shard.number});
-  draining_.extract(shard.number).mapped().then(shard.is_graceful);
+    require(!call_checks_.has_running_handler(host_.incarnation_number, shard.number),
+            "a shard ends after its calls", "shard", shard.number, "at", host_.incarnation_number);
+  calls_.outbound().clear_drain_deadline({host_.shard_set_name, shard.number});
+  draining_shards_.extract(shard.number).mapped().on_finished(shard.is_graceful);
 }
 
 /// Only a plain handler that is still executing may delay `on_end` beyond the callback timeout.
-void worker_calls::require_in_time() const {
-  checks_.require_in_time(host_.number, host_.paused_until(), world_.now());
-  for (const auto& [shard, each] : draining_)
-    sim::require_in_time(world_.now() <= std::max(each.since, host_.paused_until())
-                                           + ms(host_.callback_timeout_ms)
-                           || (!entities_ && checks_.has_running_handler(host_.number, shard)),
-                         "a hand-off has a deadline", "shard", shard, "at", host_.process);
+void worker_calls::require_nothing_overdue() const {
+  call_checks_.require_no_overdue_calls(host_.incarnation_number, host_.paused_until(),
+                                        world_.now());
+  for (const auto& [shard, each] : draining_shards_)
+    sim::require_in_time(
+      world_.now()
+          <= std::max(each.started_at, host_.paused_until()) + ms(host_.callback_timeout_ms)
+        || (!entities_ && call_checks_.has_running_handler(host_.incarnation_number, shard)),
+      "a hand-off has a deadline", "shard", shard, "at", host_.process_name);
 }
 
 // -- effects --------------------------------------------------------------------------------------
@@ -101,11 +105,11 @@ bool worker_calls::run_once() {
   for (auto& each : todo.refusals)
     connections_.send_reply(each.caller, std::move(each.message));
   for (const auto& each : todo.completed_calls)
-    finish(each);
+    on_call_completed(each);
   for (const auto& each : todo.drained_shards)
     on_drained(each);
   for (const auto& each : todo.reachability_changes)
-    host_.report(each);
+    host_.report_reachability(each);
   return start_handlers() || !todo.calls_to_send.empty() || !todo.completed_calls.empty()
          || !todo.drained_shards.empty() || !todo.reachability_changes.empty();
 }
@@ -115,78 +119,80 @@ bool worker_calls::start_handlers() {
     return entities_->run_once();
   const bool has_calls = calls_.inbound().has_ready_calls();
   while (const auto next = calls_.inbound().next_call(now_ms()))
-    handle(*next);
+    run_call_handler(*next);
   return has_calls;
 }
 
 // -- users ----------------------------------------------------------------------------------------------------------
 
 void worker_calls::schedule_next_call() {
-  world_.time().after(ms(rng_.below(profile_.pause_ms_max + 1)) + 1, [this] {
+  world_.time().after(ms(rng_.below(profile_.call_interval_ms_max + 1)) + 1, [this] {
     run_when_active([this] {
       if (stopped_)
         return;
-      const auto key = rng_.below(std::size(called_keys));
-      for (auto left = rng_.chance(20) ? rng_.between(1, profile_.burst_max) : 1; left > 0; --left)
-        call(key, {}, nullptr);
+      const auto key = rng_.below(std::size(call_target_keys));
+      for (auto left = rng_.chance(20) ? rng_.between(1, profile_.calls_per_burst_max) : 1;
+           left > 0; --left)
+        start_shard_call(key, {}, nullptr);
       schedule_next_call();
     });
   });
 }
 
-void worker_calls::call(std::uint64_t key, std::optional<calls::calling_shard> from,
-                        continuation then) {
-  const std::string text = called_keys[key];
-  const auto at_most_ms = quiescing_ ? 10'000 : rng_.between(1, profile_.deadline_ms_max);
+void worker_calls::start_shard_call(std::uint64_t key, std::optional<calls::calling_shard> from,
+                                    continuation then) {
+  const std::string text = call_target_keys[key];
+  const auto at_most_ms = faults_stopped_ ? 10'000 : rng_.between(1, profile_.deadline_ms_max);
   calls::call_to_shard request;
   request.shard_number = host_.layout.shard_of(text);
   request.key = text;
   request.deadline_ms = now_ms() + at_most_ms;
-  const auto number = checks_.on_call_sent(host_.number, text, ms(request.deadline_ms),
-                                           world_.now());
+  const auto number = call_checks_.on_call_sent(host_.incarnation_number, text,
+                                                ms(request.deadline_ms), world_.now());
   request.input = std::to_string(number);
   request.origin_shard = from;
   const auto target_shard = request.shard_number;
   const auto id = calls_.outbound().start(std::move(request), now_ms());
   require(static_cast<bool>(id), "a process may make so few calls");
-  outgoing_.emplace(*id, outgoing_call{number, std::move(then), std::move(from), target_shard});
+  outgoing_calls_.emplace(*id,
+                          outgoing_call{number, std::move(then), std::move(from), target_shard});
 }
 
 void worker_calls::on_refused(wire::call_refused x) {
-  if (outgoing_.count(x.id) != 0)
+  if (outgoing_calls_.count(x.id) != 0)
     world_.situations().hit(situation::call_sent_again);
   calls_.outbound().on_refused(x.id, std::move(x.why), now_ms());
 }
 
-void worker_calls::finish(const calls::outbound_calls::completed_call& completed) {
-  const auto found = outgoing_.find(completed.id);
-  require(found != outgoing_.end(), "a call ends once", "process", host_.process, "call",
+void worker_calls::on_call_completed(const calls::outbound_calls::completed_call& completed) {
+  const auto found = outgoing_calls_.find(completed.id);
+  require(found != outgoing_calls_.end(), "a call ends once", "process", host_.process_name, "call",
           completed.id.value);
   const auto ended = std::move(found->second);
-  outgoing_.erase(found);
+  outgoing_calls_.erase(found);
   world_.lines().line(world_.now(), trace::nobody, "call", ended.number, " ends ",
                       completed.outcome ? "answered" : to_string(completed.outcome.error()));
   // A moving shard waits for its handlers, and accepts no call meanwhile. So a handler's call to a
   // shard that moves with it runs into the shortened timeout.
-  if (ended.from && draining_.count(ended.from->shard_number) != 0
-      && draining_.count(ended.shard) != 0)
-    checks_.allow_failure(ended.number);
+  if (ended.origin_shard && draining_shards_.count(ended.origin_shard->shard_number) != 0
+      && draining_shards_.count(ended.called_shard) != 0)
+    call_checks_.allow_failure(ended.number);
   if (!completed.outcome && completed.outcome.error().code == errc::overloaded
       && profile_.mailbox_max < limits::calls_in_flight_max)
-    checks_.allow_failure(ended.number);
-  checks_.on_call_completed(ended.number,
-                            completed.outcome
-                              ? result<std::string>{std::string{completed.outcome->view()}}
-                              : completed.outcome.error(),
-                            host_.paused_until(), world_.now());
-  if (ended.then)
-    ended.then();
+    call_checks_.allow_failure(ended.number);
+  call_checks_.on_call_completed(ended.number,
+                                 completed.outcome
+                                   ? result<std::string>{std::string{completed.outcome->view()}}
+                                   : completed.outcome.error(),
+                                 host_.paused_until(), world_.now());
+  if (ended.on_completed)
+    ended.on_completed();
 }
 
 // -- handlers -------------------------------------------------------------------------------------------------------
 
 void worker_calls::on_request(calls::caller_id sender, wire::call<calls::request> request) {
-  if (const auto fault = std::exchange(before_next_request_, nullptr)) {
+  if (const auto fault = std::exchange(pending_fault_, nullptr)) {
     fault();
     return run_when_active([this, sender, request] { on_request(sender, request); });
   }
@@ -194,42 +200,42 @@ void worker_calls::on_request(calls::caller_id sender, wire::call<calls::request
   start_handlers(); // A handler's thread may run before the participant notices an expired lease.
 }
 
-void worker_calls::handle(const calls::started_call& started) {
+void worker_calls::run_call_handler(const calls::started_call& started) {
   const auto number = sharding::parse_decimal(started.content.input.view()).value_or(0);
   world_.lines().line(world_.now(), trace::nobody, "call", number, " for ", started.content.key,
-                      " begins at ", host_.process, " shard ", started.content.shard_number,
+                      " begins at ", host_.process_name, " shard ", started.content.shard_number,
                       " token ", started.content.fencing_token.value);
-  checks_.require_may_start(started, world_.now());
-  checks_.on_handler_started(number, host_.number, started.content.shard_number,
-                             started.content.fencing_token);
+  call_checks_.require_call_may_start(started, world_.now());
+  call_checks_.on_handler_started(number, host_.incarnation_number, started.content.shard_number,
+                                  started.content.fencing_token);
   if (rng_.chance(profile_.no_reply_percent)) {
-    checks_.on_handler_returned(number);
-    unanswered_.emplace(started.id, number);
+    call_checks_.on_handler_returned(number);
+    withheld_replies_.emplace(started.id, number);
     return calls_.inbound().on_handler_returned(started.id);
   }
-  const auto lasts_ms = rng_.chance(profile_.long_percent)
-                          ? rng_.below(profile_.long_ms_max + 1)
+  const auto lasts_ms = rng_.chance(profile_.slow_handler_percent)
+                          ? rng_.below(profile_.slow_handler_ms_max + 1)
                           : rng_.below(profile_.handler_ms_max + 1);
   if (rng_.chance(profile_.release_key_early_percent))
     world_.time().after(ms(lasts_ms) / 2, [this, id = started.id, number] {
       run_when_active([this, id, number] {
-        checks_.on_key_released(number);
+        call_checks_.on_key_released(number);
         calls_.inbound().unblock_key(id);
       });
     });
   // Nested calls can form a cycle or outlast a hand-off. Both cause failures, so they are avoided
   // once the cluster has healed.
-  const auto key = rng_.below(std::size(called_keys));
-  const bool may_ask = !quiescing_
+  const auto key = rng_.below(std::size(call_target_keys));
+  const bool may_ask = !faults_stopped_
                        || (profile_.handoff_awaits_nested_calls
-                           && started.content.key < called_keys[key]);
+                           && started.content.key < call_target_keys[key]);
   const bool asks = rng_.chance(profile_.nested_call_percent) && may_ask;
   world_.time().after(
     ms(lasts_ms), [this, id = started.id, number, asks, key, shard = started.content.shard_number] {
       run_when_active([this, id, number, asks, key, shard] {
         if (asks)
-          call(key, calls::calling_shard{host_.shards, shard},
-               [this, id, number] { send_reply(id, number); });
+          start_shard_call(key, calls::calling_shard{host_.shard_set_name, shard},
+                           [this, id, number] { send_reply(id, number); });
         else
           send_reply(id, number);
       });
@@ -237,7 +243,7 @@ void worker_calls::handle(const calls::started_call& started) {
 }
 
 void worker_calls::send_reply(calls::started_call_id run, call_number number) {
-  checks_.on_handler_replied(number, world_.now());
+  call_checks_.on_handler_replied(number, world_.now());
   calls_.inbound().complete_call(run, {shared_bytes{std::to_string(number)}}, now_ms());
 }
 

@@ -21,44 +21,44 @@
 namespace quorate::sim {
 
 struct call_profile {
-  std::uint64_t pause_ms_max = 100; ///< Maximum delay between a user's calls.
+  std::uint64_t call_interval_ms_max = 100; ///< Maximum delay between a user's calls.
   std::uint64_t deadline_ms_max = 2'000;
   std::uint64_t handler_ms_max = 20;
-  std::uint64_t long_percent = 0; ///< Handlers that take up to `long_ms_max`.
-  std::uint64_t long_ms_max = 0;
+  std::uint64_t slow_handler_percent = 0; ///< Handlers that take up to `long_ms_max`.
+  std::uint64_t slow_handler_ms_max = 0;
   std::uint64_t nested_call_percent = 0; ///< Handlers that make a nested call.
   std::uint64_t release_key_early_percent = 0;
   /// The hand-off timeout is long enough for handlers to finish their nested calls.
   bool handoff_awaits_nested_calls = false;
-  std::uint64_t no_reply_percent = 0; ///< Handlers that return without a reply.
-  std::uint64_t burst_max = 1;        ///< Calls that a user makes for one key at a time.
+  std::uint64_t no_reply_percent = 0;    ///< Handlers that return without a reply.
+  std::uint64_t calls_per_burst_max = 1; ///< Calls that a user makes for one key at a time.
   std::size_t mailbox_max = limits::calls_in_flight_max;
   std::optional<entity_profile> entities; ///< If unset, plain handlers serve the calls.
 };
 
 class worker_calls final : public call_peer {
 public:
-  struct owner {
-    std::string process;
-    worker_number number = 0;
-    std::string shards; ///< The name of the set.
+  struct host_process {
+    std::string process_name;
+    worker_number incarnation_number = 0;
+    std::string shard_set_name; ///< The name of the set.
     sharding::shard_layout layout;
     std::uint64_t callback_timeout_ms = 0;
     std::uint64_t lease_ms = 0;
-    std::function<void(const calls::reachability_change&)> report;
+    std::function<void(const calls::reachability_change&)> report_reachability;
     std::function<void(std::function<void()>)> run_when_active;
     std::function<micros()> paused_until; ///< Returns the end of the process's latest pause.
   };
 
   worker_calls(world& sim_world, base::random rng, const call_profile& profile, call_checks& checks,
-               call_connections& lines, owner host);
+               call_connections& lines, host_process host);
 
   /// Starts generating calls.
   void begin();
-  void quiesce();
+  void stop_injecting_faults();
   /// Runs `fault` once, after the next call has arrived and before the process handles the call.
-  void before_next_request(std::function<void()> fault) {
-    before_next_request_ = std::move(fault);
+  void inject_before_next_request(std::function<void()> fault) {
+    pending_fault_ = std::move(fault);
   }
   /// Stops generating calls.
   void stop() noexcept {
@@ -66,7 +66,7 @@ public:
   }
   /// Returns whether no outgoing call is in flight.
   bool is_idle() const noexcept {
-    return outgoing_.empty();
+    return outgoing_calls_.empty();
   }
   /// Called when the process exits.
   void on_process_exit();
@@ -76,24 +76,24 @@ public:
 
   // -- shards of the process ----------------------------------------------------------------------------------------
 
-  void prepare(std::uint32_t shard, revision token) {
+  void prepare_shard(std::uint32_t shard, revision token) {
     calls_.inbound().prepare_shard(shard, token);
   }
-  void activate(std::uint32_t shard, revision token) {
+  void activate_shard(std::uint32_t shard, revision token) {
     calls_.inbound().activate_shard(shard, token);
   }
   /// Drains the shard, and calls `then` once none of its calls is running.
   void drain(std::uint32_t shard, stop_reason reason, std::function<void(bool)> then);
-  void lose(std::uint32_t shard) {
+  void on_shard_lost(std::uint32_t shard) {
     calls_.inbound().on_shard_lost(shard);
   }
   void stop_probing(const std::string& address) {
     calls_.outbound().stop_probing(address);
   }
-  void set_valid_until(std::uint64_t ms) {
+  void set_lease_valid_until(std::uint64_t ms) {
     calls_.inbound().set_lease_valid_until(ms);
   }
-  void on_owner(std::uint32_t shard, std::optional<calls::owner_endpoint> has) {
+  void on_owner_changed(std::uint32_t shard, std::optional<calls::owner_endpoint> has) {
     calls_.set_owner(shard, std::move(has), now_ms());
   }
 
@@ -105,7 +105,7 @@ public:
     calls_.tick(now_ms());
   }
   /// Checks that no call or hand-off is overdue.
-  void require_in_time() const;
+  void require_nothing_overdue() const;
   std::uint64_t due_ms() const {
     return std::min(calls_.due_ms(), entities_ ? entities_->due_ms() : calls::never);
   }
@@ -135,22 +135,23 @@ private:
   using continuation = std::function<void()>;
   struct outgoing_call {
     call_number number = 0;
-    continuation then;
-    std::optional<calls::calling_shard> from; ///< The shard whose handler made the call.
-    std::uint32_t shard = 0;                  ///< The shard that is called.
+    continuation on_completed;
+    std::optional<calls::calling_shard> origin_shard; ///< The shard whose handler made the call.
+    std::uint32_t called_shard = 0;                   ///< The shard that is called.
   };
 
-  struct hand_off {
-    micros since = 0;
-    std::function<void(bool)> then;
+  struct shard_hand_off {
+    micros started_at = 0;
+    std::function<void(bool)> on_finished;
   };
 
   void schedule_next_call();
-  void call(std::uint64_t key, std::optional<calls::calling_shard> from, continuation then);
-  void finish(const calls::outbound_calls::completed_call& completed);
+  void start_shard_call(std::uint64_t key, std::optional<calls::calling_shard> from,
+                        continuation then);
+  void on_call_completed(const calls::outbound_calls::completed_call& completed);
   void on_drained(calls::drained_shard shard);
   bool start_handlers();
-  void handle(const calls::started_call& started);
+  void run_call_handler(const calls::started_call& started);
   void send_reply(calls::started_call_id run, call_number number);
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;
@@ -159,18 +160,18 @@ private:
   world& world_;
   base::random rng_;
   call_profile profile_;
-  call_checks& checks_;
+  call_checks& call_checks_;
   call_connections& connections_;
-  owner host_;
-  std::function<void()> before_next_request_;
+  host_process host_;
+  std::function<void()> pending_fault_;
   calls::shard_calls calls_;
-  std::map<wire::call_id, outgoing_call> outgoing_;
-  std::map<std::uint32_t, hand_off> draining_; ///< Shards that wait for their calls.
+  std::map<wire::call_id, outgoing_call> outgoing_calls_;
+  std::map<std::uint32_t, shard_hand_off> draining_shards_; ///< Shards that wait for their calls.
   std::optional<worker_entities> entities_;
-  std::map<calls::started_call_id, call_number> unanswered_; ///< Replies withheld until the cluster
-                                                             ///< heals.
+  std::map<calls::started_call_id, call_number> withheld_replies_; ///< Replies withheld until the
+                                                                   ///< cluster heals.
   bool stopped_ = false;
-  bool quiescing_ = false;
+  bool faults_stopped_ = false;
 };
 
 } // namespace quorate::sim

@@ -21,11 +21,12 @@
 namespace quorate::sim {
 
 struct entity_profile {
-  sharding::entity_options table;
+  sharding::entity_options table_options;
   std::uint64_t handler_ms_max = 20;
   std::uint64_t quit_percent = 0; ///< The handler replies, and quits or passivates.
   // Faults, which stop when the cluster heals:
-  std::uint64_t slow_percent = 0; ///< A handler or exit handler blocks for up to twice the timeout.
+  std::uint64_t slow_handler_percent = 0; ///< A handler or exit handler blocks for up to twice the
+                                          ///< timeout.
   std::uint64_t unresponsive_percent = 0; ///< A handler defers its reply, or an exit handler
                                           ///< doesn't quit.
   std::uint64_t throw_percent = 0;        ///< A handler, or the actor's initialization, throws.
@@ -34,44 +35,45 @@ struct entity_profile {
 class worker_entities {
 public:
   using action = std::function<void()>;
-  struct process {
-    worker_number number = 0;
+  struct host_process {
+    worker_number incarnation_number = 0;
     std::function<void(action)> run_when_active;
   };
 
   worker_entities(world& in, base::random rng, const entity_profile& profile, call_checks& checks,
-                  calls::inbound_calls& inbound, process host);
+                  calls::inbound_calls& inbound, host_process host);
 
   /// Schedules a step if one is needed. Returns whether it has taken input.
   bool run_once();
   std::uint64_t due_ms() const {
-    return input_ ? sharding::never : table_.due_ms();
+    return pending_input_ ? sharding::never : entity_table_.due_ms();
   }
-  void quiesce();
+  void stop_injecting_faults();
   /// The process is about to release the shard.
-  void require_stopped(std::uint32_t shard) const;
+  void require_entities_stopped(std::uint32_t shard) const;
 
 private:
   struct actor {
     sharding::activation_id id{};
-    sharding::entity_commands::spawn identity;
+    sharding::entity_commands::spawn spawn_command;
     std::deque<sharding::entity_commands::any_command> mailbox{};
-    std::set<calls::started_call_id> promises{};
+    std::set<calls::started_call_id> unanswered_calls{};
     bool is_busy = true; ///< Stays true after the actor has terminated.
     bool is_killed = false;
     bool is_abandoned = false;
     bool has_terminated = false;
   };
 
-  void step();
-  void perform(sharding::activation_id id, sharding::entity_commands::any_command command);
+  void step_entity_table();
+  void perform_entity_command(sharding::activation_id id,
+                              sharding::entity_commands::any_command command);
   void spawn(sharding::activation_id id, const sharding::entity_commands::spawn& identity);
-  void run(actor& self);
+  void process_mailbox(actor& self);
   void handle(actor& self, const sharding::entity_commands::deliver& message);
   void handle_exit(actor& self);
   void terminate(actor& self);
-  void drop_promises(actor& self);
-  micros random_duration();
+  void fail_unanswered_calls(actor& self);
+  micros random_handler_duration();
   /// Continues the actor after a delay, unless it no longer exists.
   void run_later(const actor& self, micros delay, std::function<void(actor&)> next);
   std::uint64_t now_ms() const {
@@ -81,12 +83,12 @@ private:
   world& world_;
   base::random rng_;
   entity_profile profile_;
-  call_checks& checks_;
-  calls::inbound_calls& inbound_;
-  process host_;
-  sharding::entity_table table_;
-  std::optional<calls::entity_input> input_;
-  bool has_events_ = false;
+  call_checks& call_checks_;
+  calls::inbound_calls& inbound_calls_;
+  host_process host_;
+  sharding::entity_table entity_table_;
+  std::optional<calls::entity_input> pending_input_;
+  bool entity_table_needs_step_ = false;
   std::map<sharding::activation_id, actor> actors_;
 };
 

@@ -19,17 +19,17 @@
 namespace quorate::sim {
 
 struct job_profile {
-  std::size_t concurrency = 0;    ///< Zero: there is no queue.
-  std::uint64_t pause_ms_max = 0; ///< Maximum delay between adding two jobs.
-  std::uint64_t work_ms_max = 0;
-  std::uint64_t timeout_ms = 0;
+  std::size_t concurrency = 0;               ///< Zero: there is no queue.
+  std::uint64_t enqueue_interval_ms_max = 0; ///< Maximum delay between adding two jobs.
+  std::uint64_t job_duration_ms_max = 0;
+  std::uint64_t job_timeout_ms = 0;
   std::uint32_t crashes_max = 1'000;
-  std::uint64_t long_percent = 0; ///< Jobs that may outlast a lease.
-  std::uint64_t fail_percent = 0;
-  std::uint64_t lost_reply_percent = 0; ///< Replies that are lost permanently.
-  std::uint64_t refused_percent = 0;    ///< Results that the cluster refuses permanently.
-  std::size_t burst = 0;                ///< Size of a one-time burst of jobs from each process.
-  bool has_longest_names = false;
+  std::uint64_t long_job_percent = 0; ///< Jobs that may outlast a lease.
+  std::uint64_t job_failure_percent = 0;
+  std::uint64_t lost_reply_percent = 0;     ///< Replies that are lost permanently.
+  std::uint64_t refused_result_percent = 0; ///< Results that the cluster refuses permanently.
+  std::size_t burst_job_count = 0;          ///< Size of a one-time burst of jobs from each process.
+  bool uses_max_length_names = false;
   /// Some values and results are at their limit, and some results above it.
   bool has_large_values = false;
 };
@@ -51,27 +51,27 @@ public:
   /// Adds no more jobs, and removes the schedule.
   void quiesce() noexcept {
     quiescing_ = true;
-    profile_.long_percent = profile_.lost_reply_percent = 0;
+    profile_.long_job_percent = profile_.lost_reply_percent = 0;
   }
   /// Adds a job that occupies its worker for a long time, and soon after it a short job.
   void add_blocking_job();
 
   queues::queue_worker& queue() noexcept {
-    return queue_;
+    return queue_worker_;
   }
   /// Returns whether a request was sent.
   bool run_once(lease_id lease);
   /// Checks that the worker does not idle while a job is ready. Valid only in a healed cluster.
-  void require_not_idle();
+  void require_no_idle_with_ready_job();
 
 private:
-  void add_later();
+  void schedule_next_enqueue();
   void add_job(const std::string& kind);
-  void maintain_schedule();
-  void write(kv::txn_block block);
+  void create_or_remove_schedule();
+  void submit_txn(kv::txn_block block);
   void send(queues::queue_worker::request_id id, sharding::request request);
-  void run(const queues::queue_worker::started_job& started);
-  result<std::string> random_outcome(revision token);
+  void run_job(const queues::queue_worker::started_job& started);
+  result<std::string> random_job_outcome(revision token);
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;
   }
@@ -79,15 +79,15 @@ private:
   world& world_;
   base::random rng_;
   job_profile profile_;
-  job_checks& checks_;
+  job_checks& job_checks_;
   host host_;
   const queues::queue_keys keys_{queue_name};
-  queues::queue_worker queue_;
-  std::uint64_t first_wall_ms_;
+  queues::queue_worker queue_worker_;
+  std::uint64_t wall_clock_offset_ms_;
   bool quiescing_ = false;
   std::size_t large_jobs_left_ = 1;
   std::size_t large_results_left_ = 2;
-  std::set<std::string> refused_; ///< The encoded results of permanently refused polls.
+  std::set<std::string> refused_results_; ///< The encoded results of permanently refused polls.
   std::optional<std::uint64_t> idle_since_ms_;
 };
 

@@ -14,7 +14,7 @@ std::uint64_t worker::connect(const std::string& address) {
   const auto node = world_.index_of(address);
   if (node >= world_.size() || world_.now() < partitioned_until_[node])
     return 0;
-  const auto number = ++last_connection_;
+  const auto number = ++last_connection_number_;
   const auto made = world_.connect(
     node, rng_.fork(rng_.next()),
     [this, address](const kv::watch_notification& reply) {
@@ -30,11 +30,11 @@ std::uint64_t worker::connect(const std::string& address) {
   return number;
 }
 
-void worker::on_disconnected(const std::string& address, std::uint64_t connection) {
+void worker::on_disconnected(const std::string& address, std::uint64_t connection_id) {
   const auto found = connections_.find(address);
-  if (found != connections_.end() && found->second.number == connection)
+  if (found != connections_.end() && found->second.number == connection_id)
     connections_.erase(found);
-  caller_.on_disconnect(address, now_ms());
+  store_client_.on_disconnect(address, now_ms());
   watch_client_.on_disconnect(address, now_ms());
 }
 
@@ -63,7 +63,7 @@ void worker::partition_from_nodes(std::uint64_t nodes, micros duration) {
 void worker::partition_from_workers(micros duration) {
   world_.lines().line(world_.now(), trace::nobody, "process", name(),
                       " is cut off from others for us ", duration);
-  calls_.isolate(duration);
+  shard_calls_.isolate(duration);
 }
 
 // -- requests -------------------------------------------------------------------------------------------------------
@@ -79,7 +79,7 @@ void worker::send(const client_side::outgoing_request& request) {
                             if (number == 0
                                 || (found != connections_.end() && found->second.number == number
                                     && !found->second.is_broken))
-                              caller_.on_reply(attempt, received, now_ms());
+                              store_client_.on_reply(attempt, received, now_ms());
                           });
                         });
   };
@@ -128,7 +128,7 @@ void worker::send_to_node(std::size_t node, const client_side::request_content& 
 
 // -- watches --------------------------------------------------------------------------------------------------------
 
-void worker::watch(const std::string& address, const kv::watch_request_batch& calls) {
+void worker::send_watch_requests(const std::string& address, const kv::watch_request_batch& calls) {
   if (connect(address) != 0)
     return world_.watch(connections_.at(address).id, calls.requests);
   for (const auto& each : calls.requests)

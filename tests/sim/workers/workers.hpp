@@ -30,32 +30,32 @@ public:
 private:
   struct worker_slot {
     worker_options options;
-    worker* current = nullptr; ///< The latest incarnation.
-    std::size_t losses = 0;    ///< Number of faults that could expire its lease.
-    bool stays_down = false;   ///< The process is not restarted after healing.
+    worker* current_incarnation = nullptr; ///< The latest incarnation.
+    std::size_t lease_loss_count = 0;      ///< Number of faults that could expire its lease.
+    bool stays_down = false;               ///< The process is not restarted after healing.
   };
 
-  void start(worker_slot& slot);
-  void start_later(worker_slot& x, micros about);
+  void start_worker(worker_slot& slot);
+  void start_worker_later(worker_slot& x, micros about);
   void schedule_fault();
   void inject_fault(worker_slot& slot);
-  void lose_lease(worker_slot& slot);
+  void inject_lease_loss(worker_slot& slot);
   bool run_until(const std::function<bool()>& condition, micros timeout);
   bool all_shards_active() const;
   bool is_balanced() const;
   void require_stable_placement();
   void require_minimal_moves_on_join();
-  void require_departure(const std::vector<worker*>& leaving);
+  void require_graceful_exit(const std::vector<worker*>& leaving);
 
   world& world_;
   base::random rng_;
   worker_options options_; ///< Options common to all workers.
-  worker_environment common_;
-  shard_checks& checks_ = common_.shards;
-  std::vector<worker_slot> slots_;
-  worker_slot newcomer_; ///< Joins when everything is healed.
+  worker_environment environment_;
+  shard_checks& shard_checks_ = environment_.shard_checker;
+  std::vector<worker_slot> worker_slots_;
+  worker_slot late_joiner_; ///< Joins when everything is healed.
   std::vector<std::unique_ptr<worker>> incarnations_;
-  bool quiescing_ = false;
+  bool faults_stopped_ = false;
 };
 
 } // namespace quorate::sim
