@@ -178,12 +178,12 @@ private:
     out.accept_http2 = [this](web::server_context& server, web::http2_handoff&& handoff) {
       return std::make_shared<grpc_connection>(server, std::move(handoff), grpc_handler_);
     };
-    out.keep_streams_open = false; // The gateway decides which streams are long-lived.
+    out.reserve_slots_for_streams = false; // The gateway decides which streams are long-lived.
     out.tls = options_.tls;
     out.on_tls_failure = options_.on_tls_failure;
     out.allows_anonymous = options_.certificate_optional;
     if (options_.external_ca)
-      out.external_ca = web::external_clients{
+      out.external_ca = web::external_ca_policy{
         options_.common_name_auth, options_.anonymous_access || !options_.certificate_optional};
     for (const auto& url : options_.extra_urls)
       out.extra_listeners.push_back({without_url_scheme(url), is_plaintext_url(url)});

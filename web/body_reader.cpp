@@ -51,15 +51,15 @@ std::size_t body_reader::read_line(std::string_view bytes, std::size_t body_size
     error_status_ = 400;
     return 0;
   }
-  switch (expected_line_) {
-  case line::size:
-    read_size(text.substr(0, text.size() - 1), body_size);
+  switch (expected_framing_line_) {
+  case framing_line::size:
+    parse_chunk_size(text.substr(0, text.size() - 1), body_size);
     break;
-  case line::end_of_chunk:
+  case framing_line::end_of_chunk:
     error_status_ = text.size() == 1 ? 0 : 400;
-    expected_line_ = line::size;
+    expected_framing_line_ = framing_line::size;
     break;
-  case line::trailer: // Trailer fields are ignored.
+  case framing_line::trailer: // Trailer fields are ignored.
     is_complete_ = text.size() == 1;
     trailer_bytes_ += size;
     break;
@@ -67,7 +67,7 @@ std::size_t body_reader::read_line(std::string_view bytes, std::size_t body_size
   return error_status_ == 0 ? size : 0;
 }
 
-void body_reader::read_size(std::string_view text, std::size_t body_size) {
+void body_reader::parse_chunk_size(std::string_view text, std::size_t body_size) {
   const auto* begin = text.data();
   const auto* end = begin + text.size();
   const auto parsed = std::from_chars(begin, end, remaining_bytes_, 16);
@@ -78,7 +78,8 @@ void body_reader::read_size(std::string_view text, std::size_t body_size) {
     error_status_ = 400;
   else if (remaining_bytes_ > bytes_max_ - body_size)
     error_status_ = 413;
-  expected_line_ = remaining_bytes_ > 0 ? line::end_of_chunk : line::trailer;
+  expected_framing_line_ = remaining_bytes_ > 0 ? framing_line::end_of_chunk
+                                                : framing_line::trailer;
 }
 
 } // namespace quorate::web

@@ -33,16 +33,16 @@ public:
   }
 
 private:
-  enum class line : std::uint8_t { size, end_of_chunk, trailer };
+  enum class framing_line : std::uint8_t { size, end_of_chunk, trailer };
 
   std::size_t read_line(std::string_view bytes, std::size_t body_size);
-  void read_size(std::string_view text, std::size_t body_size);
+  void parse_chunk_size(std::string_view text, std::size_t body_size);
 
   const bool is_chunked_;
   const std::size_t bytes_max_;
   const std::size_t line_bytes_max_;
   std::uint64_t remaining_bytes_; ///< Bytes left in the current chunk, or in an unchunked body.
-  line expected_line_ = line::size;
+  framing_line expected_framing_line_ = framing_line::size;
   std::size_t trailer_bytes_ = 0;
   bool is_complete_ = false;
   int error_status_ = 0;

@@ -15,15 +15,15 @@ namespace quorate::web {
 namespace {
 
 /// The size of one read: the maximum TLS record.
-constexpr std::size_t piece_bytes = std::size_t{16} << 10;
+constexpr std::size_t io_block_bytes = std::size_t{16} << 10;
 /// Limits the encrypted buffer, so that a long body isn't in memory twice.
 constexpr std::size_t encrypted_bytes_max = std::size_t{64} << 10;
 
 /// Returns what `recv` does: the number of bytes, 0 at the end, -1 for an error.
-ssize_t read_piece(int socket, std::string& to) {
+ssize_t receive_block(int socket, std::string& to) {
   const auto before = to.size();
-  to.resize(before + piece_bytes);
-  const auto count = ::recv(socket, to.data() + before, piece_bytes, MSG_DONTWAIT);
+  to.resize(before + io_block_bytes);
+  const auto count = ::recv(socket, to.data() + before, io_block_bytes, MSG_DONTWAIT);
   to.resize(before + static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
   return count;
 }
@@ -32,61 +32,63 @@ ssize_t read_piece(int socket, std::string& to) {
 
 channel::channel(int socket, std::optional<secure_connection> secure)
   : socket_(socket),
-    secure_(std::move(secure)) {
+    tls_session_(std::move(secure)) {
   // nop
 }
 
-channel::progress channel::receive(std::string& input) {
+channel::io_progress channel::receive(std::string& input) {
   const auto before = input.size();
   std::string encrypted;
-  const auto count = read_piece(socket_, secure_ ? encrypted : input);
+  const auto count = receive_block(socket_, tls_session_ ? encrypted : input);
   if (count < 0 && !platform::is_retryable_errno(errno))
-    return progress::broken;
+    return io_progress::connection_failed;
   input_closed_ = input_closed_ || count == 0;
-  if (!secure_)
-    return count > 0 ? progress::some : progress::none;
-  if (first_byte_ == 0 && count > 0)
-    first_byte_ = encrypted.front();
+  if (!tls_session_)
+    return count > 0 ? io_progress::made_progress : io_progress::none;
+  if (first_received_byte_ == 0 && count > 0)
+    first_received_byte_ = encrypted.front();
   // If valid records precede an invalid one, the next call reports the error.
-  if (count > 0 && !secure_->received(encrypted))
-    return progress::broken;
-  if (secure_->established() && !secure_->read(input, input.max_size()))
-    return progress::broken;
-  input_closed_ = input_closed_ || secure_->closed_by_peer();
-  return input.size() > before ? progress::some : progress::none;
+  if (count > 0 && !tls_session_->received(encrypted))
+    return io_progress::connection_failed;
+  if (tls_session_->established() && !tls_session_->read(input, input.max_size()))
+    return io_progress::connection_failed;
+  input_closed_ = input_closed_ || tls_session_->closed_by_peer();
+  return input.size() > before ? io_progress::made_progress : io_progress::none;
 }
 
-bool channel::fall_back_to_plain() {
-  if (!secure_ || secure_->established() || first_byte_ < 'A' || first_byte_ > 'Z')
+bool channel::fall_back_to_plaintext() {
+  if (!tls_session_ || tls_session_->established() || first_received_byte_ < 'A'
+      || first_received_byte_ > 'Z')
     return false;
-  secure_.reset();
-  encrypted_.clear();
+  tls_session_.reset();
+  encrypted_output_.clear();
   encrypted_offset_ = 0;
   return true;
 }
 
 void channel::send(std::string bytes, on_sent callback) {
-  unsent_.push_back({std::move(bytes), std::move(callback)});
+  write_queue_.push_back({std::move(bytes), std::move(callback)});
 }
 
-channel::progress channel::flush() {
-  return secure_ ? flush_encrypted() : flush_plain();
+channel::io_progress channel::flush() {
+  return tls_session_ ? flush_encrypted() : flush_plaintext();
 }
 
-void channel::complete_first_piece() {
-  const auto callback = std::move(unsent_.front().callback);
-  unsent_.pop_front();
+void channel::complete_oldest_queued_write() {
+  const auto callback = std::move(write_queue_.front().callback);
+  write_queue_.pop_front();
   unsent_offset_ = 0;
   if (callback)
     callback(true);
 }
 
-channel::progress channel::flush_plain() {
-  auto made = progress::none;
-  while (!unsent_.empty()) {
+channel::io_progress channel::flush_plaintext() {
+  auto made = io_progress::none;
+  while (!write_queue_.empty()) {
     std::array<iovec, 8> parts{};
     std::size_t count = 0;
-    for (auto i = unsent_.begin(); i != unsent_.end() && count < parts.size(); ++i, ++count) {
+    for (auto i = write_queue_.begin(); i != write_queue_.end() && count < parts.size();
+         ++i, ++count) {
       const auto from = count == 0 ? unsent_offset_ : 0;
       parts[count] = {i->bytes.data() + from, i->bytes.size() - from};
     }
@@ -95,12 +97,12 @@ channel::progress channel::flush_plain() {
     message.msg_iovlen = count;
     const auto sent = ::sendmsg(socket_, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
     if (sent < 0)
-      return platform::is_retryable_errno(errno) ? made : progress::broken;
-    made = progress::some;
+      return platform::is_retryable_errno(errno) ? made : io_progress::connection_failed;
+    made = io_progress::made_progress;
     unsent_offset_ += static_cast<std::size_t>(sent);
-    while (!unsent_.empty() && unsent_offset_ >= unsent_.front().bytes.size()) {
-      const auto beyond = unsent_offset_ - unsent_.front().bytes.size();
-      complete_first_piece();
+    while (!write_queue_.empty() && unsent_offset_ >= write_queue_.front().bytes.size()) {
+      const auto beyond = unsent_offset_ - write_queue_.front().bytes.size();
+      complete_oldest_queued_write();
       unsent_offset_ = beyond;
     }
   }
@@ -108,59 +110,62 @@ channel::progress channel::flush_plain() {
 }
 
 /// Encrypts the next part of the output. Returns false if there is none.
-bool channel::encrypt_more() {
-  encrypted_.clear();
+bool channel::encrypt_queued_output() {
+  encrypted_output_.clear();
   encrypted_offset_ = 0;
-  secure_->take_output(encrypted_);
-  while (secure_->established() && !unsent_.empty() && encrypted_.size() < encrypted_bytes_max) {
-    auto& first = unsent_.front();
-    const auto some = std::string_view{first.bytes}.substr(unsent_offset_, piece_bytes);
-    if (!secure_->write(some))
+  tls_session_->take_output(encrypted_output_);
+  while (tls_session_->established() && !write_queue_.empty()
+         && encrypted_output_.size() < encrypted_bytes_max) {
+    auto& first = write_queue_.front();
+    const auto some = std::string_view{first.bytes}.substr(unsent_offset_, io_block_bytes);
+    if (!tls_session_->write(some))
       return false;
-    secure_->take_output(encrypted_);
+    tls_session_->take_output(encrypted_output_);
     unsent_offset_ += some.size();
     if (unsent_offset_ < first.bytes.size())
       continue;
     if (first.callback)
-      encrypted_callbacks_.push_back(std::move(first.callback));
-    unsent_.pop_front();
+      callbacks_awaiting_send_.push_back(std::move(first.callback));
+    write_queue_.pop_front();
     unsent_offset_ = 0;
   }
-  return !encrypted_.empty();
+  return !encrypted_output_.empty();
 }
 
-channel::progress channel::flush_encrypted() {
-  auto made = progress::none;
-  while (encrypted_offset_ < encrypted_.size() || encrypt_more()) {
-    const auto sent = ::send(socket_, encrypted_.data() + encrypted_offset_,
-                             encrypted_.size() - encrypted_offset_, MSG_NOSIGNAL | MSG_DONTWAIT);
+channel::io_progress channel::flush_encrypted() {
+  auto made = io_progress::none;
+  while (encrypted_offset_ < encrypted_output_.size() || encrypt_queued_output()) {
+    const auto sent = ::send(socket_, encrypted_output_.data() + encrypted_offset_,
+                             encrypted_output_.size() - encrypted_offset_,
+                             MSG_NOSIGNAL | MSG_DONTWAIT);
     if (sent < 0)
-      return platform::is_retryable_errno(errno) ? made : progress::broken;
-    made = progress::some;
+      return platform::is_retryable_errno(errno) ? made : io_progress::connection_failed;
+    made = io_progress::made_progress;
     encrypted_offset_ += static_cast<std::size_t>(sent);
-    if (encrypted_offset_ < encrypted_.size())
+    if (encrypted_offset_ < encrypted_output_.size())
       continue;
-    for (const auto& callback : std::exchange(encrypted_callbacks_, {}))
+    for (const auto& callback : std::exchange(callbacks_awaiting_send_, {}))
       callback(true);
   }
-  encrypted_ = {}; // Idle connections keep no buffer.
+  encrypted_output_ = {}; // Idle connections keep no buffer.
   encrypted_offset_ = 0;
   // Output that remains unencrypted means that TLS has failed.
-  return secure_->established() && !unsent_.empty() ? progress::broken : made;
+  return tls_session_->established() && !write_queue_.empty() ? io_progress::connection_failed
+                                                              : made;
 }
 
 void channel::shutdown_output() {
-  if (secure_) {
-    secure_->close();
+  if (tls_session_) {
+    tls_session_->close();
     flush();
   }
   ::shutdown(socket_, SHUT_WR);
 }
 
-void channel::discard() {
-  auto callbacks = std::exchange(encrypted_callbacks_, {});
-  auto unsent = std::exchange(unsent_, {});
-  encrypted_ = {};
+void channel::discard_output() {
+  auto callbacks = std::exchange(callbacks_awaiting_send_, {});
+  auto unsent = std::exchange(write_queue_, {});
+  encrypted_output_ = {};
   unsent_offset_ = encrypted_offset_ = 0;
   for (const auto& callback : callbacks)
     callback(false);

@@ -22,7 +22,7 @@ public:
   /// discarded.
   using on_sent = std::function<void(bool sent)>;
 
-  enum class progress : std::uint8_t { some, none, broken };
+  enum class io_progress : std::uint8_t { made_progress, none, connection_failed };
 
   /// Without `secure`, the connection is plaintext. The socket must be non-blocking, and the caller
   /// keeps ownership.
@@ -30,7 +30,7 @@ public:
 
   /// Appends a bounded amount of input, so that other connections aren't starved. Call `flush`
   /// afterwards, even on `none`, because TLS may have produced output.
-  progress receive(std::string& input);
+  io_progress receive(std::string& input);
   /// Returns whether the client has closed its sending side.
   bool is_input_closed() const noexcept {
     return input_closed_;
@@ -40,52 +40,52 @@ public:
   void send(std::string bytes, on_sent callback = {});
   /// Writes as much queued output as the socket accepts, and calls the callbacks of completed
   /// writes.
-  progress flush();
+  io_progress flush();
   bool has_output() const noexcept {
-    return !unsent_.empty() || encrypted_offset_ < encrypted_.size();
+    return !write_queue_.empty() || encrypted_offset_ < encrypted_output_.size();
   }
 
   /// Shuts down the sending side. Call only after all output is flushed.
   void shutdown_output();
   /// Discards all queued output, and calls its callbacks with false.
-  void discard();
+  void discard_output();
 
   /// Returns null if the connection is plaintext, or the TLS handshake isn't complete.
-  const secure_connection* secure() const noexcept {
-    return secure_ && secure_->established() ? &*secure_ : nullptr;
+  const secure_connection* tls_session() const noexcept {
+    return tls_session_ && tls_session_->established() ? &*tls_session_ : nullptr;
   }
   /// Returns whether application data can be exchanged, which is always true without TLS.
   bool is_established() const noexcept {
-    return !secure_ || secure_->established();
+    return !tls_session_ || tls_session_->established();
   }
   /// Returns whether a TLS handshake is in progress.
   bool is_handshaking() const noexcept {
-    return !is_established() && first_byte_ != 0;
+    return !is_established() && first_received_byte_ != 0;
   }
   /// Call after `receive` has failed. If the client sent plaintext HTTP to a TLS port, switches to
   /// plaintext so that an error response can be sent, and returns true.
-  bool fall_back_to_plain();
+  bool fall_back_to_plaintext();
 
 private:
-  struct piece {
+  struct queued_write {
     std::string bytes;
     on_sent callback;
   };
 
-  progress flush_plain();
-  progress flush_encrypted();
-  bool encrypt_more();
-  void complete_first_piece();
+  io_progress flush_plaintext();
+  io_progress flush_encrypted();
+  bool encrypt_queued_output();
+  void complete_oldest_queued_write();
 
   const int socket_;
-  std::optional<secure_connection> secure_;
-  std::list<piece> unsent_;       ///< Queued output, before encryption.
-  std::size_t unsent_offset_ = 0; ///< Bytes of the first piece that are already consumed.
-  std::string encrypted_;         ///< Encrypted output that isn't completely sent.
+  std::optional<secure_connection> tls_session_;
+  std::list<queued_write> write_queue_; ///< Queued output, before encryption.
+  std::size_t unsent_offset_ = 0;       ///< Bytes of the first piece that are already consumed.
+  std::string encrypted_output_;        ///< Encrypted output that isn't completely sent.
   std::size_t encrypted_offset_ = 0;
   /// Callbacks of the pieces that end within `encrypted_`.
-  std::list<on_sent> encrypted_callbacks_;
-  char first_byte_ = 0; ///< The client's first byte; 0 until it arrives.
+  std::list<on_sent> callbacks_awaiting_send_;
+  char first_received_byte_ = 0; ///< The client's first byte; 0 until it arrives.
   bool input_closed_ = false;
 };
 

@@ -55,7 +55,7 @@ void connection::on_timeout() {
   // An idle keep-alive connection that has had a response doesn't count as timed out.
   if (state() != connection_state::closing
       && (state() != connection_state::idle || request_number_ == 0))
-    ++context_.timed_out;
+    ++context_.timed_out_connections;
   close();
 }
 
@@ -67,8 +67,8 @@ void connection::close() {
   context_.connections.remove(*this);
   deadline_.clear();
   socket_.close();
-  channel_.discard();
-  if (is_handling())
+  channel_.discard_output();
+  if (is_handling_request())
     report_disconnect();
 }
 
@@ -81,7 +81,7 @@ void connection::report_disconnect() {
 // -- waiting
 
 void connection::wait_to_read() {
-  const bool has_room = (!is_handling() && state() != connection_state::writing)
+  const bool has_room = (!is_handling_request() && state() != connection_state::writing)
                         || input_.size() < pipelined_bytes_max;
   if (!is_closed_ && !channel_.is_input_closed() && has_room)
     socket_.when_readable([me = self()] { me->read_available(); });
@@ -101,7 +101,7 @@ void connection::wait_to_write() {
 void connection::read_available() {
   if (is_closed_)
     return;
-  if (!is_http1_ && !channel_.secure() && channel_.is_established()) {
+  if (!is_http1_ && !channel_.tls_session() && channel_.is_established()) {
     const auto protocol = context_.options.accept_http2 ? detect_protocol(socket_.get())
                                                         : client_protocol::http_1;
     if (protocol == client_protocol::http_2)
@@ -115,15 +115,15 @@ void connection::read_available() {
 
 void connection::receive() {
   const auto progress = channel_.receive(input_);
-  if (progress == channel::progress::broken) {
-    if (channel_.fall_back_to_plain())
-      return refuse(400,
-                    "This port uses TLS: connect by https, with a certificate of the cluster.");
+  if (progress == channel::io_progress::connection_failed) {
+    if (channel_.fall_back_to_plaintext())
+      return send_error_and_close(
+        400, "This port uses TLS: connect by https, with a certificate of the cluster.");
     channel_.flush(); // TLS may have an alert for the client.
     return close();
   }
-  if (!is_http1_ && channel_.secure() != nullptr) {
-    if (channel_.secure()->protocol() == "h2")
+  if (!is_http1_ && channel_.tls_session() != nullptr) {
+    if (channel_.tls_session()->protocol() == "h2")
       return hand_off_http2();
     is_http1_ = true;
     context_.connections.set_state(*this, connection_state::idle);
@@ -142,7 +142,7 @@ void connection::process_input() {
     read_request();
   if (is_closed_ || !channel_.is_input_closed())
     return;
-  if (is_handling())
+  if (is_handling_request())
     report_disconnect();
   else if (state() != connection_state::writing)
     close();
@@ -178,9 +178,9 @@ void connection::read_request() {
   case request_reader::progress::complete:
     return dispatch_request();
   case request_reader::progress::invalid:
-    return refuse(reader_->status(), reader_->error_message());
+    return send_error_and_close(reader_->error_status(), reader_->error_message());
   case request_reader::progress::incomplete:
-    if (reader_->needs_continue())
+    if (reader_->should_send_100_continue())
       channel_.send("HTTP/1.1 100 Continue\r\n\r\n");
   }
 }
@@ -188,14 +188,15 @@ void connection::read_request() {
 void connection::dispatch_request() {
   ++request_number_;
   keeps_alive_ = reader_->keeps_alive() && context_.options.limits.idle_timeout.count() > 0;
-  framing_ = reader_->supports_chunks() ? body_framing::by_chunks : body_framing::by_closing;
+  framing_ = reader_->supports_chunks() ? body_framing::by_chunks
+                                        : body_framing::by_connection_close;
   auto request = reader_->take_request();
   reader_.reset();
-  wants_body_ = request.method != "HEAD";
+  sends_response_body_ = request.method != "HEAD";
   is_streaming_ = false;
   is_disconnected_ = false;
-  if (const auto* secure = channel_.secure(); secure != nullptr)
-    request.from = peer_of(secure->peer(), context_.options.external_ca);
+  if (const auto* secure = channel_.tls_session(); secure != nullptr)
+    request.from = peer_from_certificate(secure->peer(), context_.options.external_ca);
   set_state(connection_state::handling, no_timeout);
   try {
     context_.options.on_request(
@@ -207,33 +208,33 @@ void connection::dispatch_request() {
 
 // -- output
 
-void connection::refuse(int status, const std::string& message) {
+void connection::send_error_and_close(int status, const std::string& message) {
   // `message` may belong to the reader.
   auto response = context_.make_error_response(status, message);
   ++request_number_;
   is_http1_ = true;
   reader_.reset();
   keeps_alive_ = false;
-  wants_body_ = true;
+  sends_response_body_ = true;
   context_.connections.set_state(*this, connection_state::handling);
   is_streaming_ = false;
   respond(request_number_, std::move(response));
 }
 
 /// If no slot is available, the connection is closed after the current response.
-bool connection::try_keep_open(std::uint64_t number) {
-  const bool is_kept = !is_closed_ && number == request_number_ && is_handling()
-                       && context_.connections.try_keep_open(*this);
+bool connection::try_reserve_long_lived_slot(std::uint64_t number) {
+  const bool is_kept = !is_closed_ && number == request_number_ && is_handling_request()
+                       && context_.connections.try_reserve_long_lived_slot(*this);
   keeps_alive_ = keeps_alive_ && is_kept;
   return is_kept;
 }
 
 void connection::respond(std::uint64_t number, response whole) {
-  if (is_closed_ || number != request_number_ || !is_handling() || is_streaming_)
+  if (is_closed_ || number != request_number_ || !is_handling_request() || is_streaming_)
     return;
   channel_.send(
     format_response_head(whole, body_framing::by_length, whole.body.size(), keeps_alive_));
-  if (wants_body_ && has_body(whole.status) && !whole.body.empty())
+  if (sends_response_body_ && status_allows_body(whole.status) && !whole.body.empty())
     channel_.send(std::move(whole.body));
   on_disconnect_.clear();
   set_state(connection_state::writing, context_.options.limits.write_timeout);
@@ -241,24 +242,24 @@ void connection::respond(std::uint64_t number, response whole) {
 }
 
 void connection::begin_stream(std::uint64_t number, response first) {
-  if (is_closed_ || number != request_number_ || !is_handling() || is_streaming_)
+  if (is_closed_ || number != request_number_ || !is_handling_request() || is_streaming_)
     return;
-  if (context_.options.keep_streams_open && !try_keep_open(number)) {
+  if (context_.options.reserve_slots_for_streams && !try_reserve_long_lived_slot(number)) {
     report_disconnect(); // Makes the handler abandon the request.
     return respond(number, context_.make_error_response(503, connection_limit_message));
   }
   is_streaming_ = true;
-  wants_body_ = wants_body_ && has_body(first.status);
-  keeps_alive_ = keeps_alive_ && (framing_ == body_framing::by_chunks || !wants_body_);
+  sends_response_body_ = sends_response_body_ && status_allows_body(first.status);
+  keeps_alive_ = keeps_alive_ && (framing_ == body_framing::by_chunks || !sends_response_body_);
   channel_.send(format_response_head(first, framing_, 0, keeps_alive_));
   send_chunk(number, std::move(first.body), {});
 }
 
 void connection::send_chunk(std::uint64_t number, std::string chunk, channel::on_sent callback) {
-  const bool is_expected = !is_closed_ && number == request_number_ && is_handling()
+  const bool is_expected = !is_closed_ && number == request_number_ && is_handling_request()
                            && is_streaming_;
   // An empty chunk would end the body.
-  if (is_expected && wants_body_ && !chunk.empty()) {
+  if (is_expected && sends_response_body_ && !chunk.empty()) {
     channel_.send(framing_ == body_framing::by_chunks ? encode_chunk(chunk) : std::move(chunk),
                   std::move(callback));
     callback = {};
@@ -270,17 +271,17 @@ void connection::send_chunk(std::uint64_t number, std::string chunk, channel::on
 }
 
 void connection::end_stream(std::uint64_t number) {
-  if (is_closed_ || number != request_number_ || !is_handling() || !is_streaming_)
+  if (is_closed_ || number != request_number_ || !is_handling_request() || !is_streaming_)
     return;
-  if (wants_body_ && framing_ == body_framing::by_chunks)
+  if (sends_response_body_ && framing_ == body_framing::by_chunks)
     channel_.send(encode_chunk({}));
   on_disconnect_.clear();
   set_state(connection_state::writing, context_.options.limits.write_timeout);
   flush();
 }
 
-void connection::abandon(std::uint64_t number) {
-  if (is_closed_ || number != request_number_ || !is_handling())
+void connection::abandon_request(std::uint64_t number) {
+  if (is_closed_ || number != request_number_ || !is_handling_request())
     return;
   on_disconnect_.clear();
   if (is_streaming_)
@@ -294,7 +295,7 @@ void connection::on_disconnect(std::uint64_t number, std::function<void()> callb
     return;
   if (is_disconnected_)
     callback();
-  else if (is_handling())
+  else if (is_handling_request())
     on_disconnect_.push_back(std::move(callback));
 }
 
@@ -303,23 +304,23 @@ void connection::flush() {
   const auto progress = channel_.flush();
   if (is_closed_)
     return;
-  if (progress == channel::progress::broken)
+  if (progress == channel::io_progress::connection_failed)
     return close();
   if (channel_.has_output()) {
     // Write progress restarts the write timeout.
-    if ((is_handling() || state() == connection_state::writing)
-        && (progress == channel::progress::some || !socket_.has_pending_write_wait()))
+    if ((is_handling_request() || state() == connection_state::writing)
+        && (progress == channel::io_progress::made_progress || !socket_.has_pending_write_wait()))
       set_state(state(), context_.options.limits.write_timeout);
     return wait_to_write();
   }
   if (state() == connection_state::writing)
     on_response_sent();
-  else if (is_handling() && had_output)
+  else if (is_handling_request() && had_output)
     deadline_.clear();
 }
 
 void connection::on_response_sent() {
-  ++context_.answered;
+  ++context_.responses_sent;
   if (!keeps_alive_)
     return begin_close();
   set_state(connection_state::idle, context_.options.limits.idle_timeout);

@@ -32,20 +32,20 @@ public:
 
   // `exchange` calls these methods to respond to request `number`. Late or repeated calls do
   // nothing.
-  bool try_keep_open(std::uint64_t number);
+  bool try_reserve_long_lived_slot(std::uint64_t number);
   void respond(std::uint64_t number, response whole);
   void begin_stream(std::uint64_t number, response first);
   void send_chunk(std::uint64_t number, std::string chunk, channel::on_sent callback);
   void end_stream(std::uint64_t number);
-  void abandon(std::uint64_t number);
+  void abandon_request(std::uint64_t number);
   void on_disconnect(std::uint64_t number, std::function<void()> callback);
 
 private:
   std::shared_ptr<connection> self();
   void set_state(connection_state state, std::chrono::milliseconds timeout);
   /// Returns whether a request has been dispatched, and its response isn't complete yet.
-  bool is_handling() const noexcept {
-    return state() == connection_state::handling || state() == connection_state::kept_open;
+  bool is_handling_request() const noexcept {
+    return state() == connection_state::handling || state() == connection_state::long_lived;
   }
   void on_timeout();
   void wait_to_read();
@@ -56,7 +56,7 @@ private:
   void process_input();
   void read_request();
   void dispatch_request();
-  void refuse(int status, const std::string& message);
+  void send_error_and_close(int status, const std::string& message);
   void flush();
   void on_response_sent();
   void begin_close();
@@ -74,7 +74,7 @@ private:
   std::optional<request_reader> reader_;
   std::uint64_t request_number_ = 0;
   bool keeps_alive_ = false;
-  bool wants_body_ = true; ///< False for HEAD.
+  bool sends_response_body_ = true; ///< False for HEAD.
   body_framing framing_ = body_framing::by_length;
   bool is_streaming_ = false;    ///< A streaming response has started.
   bool is_disconnected_ = false; ///< The client disconnected before the response was complete.

@@ -20,7 +20,7 @@ enum class connection_state : std::uint8_t {
   handshaking, ///< In the TLS handshake. Evicted only if the handshake is slow.
   writing,     ///< The response is complete, but not fully sent.
   handling,    ///< A handler is working on the request. Never evicted.
-  kept_open    ///< Like `handling`, for a long-lived request such as a stream.
+  long_lived   ///< Like `handling`, for a long-lived request such as a stream.
 };
 
 /// The interface of a connection for `connection_table`. The table and the connection's pending
@@ -43,10 +43,10 @@ public:
 
 private:
   friend class connection_table;
-  std::list<std::shared_ptr<connection_base>>::iterator position_;
+  std::list<std::shared_ptr<connection_base>>::iterator list_position_;
   connection_state state_ = connection_state::idle;
-  std::chrono::steady_clock::time_point state_since_;
-  bool is_listed_ = false;
+  std::chrono::steady_clock::time_point state_entered_at_;
+  bool is_in_table_ = false;
 };
 
 /// The connections of one port. Some slots are reserved for short requests, so that long-lived
@@ -74,7 +74,7 @@ public:
   /// connection can be evicted.
   bool evict_one(connection_state last = connection_state::writing);
   /// Reserves a slot for a long-lived request. Returns false if no such slot is free.
-  bool try_keep_open(connection_base& connection);
+  bool try_reserve_long_lived_slot(connection_base& connection);
 
   /// Call once per second. Moves slow requests to long-lived slots, and closes connections if the
   /// process has run out of slots.
@@ -85,18 +85,18 @@ public:
 private:
   using connection_list = std::list<std::shared_ptr<connection_base>>;
 
-  connection_list& list_of(connection_state state) {
-    return lists_[static_cast<std::size_t>(state)];
+  connection_list& connections_in_state(connection_state state) {
+    return connections_by_state_[static_cast<std::size_t>(state)];
   }
-  std::size_t kept_open_count() const noexcept {
-    return lists_[static_cast<std::size_t>(connection_state::kept_open)].size();
+  std::size_t long_lived_count() const noexcept {
+    return connections_by_state_[static_cast<std::size_t>(connection_state::long_lived)].size();
   }
   bool reserve_slots(std::size_t total, std::size_t kept_open);
-  static bool remains_in_state(connection_base& connection, connection_state state);
+  static bool read_input_and_recheck_state(connection_base& connection, connection_state state);
 
   const std::size_t connections_max_;
-  port_places slots_{port_use::other};
-  std::array<connection_list, 7> lists_; ///< Indexed by state.
+  port_places connection_slots_{port_use::other};
+  std::array<connection_list, 7> connections_by_state_; ///< Indexed by state.
   std::size_t size_ = 0;
 };
 

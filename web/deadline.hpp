@@ -38,7 +38,7 @@ private:
   void start_timer() {
     timer_expires_at_ = expires_at_;
     timer_.expires_at(expires_at_);
-    timer_.async_wait([this, alive = std::weak_ptr<bool>{alive_}](const auto& problem) {
+    timer_.async_wait([this, alive = std::weak_ptr<bool>{lifetime_token_}](const auto& problem) {
       if (problem || alive.expired())
         return;
       timer_expires_at_ = clock::time_point::max();
@@ -54,7 +54,7 @@ private:
 
   boost::asio::steady_timer timer_;
   const std::function<void()> on_expiry_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  const std::shared_ptr<bool> lifetime_token_ = std::make_shared<bool>();
   clock::time_point expires_at_ = clock::time_point::max();
   clock::time_point timer_expires_at_ = clock::time_point::max();
 };

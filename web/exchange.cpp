@@ -17,20 +17,20 @@ exchange::exchange(std::shared_ptr<task_queue> tasks, std::weak_ptr<web::connect
 }
 
 exchange::~exchange() {
-  if (!complete_)
+  if (!is_response_complete_)
     tasks_->post([to = connection_, number = request_number_] {
       if (const auto open = to.lock())
-        open->abandon(number);
+        open->abandon_request(number);
     });
 }
 
-bool exchange::try_keep_open() {
+bool exchange::try_reserve_long_lived_slot() {
   const auto open = connection_.lock();
-  return open && open->try_keep_open(request_number_);
+  return open && open->try_reserve_long_lived_slot(request_number_);
 }
 
 void exchange::respond(response whole) {
-  complete_ = true;
+  is_response_complete_ = true;
   tasks_->post([to = connection_, number = request_number_, whole = std::move(whole)]() mutable {
     if (const auto open = to.lock())
       open->respond(number, std::move(whole));
@@ -55,7 +55,7 @@ void exchange::send_chunk(std::string chunk, std::function<void(bool sent)> on_s
 }
 
 void exchange::end_stream() {
-  complete_ = true;
+  is_response_complete_ = true;
   tasks_->post([to = connection_, number = request_number_] {
     if (const auto open = to.lock())
       open->end_stream(number);
@@ -63,7 +63,7 @@ void exchange::end_stream() {
 }
 
 void exchange::on_disconnect(std::function<void()> callback) {
-  if (complete_)
+  if (is_response_complete_)
     return;
   tasks_->post(
     [to = connection_, number = request_number_, callback = std::move(callback)]() mutable {

@@ -51,7 +51,7 @@ public:
 
   /// Reserves a slot for a long-lived request. Returns false if no such slot is free. Call only
   /// from `server_options::on_request`.
-  bool try_keep_open();
+  bool try_reserve_long_lived_slot();
 
   void respond(response whole);
 
@@ -72,7 +72,7 @@ private:
   const std::weak_ptr<web::connection> connection_;
   const std::uint64_t request_number_;
   const web::request request_;
-  std::atomic<bool> complete_{false};
+  std::atomic<bool> is_response_complete_{false};
 };
 
 using exchange_ptr = std::shared_ptr<exchange>;

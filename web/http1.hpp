@@ -31,10 +31,10 @@ public:
   progress state() const noexcept;
 
   /// Returns true, once, if the client waits for `100 Continue` before it sends the body.
-  bool needs_continue();
+  bool should_send_100_continue();
 
   // The HTTP status and the message for an invalid request.
-  int status() const noexcept;
+  int error_status() const noexcept;
   const std::string& error_message() const noexcept;
 
   /// Moves out the request as parsed so far. Call at most once.
@@ -51,14 +51,14 @@ private:
 };
 
 /// How a client recognizes the end of a body.
-enum class body_framing : std::uint8_t { by_length, by_chunks, by_closing };
+enum class body_framing : std::uint8_t { by_length, by_chunks, by_connection_close };
 
 /// Formats the status line and headers. `body_bytes` is only used with `by_length`.
 std::string format_response_head(const response& reply, body_framing framing,
                                  std::size_t body_bytes, bool keeps_alive);
 
 /// Returns whether responses with this status may have a body.
-bool has_body(int status) noexcept;
+bool status_allows_body(int status) noexcept;
 
 /// Encodes one HTTP chunk. An empty chunk terminates the body.
 std::string encode_chunk(std::string_view bytes);

@@ -9,7 +9,7 @@ namespace quorate::web {
 namespace {
 
 /// The capacity of the login cache; more than one node has HTTP users in practice.
-constexpr std::size_t logins_max = 256;
+constexpr std::size_t login_cache_capacity = 256;
 
 response access_error_response(const error& failure) {
   const bool is_unauthenticated = kind_of(failure.code) == error_kind::unauthorised
@@ -71,7 +71,7 @@ result<principal> http_authorizer::log_in(const std::string& authorization) {
   if (!identity)
     return identity;
   const std::lock_guard guard{mutex_};
-  if (login_cache_.size() >= logins_max)
+  if (login_cache_.size() >= login_cache_capacity)
     login_cache_.clear();
   login_cache_.emplace(authorization, *identity);
   return identity;

@@ -12,44 +12,44 @@ namespace quorate::web {
 /// The identity in a client's certificate (docs/security.md). On plaintext connections, every
 /// client has an operator's permissions.
 struct peer {
-  bool secure = false; ///< The client presented a valid certificate.
+  bool has_valid_certificate = false; ///< The client presented a valid certificate.
   certificate_role role = certificate_role::operator_;
   std::string name; ///< The name in the certificate.
   /// A client of an external CA, or an anonymous client that such a port admits. As in etcd, it has
   /// full access while auth is disabled.
-  bool external = false;
+  bool uses_external_ca = false;
 };
 
 /// How a port with certificates of an external CA treats its clients.
-struct external_clients {
+struct external_ca_policy {
   bool common_name_is_user = false;
   /// Clients without a common name have access while auth is disabled.
-  bool admit_unnamed = false;
+  bool allow_without_common_name = false;
 };
 
 /// Returns the identity of a TLS client.
-inline peer peer_of(const certificate_owner& owner,
-                    const std::optional<external_clients>& external = {}) {
+inline peer peer_from_certificate(const certificate_owner& owner,
+                                  const std::optional<external_ca_policy>& external = {}) {
   const bool is_named = !owner.name.empty();
   if (!external)
     return {is_named, owner.role, owner.name};
   const bool is_user = is_named && external->common_name_is_user;
   return {is_user, certificate_role::client, is_user ? owner.name : std::string{},
-          is_named || external->admit_unnamed};
+          is_named || external->allow_without_common_name};
 }
 
 /// Returns the client's principal for authorization. A password or a token may override it.
 inline principal principal_of(const peer& client) {
   const bool is_client = client.role == certificate_role::client;
-  if (!client.secure)
-    return {proof::none, {}, 0, is_client && !client.external};
+  if (!client.has_valid_certificate)
+    return {proof::none, {}, 0, is_client && !client.uses_external_ca};
   return is_client ? principal{proof::certificate, client.name, 0, false} : principal{};
 }
 
 /// Returns whether the client may run operator requests, such as membership changes and leadership
 /// transfers. Nodes may, too.
 inline bool has_operator_access(const peer& client) noexcept {
-  return client.role != certificate_role::client || client.external;
+  return client.role != certificate_role::client || client.uses_external_ca;
 }
 
 } // namespace quorate::web

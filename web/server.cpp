@@ -26,9 +26,9 @@ namespace {
 constexpr int accept_batch_max = 64;
 
 /// The backoff when the process has run out of file descriptors.
-constexpr std::chrono::milliseconds no_descriptors_backoff{100};
+constexpr std::chrono::milliseconds accept_backoff_without_fds{100};
 /// The backoff when all slots are taken by requests that are being handled.
-constexpr std::chrono::milliseconds no_slots_backoff{20};
+constexpr std::chrono::milliseconds accept_backoff_when_full{20};
 /// The delay before evicting a connection: the requests of recent connections may be in transit, or
 /// a connection may close by itself.
 constexpr std::chrono::milliseconds eviction_delay{1};
@@ -83,7 +83,7 @@ public:
     tasks_->post([this] {
       for (auto& source : listeners_) {
         source.socket.close();
-        source.next.close();
+        source.waiting_connection.close();
       }
       context_.connections.close_all();
       tasks_->close();
@@ -99,21 +99,22 @@ public:
     return endpoint_.port;
   }
   server_counts counts() const {
-    return {context_.accepted, context_.answered, context_.timed_out, context_.crowded_out};
+    return {context_.accepted_connections, context_.responses_sent, context_.timed_out_connections,
+            context_.evicted_connections};
   }
 
 private:
   struct listener {
     listener(state& owner, int descriptor, bool is_plaintext)
       : socket(owner.loop_, descriptor),
-        timer(owner.loop_, [this, &owner] { owner.accept_all(*this); }),
+        timer(owner.loop_, [this, &owner] { owner.accept_pending_connections(*this); }),
         plaintext(is_plaintext) {
       // nop
     }
 
     boost::asio::posix::stream_descriptor socket;
-    platform::descriptor next; ///< An accepted connection that waits for a slot.
-    bool has_waited = false;   ///< `eviction_delay` has already passed for `next`.
+    platform::descriptor waiting_connection; ///< An accepted connection that waits for a slot.
+    bool eviction_delay_elapsed = false;     ///< `eviction_delay` has already passed for `next`.
     deadline timer;
     const bool plaintext;
   };
@@ -121,48 +122,48 @@ private:
   void wait_for_clients(listener& source) {
     source.socket.async_wait(source.socket.wait_read, [this, &source](const auto& problem) {
       if (!problem)
-        accept_all(source);
+        accept_pending_connections(source);
     });
   }
 
-  void accept_all(listener& source) {
+  void accept_pending_connections(listener& source) {
     for (int i = 0; i < accept_batch_max; ++i) {
-      if (!source.next.is_open()) {
+      if (!source.waiting_connection.is_open()) {
         auto accepted = platform::accept_connection(source.socket.native_handle());
         if (!accepted) // An immediate retry would spin.
-          return source.timer.set(no_descriptors_backoff);
+          return source.timer.set(accept_backoff_without_fds);
         if (!accepted->is_open())
           break;
-        source.next = std::move(*accepted);
-        platform::enable_dead_peer_detection(source.next.get());
-        ++context_.accepted;
+        source.waiting_connection = std::move(*accepted);
+        platform::enable_dead_peer_detection(source.waiting_connection.get());
+        ++context_.accepted_connections;
       }
-      if (const auto backoff = free_slot_for_next(source); backoff.count() > 0)
+      if (const auto backoff = make_room_for_connection(source); backoff.count() > 0)
         return source.timer.set(backoff); // Other clients wait in the listen backlog.
-      if (source.next.is_open())
-        accept(std::exchange(source.next, {}), source.plaintext);
+      if (source.waiting_connection.is_open())
+        accept(std::exchange(source.waiting_connection, {}), source.plaintext);
     }
     wait_for_clients(source);
   }
 
   /// Returns how long the accepted connection must wait for a slot, or zero. Closes that connection
   /// if the port is at `connections_max` and nothing can be evicted.
-  std::chrono::milliseconds free_slot_for_next(listener& source) {
+  std::chrono::milliseconds make_room_for_connection(listener& source) {
     auto& connections = context_.connections;
     if (connections.has_capacity())
       return {};
-    const bool has_waited = std::exchange(source.has_waited, false);
+    const bool has_waited = std::exchange(source.eviction_delay_elapsed, false);
     const bool evicted = connections.evict_one(has_waited ? connection_state::writing
                                                           : connection_state::closing);
     if (!evicted && !has_waited) {
-      source.has_waited = true;
+      source.eviction_delay_elapsed = true;
       return eviction_delay;
     }
     if (!evicted && connections.size() < context_.options.limits.connections_max)
-      return no_slots_backoff;
+      return accept_backoff_when_full;
     if (!evicted)
-      source.next.close();
-    ++context_.crowded_out;
+      source.waiting_connection.close();
+    ++context_.evicted_connections;
     return {};
   }
 
@@ -188,7 +189,7 @@ private:
 
   void report_tls_failure() {
     const auto failure = tls_->failure();
-    const bool is_new = std::exchange(tls_failure_, failure.message) != failure.message;
+    const bool is_new = std::exchange(last_tls_error_, failure.message) != failure.message;
     if (is_new && failure.code != errc::none && context_.options.on_tls_failure)
       context_.options.on_tls_failure(failure);
   }
@@ -196,7 +197,7 @@ private:
   const endpoint endpoint_;
   const std::string address_;
   const std::optional<secure_server> tls_;
-  std::string tls_failure_; ///< The message that was reported last.
+  std::string last_tls_error_; ///< The message that was reported last.
   boost::asio::io_context loop_{1};
   const std::shared_ptr<task_queue> tasks_;
   server_context context_;

@@ -71,14 +71,14 @@ struct server_options {
   std::function<std::shared_ptr<connection_base>(server_context&, http2_handoff&&)> accept_http2;
   /// If true, each streaming response reserves a long-lived slot, or is refused with status 503.
   /// Otherwise `on_request` must call `exchange::try_keep_open` where needed.
-  bool keep_streams_open = true;
+  bool reserve_slots_for_streams = true;
   /// A node's TLS files; clients must present a certificate of its cluster. Clients that offer both
   /// HTTP/1.1 and `h2` get HTTP/1.1. Without files, connections are plaintext.
   tls_options tls;
   /// Also accepts TLS clients that present no certificate.
   bool allows_anonymous = false;
   /// If set, `tls` has certificates of any CA instead of those of a node.
-  std::optional<external_clients> external_ca;
+  std::optional<external_ca_policy> external_ca;
   /// Further listen addresses, which share the limits.
   std::vector<extra_listener> extra_listeners;
   /// Called on the server's thread when changed TLS files are unusable, once for each cause.

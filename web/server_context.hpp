@@ -22,10 +22,10 @@ struct server_context {
   const std::shared_ptr<task_queue> tasks;
   connection_table connections{options.limits.connections_max};
 
-  std::atomic<std::uint64_t> accepted{0};
-  std::atomic<std::uint64_t> answered{0};
-  std::atomic<std::uint64_t> timed_out{0};
-  std::atomic<std::uint64_t> crowded_out{0};
+  std::atomic<std::uint64_t> accepted_connections{0};
+  std::atomic<std::uint64_t> responses_sent{0};
+  std::atomic<std::uint64_t> timed_out_connections{0};
+  std::atomic<std::uint64_t> evicted_connections{0};
 
   /// Builds the response to a request that the server itself refuses.
   response make_error_response(int status, const std::string& message) const {

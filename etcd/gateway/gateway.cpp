@@ -172,7 +172,7 @@ void gateway::add_stream(const char*, const char* path,
     Request request;
     if (const auto read = read_json(exchange->request().body, request); !read)
       return respond_with_error(exchange, read);
-    if (is_long_lived<Request> && !exchange->try_keep_open())
+    if (is_long_lived<Request> && !exchange->try_reserve_long_lived_slot())
       return respond_with_error(exchange, too_many_streams_error());
     const auto make = [&](ready_callback on_ready) {
       return admitted_stream<Request, Response>::open(service_, method, credentials_of(*exchange),

@@ -33,8 +33,8 @@ std::shared_ptr<grpc_connection> grpc_connection::self() {
 
 std::shared_ptr<grpc_listener> grpc_connection::start_rpc(std::int32_t stream_id,
                                                           grpc_request request) {
-  if (const auto* secure = channel_.secure(); secure != nullptr)
-    request.sender = web::peer_of(secure->peer(), server_.options.external_ca);
+  if (const auto* secure = channel_.tls_session(); secure != nullptr)
+    request.sender = web::peer_from_certificate(secure->peer(), server_.options.external_ca);
   return on_rpc_(
     std::make_shared<grpc_exchange>(server_.tasks, self(), stream_id, std::move(request)));
 }
@@ -46,7 +46,7 @@ void grpc_connection::read_available() {
   if (!socket_.is_open()) // The OS refused to poll another socket.
     return close();
   auto received = std::exchange(initial_input_, {});
-  if (channel_.receive(received) == web::channel::progress::broken) {
+  if (channel_.receive(received) == web::channel::io_progress::connection_failed) {
     channel_.flush(); // Sends any pending TLS alert.
     return close();
   }
@@ -59,7 +59,7 @@ void grpc_connection::read_available() {
 }
 
 bool grpc_connection::try_reserve_long_lived_slot() {
-  long_lived_slot_denied_ = !server_.connections.try_keep_open(*this);
+  long_lived_slot_denied_ = !server_.connections.try_reserve_long_lived_slot(*this);
   return !long_lived_slot_denied_;
 }
 
@@ -68,8 +68,8 @@ bool grpc_connection::try_reserve_long_lived_slot() {
 void grpc_connection::update_eviction_state() {
   const auto idle = long_lived_slot_denied_ ? web::connection_state::closing
                                             : web::connection_state::idle;
-  const auto busy = state() == web::connection_state::kept_open ? state()
-                                                                : web::connection_state::handling;
+  const auto busy = state() == web::connection_state::long_lived ? state()
+                                                                 : web::connection_state::handling;
   const auto next = session_.open_rpc_count() > 0 ? busy : idle;
   if (next != state())
     server_.connections.set_state(*this, next);
@@ -87,7 +87,7 @@ void grpc_connection::close() {
   }
   server_.connections.remove(*this);
   socket_.close();
-  channel_.discard();
+  channel_.discard_output();
   session_.close();
 }
 
@@ -138,7 +138,7 @@ void grpc_connection::flush() {
         channel_.send(std::move(more));
     if (!channel_.has_output())
       break;
-    if (channel_.flush() == web::channel::progress::broken)
+    if (channel_.flush() == web::channel::io_progress::connection_failed)
       return close();
     if (channel_.has_output())
       return wait_to_write();

@@ -30,7 +30,7 @@ request_parse_result parse_request_in_chunks(std::string_view bytes, std::size_t
     QUORATE_CHECK(used <= left.size());
     left.erase(0, used);
     out.consumed_bytes += used;
-    static_cast<void>(out.reader.needs_continue());
+    static_cast<void>(out.reader.should_send_100_continue());
     QUORATE_CHECK(out.reader.state() != web::request_reader::progress::incomplete
                     || left.size() < head_bytes_max,
                   "left", left.size());
@@ -45,7 +45,7 @@ void run_request(std::string_view bytes) {
   auto slow = parse_request_in_chunks(bytes, 7);
   auto fast = parse_request_in_chunks(bytes, bytes.size() + 1);
   if (slow.reader.state() == web::request_reader::progress::invalid)
-    QUORATE_CHECK(slow.reader.status() >= 400 && !slow.reader.error_message().empty());
+    QUORATE_CHECK(slow.reader.error_status() >= 400 && !slow.reader.error_message().empty());
   if (slow.reader.state() != web::request_reader::progress::complete)
     return;
   QUORATE_CHECK(fast.reader.state() == web::request_reader::progress::complete

@@ -32,7 +32,7 @@ protected:
     out.limits.connections_max = 16;
     out.on_request = [this](const exchange_ptr& incoming) {
       const auto& path = incoming->request().path;
-      if (path == "/lock" && !incoming->try_keep_open())
+      if (path == "/lock" && !incoming->try_reserve_long_lived_slot())
         return incoming->respond({409, "text/plain", ""});
       if (path != "/lock" && path != "/stream")
         return incoming->respond({});

@@ -24,11 +24,12 @@ public:
 
   void read_available() override {
     const auto alive = shared_from_this();
-    if (channel_.receive(received_) == channel::progress::broken || channel_.is_input_closed())
+    if (channel_.receive(received_) == channel::io_progress::connection_failed
+        || channel_.is_input_closed())
       return close();
     if (!received_.empty())
       channel_.send(std::exchange(received_, {}));
-    if (channel_.flush() == channel::progress::broken)
+    if (channel_.flush() == channel::io_progress::connection_failed)
       return close();
     const auto next = channel_.has_output() ? socket_.wait_write : socket_.wait_read;
     socket_.async_wait(next, [this, alive](const auto& problem) {

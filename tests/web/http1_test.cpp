@@ -38,7 +38,7 @@ parse_result read_all(std::string_view bytes, std::size_t head_bytes_max = 8'192
 
 int error_status_of(std::string_view bytes) {
   const auto x = read_all(bytes);
-  return x.reader.state() == request_reader::progress::invalid ? x.reader.status() : 0;
+  return x.reader.state() == request_reader::progress::invalid ? x.reader.error_status() : 0;
 }
 
 TEST(request_reader, parses_arbitrarily_fragmented_input) {
@@ -83,8 +83,8 @@ TEST(request_reader, accepts_absolute_request_targets) {
 
 TEST(request_reader, asks_for_100_continue_once) {
   auto x = read_all("POST / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 3\r\n\r\n");
-  EXPECT_TRUE(x.reader.needs_continue());
-  EXPECT_FALSE(x.reader.needs_continue());
+  EXPECT_TRUE(x.reader.should_send_100_continue());
+  EXPECT_FALSE(x.reader.should_send_100_continue());
   EXPECT_EQ(x.reader.consume("abc"), 3u);
   EXPECT_EQ(x.reader.state(), request_reader::progress::complete);
 }

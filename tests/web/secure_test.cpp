@@ -180,7 +180,7 @@ TEST(http_2_over_tls, is_handed_off_decrypted) {
   auto options = port.options();
   std::promise<std::string> identity;
   options.accept_http2 = [&](server_context& context, http2_handoff&& from) {
-    const auto& there = from.channel.secure()->peer();
+    const auto& there = from.channel.tls_session()->peer();
     identity.set_value(std::string{to_string(there.role)} + ' ' + there.name);
     return make_echo_connection(context, std::move(from));
   };
