@@ -46,7 +46,8 @@ void node_actor::add_replica_counters(std::vector<counter>& counters) const {
   const auto members = contacts_.list(*driver_, setup_.options);
   base::append_counter(counters, metric::quorum_lost,
                        !driver_->leader() && driver::lacks_quorum(members) ? 1U : 0U);
-  std::map<std::string, bool> by_name; // A member with a lost disk shares its successor's name.
+  // Keyed by name, because a member that lost its disk has the same name as its replacement.
+  std::map<std::string, bool> by_name;
   for (const auto& member : members)
     if (member.reachable && member.id != driver_->identity().id)
       by_name[member.name] = *member.reachable;

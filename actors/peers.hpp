@@ -81,9 +81,9 @@ private:
   std::map<errc, std::uint64_t> counts_;
 };
 
-/// The result of the last attempt to connect to each other node. Some results outlive their
-/// connection actor: a node that can't join contacts its seeds only every few seconds, and must be
-/// able to report why that failed.
+/// Stores the result of the last attempt to connect to each other node. Recent results are retained
+/// after the connection actor has terminated, so that a node that fails to join can report the
+/// reason between its attempts, which are a few seconds apart.
 ///
 /// Thread safety: all methods may be called from any thread.
 class link_states {
@@ -123,7 +123,8 @@ private:
 
 /// Records encounters with clusters that have the local cluster's name but a different fingerprint.
 ///
-/// Thread safety: all methods may be called from any thread; set `on_new` before the first call.
+/// Thread safety: all methods may be called from any thread; set `on_new_conflict` before the first
+/// call.
 class foreign_cluster_tracker {
 public:
   /// Called once for each distinct address and error message.
@@ -172,7 +173,7 @@ public:
       locations_[protocol] = location;
   }
 
-  /// Returns where the protocol is served; empty: nowhere.
+  /// Returns where the protocol is served, or an empty string if it isn't served.
   std::string location_of(const std::string& protocol) const {
     const std::lock_guard guard{mutex_};
     const auto found = locations_.find(protocol);
@@ -192,7 +193,7 @@ private:
   std::map<std::string, std::string> locations_;
 };
 
-/// Shared by a process's connections and its node.
+/// State that a process's connections share with its node.
 struct shared_peer_state {
   std::shared_ptr<local_hello> own_hello;
   std::shared_ptr<refused_peer_counts> refusal_counts = std::make_shared<refused_peer_counts>();
@@ -201,7 +202,7 @@ struct shared_peer_state {
     foreign_clusters = std::make_shared<foreign_cluster_tracker>();
   std::shared_ptr<served_protocol_registry>
     protocols = std::make_shared<served_protocol_registry>();
-  /// The local node's term, for `node::term_source`.
+  /// The local node's current Raft term, which `node::term_source` exposes to other threads.
   std::shared_ptr<std::atomic<term>> local_term = std::make_shared<std::atomic<term>>(term{});
 };
 

@@ -27,7 +27,7 @@ std::atomic<bool> exiting{false};
 std::atomic<int> shutdown_hook_count{0};
 std::atomic<bool> forked_child{false};
 
-/// Never destroyed, because exit handlers use the registry.
+/// The registered shutdown functions. Never destroyed, because exit handlers use the registry.
 template <class Entry>
 struct exit_registry {
   std::mutex mutex;

@@ -29,9 +29,9 @@ public:
   /// Unregisters the shutdown function, and waits for it if it is running.
   ~process_exit();
 
-  /// Records that an object of `type` has started and constructed the static objects that it needs.
-  /// Static objects are destroyed in reverse order of construction, so all that exist at the first
-  /// call outlive the shutdown functions.
+  /// Call after an object of `type` has started and constructed the static objects that it needs.
+  /// The first call per type registers an `atexit` handler, so the shutdown functions run before
+  /// those static objects are destroyed.
   static void register_atexit_for_type(const std::type_info& type);
 
   /// Returns whether the process is exiting. User callbacks must not run then, because their state

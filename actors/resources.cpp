@@ -23,7 +23,7 @@ error resource_limit_error(std::size_t wanted, const char* resource, const std::
                                         + ". Raise its limit (" + limit + "), or configure fewer.");
 }
 
-/// Keeps all probe threads alive together, because the real threads will run concurrently.
+/// Checks that `count` more threads can run at the same time by starting and then joining them.
 result<void> check_thread_limit(std::size_t count) {
   std::promise<void> all_started;
   const auto wait = all_started.get_future().share();

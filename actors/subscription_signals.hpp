@@ -16,7 +16,7 @@
 
 namespace quorate::actors {
 
-/// Transitions that a node has applied, in order.
+/// Membership transitions that a node has applied, in order.
 struct transitions_applied {
   std::vector<transition> transitions;
 };
@@ -41,14 +41,14 @@ struct acknowledge_events {
   std::size_t count = 0;
 };
 
-/// Requests the node's applied nodes table. The reply is `table_reply`.
+/// Requests the membership table as this node has applied it. The reply is `nodes_table_reply`.
 struct nodes_table_request {};
 
 struct nodes_table_reply {
   nodes_view table;
 };
 
-/// The reply is `node_troubles`.
+/// Requests the node's diagnostics. The reply is `node_troubles`.
 struct diagnostics_request {};
 
 // -- between a node and its leader tasks ----------------------------------------------------------
@@ -57,13 +57,15 @@ struct diagnostics_request {};
 struct attach_leader_task {};
 
 struct leadership_changed {
-  quorate::term leader_term{}; ///< Zero: the node doesn't lead.
+  /// The term in which the node is the leader, or zero if it isn't the leader.
+  quorate::term leader_term{};
 };
 
-/// From a task's actor to itself: the user's callback has returned, and the next may be called.
+/// A leader task's actor sends this message to itself when a user callback has returned, so that
+/// the next callback can start.
 struct callback_returned {};
 
-/// The refusals by a node's controller that were selected for reporting.
+/// Membership changes that the node's controller has refused and selected for reporting.
 struct refusals_reported {
   std::vector<membership::reported_refusal> refusals;
 };

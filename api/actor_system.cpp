@@ -16,13 +16,14 @@ namespace quorate {
 
 namespace {
 
-/// A woken worker would preempt the thread that is still delivering a batch of messages, and cause
-/// a context switch per message. Measured on two CPUs, that costs a third of the entities'
-/// throughput.
+/// Stops this worker thread from preempting the thread that wakes it. Otherwise, delivering a batch
+/// of messages costs a context switch per message, which lowered entity throughput by a third on
+/// two CPUs.
 void disable_wakeup_preemption() {
   const sched_param unused{};
   if (::sched_getscheduler(0) == SCHED_OTHER)
-    static_cast<void>(::sched_setscheduler(0, SCHED_BATCH, &unused)); // Only an optimization.
+    // A failure only affects performance.
+    static_cast<void>(::sched_setscheduler(0, SCHED_BATCH, &unused));
 }
 
 } // namespace

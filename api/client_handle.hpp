@@ -31,14 +31,15 @@ public:
   client_handle(caf::actor clients, actors::client_id id,
                 std::shared_ptr<user_threads> callback_threads,
                 std::shared_ptr<const common_deadline> deadline);
-  /// Shares the connection of `parent`, with a different principal and limits. Only closing
-  /// `parent` closes this handle.
+  /// Creates a handle that shares the connection of `parent` but has its own principal and limits.
+  /// Calling `close` on the new handle does nothing; it closes together with `parent`.
   client_handle(const client_handle& parent, principal requester, call_limits limits);
 
   client_handle(const client_handle&) = delete;
   client_handle& operator=(const client_handle&) = delete;
 
-  /// Submits a request. `timeout_ms` applies if it expires before the client's deadline.
+  /// Submits a request. The request times out after `timeout_ms` or at the client's deadline,
+  /// whichever comes first.
   void submit(client_side::client_request request,
               std::function<void(client_side::client_reply)> done,
               std::uint64_t timeout_ms = actors::never);
@@ -47,14 +48,15 @@ public:
   /// closed.
   void post_callback(std::function<void()> call);
 
-  /// An id for a new watch, unique in this process.
+  /// Returns a new watch id that is unique in this process.
   static kv::watch_id next_watch_id();
   /// Opens a watch. `callback` runs on the thread that delivers replies; its last call has an
   /// error.
   void open_watch(kv::watch_begin request, bool progress,
                   std::function<void(client_side::watch_notification)> callback);
   void acknowledge_watch(kv::watch_id id);
-  /// Asks for one progress update as soon as all changes up to `reached` were reported.
+  /// Requests one progress notification, sent once the watch has delivered all changes up to
+  /// `target_revision`.
   void request_watch_progress(kv::watch_id id, revision target_revision);
   void close_watch(kv::watch_id id);
 
@@ -96,7 +98,8 @@ private:
   const bool owns_connection_ = true;
 };
 
-/// A promise that can't be broken: its future gets `shutting_down` if it is dropped.
+/// A copyable promise. If the last copy is destroyed without a value, the future receives
+/// `shutting_down` instead of a broken-promise exception.
 template <class T>
 class reply_promise {
 public:

@@ -44,7 +44,7 @@ result<txn_result> to_txn_result(client_side::client_reply reply) {
               : done.error();
 }
 
-/// The result of a transaction that has one step.
+/// Converts the reply to a single-step transaction into the result of that step.
 template <class Step>
 result<Step> to_single_step_result(client_side::client_reply reply) {
   auto done = to_txn_result(std::move(reply));
@@ -128,8 +128,8 @@ private:
     query_.at_revision = result_.at;
     query_.limit -= query_.limit != 0 ? received : 0;
     query_.with_count = false;
-    consistency_ = kv::consistency::linearizable; // Another replica may not have applied that
-                                                  // revision yet.
+    // The next page may be served by a replica that hasn't applied the first page's revision yet.
+    consistency_ = kv::consistency::linearizable;
   }
 
   void finish(result<range_result> x) {

@@ -32,8 +32,9 @@ public:
   void on_node_exit(const caf::error& reason);
   /// Returns the cause of an unexpected exit, or `errc::none` if there was none.
   error exit_error() const;
-  /// Like `get`, but first waits for the exit. A failing node refuses pending requests before it
-  /// closes its storage and exits, so a caller can see the refusal before the cause is known.
+  /// Like `exit_error`, but first waits for the exit. A failing node refuses pending requests
+  /// before it closes its storage and exits, so a caller can see the refusal before the cause is
+  /// known.
   error wait_for_exit_error() const;
 
 private:

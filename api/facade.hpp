@@ -19,7 +19,7 @@ namespace quorate {
 
 namespace api {
 
-/// Shared by the copies of a client; the last one closes the handle.
+/// Closes a client handle on destruction. All copies of a public client share one instance.
 class client_handle_owner {
 public:
   explicit client_handle_owner(std::shared_ptr<api::client_handle> to) : handle_(std::move(to)) {
@@ -99,11 +99,12 @@ private:
   base::random rng_;
 };
 
-/// Reads the leader's nodes table, as soon as there is a leader.
+/// Requests the node table from the leader. If there is no leader, the request waits for an
+/// election.
 std::future<result<nodes_view>> query_nodes(api::client_handle& handle);
 
-/// Limits a wait to a century: `milliseconds::max()`, added to the present time, would be in the
-/// past.
+/// Limits a timeout to a century, because adding `milliseconds::max()` to the current time would
+/// overflow.
 inline std::chrono::milliseconds clamp_timeout(std::chrono::milliseconds wait) {
   constexpr std::chrono::hours century{24 * 365 * 100};
   return std::min<std::chrono::milliseconds>(wait, century);

@@ -111,7 +111,8 @@ result<T> query_with_leader_fallback(api::client_handle& handle, const ops::ques
 
 result<leadership_change> move_leadership(membership_client::state& from, node_id new_leader,
                                           bool dry_run) {
-  // The request names the present leader, so a retry after the change does nothing.
+  // The transfer request names the current leader, so a retry has no effect once leadership has
+  // moved.
   const auto before = query_and_wait(from.handle(), ops::plan_request{}, &ops::plan_reply::plan);
   if (!before)
     return before.error();
@@ -128,7 +129,7 @@ result<leadership_change> move_leadership(membership_client::state& from, node_i
     });
 }
 
-/// Reads the table in pages of one version, and starts again if it changes meanwhile.
+/// Reads the node table in pages, and starts over if the table's version changes between pages.
 result<nodes_view> read_nodes_in_pages(api::client_handle& handle) {
   constexpr int attempts_max = 5;
   for (int i = 0; i < attempts_max; ++i) {
@@ -194,7 +195,8 @@ result<membership_change> submit_membership_intent(membership_client::state& fro
   return done;
 }
 
-/// Negative ones are out of range, too.
+/// Builds a request to pause the membership controller. A negative duration is sent as 0, which is
+/// rejected as out of range.
 membership::pause_intent make_pause_intent(std::chrono::milliseconds duration,
                                            std::string requester) {
   return {static_cast<std::uint64_t>(std::max<std::int64_t>(duration.count(), 0)),
@@ -307,7 +309,7 @@ result<health_report> membership_client::check_health(std::chrono::milliseconds 
   return newest;
 }
 
-// -- questions ------------------------------------------------------------------------------------
+// -- queries --------------------------------------------------------------------------------------
 
 result<explanation> membership_client::explain(node_id node) {
   return query_and_wait(state_->handle(), ops::explain_request{node}, &ops::explain_reply::details);

@@ -39,8 +39,8 @@ public:
     if (context.failure().code == errc::none
         || std::uncaught_exceptions() > uncaught_exceptions_at_start_)
       return;
-    // A procedure that has caught `aborted` may still write from its destructors. Throw again only
-    // to break an endless loop.
+    // A procedure that has caught `aborted` may still write from destructors, where throwing is
+    // fatal. Ignore such writes, and throw again only if their number suggests an endless loop.
     if (has_thrown_aborted_ && is_write && ++ignored_writes_ <= limits::procedure_key_accesses_max)
       return;
     has_thrown_aborted_ = true;
@@ -123,7 +123,7 @@ procedures::timed_result run_procedure(const procedure& function,
   });
   if (!answer)
     answer = make_error(errc::procedure_failed, "The procedure didn't return.");
-  // Rounded up, so that many short runs don't add up to zero.
+  // Round the run time up, so that many short runs don't add up to zero.
   const auto took = std::chrono::ceil<std::chrono::microseconds>(std::chrono::steady_clock::now()
                                                                  - began);
   return {std::move(*answer), static_cast<std::uint64_t>(took.count())};

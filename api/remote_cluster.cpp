@@ -31,7 +31,8 @@ std::string describe_certificate_mismatch(const remote_options& options,
   return {};
 }
 
-/// Without TLS, roles can't be verified, so every client acts as an operator.
+/// Returns the identity in the client's certificate. Without TLS, roles can't be verified, so every
+/// client acts as an operator.
 tls::identity identity_of(const remote_options& options, network::tls_files* tls) {
   if (tls != nullptr)
     return tls->current()->local_identity();

@@ -45,7 +45,8 @@ std::function<void(client_side::client_reply)> make_reply_callback(
     return [](const client_side::client_reply&) {};
   return [done = std::move(done), convert](client_side::client_reply x) mutable {
     invoke_user_callback(callback_kind::must_not_block, [&] {
-      const auto once = std::exchange(done, nullptr); // Its captures are destroyed in this scope.
+      // Move the callback out, so that its captures are destroyed inside the callback scope.
+      const auto once = std::exchange(done, nullptr);
       once(convert(std::move(x)));
     });
   };

@@ -17,7 +17,7 @@ public:
   }
 
   tls::session session;
-  certificate_owner peer; ///< Set after the handshake, like `protocol`.
+  certificate_owner peer; ///< `peer` and `protocol` are set after the handshake.
   std::string protocol;
 };
 

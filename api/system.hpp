@@ -36,7 +36,8 @@ struct system_options {
   actors::scheduling scheduling = actors::scheduling::threads;
   std::size_t worker_threads = 0; ///< 0 selects the default of two.
   actors::ticker_options ticker;
-  /// Dedicated threads for blocking storage. Use 0 if storage never blocks, and with `manual`.
+  /// Number of dedicated threads for blocking storage. Use 0 if storage never blocks or scheduling
+  /// is `manual`.
   std::size_t storage_threads = 0;
   /// Settings for connections to other processes; null disables networking. Requires
   /// `scheduling::threads`.
@@ -76,8 +77,8 @@ public:
   /// Returns the actor that handles a `node_call` for `address`. Blocks briefly.
   caf::actor find_peer(const std::string& address);
 
-  /// Kills the node as if its process had crashed. A new node on the same storage waits for the
-  /// exit.
+  /// Kills the node as if its process had crashed. A node that is started later on the same storage
+  /// waits until the killed node has exited.
   void kill_node(const caf::actor& node);
 
   std::shared_ptr<client_handle> open_client(client_side::caller_options options,
@@ -92,7 +93,8 @@ public:
   /// Idempotent.
   void close_clients();
 
-  /// Calls `on_transition` on a thread of the actor system. Not for callbacks of users.
+  /// Calls `on_transition` for each membership transition, on an actor-system thread. For internal
+  /// callbacks only; user callbacks go through `subscribe`.
   void subscribe_on_actor_thread(std::function<void(const transition&)> on_transition);
 
   // These subscriptions run their callbacks in order, on a thread that may block.
@@ -107,7 +109,8 @@ public:
   std::shared_ptr<membership_subscription::state> subscribe(
     std::function<void(const membership_event&)> on_event, subscription_options options);
 
-  /// Starts a leader task. Attach it to a node when the node starts, or later with `attach_task`.
+  /// Starts a leader task. Attach it to a node when the node starts, or later with
+  /// `attach_leader_task`.
   std::pair<caf::actor, std::shared_ptr<leader_task::state>> start_leader_task(
     leader_callbacks user);
 
@@ -127,7 +130,7 @@ public:
   }
 
 private:
-  /// Returns false to unsubscribe.
+  /// A callback for refusal records. The callback returns false to unsubscribe.
   using refusal_callback = std::function<bool(const refusal_record&, std::uint64_t)>;
 
   void add_refusal_callback(refusal_callback callback);
@@ -152,7 +155,8 @@ private:
   caf::actor_system& system_;
   const std::shared_ptr<const network::network_settings> network_settings_;
   const actors::live_actors live_actors_; ///< All actors of this system, including their children.
-  const actors::live_actors live_storage_actors_; ///< The storage actors in `alive_`.
+  /// The subset of `live_actors_` that are storage actors.
+  const actors::live_actors live_storage_actors_;
   const std::shared_ptr<user_threads> callback_threads_;
   const std::shared_ptr<common_deadline> deadline_ = std::make_shared<common_deadline>();
   const std::shared_ptr<in_process_callee_registry>
@@ -165,14 +169,15 @@ private:
   bool stopped_ = false;
   bool clients_closed_ = false;
   std::vector<caf::actor_addr> nodes_;       ///< Terminated nodes are pruned lazily.
-  std::vector<caf::actor_addr> task_actors_; ///< Pruned lazily.
-  std::vector<std::shared_ptr<client_handle>> client_handles_; ///< Pruned lazily.
-  std::vector<std::weak_ptr<sharding_host>> sharding_hosts_;   ///< Pruned lazily.
+  std::vector<caf::actor_addr> task_actors_; ///< Terminated actors are pruned lazily.
+  /// Closed handles are pruned lazily.
+  std::vector<std::shared_ptr<client_handle>> client_handles_;
+  std::vector<std::weak_ptr<sharding_host>> sharding_hosts_; ///< May contain expired pointers.
   std::vector<caf::actor> clients_actors_; ///< Assigned to new clients round-robin.
   std::vector<caf::actor> storage_actors_; ///< Assigned to nodes round-robin. At least one.
   std::uint64_t opened_client_count_ = 0;
-  std::optional<actors::process_exit> exit_handler_; ///< Registered until all actors have
-                                                     ///< terminated.
+  /// The process exit handler. It stays registered until all actors have terminated.
+  std::optional<actors::process_exit> exit_handler_;
 };
 
 } // namespace quorate::api

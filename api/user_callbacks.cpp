@@ -15,7 +15,7 @@
 
 namespace quorate::api {
 
-// -- within a callback ----------------------------------------------------------------------------
+// -- tracking the current callback ----------------------------------------------------------------
 
 namespace {
 
@@ -80,7 +80,8 @@ void report_callback_failure(const std::string& description) noexcept {
   }
 }
 
-/// Part of the Itanium C++ ABI, by which GCC and Clang handle exceptions.
+/// Mirrors `__cxa_eh_globals`, the per-thread exception state in the Itanium C++ ABI that GCC and
+/// Clang use.
 struct thread_exception_state {
   void* caught_exceptions;
   unsigned int uncaught_count;

@@ -17,17 +17,19 @@ result<void> check_may_block();
 /// shutdown on such a thread could deadlock.
 bool within_callback() noexcept;
 
-/// Returns whether blocking this thread would stall other work, possibly the awaited work itself.
+/// Returns whether this thread must not block. Blocking such a thread would stall other work,
+/// possibly the work that it waits for.
 bool is_nonblocking_thread() noexcept;
 
 /// Returns `invalid_argument` inside a procedure, where waiting for a future would deadlock.
 result<void> check_not_in_procedure();
 
-/// The restrictions on a callback, from weakest to strongest. Some threads also deliver other
-/// replies, and a procedure runs on its node's thread.
+/// The restrictions on a callback, from weakest to strongest. `must_not_block` applies on threads
+/// that deliver replies; `procedure` applies to stored procedures, which run on their node's
+/// thread.
 enum class callback_kind { none, may_block, must_not_block, procedure };
 
-/// Marks this thread as within a callback for its lifetime.
+/// Marks the current thread as running a callback until the scope is destroyed.
 class callback_scope {
 public:
   /// A scope nested in a non-blocking scope is non-blocking too.
@@ -40,15 +42,16 @@ private:
   callback_kind previous_kind_;
 };
 
-/// Marks this thread as an actor-system thread, where the last reference to a user's object may be
-/// dropped.
+/// Marks this thread as an actor-system thread, so that public objects destroyed here don't wait
+/// for the actor system to shut down.
 void mark_actor_thread() noexcept;
 
 /// Calls `call(argument)`. Returns even if the function throws or calls `pthread_exit`, because the
 /// thread is shared.
 void call_and_catch_all(void (*call)(void*), void* argument) noexcept;
 
-/// Calls a user's function, unless the process exits.
+/// Runs a user callback in a `callback_scope` and catches its exceptions. Does nothing if the
+/// process is exiting.
 template <class F>
 void invoke_user_callback(callback_kind kind, F&& f) noexcept {
   if (actors::process_exit::is_exiting())

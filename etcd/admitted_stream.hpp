@@ -14,8 +14,8 @@
 
 namespace quorate::etcd {
 
-/// Thread safety: same as `stream`. `take` and `final_outcome` do not lock the mutex, because its
-/// holder may be waiting for their thread.
+/// Thread safety: same as `stream`. `take` and `final_outcome` do not lock `mutex_`, because the
+/// thread that holds `mutex_` may be waiting for the thread that calls them.
 template <class Request, class Response>
 class admitted_stream final : public stream<Request, Response> {
 public:
@@ -51,7 +51,8 @@ public:
   }
 
   void on_request(const Request& request) override {
-    constexpr std::size_t waiting_bytes_max = std::size_t{4} << 20; // Thousands of watches.
+    // Enough for thousands of watch requests.
+    constexpr std::size_t waiting_bytes_max = std::size_t{4} << 20;
     const std::lock_guard guard{mutex_};
     if (inner_ != nullptr)
       return inner_->on_request(request);
@@ -107,7 +108,7 @@ private:
 
   stream_ptr<Request, Response> inner_;
   std::shared_ptr<const outcome> refusal_;
-  std::mutex mutex_;        ///< Guards the members below, and writes to the two above.
+  std::mutex mutex_;        ///< Guards the members below, and writes to `inner_` and `refusal_`.
   ready_callback on_ready_; ///< Empty once the client has disconnected or been refused.
   std::vector<Request> buffered_requests_;
   std::size_t buffered_bytes_ = 0;

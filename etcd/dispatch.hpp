@@ -12,8 +12,8 @@
 
 namespace quorate::etcd {
 
-/// etcd's limit plus 512 KiB, so that a slightly oversized request reaches `rpc_service` and gets
-/// etcd's error message.
+/// Maximum request size: etcd's limit plus 512 KiB, so that a slightly oversized request reaches
+/// `rpc_service` and gets etcd's error message.
 inline constexpr std::size_t request_bytes_max = (std::size_t{1'536} + 512) << 10;
 
 /// Returns an error that makes clients fail over to another member.
@@ -21,7 +21,7 @@ inline outcome too_many_streams_error() {
   return {status_code::unavailable, "etcdserver: too many long-lived client connections"};
 }
 
-/// Uses gRPC's exact message, which clients recognize.
+/// Returns the error for an oversized request, with gRPC's exact message, which clients recognize.
 inline outcome request_too_long_error(std::size_t bytes) {
   return {status_code::resource_exhausted, "grpc: received message larger than max ("
                                              + std::to_string(bytes) + " vs. "
@@ -65,8 +65,8 @@ access_check required_access_check([[maybe_unused]] const Request& request) {
     return access_check::root_or_operator;
 }
 
-/// Lets a partitioned member fail early enough for a client with the usual 8 s timeout to try
-/// another member.
+/// Timeout for each store request of a unary RPC. A partitioned member thus fails early enough for
+/// a client with the usual 8 s timeout to try another member.
 inline constexpr std::chrono::milliseconds store_request_timeout{6'500};
 
 /// Authorizes and handles a unary request. `client` holds the client's deadline.

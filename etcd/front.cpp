@@ -98,8 +98,8 @@ result<void> front_options::validate() const {
   return {};
 }
 
-/// The server starts listening before the RPC service exists, because the service needs the bound
-/// port for its advertised URL. Early requests wait for `ready_`.
+/// Implements `front`. The server starts listening before the RPC service exists, because the
+/// service needs the bound port for its advertised URL. Early requests wait for `service_ready_`.
 class front::state {
 public:
   state(node& local_node, front_options options) : node_(local_node), options_(std::move(options)) {

@@ -26,8 +26,8 @@ struct token_options {
   /// Token lifetime, counted from the last use of a simple token or the creation of a JWT; 1 s to 7
   /// days.
   std::chrono::milliseconds ttl{300'000};
-  /// Setting either file enables JWTs. The first holds the signing key: a PEM private key or an
-  /// HMAC secret. The second holds the verification key, which HMAC does not need.
+  /// Setting either file enables JWTs. `jwt_key_file` holds the signing key: a PEM private key or
+  /// an HMAC secret. `jwt_public_key_file` holds the verification key, which HMAC does not need.
   std::string jwt_key_file{};
   std::string jwt_public_key_file{};
   std::string jwt_method = "RS256"; ///< `RS`, `ES` or `HS`, followed by `256`, `384` or `512`.
@@ -51,9 +51,9 @@ struct front_options {
   /// How often a watch without events reports its progress, if its client has asked for that;
   /// 100 ms to a day.
   std::chrono::milliseconds progress_interval{5'000};
-  /// `tls` has certificates of any CA instead of the node's, and TLS 1.2 is accepted. Verified
-  /// clients have full access while auth is disabled. With `certificate_optional`, `tls.ca_file`
-  /// may be empty.
+  /// If true, the certificates in `tls` may come from any CA, not only the cluster's CA, and TLS
+  /// 1.2 is accepted. Verified clients have full access while auth is disabled. With
+  /// `certificate_optional`, `tls.ca_file` may be empty.
   bool external_ca = false;
   /// With `external_ca`: the common name of a client certificate is the client's user name.
   bool common_name_auth = false;
@@ -66,10 +66,11 @@ struct front_options {
   std::vector<std::string> extra_urls{};
   /// Like `extra_urls`, but these serve only the health checks, the version and the metrics.
   std::vector<std::string> metrics_urls{};
-  /// The scheme of the advertised URL, `http` or `https`. Empty: that of `listen`.
+  /// The scheme of the advertised URL, `http` or `https`. If empty, the scheme is `https` with
+  /// `tls` and `http` without.
   std::string advertise_scheme{};
-  /// Called when changed TLS files are unusable, so that the previous files stay in use. It must
-  /// not block.
+  /// Called when the TLS files have changed but cannot be loaded; the previous files then stay in
+  /// use. The callback must not block.
   std::function<void(const error&)> on_tls_failure{};
 
   /// Returns `invalid_argument`, with the option's name and allowed values, if an option is

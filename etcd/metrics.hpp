@@ -12,7 +12,8 @@
 
 namespace quorate::etcd {
 
-/// Statistics that the endpoint collects, as opposed to the node.
+/// Statistics that the etcd endpoint collects itself. All other metrics come from the node's
+/// status.
 struct endpoint_stats {
   const rpc_counts& rpc_counters;
   std::uint64_t pending_rpc_count = 0;

@@ -62,7 +62,7 @@ void visit_unary_rpcs(Visitor& visitor) {
   // clang-format on
 }
 
-/// The number of responses of a stream, which `visit_streams` passes to `visitor.add_stream`.
+/// Whether a stream sends many responses or exactly one.
 enum class response_count { many, one };
 template <class Visitor>
 void visit_streaming_rpcs(Visitor& visitor) {

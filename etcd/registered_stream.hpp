@@ -1,4 +1,5 @@
-// A client's stream, owned by `open_streams`. Shared by gRPC and the gateway.
+// Base class for gRPC and JSON gateway streams. It registers the stream with `open_streams`, which
+// owns it.
 #pragma once
 
 #include "etcd/open_streams.hpp"
@@ -11,7 +12,7 @@
 
 namespace quorate::etcd {
 
-/// Thread safety: as `stream_sender`.
+/// Thread safety: same as `stream_sender`.
 template <class Request, class Response>
 class registered_stream
   : public stream_sender<Request, Response>,

@@ -34,12 +34,13 @@ class status_pages {
 public:
   struct data_sources {
     std::function<result<node_status>()> status;
-    std::function<std::string()> metrics;                     ///< May be empty.
+    std::function<std::string()> metrics; ///< Returns additional text for `/metrics`. May be null.
     std::shared_ptr<web::http_authorizer> metrics_authorizer; ///< Authorizes `/metrics`; null if it
                                                               ///< is public.
   };
 
-  /// All referenced objects must outlive this object. The sources may block.
+  /// All referenced objects must outlive this object. The callbacks in `data_sources` are allowed
+  /// to block.
   status_pages(rpc_service& service, platform::task_thread& tasks, data_sources from,
                const rpc_counts& counts, const pending_rpcs& pending);
 

@@ -72,7 +72,8 @@ private:
     send_next();
   }
 
-  /// Only to be called by the thread that has set `busy_`.
+  /// Sends the next response or the final status, if available. Only the thread that has set
+  /// `busy_` may call this.
   void send_next() {
     do {
       if (auto reason = begin_poll())
@@ -84,14 +85,16 @@ private:
     } while (!try_become_idle());
   }
 
-  /// Returns why the stream was cancelled, if it was.
+  /// Clears `has_pending_wakeup_` before the source is polled. Returns the cancellation reason if
+  /// the stream was cancelled.
   std::optional<outcome> begin_poll() {
     const std::lock_guard guard{mutex_};
     has_pending_wakeup_ = false;
     return cancel_reason_;
   }
 
-  /// Clears `busy_`. Returns false instead if a response or cancellation arrived during this round.
+  /// Clears `busy_` and returns true, unless a response or cancellation has arrived since
+  /// `begin_poll`.
   bool try_become_idle() {
     const std::lock_guard guard{mutex_};
     busy_ = has_pending_wakeup_ || cancel_reason_;
@@ -100,7 +103,7 @@ private:
 
   stream_ptr<Request, Response> source_;
   std::mutex mutex_;
-  bool busy_ = true; ///< A thread is fetching or sending a response.
+  bool busy_ = true; ///< True while a thread is fetching or sending a response.
   bool has_pending_wakeup_ = false;
   std::optional<outcome> cancel_reason_;
 };

@@ -16,11 +16,11 @@
 
 namespace quorate::kv {
 
-/// A position between two events, identical on all replicas.
+/// A position between two events in the store's history. Positions are identical on all replicas.
 struct history_position {
   revision at_revision{};
-  std::uint64_t event_offset = 0; ///< The number of events of that revision that precede the
-                                  ///< position.
+  /// The number of events of `at_revision` that precede the position.
+  std::uint64_t event_offset = 0;
 
   friend bool operator<(const history_position& a, const history_position& b) {
     return std::tie(a.at_revision, a.event_offset) < std::tie(b.at_revision, b.event_offset);
@@ -30,8 +30,8 @@ struct history_position {
   }
 };
 
-/// Identifies a chunk, which holds all events between two positions. Chunk boundaries differ
-/// between nodes.
+/// Identifies an archive chunk, which holds all history events between two positions. Each node
+/// chooses its own chunk boundaries.
 struct chunk_descriptor {
   fingerprint cluster{};
   history_position from;
@@ -58,14 +58,14 @@ struct archive_contents {
   std::uint64_t bytes_max = 0;
 };
 
-/// A request to the archive storage. Requests execute in order; only `read` has a reply,
-/// `chunk_read`.
+/// A request to the archive storage. Requests execute in order. Only `read_chunk` has a reply,
+/// which is a `chunk_read_result`.
 struct archive_io_request {
   enum class operation : std::uint8_t { write_chunk, read_chunk, drop_chunk };
 
   operation op = operation::read_chunk;
   chunk_descriptor chunk;
-  shared_bytes content; ///< Only for `write`.
+  shared_bytes content; ///< Only for `write_chunk`.
 };
 
 struct chunk_read_result {
@@ -75,7 +75,8 @@ struct chunk_read_result {
 
 // -- between members ------------------------------------------------------------------------------
 
-/// Sent to the leader periodically by a member whose clients expect a long history.
+/// Asks the leader to archive compacted history. A member sends this message periodically while its
+/// clients expect a long history.
 struct archive_wish {};
 
 /// Requests the events starting at `from`, which are missing from the sender's disk.

@@ -15,10 +15,11 @@
 namespace quorate::auth {
 
 inline constexpr std::uint16_t feature_level = 4;
-/// Builds from this level on also enforce auth without TLS, and report an exposed port.
+/// The feature level from which builds also enforce auth on connections without TLS, and report an
+/// exposed port.
 inline constexpr std::uint16_t plaintext_auth_feature_level = 5;
 
-/// A bit mask.
+/// The kinds of access that a permission allows, as a bit mask.
 enum class mode : std::uint8_t { read = 1, write = 2, read_write = 3 };
 
 struct key_grant {
@@ -26,20 +27,22 @@ struct key_grant {
   kv::key_range keys;
 };
 
-/// Each enumerator's comment lists the fields of `change` that the operation uses.
+/// The kinds of auth change. Each enumerator's comment lists the fields of `change` that the
+/// operation uses.
 enum class operation : std::uint8_t {
   enable = 1,
   disable,
-  add_user,     ///< `user`, `hash`. An empty hash creates a user without a password.
-  remove_user,  ///< `user`.
-  set_password, ///< `user`, `hash`.
-  grant_role,   ///< `user`, `role`.
-  revoke_role,  ///< `user`, `role`.
-  add_role,     ///< `role`.
-  remove_role,  ///< `role`.
-  grant_keys,   ///< `role`, `permission`.
-  revoke_keys,  ///< `role`, the keys of `permission`.
-  /// `hash` of a simple token issued to `user` at `revision`; valid for another `ttl_ms`.
+  add_user,     ///< Uses `user` and `hash`. An empty hash creates a user without a password.
+  remove_user,  ///< Uses `user`.
+  set_password, ///< Uses `user` and `hash`.
+  grant_role,   ///< Uses `user` and `role`.
+  revoke_role,  ///< Uses `user` and `role`.
+  add_role,     ///< Uses `role`.
+  remove_role,  ///< Uses `role`.
+  grant_keys,   ///< Uses `role` and `permission`.
+  revoke_keys,  ///< Uses `role` and the key range of `permission`.
+  /// Stores the `hash` of a simple token that was issued to `user` at auth revision `revision`. The
+  /// token is valid for another `ttl_ms`.
   store_token,
 };
 
@@ -53,7 +56,8 @@ struct change {
   std::uint64_t ttl_ms = 0;
 };
 
-/// Used both as a request and as a log command. The reply is `kv::change_result`.
+/// An auth change within a client session, used both as a request and as a log command. The reply
+/// is `kv::change_result`.
 struct session_change {
   kv::session_id session{};
   std::uint64_t sequence = 0;
@@ -61,17 +65,17 @@ struct session_change {
   change content;
 };
 
-/// The subject of a query. Each enumerator's comment lists the fields of `report` that hold the
-/// result.
+/// The subject of an auth query. Each enumerator's comment lists the fields of `report` that the
+/// query fills.
 enum class query_kind : std::uint8_t {
-  check_authenticated = 1, ///< No fields; refused unless the caller is an authenticated user.
-  check_root,              ///< No fields; refused unless the caller has the role `root`.
-  users,                   ///< `names`.
-  roles,                   ///< `names`.
-  user,                    ///< `names` of the user's roles.
-  role,                    ///< `permissions`.
-  password,                ///< `hash` of the user's password; empty if there is no such password.
-  token,                   ///< `holder` and `remaining_ms` of the token with the given hash.
+  check_authenticated = 1, ///< Only checks that the caller is an authenticated user.
+  check_root,              ///< Only checks that the caller has the role `check_root`.
+  users,                   ///< Returns all user names in `names`.
+  roles,                   ///< Returns all role names in `names`.
+  user,                    ///< Returns one user's roles in `names`.
+  role,                    ///< Returns one role's `permissions`.
+  password, ///< Returns the `hash` of a user's password, or an empty hash if there is no password.
+  token,    ///< Looks up a token by its hash, and returns `token_owner` and `remaining_ms`.
 };
 
 struct question {

@@ -22,7 +22,7 @@ struct initial_node {
 /// The configuration on which all initial nodes must agree before bootstrap starts.
 struct bootstrap_config {
   std::string cluster_name;
-  /// The first node is the proposer. Empty if no list is configured.
+  /// The initial nodes; the first one proposes the first log entry. Empty if no list is configured.
   std::vector<initial_node> nodes;
   membership_policy policy;
 };
@@ -41,7 +41,8 @@ struct founder_word {
   bootstrap_config config;
   initial_member self;
   bool wants_reply = false; ///< The sender requests the receiver's status in return.
-  /// Identifies the first entry that the sender has stored but that is not yet decided.
+  /// The cluster fingerprint of the bootstrap proposal that the sender has accepted. Set only while
+  /// the proposal is undecided.
   fingerprint accepted_fingerprint;
   quorate::term attempt_term{}; ///< The term of the accepted entry.
   fingerprint cluster;          ///< The cluster that the sender already belongs to, if any.
@@ -52,7 +53,8 @@ struct first_entry {
   founder_word sender;
   quorate::term attempt_term{}; ///< The entry's term. A later attempt supersedes an earlier one.
   shared_bytes encoded_delta;   ///< An encoded `delta`, byte-identical on all nodes.
-  bool is_decided = false; ///< All initial nodes have accepted the entry, so it now starts the log.
+  /// True if all initial nodes have accepted the entry, so that it becomes entry 1 of the log.
+  bool is_decided = false;
 };
 
 // -- fields ---------------------------------------------------------------------------------------

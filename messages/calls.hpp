@@ -24,14 +24,15 @@ struct request {
   std::string shard_set_name; ///< The name of the shard set.
   std::uint32_t shard_number = 0;
   revision fencing_token{}; ///< The fencing token of the intended owner.
-  /// The caller increments the round when one of its calls to this shard is refused. The owner
-  /// refuses the remaining calls of the old round, which preserves their order.
+  /// Preserves call order across retries. The caller increments this number when one of its calls
+  /// to the shard is refused, and the owner refuses the remaining calls that carry the old number.
   std::uint64_t retry_round = 0;
   std::uint64_t timeout_ms = 0; ///< The time remaining until the caller's deadline.
   std::string key;
   shared_bytes input;
-  std::uint32_t shard_count = 0; ///< The caller's shard count; zero: unknown, as from release
-                                 ///< 0.3.0.
+  /// The number of shards in the set according to the caller. Zero if unknown; release 0.3.0
+  /// doesn't send it.
+  std::uint32_t shard_count = 0;
 };
 
 /// The shard owner's reply.
@@ -54,7 +55,7 @@ inspected<Inspector, request> inspect(Inspector& f, request& x) {
                             f.field("input", x.input));
 }
 
-/// Since feature level 5 (runtime/wire/late_fields.hpp).
+/// Visits the fields that were added at feature level 5 (runtime/wire/late_fields.hpp).
 template <class Visitor>
 void late_fields(Visitor& f, request& x) {
   f(1, x.shard_count);

@@ -14,7 +14,7 @@
 
 namespace quorate::kv {
 
-/// Chosen randomly by the downloading client.
+/// Identifies one snapshot download. Chosen randomly by the client.
 using image_id = strong<struct image_id_tag, std::uint64_t>;
 
 struct image_request {
@@ -29,9 +29,10 @@ struct image_request {
 struct snapshot_image_metadata {
   std::string cluster_name;
   fingerprint cluster;
-  std::uint16_t feature_level = 0; ///< The minimum level of a build that can read the snapshot.
+  /// The minimum feature level that a build needs to read the snapshot.
+  std::uint16_t feature_level = 0;
   log_index applied_index{};
-  std::uint64_t state_hash = 0; ///< Hash of the whole state at index `applied`.
+  std::uint64_t state_hash = 0; ///< Hash of the whole replicated state at `applied_index`.
   revision store_revision{};
   revision first_readable_revision{}; ///< The first revision that can be read.
   std::uint64_t key_count = 0;

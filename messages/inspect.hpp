@@ -1,10 +1,10 @@
 // How a message lists its fields: once, in an `inspect` function template that names each of them.
 //
-// Any inspector with `object(x).fields(field(name, value)...)` can walk a message: the bounded
-// encoder and decoder of `runtime/base/codec.hpp`, the describer of traces, and those of CAF 0.18
-// and later. CAF 0.17's own inspectors have no `object`, so `inspected` takes these functions out
-// of their sight; there messages pass between actors of one process as they are, and are never
-// serialized by CAF (docs/adr/0004).
+// Any inspector with `object(x).fields(field(name, policy_field)...)` can walk a message: the
+// bounded encoder and decoder of `runtime/base/codec.hpp`, the describer of traces, and those of
+// CAF 0.18 and later. CAF 0.17's own inspectors have no `object`, so `inspected` takes these
+// functions out of their sight; there messages pass between actors of one process as they are, and
+// are never serialized by CAF (docs/adr/0004).
 #pragma once
 
 #include "quorate/membership.hpp"

@@ -229,10 +229,10 @@ struct nodes_table {
   cluster_identity identity;
   membership_policy policy;
   node_id next_id{};
-  std::vector<node_record> rows;         ///< Ascending by id.
-  std::vector<raft::replica> outgoing;   ///< Ascending by id; empty unless a joint change is in
-                                         ///< progress.
-  std::vector<transition> history;       ///< Oldest first, `limits::history_max` at most.
+  std::vector<node_record> rows;       ///< Ascending by id.
+  std::vector<raft::replica> outgoing; ///< Ascending by id; empty unless a joint change is in
+                                       ///< progress.
+  std::vector<transition> history;     ///< Oldest first, `limits::transition_history_max` at most.
   std::vector<transition> registrations; ///< Likewise, one a batch.
   std::vector<tombstone> tombstones;     ///< Oldest first.
   std::vector<std::uint64_t> evictions;  ///< Log times of the policy's replacements within the

@@ -14,14 +14,15 @@ namespace quorate {
 
 template <class T>
 struct policy_row {
-  /// The member's name in both structs and in JSON. Durations end with `_ms`.
+  /// The setting's field name in `membership_policy`, in `policy_change` and in JSON. Names of
+  /// durations end with `_ms`.
   std::string_view field_name;
   T membership_policy::*policy_field;
   std::optional<T> policy_change::*change_field;
   std::uint64_t min_value = 0;
   std::uint64_t max_value = 0;
   std::string_view option_name; ///< The command-line option, without leading dashes.
-  std::string_view help;        ///< One sentence.
+  std::string_view help;        ///< The help text, one sentence long.
 };
 
 template <class T>
@@ -32,11 +33,13 @@ policy_row(std::string_view, T membership_policy::*, std::optional<T> policy_cha
 constexpr auto make_policy_table() {
   using p = membership_policy;
   using c = policy_change;
-  // A longer duration probably has the wrong unit; "never" has a dedicated value.
+  // Durations are limited to 30 days, because a longer value probably has the wrong unit. Settings
+  // that can be disabled use a special value for that.
   constexpr std::uint64_t ms_max = 30ULL * 24 * 3'600 * 1'000;
   // More voters cost more than the added fault tolerance is worth.
   constexpr std::uint64_t members_max = 9;
-  // Bounds memory: each replacement is stored for the eviction window.
+  // Limits the eviction budget to bound memory: each replacement is remembered for the length of
+  // the eviction window.
   constexpr std::uint64_t budget_max = 1'000;
   constexpr std::uint64_t lease_ms_max = 60'000; // A longer lease only slows down failover.
   return std::tuple{

@@ -12,7 +12,8 @@
 namespace quorate::kv {
 
 inline constexpr std::uint16_t procedures_feature_level = 4;
-/// For procedures that are not retried after a failover (`session_procedure::replaces_reply`).
+/// The feature level required by procedures that must not be retried after a failover (see
+/// `session_procedure::replaces_provisional_reply`).
 inline constexpr std::uint16_t at_most_once_feature_level = 5;
 
 /// The name of the procedure to run, and its input.
@@ -40,17 +41,21 @@ struct session_procedure {
   session_id session{};
   std::uint64_t sequence = 0;
   std::uint64_t ack_below = 0;
-  /// The leader's applied index at the time of the run. The run also saw the writes of later
-  /// procedure entries, so this entry is invalid if any of them is refused.
+  /// The leader's applied index when the procedure ran. The procedure also saw the writes of
+  /// procedure entries that were proposed after that index, so this entry is invalid if any of
+  /// those entries is refused.
   log_index computed_at_index{};
-  txn writes; ///< Puts and deletions of single keys. Has no blocks if the run wrote nothing.
+  /// The procedure's writes, as puts and deletions of single keys. Empty if the procedure wrote
+  /// nothing.
+  txn writes;
   procedure_output output;
-  /// The session holds a provisional failure for this call, which the leader committed before the
-  /// run. Encoded as the command's format, not as a field.
+  /// True if this entry overwrites a provisional failure reply, which the leader committed to the
+  /// session before running the procedure. The flag is encoded in the command's format number, not
+  /// as a field.
   bool replaces_provisional_reply = false;
 };
 
-/// Stored with the session, so that a retry gets the same reply.
+/// The reply to a procedure call. Stored with the session, so that a retry gets the same reply.
 struct procedure_reply {
   errc outcome = errc::none; ///< Why the session rejected the call, as in `write_result`.
   revision at_revision{};    ///< The store's revision after the call.

@@ -155,17 +155,17 @@ struct plan_reply {
   membership_plan plan;
 };
 
-/// Previews the effect of an intent without proposing it.
+/// Previews the effect of a requested membership change without proposing it.
 struct dry_run_request {
   membership::reconfigure_request request;
 };
 
 struct dry_run_reply {
-  error refusal; ///< The refusal that the intent would get.
+  error refusal; ///< The error with which the change would be refused, if any.
   intent_preview preview;
 };
 
-/// Requests the status of an earlier intent.
+/// Requests the status of a membership change that was requested earlier.
 struct op_request {
   op_id op;
 };
@@ -194,7 +194,8 @@ struct refusals_reply {
 };
 
 /// Checks the members' health: the leader writes a probe entry and reports which members have
-/// stored it. A repeated request that names the entry doesn't write another.
+/// stored it. To poll without writing another entry, repeat the request with the probe's term and
+/// index.
 struct health_request {
   quorate::term leader_term{}; ///< The term of the probe entry. Zero: write a new entry.
   log_index probe_index{};
@@ -217,7 +218,7 @@ struct page_reply {
 
 using question = std::variant<explain_request, plan_request, dry_run_request, op_request,
                               history_request, refusals_request, health_request, page_request>;
-/// Holds the alternative that corresponds to the query.
+/// The reply to a membership query; holds the reply type that matches the request type.
 using question_reply = std::variant<explain_reply, plan_reply, dry_run_reply, op_reply,
                                     history_reply, refusals_reply, health_reply, page_reply>;
 
@@ -310,7 +311,7 @@ inspected<Inspector, page_reply> inspect(Inspector& f, page_reply& x) {
   return f.object(x).fields(f.field("refusal", x.refusal), f.field("page", x.page));
 }
 
-/// Since feature level 5 (runtime/wire/late_fields.hpp).
+/// Visits the fields that were added at feature level 5 (runtime/wire/late_fields.hpp).
 template <class Visitor>
 void late_fields(Visitor& f, page_reply& x) {
   f(1, x.page.nodes.labels);

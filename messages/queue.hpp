@@ -24,7 +24,7 @@ enum class attempt_outcome : std::uint8_t {
   done = 1,
   failed,
   rejected, ///< Failed permanently: the job is dead-lettered without another attempt.
-  released, ///< The attempt never started, and doesn't count.
+  released, ///< The worker returned the job without starting it, which doesn't count as an attempt.
 };
 
 struct attempt_result {
@@ -33,7 +33,8 @@ struct attempt_result {
   shared_bytes output_or_error; ///< The handler's result, or the cause of the failure.
 };
 
-/// The worker decides the policy, as in 0.3.0, so every poll carries the policy.
+/// How failed jobs are retried. Workers configure the policy, as in release 0.3.0, and send it with
+/// every poll.
 struct retry_policy {
   std::uint32_t attempts_max = 10;
   std::uint32_t crashes_max = 5;
@@ -42,17 +43,19 @@ struct retry_policy {
   std::uint64_t failed_retention_ms = 0; ///< Zero: failed jobs stay until they are removed.
 };
 
-/// Reports results and asks for jobs. Idempotent, so it needs no session. A poll supersedes the
-/// earlier polls of the same queue and lease.
+/// A worker's request that reports finished attempts and asks for more jobs. The request is
+/// idempotent, so it needs no session. A poll supersedes earlier polls with the same queue and
+/// lease.
 struct poll_request {
   std::string queue;
-  std::string worker;         ///< The process name.
+  std::string worker;         ///< The name of the worker's process.
   lease_id lease{};           ///< The claims are attached to this lease.
   std::uint64_t sequence = 0; ///< Increases with each poll of the lease.
-  /// The worker has received all claims up to this token. The leader sends newer claims again, so a
-  /// lost response loses no job.
+  /// The highest claim token that the worker has received. The leader resends claims with higher
+  /// tokens, so no job is lost with a lost reply.
   revision last_received_token{};
-  /// The number of those claims that the worker still holds, not counting `results`.
+  /// The number of received job claims that the worker still holds, excluding the claims reported
+  /// in `results`.
   std::uint32_t held_claim_count = 0;
   std::uint32_t free_slots = 0;
   std::uint32_t wait_ms = 0; ///< How long the leader may hold the poll if it has nothing to report.
@@ -70,20 +73,23 @@ struct assigned_job {
 
 enum class job_result_status : std::uint8_t {
   recorded = 1,
-  output_dropped, ///< The job is done, but the full store had no room for its result.
+  output_dropped, ///< The job is done, but its output was discarded because the store is full.
   stale_claim,    ///< The claim no longer exists.
   resend_later,   ///< Nothing was recorded: the worker must send the result again.
 };
 
 struct poll_reply {
   std::vector<assigned_job> jobs;
-  revision last_received_token{};         ///< For the next poll. Zero: unchanged.
+  /// The value of `last_received_token` for the worker's next poll, or zero to keep the current
+  /// value.
+  revision last_received_token{};
   std::vector<job_result_status> results; ///< One for each result of the request.
-  /// The request's `held` is wrong, for example after a cancellation. `claims` then lists all
-  /// claims up to the request's `received`.
+  /// True if the worker and the leader disagree on how many claims the worker holds, for example
+  /// after a job was cancelled. `claims` then lists all of the worker's claims up to the request's
+  /// `last_received_token`.
   bool has_claim_list = false;
   std::vector<job_claim> claims;
-  std::string schedule_problem; ///< See `queue_summary::problem`.
+  std::string schedule_problem; ///< See `queue_summary::schedule_problem`.
 };
 
 /// Asks for one page of the queues that the caller may read, in the order of their names.
@@ -101,12 +107,15 @@ struct queue_summary {
   std::uint64_t worker_count = 0;
   std::uint64_t oldest_ready_ms = 0; ///< How long the oldest ready job has waited.
   bool is_paused = false;
-  std::string schedule_problem; ///< Why a schedule of the queue doesn't fire as declared.
+  /// If one of the queue's recurring schedules doesn't create jobs as configured, describes the
+  /// reason.
+  std::string schedule_problem;
 };
 
 struct queue_list_reply {
   std::vector<queue_summary> queues;
-  std::string next_start_name; ///< `from` of the next page; empty: this is the last page.
+  /// The queue name at which the next page starts. Empty on the last page.
+  std::string next_start_name;
 };
 
 // -- fields ---------------------------------------------------------------------------------------

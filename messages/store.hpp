@@ -44,11 +44,12 @@ using change = std::variant<txn, compaction, history_limit, lease_grant, lease_r
 
 /// The result of a change. Stored with the session, so that a retry gets the same reply.
 struct change_result {
-  /// `none`, or the reason why the change had no effect; all checks run before the first step.
-  /// `answer_forgotten` marks a retry whose original reply was too large to store; its branches,
-  /// counts and revision are still correct.
+  /// `none`, or the reason why the change had no effect; a change is never applied partially. The
+  /// exception is `answer_forgotten`: a retried change was applied earlier, but its reply was too
+  /// large to store, so only the branches taken, the counts and the revision are reported.
   errc outcome = errc::none;
-  /// The store's revision after the change. With `compacted`: the oldest readable revision.
+  /// The store's revision after the change or, if `outcome` is `compacted`, the oldest readable
+  /// revision.
   revision at_revision{};
   lease_id lease{};         ///< The granted lease.
   std::uint64_t ttl_ms = 0; ///< The granted TTL.
@@ -77,11 +78,12 @@ struct archiving {
   revision compact_to{};
 };
 
-/// The leader's job dispatcher proposes this, from feature level 5 on. The transactions are
-/// executed in order, and a refused transaction doesn't affect the others.
+/// A log command that the leader's job dispatcher proposes, from feature level 5 on. The
+/// transactions are executed in order, and a refused transaction doesn't affect the others.
 struct dispatch {
-  lease_grant completed_jobs_lease; ///< For the names of completed jobs. Without an id: no lease is
-                                    ///< granted.
+  /// Grants the lease under which the names of completed jobs are retained. Ignored if the lease id
+  /// is zero.
+  lease_grant completed_jobs_lease;
   std::vector<txn> transactions;
 };
 
@@ -107,9 +109,9 @@ struct txn_read_request {
   consistency level = consistency::linearizable;
 };
 
-/// Encoded by the client, like `write_request`.
+/// Requests a change to the store. The client encodes the log command, as for `write_request`.
 struct change_request {
-  shared_bytes command; ///< A `session_change`.
+  shared_bytes command; ///< An encoded command that holds a `session_change`.
 };
 
 /// Renews the leases to their full TTL. The leader replies once a quorum has confirmed its
@@ -142,7 +144,9 @@ constexpr std::uint16_t feature_level_of(const store_request& x) noexcept {
 /// The reply to a request that was refused and had no effect.
 struct refusal {
   error reason;
-  revision at_revision{}; ///< Carries `error::at`, which is not serialized.
+  /// The revision that belongs to the error. Sent separately, because `error::at` is not
+  /// serialized.
+  revision at_revision{};
 };
 
 struct range_reply {

@@ -44,7 +44,7 @@ struct range_query {
   bool count_only = false;
   bool with_count = false; ///< Also count all keys in the range: O(keys).
   revision min_create_revision{};
-  revision max_create_revision{}; ///< Zero: no bound, here and below.
+  revision max_create_revision{}; ///< In each of the four revision filters, zero means no bound.
   revision min_mod_revision{};
   revision max_mod_revision{};
 };
@@ -52,7 +52,8 @@ struct range_query {
 struct range_result {
   std::vector<record> records;
   bool has_more = false; ///< The range has more keys after the last record.
-  /// Number of keys in the range. Set if it was requested or no record was omitted.
+  /// The number of keys in the range. Set only if the query asked for a count or `records` is
+  /// complete.
   std::uint64_t count = 0;
 };
 
@@ -67,7 +68,8 @@ struct comparison {
   key_range keys;
   compare_target target = compare_target::version;
   relation op = relation::equal;
-  std::uint64_t numeric_operand = 0; ///< The operand, unless the value is compared.
+  /// The operand for numeric targets. Comparisons of values use `value` instead.
+  std::uint64_t numeric_operand = 0;
   shared_bytes value;
 };
 
@@ -85,7 +87,8 @@ struct erase_step {
   bool return_previous = false;
 };
 
-/// A nested transaction: refers to a later block, to which no other step may refer.
+/// A nested transaction, given as the index of a later block in `txn::blocks`. No two steps may
+/// refer to the same block.
 struct block_step {
   std::uint32_t block_index = 0;
 };
@@ -94,13 +97,15 @@ using txn_step = std::variant<put_step, erase_step, range_query, block_step>;
 
 /// Executes one of two branches. Each step sees the effects of the earlier steps.
 struct txn_block {
-  /// All must hold for `then`. Evaluated before any step of the transaction runs.
+  /// The `then` branch runs if all conditions hold. Conditions are evaluated before any step of the
+  /// transaction runs.
   std::vector<comparison> conditions;
   std::vector<txn_step> then;
   std::vector<txn_step> otherwise;
 };
 
-/// Takes effect atomically, at a single revision. Execution starts at the first block.
+/// A transaction, which takes effect atomically at a single revision. Execution starts at the first
+/// block.
 struct txn {
   std::vector<txn_block> blocks;
 };
@@ -118,7 +123,8 @@ using txn_step_result = std::variant<put_done, erase_done, range_result, block_s
 
 struct block_result {
   bool succeeded = false;
-  /// Here a `block_step` is an index into `txn_result::blocks`.
+  /// The result of each executed step. A nested transaction's result is an index into
+  /// `txn_result::blocks`.
   std::vector<txn_step_result> steps;
 };
 

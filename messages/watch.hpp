@@ -23,11 +23,13 @@ using watch_id = strong<struct watch_id_tag, std::uint64_t>;
 struct watch_begin {
   watch_id id{};
   key_range keys;
-  revision start_revision{};     ///< Zero: from the first write after the watch has begun.
+  /// The first revision to report. Zero starts at the first write after the watch is created.
+  revision start_revision{};
   bool include_previous = false; ///< Events include the key's previous record.
   bool include_puts = true;
   bool include_deletions = true;
-  principal caller{}; ///< On the wire, sent in `watch_calls::principals` instead.
+  /// The user who creates the watch. Not serialized here, but in `watch_request_batch::principals`.
+  principal caller{};
 };
 
 /// The watcher has processed the newest batch, and is ready for the next.
@@ -39,7 +41,8 @@ struct watch_end {
   watch_id id{};
 };
 
-/// Requests a batch, possibly empty, as soon as all events up to revision `reached` have been sent.
+/// Requests a progress notification: the node sends a batch, possibly empty, once it has sent all
+/// events up to `target_revision`.
 struct watch_request_progress {
   watch_id id{};
   revision target_revision{};
@@ -50,7 +53,8 @@ using watch_request = std::variant<watch_begin, watch_acknowledge, watch_end,
 
 struct watch_request_batch {
   std::vector<watch_request> requests;
-  /// On the wire: the principal of each `watch_begin`, in order. Empty: all are trusted.
+  /// Used only for serialization: the caller of each `watch_begin` in `requests`, in order. Empty
+  /// if all callers are trusted.
   std::vector<principal> principals{};
 };
 
@@ -75,8 +79,8 @@ struct watch_batch {
                                     ///< batch.
 };
 
-/// Progress notification: all events before `next` have been sent to every watch on this
-/// connection, except those in `lagging`.
+/// Progress notification: all events before `next_revision` have been sent to every watch on this
+/// connection, except those in `lagging_watches`.
 struct watch_mark {
   revision next_revision{};
   std::vector<watch_id> lagging_watches;
@@ -86,7 +90,8 @@ struct watch_mark {
 struct watch_ended {
   watch_id id{};
   error reason;
-  revision at_revision{}; ///< With `compacted`: the oldest revision that can still be watched from.
+  /// If `reason` is `compacted`, the oldest revision from which a watch can still start.
+  revision at_revision{};
 };
 
 using watch_notification = std::variant<watch_begun, watch_batch, watch_mark, watch_ended>;
@@ -125,7 +130,7 @@ inspected<Inspector, watch_request_batch> inspect(Inspector& f, watch_request_ba
   return f.object(x).fields(f.field("all", x.requests));
 }
 
-/// Since feature level 4 (runtime/wire/late_fields.hpp).
+/// Visits the fields that were added at feature level 4 (runtime/wire/late_fields.hpp).
 template <class Visitor>
 void late_fields(Visitor& f, watch_request_batch& x) {
   f(1, x.principals);

@@ -46,10 +46,13 @@ private:
   actors::process process_;
   std::shared_ptr<const network_settings> network_;
   caf::actor node_;
-  int listening_fd_; ///< Owned here until passed to `socket_`; then -1.
+  /// The listening socket's file descriptor, or -1 after `socket_` has taken ownership of it.
+  int listening_fd_;
   listening_socket* socket_ = nullptr;
   const std::shared_ptr<inbound_limits> limits_;
-  bool resume_scheduled_ = false; ///< An alarm is set, because there are too many handshakes.
+  /// True if an alarm is set to resume accepting, which was paused because too many handshakes are
+  /// pending.
+  bool resume_scheduled_ = false;
   bool eviction_scheduled_ = false;
   bool out_of_descriptors_ = false; ///< The process can't open more files at present.
   std::unordered_map<caf::actor_id, caf::actor> connections_;

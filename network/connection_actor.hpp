@@ -45,7 +45,7 @@ protected:
   virtual void on_receive_batch_end();
   /// Called when `has_send_capacity` becomes true again.
   virtual void on_send_capacity();
-  /// Returns the number of bytes that the subclass has queued until `on_send_capacity`.
+  /// Returns the number of bytes that the subclass has queued while waiting for send capacity.
   virtual std::size_t queued_bytes() const noexcept;
   /// Called when the link has closed or the connection attempt has failed. Runs in a message
   /// handler, after the socket is closed.
@@ -55,7 +55,7 @@ protected:
 
   /// Takes ownership of the socket.
   void take_socket(int socket, bool connecting);
-  /// Starts the link. The socket has to be connected.
+  /// Starts the handshake. The socket must be connected.
   void start_handshake(bool dialed);
   bool has_socket() const noexcept {
     return socket_ != nullptr;
@@ -100,8 +100,8 @@ protected:
   actors::process process_;
   std::shared_ptr<const network_settings> network_;
 
-  /// Maximum bytes buffered ahead of the kernel: enough to keep a fast network busy until the actor
-  /// runs again.
+  /// Maximum number of output bytes buffered in user space: enough to keep a fast network busy
+  /// until the actor runs again.
   static constexpr std::size_t send_buffer_bytes_max = std::size_t{1} << 20;
 
 private:

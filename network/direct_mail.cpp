@@ -16,7 +16,8 @@ namespace quorate::network {
 
 namespace {
 
-/// One message on its own connection: handshake, message, close.
+/// Delivers one message over a dedicated connection: performs the handshake, sends the message and
+/// closes.
 class single_message_connection {
 public:
   single_message_connection(platform::descriptor socket, wire::link_options options,
@@ -32,8 +33,8 @@ public:
     return {socket_.get(), static_cast<short>(output_.empty() ? POLLIN : POLLIN | POLLOUT), 0};
   }
 
-  /// Returns false when the connection has failed, or the receiver has closed it, which the
-  /// receiver does after it has read the message.
+  /// Performs the pending socket I/O. Returns false when the delivery is over: the connection has
+  /// failed, or the receiver has read the message and closed it.
   bool perform_io() {
     std::array<char, 4'096> buffer{};
     const auto received = ::recv(socket_.get(), buffer.data(), buffer.size(), 0);
@@ -42,7 +43,8 @@ public:
     if (received > 0)
       link_.on_bytes_received({buffer.data(), static_cast<std::size_t>(received)}, 0);
     if (link_.phase() == wire::link_phase::open) {
-      static_cast<void>(link_.send(message_)); // An older build doesn't get the message.
+      // A failure is ignored: the peer's build may be too old for this message.
+      static_cast<void>(link_.send(message_));
       link_.close({});
     }
     output_ += link_.take_output();

@@ -1,4 +1,4 @@
-// Sends messages to other nodes without the actors and their thread.
+// Sends messages to other nodes from the calling thread, bypassing the connection actors.
 #pragma once
 
 #include "messages/node.hpp"

@@ -23,7 +23,8 @@ constexpr bool is_client_request = base::is_one_of<
   wire::call<membership::reconfigure_request>, wire::call<ops::question>,
   wire::call<ops::nodes_request>, wire::call<ops::transfer_request>>;
 
-/// Smaller values are sent immediately, without waiting for send capacity.
+/// Replies with fewer value bytes than this are sent immediately, without waiting for send
+/// capacity.
 constexpr std::size_t small_reply_bytes_max = std::size_t{4} << 10;
 
 std::size_t payload_size_of(const std::vector<kv::record>& result) {
@@ -341,7 +342,8 @@ void inbound_connection_actor::on_send_capacity() {
   send_watch_updates();
 }
 
-/// Sends events in frames that are small enough for other messages to come between.
+/// Sends queued watch events, split into frames of limited size so that they don't delay other
+/// messages.
 void inbound_connection_actor::send_watch_updates() {
   if (!watch_updates_.empty() && has_send_capacity())
     flush_soon();

@@ -23,9 +23,9 @@ namespace quorate::network {
 /// Passes the peer's requests to the local node, and sends back the replies. A message that the
 /// peer's role doesn't permit closes the connection before it gets here (`wire::link`).
 ///
-/// At most `requests_max` requests are in flight; more are refused as `overloaded`. Large replies
-/// queue here, sharing memory with the store, until earlier replies have been written. Reading
-/// stops while the peer doesn't read its replies, which bounds memory use.
+/// At most `requests_in_flight_max` requests are in flight; more are refused as `overloaded`. Large
+/// replies queue here, sharing memory with the store, until earlier replies have been written.
+/// Reading stops while the peer doesn't read its replies, which bounds memory use.
 ///
 /// A connection for shard calls is handed to the `call_network`. This actor holds the connection's
 /// inbound slot until the connection closes.
@@ -43,8 +43,9 @@ public:
   const char* name() const override;
 
   static constexpr std::size_t requests_in_flight_max = 4'096;
-  /// Maximum bytes of values in queued replies, which take extra memory once the store overwrites
-  /// them. Requests beyond the limit are refused, and may be retried.
+  /// Maximum total size of the values in queued replies. A queued reply keeps its values in memory
+  /// even after the store has overwritten them. Requests beyond the limit are refused, and may be
+  /// retried.
   static constexpr std::size_t queued_reply_bytes_max = std::size_t{64} << 20;
 
 protected:
@@ -97,7 +98,8 @@ private:
   caf::actor node_;
   caf::actor acceptor_;
   const std::shared_ptr<inbound_limits> limits_;
-  int socket_; ///< Owned here until passed to the base class; then -1.
+  /// The socket's file descriptor, or -1 after the base class has taken ownership of it.
+  int socket_;
   std::string local_address_;
   /// Requests from the current socket read, batched for the node.
   actors::client_requests request_batch_;
@@ -113,14 +115,17 @@ private:
   std::optional<std::uint64_t> shard_caller_id_;
   /// Shard calls received before the hand-off to the `call_network`.
   std::vector<wire::message> shard_calls_before_handoff_;
-  /// Tells the `call_network` to close the connection. Null before the hand-off.
+  /// Setting this flag tells the `call_network` to close the connection. Null until the connection
+  /// is handed to the `call_network`.
   std::shared_ptr<std::atomic<bool>> close_requested_;
   bool handshake_started_ = false;
   bool is_store_client_ = false;
-  bool is_over_quota_ = false; ///< The peer exceeded the quota, and its further requests are
-                               ///< ignored.
+  /// True if the peer was refused because the client quota is exhausted. Its further requests are
+  /// ignored.
+  bool is_over_quota_ = false;
   std::size_t requests_in_flight_ = 0;
-  /// Unauthorized messages already added to the process's counter.
+  /// The number of this connection's unauthorized messages that have already been added to the
+  /// process-wide metric.
   std::uint64_t reported_unauthorized_count_ = 0;
 };
 

@@ -13,7 +13,8 @@ namespace quorate::network {
 
 /// Shared by the `acceptor_actor` and all inbound connections.
 ///
-/// Thread safety: none; all of them run in the multiplexer's thread.
+/// Thread safety: not thread-safe; the acceptor and the connections all run on the multiplexer's
+/// thread.
 struct inbound_limits {
   explicit inbound_limits(std::size_t connections_max)
     : connection_slots(port_use::cluster),
@@ -30,8 +31,8 @@ struct inbound_limits {
   inbound_limits(const inbound_limits&) = delete;
   inbound_limits& operator=(const inbound_limits&) = delete;
 
-  /// Lets handshakes borrow free shared slots, so that a flood of unresponsive peers is cleared
-  /// quickly.
+  /// Raises the limit on pending handshakes by borrowing free connection slots from the pool shared
+  /// by all ports, so that a flood of unresponsive peers is cleared quickly.
   void update_handshakes_max() {
     const auto shared_of = [this](std::size_t all) {
       return all - std::min(all, slot_limits.handshake_slots);
@@ -45,10 +46,12 @@ struct inbound_limits {
 
   port_places connection_slots;
   const wire::connection_limits slot_limits;
-  /// How many of the slots shared by all ports are held by handshakes and by clients.
+  /// The number of connection slots that handshakes and clients, respectively, have borrowed from
+  /// the pool shared by all ports.
   std::size_t borrowed_handshake_slots = 0;
   std::size_t borrowed_client_slots = 0;
-  /// Includes refused peers that haven't closed their connection yet.
+  /// Connections that haven't completed the handshake, including refused peers that haven't
+  /// disconnected yet.
   wire::pending_handshakes handshakes;
   wire::connection_quota quota; ///< Covers connections that have completed the handshake.
 };

@@ -22,7 +22,7 @@ struct network_settings : actors::shared_peer_state {
   std::uint64_t timeout_ms = 3'000;
   std::size_t connections_max = 4'096; ///< Maximum number of inbound client connections.
   std::uint64_t jitter_seed = 0;       ///< Random seed for reconnect jitter.
-  std::shared_ptr<tls_files> tls;      ///< Null: no TLS.
+  std::shared_ptr<tls_files> tls;      ///< The TLS certificate files, or null if TLS is disabled.
   std::shared_ptr<call_network> shard_call_network; ///< Connections for shard calls.
 };
 

@@ -14,7 +14,7 @@ namespace quorate::network {
 
 namespace {
 
-/// Smaller requests are sent immediately, without waiting for send capacity.
+/// Requests below this size are sent immediately, without waiting for send capacity.
 constexpr std::size_t small_request_bytes_max = std::size_t{4} << 10;
 
 /// Returns the size of a request's values. Only writes and forwarded requests can be large.
@@ -278,7 +278,8 @@ void outbound_connection_actor::on_closed(wire::close_cause cause, const error& 
   if (dialing_)
     return on_connect_failed(reason);
   fail_forwarded_requests();
-  // The hub notifies all other clients, which retry their requests.
+  // Only promises are failed here. The hub reports the closure to clients, which then retry their
+  // requests.
   for (auto& [id, call] : std::exchange(pending_requests_, {}))
     if (call.promise.pending())
       call.promise.deliver(actors::node_call_reply{make_error(
@@ -301,8 +302,9 @@ void outbound_connection_actor::on_closed(wire::close_cause cause, const error& 
   request_stop_if_unused();
 }
 
-/// Prefixes the message with the address, and maps `overloaded` to `unreachable`: a node without a
-/// free slot has processed no request, and another node may have a slot.
+/// Returns the connection error to report to callers. Adds the address to the message, and maps
+/// `overloaded` to `unreachable` so that callers try another node; a node that refused the
+/// connection has processed no request.
 error outbound_connection_actor::error_for_callers(error reason) const {
   if (reason.code == errc::overloaded)
     reason.code = errc::unreachable;
@@ -362,7 +364,8 @@ void outbound_connection_actor::request_stop_if_unused() {
   wake_at(std::max(unneeded_from_ms, now_ms() + unused_actor_timeout_ms));
 }
 
-/// The hub has already notified all users of the handle, which retry lost requests.
+/// Refuses queued requests and terminates. The hub has already notified this actor's users, which
+/// retry any lost requests.
 void outbound_connection_actor::shut_down() {
   refuse_queued_requests(last_failure_);
   quit();

@@ -21,17 +21,18 @@
 
 namespace quorate::network {
 
-/// Returns replies from the node `from` that refuse every watch that `batch` starts.
+/// Returns a refusal for every watch that `batch` creates, as if sent by the node at address
+/// `from`.
 actors::watch_replies make_watch_refusals(std::string from, const kv::watch_request_batch& batch,
                                           const error& reason);
 
 /// A proxy for the node at one address: accepts the same messages and requests as a local node.
 /// Connects on demand, with exponential backoff after failures. The actor outlives its connections,
-/// so its handle stays valid until it has been unused for `unused_timeout_ms`; the hub then stops
-/// it, and spawns another when needed.
+/// so its handle stays valid until it has been unused for `unused_actor_timeout_ms`; the hub then
+/// stops it, and spawns another when needed.
 ///
 /// - `node_mail` that can't be sent now is dropped; consensus retransmits. While connecting, up to
-///   `waiting_max` messages are queued.
+///   `connect_queue_max` messages are queued.
 /// - `client_requests` and `node_call` get the node's reply, `unreachable` with a reason, or the
 ///   error with which the node refused the connection. Client requests in flight when a connection
 ///   closes get no reply; the hub notifies their senders (`link_down`).
@@ -39,7 +40,7 @@ actors::watch_replies make_watch_refusals(std::string from, const kv::watch_requ
 /// - Requests with large values are queued until earlier output has been written, and are not sent
 ///   after their deadline.
 ///
-/// Closes a connection that has been idle for `idle_ms`.
+/// Closes a connection that has been idle for `idle_timeout_ms`.
 class outbound_connection_actor final : public connection_actor {
 public:
   outbound_connection_actor(caf::actor_config& config, actors::process shared,
@@ -51,11 +52,13 @@ public:
   /// Maximum number of messages queued while connecting: enough for a starting node's first
   /// messages and a batch of requests.
   static constexpr std::size_t connect_queue_max = 1'024;
-  /// The limit for queued `node_mail` is lower, because an append can be 4 MiB.
+  /// Maximum number of node-to-node messages queued while connecting. The limit is low, because a
+  /// Raft append can be 4 MiB.
   static constexpr std::size_t queued_node_messages_max = 16;
   /// Maximum number of requests that await a reply.
   static constexpr std::size_t pending_requests_max = 65'536;
-  /// Maximum bytes of values in requests that wait for send capacity. Callers keep their own copy.
+  /// Maximum total size of the values in requests that wait for send capacity. Callers keep their
+  /// own copy of each request for retries.
   static constexpr std::size_t unsent_bytes_max = std::size_t{32} << 20;
   /// The reconnect backoff doubles up to the maximum, with jitter.
   static constexpr std::uint64_t backoff_ms_min = 50;
@@ -64,8 +67,9 @@ public:
   /// each attempt costs the node a handshake.
   static constexpr std::uint64_t overloaded_backoff_ms_max = 16'000;
   static constexpr std::uint64_t idle_timeout_ms = 60'000;
-  /// How long an unused actor lives without a connection. Short, because a leader periodically
-  /// contacts thousands of nodes that are down. The actor still waits out its backoff.
+  /// How long this actor stays alive while it is disconnected and unused. The timeout is short to
+  /// limit the number of actors: a leader may contact thousands of nodes that are down. The actor
+  /// never stops before its reconnect backoff has elapsed.
   static constexpr std::uint64_t unused_actor_timeout_ms = 500;
 
 protected:
@@ -82,14 +86,15 @@ protected:
 private:
   using connection_actor::handle;
 
-  /// The destination of a reply: a client at `reply_to`, or else `promise`.
+  /// A request that awaits its reply. The reply goes to the actor `reply_to` if that is set, and
+  /// otherwise to `promise`.
   struct pending_request {
     caf::strong_actor_ptr reply_to;
     actors::client_id client{};
     std::uint64_t attempt = 0;
     caf::response_promise promise;
-    /// The sender is an inbound connection, which the hub doesn't notify when this connection
-    /// closes.
+    /// True if an inbound connection forwarded the request. If this connection closes, such a
+    /// request must be failed explicitly, because the hub doesn't notify inbound connections.
     bool is_forwarded = false;
   };
   struct queued_client_requests {
@@ -123,7 +128,7 @@ private:
   void refuse(const caf::strong_actor_ptr& reply_to, const actors::client_request& x,
               const error& reason);
 
-  // -- requests that are forwarded, or might be (forwarding/outbound.cpp)
+  // -- request forwarding (forwarding/outbound.cpp)
   void track_connect_deadline(const actors::client_requests& requests);
   void track_connect_deadline(std::uint64_t until_ms);
   void set_dial_alarm();
@@ -157,8 +162,8 @@ private:
   base::random rng_;
   bool dialing_ = false; ///< True from the look-up of the address to the end of the handshake.
   std::uint64_t dial_deadline_ms_ = actors::never; ///< Deadline of the current connection attempt.
-  std::uint64_t earliest_queued_deadline_ms_ = actors::never; ///< The earliest `connect_until_ms`
-                                                              ///< of all requests that wait.
+  /// The earliest connect deadline of all queued requests.
+  std::uint64_t earliest_queued_deadline_ms_ = actors::never;
   std::shared_ptr<pending_dns_lookup> dns_lookup_;          ///< The most recent DNS lookup.
   std::vector<platform::socket_address> untried_addresses_; ///< Addresses still to try, in reverse
                                                             ///< order.
@@ -172,8 +177,8 @@ private:
   std::size_t unsent_bytes_ = 0;               ///< Bytes of values in `unsent_requests_`.
   std::uint64_t next_request_id_ = 1;
   std::unordered_map<wire::call_id, pending_request> pending_requests_;
-  std::map<kv::watch_id, caf::strong_actor_ptr> watches_; ///< Watches at that node, and their
-                                                          ///< owners.
+  /// The watches open at the remote node, each with the actor that receives its events.
+  std::map<kv::watch_id, caf::strong_actor_ptr> watches_;
   actors::reply_batches replies_;
 };
 

@@ -107,7 +107,8 @@ void outbound_connection_actor::send_watch_requests(const caf::strong_actor_ptr&
   last_used_ms_ = now_ms();
   if (auto sent = link()->send(calls); !sent) {
     if (sent.error().code != errc::feature_level_too_low)
-      link()->close(sent.error()); // A watch would wait forever for a lost request.
+      // Close the connection, or the watch would wait forever for the unsent request.
+      link()->close(sent.error());
     return refuse(reply_to, calls, sent.error());
   }
   for (const auto& each : calls.requests)
@@ -139,9 +140,9 @@ void outbound_connection_actor::cancel_watches() {
   }
 }
 
-/// Routes each event to the owner of its watch, and progress marks to all owners. An event for a
-/// cancelled watch triggers another `watch_end`, because 0.2.0 nodes start a watch even if it was
-/// cancelled while they queried their leader.
+/// Routes each event to the owner of its watch, and progress notifications to all owners. If an
+/// event arrives for a cancelled watch, repeats the cancellation: a 0.2.0 node ignores a
+/// cancellation that arrives while the node is still setting up the watch with its leader.
 void outbound_connection_actor::handle(kv::watch_update_batch& report) {
   std::map<caf::strong_actor_ptr, actors::watch_replies> out;
   kv::watch_request_batch ended;

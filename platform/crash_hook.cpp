@@ -19,8 +19,8 @@ struct armed_hook {
   void* context;
 };
 
-/// Uses the initial-exec TLS model, because other models may allocate on first access, which is
-/// unsafe in a signal handler.
+/// The current thread's crash hook. Uses the initial-exec thread-local storage model, because other
+/// models may allocate on first access, which is unsafe in a signal handler.
 [[gnu::tls_model("initial-exec")]] thread_local armed_hook current_thread_hook{};
 
 std::array<struct sigaction, NSIG> previous_signal_actions{};
@@ -58,7 +58,8 @@ bool install_handlers() {
   return std::atexit(run_current_thread_hook) == 0;
 }
 
-/// After a stack overflow, the handler needs another stack.
+/// An alternate signal stack for the current thread, so that the crash handler can run after a
+/// stack overflow.
 class alternate_stack {
 public:
   alternate_stack() {

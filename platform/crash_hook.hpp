@@ -1,4 +1,4 @@
-// Runs a function before a thread crashes its process.
+// Runs a callback when the current thread is about to crash the process.
 #pragma once
 
 namespace quorate::platform {
@@ -13,7 +13,7 @@ namespace quorate::platform {
 /// Thread safety: create and destroy the object on the same thread.
 class crash_hook {
 public:
-  /// May only make async-signal-safe calls.
+  /// The callback may run in a signal handler, so it must make only async-signal-safe calls.
   using callback = void (*)(void* context) noexcept;
 
   crash_hook(callback function, void* context);

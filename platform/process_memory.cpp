@@ -14,7 +14,8 @@ optional_byte_count min_of_limits(optional_byte_count a, optional_byte_count b) 
   return a && b ? std::min(a, b) : a ? a : b;
 }
 
-/// Returns nullopt if the file is missing or holds no number; both mean that there is no limit.
+/// Reads a limit from a cgroup file. Returns nullopt, meaning unlimited, if the file is missing or
+/// holds no number.
 optional_byte_count read_cgroup_limit_file(const std::string& file) {
   std::ifstream in{file};
   std::uint64_t out = 0;

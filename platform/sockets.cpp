@@ -101,8 +101,8 @@ address_lookup_result addresses_to_listen_on(const endpoint& target) {
   return found;
 }
 
-/// Returns whether the bind error justifies trying the host's next address. A port in use doesn't,
-/// because binding another address would hide the conflict.
+/// Returns whether the bind error justifies trying the host's next address. Returns false for a
+/// port that is in use, because binding another address would hide the conflict.
 bool is_address_unavailable(int error_number) {
   return error_number == EAFNOSUPPORT || error_number == EADDRNOTAVAIL;
 }
@@ -161,7 +161,9 @@ result<socket_addresses> resolve_address(const std::string& address) {
 bool is_local_address(const std::string& address) {
   auto at = parse_endpoint(address);
   if (!at)
-    return true; // Callers must not wait for a malformed address to appear.
+    // Treat a malformed address as local. Otherwise callers would wait forever for the address to
+    // be assigned to an interface.
+    return true;
   at->port = 0;
   const auto found = look_up_addresses(*at, AI_PASSIVE);
   return std::any_of(found.addresses.begin(), found.addresses.end(), [](const auto& candidate) {
@@ -208,8 +210,9 @@ result<descriptor> accept_connection(int listener) {
 }
 
 void enable_dead_peer_detection(int socket) noexcept {
-  // Keep-alive probes cover an idle connection, and TCP_USER_TIMEOUT one with unacknowledged data.
-  // If an option can't be set, detection only takes longer.
+  // Keep-alive probes detect a dead peer on an idle connection. TCP_USER_TIMEOUT detects a dead
+  // peer while sent data is unacknowledged. Errors are ignored, because they only delay the
+  // detection.
   set_option(socket, SOL_SOCKET, SO_KEEPALIVE, 1);
   set_option(socket, IPPROTO_TCP, TCP_KEEPIDLE, 15);
   set_option(socket, IPPROTO_TCP, TCP_KEEPINTVL, 5);

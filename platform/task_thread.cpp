@@ -38,7 +38,8 @@ void task_thread::run_tasks() {
 }
 
 void task_thread::stop() {
-  std::multimap<clock::time_point, task> dropped; // Destroyed last, without the lock.
+  // Declared first, so that the discarded tasks are destroyed after the lock is released.
+  std::multimap<clock::time_point, task> dropped;
   std::thread worker;
   {
     const std::lock_guard guard{mutex_};

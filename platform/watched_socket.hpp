@@ -10,8 +10,9 @@
 
 namespace quorate::platform {
 
-/// Allows at most one pending wait per direction. A callback must keep this object alive until it
-/// is called.
+/// A socket that reports readability and writability through callbacks. At most one read wait and
+/// one write wait can be pending. The caller must keep this object alive until a pending wait
+/// completes, for example by capturing its owner in the callback.
 ///
 /// Thread safety: not thread-safe.
 class watched_socket {

@@ -21,13 +21,13 @@ constexpr int exit_invalid_options = 2;
 /// The timeout of one attempt to join. Attempts are repeated indefinitely.
 constexpr std::chrono::seconds join_attempt_timeout{1};
 
-/// Returns false if the process has to exit first.
+/// Blocks until the node has joined the cluster. Returns false if a shutdown is requested first.
 bool wait_until_joined(quorate::node& node, shutdown_request& shutdown) {
   for (;;) {
     const auto next_attempt = std::chrono::steady_clock::now() + join_attempt_timeout;
     if (node.wait_until_joined(join_attempt_timeout))
       return true;
-    // A halted node fails the attempt immediately.
+    // Sleep for the rest of the interval, because on a halted node each attempt fails immediately.
     const auto backoff = std::chrono::ceil<std::chrono::milliseconds>(
       next_attempt - std::chrono::steady_clock::now());
     if (shutdown.wait_for(std::max(backoff, std::chrono::milliseconds{0})))

@@ -104,7 +104,9 @@ void diagnostics_log::log_member_reachability(const node_troubles& diagnostics,
     } else if (member.reachable == true) {
       write_member(log_level::info, "member_reachable", logged->second);
     } else if (member.reachable == false || diagnostics.waits_for.code != errc::none) {
-      unreachable_since_.insert(*logged); // Otherwise a new leader reports this member from now on.
+      // The member is still unreachable, or this node is itself blocked, so keep tracking the
+      // outage. Otherwise the new leader reports the member.
+      unreachable_since_.insert(*logged);
     }
   }
 }

@@ -1,4 +1,4 @@
-// Turns successive samples of `node::troubles` into log lines.
+// Turns successive samples of a node's diagnostics (`node::troubles`) into log lines.
 #pragma once
 
 #include "service/json.hpp"
@@ -24,7 +24,8 @@ public:
     json fields;
   };
 
-  /// A wait gets a line once it has lasted for `wait_threshold`.
+  /// `wait_threshold` is how long the node must be blocked, for example waiting for a leader,
+  /// before the wait is logged.
   explicit diagnostics_log(clock::duration wait_threshold)
     : wait_reason_log_filter_(wait_threshold) {
     // nop

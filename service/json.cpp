@@ -81,7 +81,8 @@ json status_object(const node_status& status) {
           {"version", status.version.value},
           {"revision", status.store.value},
           {"keys", status.keys},
-          // Formats the hash as 16 hex digits, the low half of a 128-bit id.
+          // Format the hash as 16 hex digits, by printing it as a 128-bit id and keeping the second
+          // half.
           {"state_hash", to_string(storage_id{0, status.state_hash}).substr(16)},
           {"halted", error_or_null(status.halted)},
           {"waits_for", error_or_null(status.waits_for)}};

@@ -7,8 +7,8 @@
 
 namespace quorate::service {
 
-/// Allows the first line immediately. While lines keep coming, the minimum interval doubles with
-/// each, so that a problem that lasts for days produces few lines.
+/// Rate-limits a repeated log line. The first line is allowed immediately. The minimum interval
+/// then doubles after each repetition, so that a problem that lasts for days produces few lines.
 ///
 /// Thread safety: not thread-safe.
 class log_backoff {

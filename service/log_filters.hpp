@@ -1,5 +1,5 @@
-// Decides which of a node's diagnostics to log, and when. The node is sampled once per second, and
-// most waits are shorter than that.
+// Decides which of a node's diagnostics to log, and when. The diagnostics are sampled once per
+// second, so most brief waits are never seen.
 #pragma once
 
 #include "service/log_backoff.hpp"
@@ -53,7 +53,8 @@ public:
 
   struct line {
     slow_request slowest; ///< The slowest of the recent requests since the previous line.
-    std::uint64_t other_slow_request_count = 0; ///< The number of other slow requests.
+    /// The number of slow requests since the previous log line, not counting `slowest`.
+    std::uint64_t other_slow_request_count = 0;
   };
 
   /// Returns the line to write, if there is one.
@@ -61,7 +62,8 @@ public:
 
 private:
   log_backoff backoff_{std::chrono::seconds{10}, std::chrono::minutes{10}};
-  std::uint64_t logged_slow_request_count_ = 0; ///< `node_troubles::slow_total` at the last line.
+  /// The node's total count of slow requests when the last line was logged.
+  std::uint64_t logged_slow_request_count_ = 0;
 };
 
 /// Decides when to log slow or faulty procedures.
@@ -73,7 +75,7 @@ public:
 
   std::vector<slow_procedure> slow_procedures_to_log(const node_troubles& diagnostics,
                                                      clock::time_point now);
-  /// The procedures with faulty calls that haven't been logged yet.
+  /// Returns the procedures that have crashed or blocked a node since the previous call.
   std::vector<faulty_procedure> faulty_procedures_to_log(const node_troubles& diagnostics);
 
 private:

@@ -18,7 +18,7 @@ namespace quorate::service {
 
 namespace {
 
-/// Passes lines to the function of `log_options`.
+/// An spdlog sink that passes each formatted line to the user's callback.
 class function_sink : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
 public:
   explicit function_sink(std::function<void(std::string_view)> callback)
@@ -72,7 +72,7 @@ public:
     : pending_lines(options.waiting_max),
       logger_("quorate", make_log_sink(options)) {
     logger_.set_formatter(make_log_formatter(options));
-    // Standard error may be a file with a buffer of its own.
+    // Flush every line, because standard error may be redirected to a buffered file.
     logger_.flush_on(spdlog::level::info);
     thread_ = std::thread{[this] { run(); }};
   }
@@ -81,7 +81,8 @@ public:
     thread_.join();
   }
 
-  /// A queued line. spdlog's own message type would preallocate 1.8 MB of text buffers.
+  /// A queued log line. A queue of spdlog's own message type is avoided because it would
+  /// preallocate 1.8 MB of text buffers.
   struct line {
     spdlog::log_clock::time_point time;
     spdlog::level::level_enum level = spdlog::level::off; ///< `off` stops the thread.

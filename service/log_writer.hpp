@@ -9,7 +9,7 @@
 
 namespace quorate::service {
 
-/// The destructor writes all lines that are left.
+/// An asynchronous log writer. The destructor writes all lines that are still queued.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor.
 class log_writer {

@@ -50,8 +50,9 @@ service_options make_service_options(const node_process& config, shutdown_reques
   return out;
 }
 
-/// Returns whether a start error may resolve itself: the listen address isn't assigned yet (late
-/// network, floating IP), or the certificate isn't valid yet (unset clock).
+/// Returns whether a startup error may go away by itself. That is the case if the listen address
+/// isn't assigned to an interface yet, or if the certificate isn't valid yet, for example because
+/// the clock hasn't been set.
 bool is_transient_start_error(const error& failure, const node_options& options) {
   if (failure.code == errc::address_unusable)
     return !platform::is_local_address(options.listen_address());
@@ -67,7 +68,7 @@ bool is_transient_start_error(const error& failure, const node_options& options)
 /// listen address, which can block for half a minute.
 class startup_signal_guard {
 public:
-  /// If `self` is null, the shutdown is only logged.
+  /// `self` is the node to stop on a signal. If it is null, the shutdown is only logged.
   startup_signal_guard(shutdown_request& shutdown, const node_process& config, node* self)
     : shutdown_(shutdown) {
     shutdown_.set_fallback_handler([log_config = log_options_of(config.process),
@@ -101,7 +102,8 @@ std::optional<result<node>> start_node_with_retry(const node_process& config,
   std::optional<service_log> log;
   for (;;) {
     auto wanted = config.node;
-    wanted.on_notice = [](const notice&) {}; // The service log reports notices.
+    // Discard notices here, because the service log already reports these events.
+    wanted.on_notice = [](const notice&) {};
     auto started = node::start(std::move(wanted));
     if (started || !is_transient_start_error(started.error(), config.node))
       return started;
@@ -124,7 +126,8 @@ std::optional<result<node>> start_node_with_retry(const node_process& config,
   }
 }
 
-/// Starts a server, and retries until its address is local. Returns null if shutdown is requested.
+/// Starts a server, retrying until its listen address is assigned to a local interface. Returns
+/// null if shutdown is requested.
 template <class Start>
 result<std::shared_ptr<void>> start_server(const char* name, const std::string& address,
                                            service_log& log, shutdown_request& shutdown,

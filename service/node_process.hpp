@@ -20,13 +20,14 @@ struct node_process {
   std::string version; ///< The program's version, for the log.
 
   /// Starts an additional server, such as the etcd port. The returned pointer owns the server, and
-  /// is released before the node stops. Retried every second while the server's address isn't local
-  /// yet.
+  /// is released before the node stops. The call is retried every second until the listen address
+  /// is assigned to a local interface.
   std::function<result<std::shared_ptr<void>>(quorate::node& self, node_service& services)>
     start_extra_server;
   /// The process's main function. If empty, the process waits for shutdown.
   std::function<result<void>(quorate::node& self, node_service& services)> main_function;
-  /// Maps an error to an exit code, for a shutdown while the main thread is blocked on DNS.
+  /// Maps an error to the process's exit code. Used when a shutdown signal arrives while the main
+  /// thread is blocked on DNS and can't return a code itself.
   std::function<int(errc cause)> exit_code_for_error;
 };
 

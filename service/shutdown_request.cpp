@@ -16,7 +16,8 @@ struct shutdown_request::state {
   bool is_acknowledged = false; ///< A waiting thread has picked up the request.
   std::function<void(const char*)> reload_handler;
 
-  /// Guards the next member. Never released once the fallback has started.
+  /// Guards `fallback_handler`. Once the handler has started, the mutex stays locked until the
+  /// process exits.
   std::mutex fallback_mutex;
   std::function<int(const reason&)> fallback_handler;
 
@@ -92,7 +93,8 @@ shutdown_request::shutdown_request() : state_(std::make_shared<state>()) {
         std::_Exit(128 + signal);
       shared->request({name_of_signal(signal), errc::none});
       if (!shared->is_acknowledged_within(acknowledge_timeout))
-        // This thread must stay free for a second signal.
+        // Run the fallback on a new thread, so that the signal thread can still handle a second
+        // signal.
         std::thread{[shared] { shared->run_fallback_and_exit(); }}.detach();
     }
   }}.detach();

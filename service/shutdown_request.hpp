@@ -24,7 +24,7 @@ public:
   shutdown_request();
 
   struct reason {
-    std::string name; ///< `SIGTERM`, `SIGINT` or `halted`.
+    std::string name; ///< `SIGTERM`, `SIGINT` or `halt_error_code`.
     errc halt_error_code = errc::none;
   };
 

@@ -19,7 +19,8 @@ constexpr std::size_t io_block_bytes = std::size_t{16} << 10;
 /// Limits the encrypted buffer, so that a long body isn't in memory twice.
 constexpr std::size_t encrypted_bytes_max = std::size_t{64} << 10;
 
-/// Returns what `recv` does: the number of bytes, 0 at the end, -1 for an error.
+/// Appends up to `io_block_bytes` from the socket to `to`. Returns the number of bytes read, 0 at
+/// end of stream, or -1 on an error.
 ssize_t receive_block(int socket, std::string& to) {
   const auto before = to.size();
   to.resize(before + io_block_bytes);

@@ -18,8 +18,8 @@ namespace quorate::web {
 /// Thread safety: not thread-safe.
 class channel {
 public:
-  /// Called once: with true when the kernel has accepted all bytes, with false if they are
-  /// discarded.
+  /// A write's completion callback. It is called once: with true when the kernel has accepted all
+  /// bytes, or with false if the bytes are discarded.
   using on_sent = std::function<void(bool sent)>;
 
   enum class io_progress : std::uint8_t { made_progress, none, connection_failed };
@@ -28,8 +28,9 @@ public:
   /// keeps ownership.
   channel(int socket, std::optional<secure_connection> secure);
 
-  /// Appends a bounded amount of input, so that other connections aren't starved. Call `flush`
-  /// afterwards, even on `none`, because TLS may have produced output.
+  /// Reads from the socket and appends to `input`. Each call reads a bounded amount, so that other
+  /// connections aren't starved. Always call `flush` afterwards, because TLS may have produced
+  /// output.
   io_progress receive(std::string& input);
   /// Returns whether the client has closed its sending side.
   bool is_input_closed() const noexcept {
@@ -80,10 +81,11 @@ private:
   const int socket_;
   std::optional<secure_connection> tls_session_;
   std::list<queued_write> write_queue_; ///< Queued output, before encryption.
-  std::size_t unsent_offset_ = 0;       ///< Bytes of the first piece that are already consumed.
-  std::string encrypted_output_;        ///< Encrypted output that isn't completely sent.
+  /// Number of bytes of the first queued buffer that are already sent or encrypted.
+  std::size_t unsent_offset_ = 0;
+  std::string encrypted_output_; ///< Encrypted output that isn't completely sent.
   std::size_t encrypted_offset_ = 0;
-  /// Callbacks of the pieces that end within `encrypted_`.
+  /// The callbacks of the writes whose last bytes are in `encrypted_output_`.
   std::list<on_sent> callbacks_awaiting_send_;
   char first_received_byte_ = 0; ///< The client's first byte; 0 until it arrives.
   bool input_closed_ = false;

@@ -11,8 +11,8 @@ namespace quorate::web {
 
 namespace {
 
-/// The maximum pipelined input while a response is pending. Beyond it the server stops reading, and
-/// so doesn't notice a disconnect either.
+/// The maximum amount of pipelined input that is buffered while a response is pending. At this
+/// limit the server stops reading the socket, which also delays noticing a disconnect.
 constexpr std::size_t pipelined_bytes_max = std::size_t{64} << 10;
 
 constexpr const char* connection_limit_message =
@@ -209,7 +209,7 @@ void connection::dispatch_request() {
 // -- output
 
 void connection::send_error_and_close(int status, const std::string& message) {
-  // `message` may belong to the reader.
+  // Build the response before resetting `reader_`, because `message` may refer into the reader.
   auto response = context_.make_error_response(status, message);
   ++request_number_;
   is_http1_ = true;
@@ -221,7 +221,8 @@ void connection::send_error_and_close(int status, const std::string& message) {
   respond(request_number_, std::move(response));
 }
 
-/// If no slot is available, the connection is closed after the current response.
+/// Reserves a long-lived connection slot for the request. If none is free, returns false, and the
+/// connection is closed after the current response.
 bool connection::try_reserve_long_lived_slot(std::uint64_t number) {
   const bool is_kept = !is_closed_ && number == request_number_ && is_handling_request()
                        && context_.connections.try_reserve_long_lived_slot(*this);

@@ -9,7 +9,8 @@ namespace {
 
 using clock = std::chrono::steady_clock;
 
-/// Allows for three intercontinental round trips and a slow client.
+/// A TLS handshake may be evicted after this time, which allows for three intercontinental round
+/// trips and a slow client.
 constexpr std::chrono::seconds handshake_time_max{2};
 /// Requests count as long-lived after this time. Most take milliseconds, or seconds during an
 /// election.
@@ -110,7 +111,7 @@ void connection_table::enforce_limits() {
     if (!evict_one(connection_state::idle))
       break;
   for (auto n = surplus.any; n > 0 && long_lived_count() > 0; --n) {
-    // Older connections have more state to lose.
+    // Close the newest long-lived connection, because older connections have more state to lose.
     const auto newest = connections_in_state(connection_state::long_lived).back();
     newest->close();
   }

@@ -12,7 +12,8 @@
 
 namespace quorate::web {
 
-/// The state of a connection. A full server evicts connections in this order.
+/// The state of a connection. A server at its connection limit evicts connections in the order of
+/// these enumerators.
 enum class connection_state : std::uint8_t {
   closing,     ///< The last response is sent; waiting for the client to close.
   idle,        ///< No byte of the next request has arrived.
@@ -49,8 +50,9 @@ private:
   bool is_in_table_ = false;
 };
 
-/// The connections of one port. Some slots are reserved for short requests, so that long-lived
-/// connections can't take them all. The remaining slots are shared by all ports of the process.
+/// Tracks the connections of one port. Each connection occupies a slot. The port has some private
+/// slots for short requests, so that long-lived connections can't lock those out. All other slots
+/// come from a pool that the process's ports share.
 ///
 /// Thread safety: not thread-safe.
 class connection_table {
@@ -70,8 +72,8 @@ public:
 
   /// Returns whether another connection may be added.
   bool has_capacity();
-  /// Closes the oldest connection of the first non-empty state up to `last`. Returns false if no
-  /// connection can be evicted.
+  /// Evicts one connection. Goes through the states in eviction order, up to and including `last`,
+  /// and closes the oldest connection found. Returns false if none can be evicted.
   bool evict_one(connection_state last = connection_state::writing);
   /// Reserves a slot for a long-lived request. Returns false if no such slot is free.
   bool try_reserve_long_lived_slot(connection_base& connection);

@@ -8,7 +8,7 @@ namespace quorate::web {
 
 namespace {
 
-/// The capacity of the login cache; more than one node has HTTP users in practice.
+/// The capacity of the login cache. A node is not expected to have this many HTTP users.
 constexpr std::size_t login_cache_capacity = 256;
 
 response access_error_response(const error& failure) {
@@ -33,7 +33,8 @@ principal http_authorizer::identify(const request& incoming) {
   auto identity = principal_of(incoming.from);
   if (authorization.compare(0, scheme.size(), scheme) == 0) {
     const bool needs_rights = identity.needs_rights;
-    // A wrong password is ignored while auth is disabled.
+    // A wrong password yields an invalid principal rather than an error, so that the request still
+    // succeeds while auth is disabled.
     identity = log_in(authorization).value_or(principal{proof::invalid, {}, 0, false});
     identity.needs_rights = needs_rights;
   }

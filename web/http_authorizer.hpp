@@ -30,8 +30,8 @@ private:
 
   const access_control auth_;
   std::mutex mutex_; ///< Guards `login_cache_`.
-  /// Successful logins by Authorization header. Browsers send the password with every request, and
-  /// hashing is slow.
+  /// Caches successful logins, keyed by the Authorization header, because browsers send the
+  /// password with every request and hashing it is slow.
   std::map<std::string, principal> login_cache_;
 };
 

@@ -15,15 +15,16 @@ struct peer {
   bool has_valid_certificate = false; ///< The client presented a valid certificate.
   certificate_role role = certificate_role::operator_;
   std::string name; ///< The name in the certificate.
-  /// A client of an external CA, or an anonymous client that such a port admits. As in etcd, it has
-  /// full access while auth is disabled.
+  /// True if the client was admitted by a port that trusts an external CA rather than the cluster's
+  /// CA. Such a client may be anonymous. As in etcd, it has full access while auth is disabled.
   bool uses_external_ca = false;
 };
 
 /// How a port with certificates of an external CA treats its clients.
 struct external_ca_policy {
   bool common_name_is_user = false;
-  /// Clients without a common name have access while auth is disabled.
+  /// If true, clients whose certificate is missing or has no common name get access while auth is
+  /// disabled.
   bool allow_without_common_name = false;
 };
 
@@ -47,7 +48,7 @@ inline principal principal_of(const peer& client) {
 }
 
 /// Returns whether the client may run operator requests, such as membership changes and leadership
-/// transfers. Nodes may, too.
+/// transfers. Cluster nodes also have this access.
 inline bool has_operator_access(const peer& client) noexcept {
   return client.role != certificate_role::client || client.uses_external_ca;
 }

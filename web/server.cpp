@@ -29,8 +29,8 @@ constexpr int accept_batch_max = 64;
 constexpr std::chrono::milliseconds accept_backoff_without_fds{100};
 /// The backoff when all slots are taken by requests that are being handled.
 constexpr std::chrono::milliseconds accept_backoff_when_full{20};
-/// The delay before evicting a connection: the requests of recent connections may be in transit, or
-/// a connection may close by itself.
+/// How long a full server waits before it evicts a connection. Meanwhile a new connection's request
+/// may arrive, or another connection may close by itself.
 constexpr std::chrono::milliseconds eviction_delay{1};
 
 constexpr std::chrono::seconds limits_check_interval{1}; // The interval of `enforce_limits`.
@@ -114,7 +114,8 @@ private:
 
     boost::asio::posix::stream_descriptor socket;
     platform::descriptor waiting_connection; ///< An accepted connection that waits for a slot.
-    bool eviction_delay_elapsed = false;     ///< `eviction_delay` has already passed for `next`.
+    /// True if the waiting connection has already waited for `eviction_delay`.
+    bool eviction_delay_elapsed = false;
     deadline timer;
     const bool plaintext;
   };

@@ -37,13 +37,13 @@ struct server_limits {
   std::size_t connections_max = 4'096;
   /// The maximum size of the request line and headers.
   std::size_t head_bytes_max = 8'192;
-  /// If 0, bodies aren't read: a request with a body gets its response, and the connection is
-  /// closed.
+  /// The maximum size of a request body. If 0, bodies aren't read: a request with a body gets its
+  /// response, and then the connection is closed.
   std::size_t body_bytes_max = 0;
-  /// The timeout for receiving a request, from its first byte; for the first request, from the
-  /// accept.
+  /// The timeout for receiving a whole request. It starts at the request's first byte, or, for a
+  /// connection's first request, when the connection is accepted.
   std::chrono::milliseconds request_timeout{5'000};
-  /// How long a write may make no progress.
+  /// A connection is closed if writing to it makes no progress for this long.
   std::chrono::milliseconds write_timeout{10'000};
   /// The keep-alive timeout between requests; 0 disables keep-alive.
   std::chrono::milliseconds idle_timeout{75'000};
@@ -69,19 +69,20 @@ struct server_options {
   /// Takes over an HTTP/2 connection, on the server's thread. The server adds the result to its
   /// connections, and calls its `read_available`. If empty, HTTP/2 is refused.
   std::function<std::shared_ptr<connection_base>(server_context&, http2_handoff&&)> accept_http2;
-  /// If true, each streaming response reserves a long-lived slot, or is refused with status 503.
-  /// Otherwise `on_request` must call `exchange::try_keep_open` where needed.
+  /// If true, each streaming response reserves a long-lived connection slot, and is refused with
+  /// status 503 if none is free. If false, `on_request` must reserve such slots itself.
   bool reserve_slots_for_streams = true;
   /// A node's TLS files; clients must present a certificate of its cluster. Clients that offer both
   /// HTTP/1.1 and `h2` get HTTP/1.1. Without files, connections are plaintext.
   tls_options tls;
   /// Also accepts TLS clients that present no certificate.
   bool allows_anonymous = false;
-  /// If set, `tls` has certificates of any CA instead of those of a node.
+  /// If set, the certificates in `tls` come from an external CA instead of the cluster's own CA.
   std::optional<external_ca_policy> external_ca;
-  /// Further listen addresses, which share the limits.
+  /// Additional addresses to listen on. `limits` applies to all listeners together.
   std::vector<extra_listener> extra_listeners;
-  /// Called on the server's thread when changed TLS files are unusable, once for each cause.
+  /// Called on the server's thread if the TLS files have changed and can't be loaded. Repeats of
+  /// the same error are not reported.
   std::function<void(const error&)> on_tls_failure;
 };
 

@@ -21,7 +21,7 @@ public:
 #if CAF_MAJOR_VERSION < 1
   bool cleanup(caf::error&& reason, caf::execution_unit* host) override {
     const auto exit_reason = reason;
-    const bool first = Base::cleanup(std::move(reason), host); // `on_exit` was called before.
+    const bool first = Base::cleanup(std::move(reason), host); // CAF has already called `on_exit`.
     notify_exit(exit_reason);
     return first;
   }
@@ -46,7 +46,8 @@ public:
     return this->mail(std::forward<Message>(message)).request(to, timeout);
   }
 
-  // A behavior can have a handler for `caf::message` instead, but each behavior would need it.
+  // CAF 1.x deprecates `set_default_handler`, but its replacement, a handler for `caf::message`,
+  // would have to be repeated in every behavior.
   CAF_PUSH_DEPRECATED_WARNING
   template <class Handler>
   void set_default_handler(Handler handler) {

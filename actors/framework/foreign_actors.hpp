@@ -1,4 +1,4 @@
-// Access to a service's actors and actor system, for each version of CAF.
+// Helpers for using the embedding application's actors and actor system with any CAF version.
 #pragma once
 
 #include <caf/config.hpp>
@@ -7,7 +7,8 @@
 
 namespace quorate::actors {
 
-/// Whether the actor has started to bounce the messages in its mailbox. Safe on any thread.
+/// Returns whether the actor is terminating and has started to reject the messages in its mailbox.
+/// Safe on any thread.
 inline bool has_closed_mailbox(caf::scheduled_actor& actor) {
 #if CAF_MAJOR_VERSION < 1
   return actor.mailbox().closed();
@@ -16,9 +17,9 @@ inline bool has_closed_mailbox(caf::scheduled_actor& actor) {
 #endif
 }
 
-/// A thread that spawns an actor keeps a reference to the system's logger, and the destructor of a
-/// CAF 0.17 system waits for all such references. Drops a reference that was taken within its
-/// scope.
+/// A scope guard that releases the thread-local logger reference that CAF takes when a thread
+/// spawns an actor. Otherwise the destructor of a CAF 0.17 actor system would wait for that
+/// reference.
 class logger_reference_guard {
 public:
   logger_reference_guard() = default;

@@ -81,15 +81,16 @@ inline bool is_no_reply_error(const caf::error& x) {
 #endif
 }
 
-/// Where an actor is scheduled when a message wakes it.
+/// The CAF type that schedules an actor when a message wakes the actor.
 #if CAF_MAJOR_VERSION < 1
 using execution_context = caf::execution_unit;
 #else
 using execution_context = caf::scheduler;
 #endif
 
-/// Enqueues a message on behalf of `from`, which may be null. An actor that passes its own
-/// `context` schedules the receiver on its own worker, which needs no wake-up.
+/// Enqueues a message on behalf of `from`, which may be null. If the calling actor passes its own
+/// `context`, the receiver is scheduled on the caller's worker thread, which avoids waking another
+/// thread.
 inline void deliver(const caf::strong_actor_ptr& to, caf::strong_actor_ptr from, caf::message_id id,
                     caf::message content, execution_context* context = nullptr) {
 #if CAF_MAJOR_VERSION < 1

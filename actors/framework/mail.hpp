@@ -16,7 +16,7 @@
 
 namespace quorate::actors {
 
-/// Drops the message if `to` is null.
+/// Sends a message without a sender. Drops the message if `to` is null.
 template <class Message>
 void anon_send(const caf::actor& to, Message&& message) {
 #if CAF_MAJOR_VERSION < 1
@@ -39,8 +39,8 @@ void send_as(const From& from, const caf::actor& to, Message&& message) {
 #endif
 }
 
-/// `sender` is a `caf::scoped_actor` or a pointer to the calling actor. `timeout` may be
-/// `caf::infinite`.
+/// Sends a request from `sender`, which is a `caf::scoped_actor` or a pointer to the calling actor.
+/// `timeout` may be `caf::infinite`.
 template <class Actor, class Duration, class Message>
 auto request(const Actor& sender, const caf::actor& to, Duration timeout, Message&& message) {
 #if CAF_MAJOR_VERSION < 1

@@ -30,7 +30,8 @@
 #include <caf/io/middleman.hpp>
 #include <caf/type_id.hpp>
 
-// A service's type ids start at 200. CAF's type table takes 100 bytes per id.
+// The first id leaves space for the application's own type ids, which start at 200. A higher value
+// costs memory: CAF's type table takes 100 bytes per id.
 #ifndef QUORATE_FIRST_TYPE_ID
 #define QUORATE_FIRST_TYPE_ID 8000
 #endif
@@ -43,8 +44,8 @@
   CAF_ADD_TYPE_ID(quorate_##block, (type)) CAF_ALLOW_UNSAFE_MESSAGE_TYPE(type)
 #define QUORATE_MESSAGES_END(block) CAF_END_TYPE_ID_BLOCK(quorate_##block)
 
-// Runs before `main`: CAF reallocates its type table when the table grows, so none of the service's
-// actor systems may be running.
+// Registers the types before `main`, because CAF reallocates its type table when the table grows,
+// which is unsafe while an actor system is running.
 #define QUORATE_REGISTER_MESSAGES(block)                                                           \
   [[maybe_unused]] const bool block##_are_registered = [] {                                        \
     caf::core::init_global_meta_objects();                                                         \

@@ -12,7 +12,8 @@ enum class scheduling {
   manual,  ///< The test coordinator: single-threaded, with virtual time.
 };
 
-/// `started`, if not null, is called on each thread that the actor system creates.
+/// Configures the scheduler. `started`, if not null, is called on each thread that the actor system
+/// creates.
 void set_scheduler(caf::actor_system_config& config, scheduling mode, std::size_t threads,
                    void (*started)() = nullptr);
 

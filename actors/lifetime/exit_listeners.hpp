@@ -36,7 +36,7 @@ public:
 protected:
   virtual ~exit_listeners() = default; // Virtual, for the `dynamic_cast` in `exit_listeners_of`.
 
-  /// Idempotent.
+  /// Calls all listeners with the exit reason. Further calls do nothing.
   void notify_exit(const caf::error& reason);
 
 private:
@@ -47,7 +47,7 @@ private:
   caf::error exit_reason_;
 };
 
-/// `actor` must be one of quorate's actors.
+/// Returns the exit listeners of `actor`, which must be one of quorate's actors.
 exit_listeners& exit_listeners_of(const caf::actor& actor);
 
 } // namespace quorate::actors

@@ -16,7 +16,7 @@ namespace quorate::actors {
 /// actor's memory allocated, even after termination, so the destructor removes all listeners. The
 /// owning actor holds this object as a member, and includes this handler in every behavior:
 ///
-///   [this](actor_ended& x) { monitors_.tell(x); },
+///   [this](actor_ended& x) { monitors_.handle_exit(x); },
 ///
 /// Thread safety: none; use only from the owner's message handlers.
 class monitors {

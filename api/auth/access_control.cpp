@@ -24,7 +24,8 @@ result<void> to_auth_change_result(client_side::client_reply from) {
   return done->outcome == errc::none ? result<void>{} : make_error(done->outcome);
 }
 
-/// Extracts the auth report. It is empty below feature level 4, where auth doesn't exist.
+/// Extracts the result of an auth query. Returns an empty result if the cluster is below feature
+/// level 4, which introduced auth.
 result<auth::report> extract_auth_report(client_side::client_reply from) {
   auto found = api::extract_reply<auth::report>(std::move(from));
   return !found && found.error().code == errc::feature_level_too_low ? auth::report{} : found;
@@ -200,7 +201,7 @@ result<std::vector<permission>> access_control::permissions_of(std::string role)
   return out;
 }
 
-// -- for servers ----------------------------------------------------------------------------------
+// -- authentication on behalf of a server's clients -----------------------------------------------
 
 result<principal> access_control::check_password(std::string user,
                                                  std::string_view password) const {

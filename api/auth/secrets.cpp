@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::size_t password_bytes_max = 72; ///< bcrypt ignores further bytes.
 constexpr std::size_t bcrypt_hash_bytes = 60;
-constexpr unsigned long bcrypt_cost = 10; ///< The same as etcd's.
+constexpr unsigned long bcrypt_cost = 10; ///< The bcrypt work factor. etcd uses the same value.
 
 bool is_valid_bcrypt_input(std::string_view password) {
   return password.size() <= password_bytes_max && password.find('\0') == std::string_view::npos;
@@ -49,7 +49,8 @@ result<password_hash> password_hash::of(std::string_view password) {
   return out;
 }
 
-/// Limits the cost: each increment doubles the hashing time, and any client may try a password.
+/// Rejects a bcrypt cost above 15: each increment doubles the hashing time, and any client can
+/// trigger hashing with a login attempt.
 result<password_hash> password_hash::parse(std::string_view text) {
   constexpr std::string_view
     digits = "./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";

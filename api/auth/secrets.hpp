@@ -13,7 +13,7 @@ namespace quorate::api {
 /// Verifies a password. An empty `hash` never matches, but takes just as long to check.
 bool password_matches(std::string_view password, const std::string& hash);
 
-/// 192 random bits, in hexadecimal digits.
+/// Returns 192 random bits as a hexadecimal string.
 result<std::string> generate_token();
 /// Returns the token's SHA-256.
 std::string hash_of_token(std::string_view token);

@@ -39,7 +39,8 @@ error prepend_file_name(const std::string& file, const error& failure) {
 contents describe_header(const file_header& from) {
   contents out;
   out.format = from.is_etcd_snapshot ? file_format::etcd : file_format::quorate;
-  // etcd keeps the time of an imported snapshot in its later ones, so that time is a lower bound.
+  // An etcd snapshot has no reliable creation time: a stored time may be inherited from an older
+  // snapshot that etcd was restored from.
   out.made_ms = from.is_etcd_snapshot ? 0 : from.created_ms;
   out.cluster_name = from.is_etcd_snapshot ? "" : from.source_metadata.cluster_name;
   out.cluster = from.source_metadata.cluster;

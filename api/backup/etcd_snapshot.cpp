@@ -59,7 +59,7 @@ public:
     // nop
   }
 
-  /// Appends `count` bytes at `offset` to `to`, as `bolt::source` requires.
+  /// Appends `count` bytes at `offset` to `to`, as `bolt::byte_source` requires.
   result<void> read(std::uint64_t offset, std::size_t count, std::string& to) const {
     to.resize(to.size() + count);
     while (count > 0) {
@@ -166,7 +166,9 @@ result<etcd_snapshot> verify_and_import_snapshot(const snapshot_file& file,
   if (!found)
     return found.error();
   if (options.progress)
-    options.progress(2 * file_bytes, 2 * file_bytes); // Free pages aren't read again.
+    // Report completion explicitly, because the import skips free pages and so reads fewer bytes
+    // than estimated.
+    options.progress(2 * file_bytes, 2 * file_bytes);
   if (options.warning)
     report_import_warnings(*found, options.warning);
   auto header = make_backup_header(found->state, *sum, file_bytes);
@@ -177,7 +179,7 @@ result<etcd_snapshot> verify_and_import_snapshot(const snapshot_file& file,
 } // namespace
 
 bool is_etcd_snapshot(const std::string& file) {
-  std::error_code problem; // Probing a pipe would consume its data.
+  std::error_code problem; // Only read regular files: reading a pipe would consume its data.
   std::string front;
   return std::filesystem::is_regular_file(file, problem)
          && snapshot_file{file}.read(0, bolt::page_header_bytes + sizeof bolt::magic, front)

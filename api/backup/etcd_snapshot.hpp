@@ -15,15 +15,18 @@ namespace quorate::backup {
 bool is_etcd_snapshot(const std::string& file);
 
 struct etcd_snapshot {
-  file_header header; ///< The cluster id and the state hash are derived from the checksum.
+  /// The backup header. Its cluster id and state hash are derived from the database's SHA-256.
+  file_header header;
   machine::machine state_machine;
 };
 
-/// Imports a snapshot, with its history if `nothing_followed` is set. Errors: `storage_unreadable`,
-/// and the errors of `etcd::import_snapshot` with the file name prepended.
+/// Imports an etcd snapshot file. Imports the key history too if `options.nothing_followed` is set.
+/// Errors: `storage_unreadable`, and the errors of `etcd::import_snapshot` with the file name
+/// prepended.
 result<etcd_snapshot> read_etcd_snapshot(const std::string& file, const restore_options& options);
 
-/// Returns the number of bytes written. Errors: `malformed` for an invalid image, or the sink's.
+/// Converts a snapshot image to etcd's format, writes it to `output`, and returns the number of
+/// bytes written. Errors: `malformed` for an invalid image, and any error from `output`.
 result<std::uint64_t> write_etcd_snapshot(std::string_view image, const file_header& header,
                                           const sink& output, const save_options& options);
 

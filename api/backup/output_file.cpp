@@ -22,12 +22,12 @@ namespace fs = std::filesystem;
 
 constexpr auto partial_file_infix = ".partial-";
 constexpr auto random_suffix_template = "XXXXXX"; // The template that mkostemp() requires.
-/// The file name limit of all common file systems.
+/// Maximum length of a file name on all common file systems.
 constexpr std::size_t file_name_bytes_max = 255;
 /// The kernel's limit for following symbolic links.
 constexpr int symlink_depth_max = 40;
-/// Retries are needed because another writer may remove a new file as abandoned before it is
-/// locked.
+/// Maximum number of attempts to create the partial file. Before the new file is locked, another
+/// writer may mistake it for an abandoned file and remove it.
 constexpr int create_attempts_max = 10;
 
 std::string errno_text() {
@@ -62,7 +62,7 @@ resolved_destination resolve_links(std::string path) {
     std::error_code problem;
     const auto next = fs::read_symlink(path, problem);
     if (problem)
-      break; // Not a link, or missing.
+      break; // The path is not a symbolic link, or doesn't exist.
     if (const auto descriptor = descriptor_named_by_path(path); descriptor >= 0)
       return {std::move(path), descriptor};
     path = next.is_absolute() ? next.string() : (fs::path{folder_of(path)} / next).string();

@@ -27,7 +27,8 @@ public:
   ~output_file();
 
   result<void> write(std::string_view bytes);
-  /// Syncs the file and renames it into place. A failure after the rename only sets `warning`.
+  /// Syncs the file and renames it into place. A failure after the rename is not an error; it only
+  /// sets `durability_warning`.
   result<void> finish();
 
   /// Returns whether the written data can be discarded for a retry, which streams don't allow.

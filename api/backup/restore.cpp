@@ -52,8 +52,9 @@ error directory_not_empty_error(const std::string& directory, const storage::mar
                       + ". Use an empty directory, or move that directory away.");
 }
 
-/// Returns whether the directory is empty, or belongs to a node of the same name that never joined
-/// a cluster. A floor (`lowest`) shows that the node once had a log.
+/// Returns whether a restore may overwrite the directory: it is empty, or belongs to a node of the
+/// same name that never joined a cluster and never had a log. A stored log floor proves that a log
+/// once existed.
 bool may_overwrite_directory(const storage::recovered& disk, const std::string& node_name) {
   const auto& owner = disk.identity;
   return !owner
@@ -123,7 +124,7 @@ result<outcome> restore(const std::string& file, const std::string& directory,
     return from.error();
   storage::rocksdb_store::options options;
   options.engine.directory = directory;
-  options.reserve_bytes = 0; // The single write checks for free space beforehand.
+  options.reserve_bytes = 0; // A restore writes once, and that write checks for free space.
   storage::rocksdb_store store{std::move(options)};
   const auto disk = store.load();
   if (!disk)

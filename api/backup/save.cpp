@@ -25,12 +25,13 @@ namespace quorate::backup {
 
 namespace {
 
-/// Requests are pipelined to hide network latency.
+/// Maximum number of outstanding requests for snapshot parts. Pipelining hides network latency.
 constexpr std::size_t parts_in_flight_max = 4;
 /// Backoff between polls while the replica prepares the snapshot image.
 constexpr std::chrono::milliseconds poll_backoff_min{5};
 constexpr std::chrono::milliseconds poll_backoff_max{250};
-/// A replica may fail during the download, or be busy with another backup.
+/// Maximum number of download attempts. An attempt can fail because the replica goes down or is
+/// busy with another backup.
 constexpr int download_attempts_max = 3;
 /// How long to wait for the replica to acknowledge the release of its snapshot image.
 constexpr std::chrono::seconds snapshot_release_timeout{1};
@@ -179,12 +180,13 @@ public:
   }
 
 private:
-  std::vector<shared_bytes> parts_; ///< Keeps the contiguous parts alive.
+  std::vector<shared_bytes> parts_; ///< Owns the buffers that `assembled_view_` may point into.
   std::string concatenated_copy_;
   std::string_view assembled_view_;
 };
 
-/// Releases the replica before writing the file, so that it can serve the next backup meanwhile.
+/// Downloads the whole snapshot image and writes it in etcd's format. Finishes the download first,
+/// so that the replica can serve another backup during the conversion.
 result<contents> save_in_etcd_format(std::optional<snapshot_downloader>& from,
                                      result<kv::image_part> part, const sink& output,
                                      const save_options& options) {
@@ -204,7 +206,8 @@ result<contents> save_in_etcd_format(std::optional<snapshot_downloader>& from,
   return describe_header(header);
 }
 
-/// Makes one attempt. Sets `got_reply` if a replica replied, in which case a retry may help.
+/// Makes one attempt to download and write a backup. Sets `got_reply` if a replica replied, in
+/// which case a retry may help.
 result<contents> attempt_save(const client& from, const sink& output, const save_options& options,
                               clock::time_point deadline, bool& got_reply) {
   std::optional<snapshot_downloader> image{std::in_place, from, options, deadline};
@@ -240,7 +243,7 @@ std::optional<contents> find_newer_backup(const std::string& file, const content
   const auto is_newer = [&current](const result<contents>& found) {
     return found && found->cluster == current.cluster && found->store > current.store;
   };
-  std::error_code problem; // Probing a pipe would consume its data.
+  std::error_code problem; // Only read regular files: reading a pipe would consume its data.
   if (!std::filesystem::is_regular_file(file, problem) || is_etcd_snapshot(file)
       || !is_newer(describe(file)))
     return std::nullopt;

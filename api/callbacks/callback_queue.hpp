@@ -22,7 +22,7 @@ public:
     // nop
   }
 
-  /// Queues a job, which runs in order on a thread that may block, even after `close`.
+  /// Queues a job. Jobs run in order on a thread that may block, and still run after `close`.
   void add_job(std::function<void()> job);
 
   /// Runs a job concurrently with the queue, on a thread that may block.
@@ -42,9 +42,9 @@ public:
   /// Queues a callback, which is skipped if the queue is closed by then.
   void add_callback(std::function<void()> user);
 
-  /// Prevents further callbacks except `last`, and waits for running callbacks and `last`. Doesn't
-  /// wait if that would deadlock: inside one of this queue's callbacks, or if such a callback is
-  /// itself waiting in a `close` for this thread. Idempotent.
+  /// Closes the queue. Queued callbacks are skipped, and `last` runs as the final callback. Waits
+  /// for `last` and for running callbacks, unless that would deadlock because one of this queue's
+  /// callbacks runs on this thread or waits for this thread. Idempotent.
   void close(std::function<void()> last = {});
 
 private:
@@ -60,7 +60,8 @@ private:
 
   // The next two members are guarded by the process-wide `callback_registry` mutex.
   bool closed_ = false;
-  bool final_callback_pending_ = false; ///< The final callback is queued or running.
+  /// True while the final callback passed to `close` is queued or running.
+  bool final_callback_pending_ = false;
 };
 
 } // namespace quorate::api

@@ -14,15 +14,16 @@ namespace {
 /// released immediately, because its actor system may be destroyed before the callback runs.
 class pending_actor_request {
 public:
-  /// Called before any other thread knows this object.
+  /// Records the requester and the response id. Needs no lock, because the object isn't shared with
+  /// other threads yet.
   void record_requester(const caf::mailbox_element& message) {
     requester_ = message.sender;
     response_id_ = message.mid.response_id();
   }
 
   void close(bool send_response) {
-    const std::lock_guard guard{mutex_}; // A terminating requester waits here for a running
-                                         // response.
+    // The lock makes a terminating requester wait until a concurrent response has been delivered.
+    const std::lock_guard guard{mutex_};
     const auto requester = std::exchange(requester_, nullptr);
     if (requester == nullptr || !send_response)
       return;

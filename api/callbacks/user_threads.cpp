@@ -13,8 +13,8 @@ namespace {
 
 /// The busy threads count as blocked if no task finishes for this long.
 constexpr std::chrono::milliseconds stuck_worker_timeout{10};
-/// Transient threads linger, so that a caller that keeps retrying a dead node doesn't start a
-/// thread each time.
+/// Time that an idle thread of a transient pool waits before it exits. This avoids starting a
+/// thread for every retry against a stopped node.
 constexpr std::chrono::milliseconds thread_idle_timeout{200};
 
 } // namespace
@@ -35,8 +35,8 @@ bool thread_pool::run(std::function<void()>& call) {
   return true;
 }
 
-/// Wakes or starts one thread at a time, which does the same if calls still wait. So a burst of
-/// short calls needs few threads and context switches.
+/// Wakes or starts one worker, and releases the lock. That worker wakes the next if tasks remain,
+/// so a burst of short tasks needs few threads and context switches.
 void thread_pool::wake_worker_and_unlock(std::unique_lock<std::mutex>& lock) {
   // Start persistent threads immediately, because none may be added once `shut_down` has started.
   if (!is_shutting_down_ && idle_worker_count_ < queued_tasks_.size()) {
@@ -82,7 +82,8 @@ bool thread_pool::wait_for_work(std::unique_lock<std::mutex>& lock,
   return ready();
 }
 
-/// Adds one thread when all are stuck, and twice as many each time that this doesn't help.
+/// The supervisor's loop. Adds a worker when all workers are blocked, and doubles the number added
+/// in each round in which no task finishes.
 void thread_pool::grow_pool_when_stuck() {
   std::size_t more = 1;
   std::unique_lock lock{mutex_};
@@ -139,7 +140,7 @@ void thread_pool::start_worker(std::unique_lock<std::mutex>& lock) {
 }
 
 void thread_pool::worker_loop() {
-  // Also covers the destructors of a task's captures.
+  // The scope spans the whole loop, so that it also applies while a task's captures are destroyed.
   const callback_scope scope{callback_kind::may_block};
   std::unique_lock lock{mutex_};
   const auto has_call = [this, has_slept = false]() mutable {
@@ -170,7 +171,7 @@ void thread_pool::exit_worker(std::unique_lock<std::mutex>& lock) {
   std::unique_ptr<actors::process_exit> handler;
   if (worker_count_ == 0)
     handler.swap(exit_handler_);
-  lock.unlock(); // Destroying `last` waits for `exit`, which may wait for this pool.
+  lock.unlock(); // Destroying the handler waits for `exit`, which may wait for this pool.
 }
 
 void thread_pool::wait_until_idle(std::chrono::milliseconds timeout) {
@@ -181,7 +182,8 @@ void thread_pool::wait_until_idle(std::chrono::milliseconds timeout) {
 
 void thread_pool::shut_down() {
   std::vector<std::thread> workers;
-  std::thread supervisor; // Runs until no call waits.
+  // The supervisor exits once there is an idle worker for every queued task.
+  std::thread supervisor;
   {
     const std::lock_guard guard{mutex_};
     is_shutting_down_ = true;

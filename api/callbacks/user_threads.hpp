@@ -27,8 +27,9 @@ public:
     transient   ///< Threads exit when idle, and keep the pool alive until then.
   };
 
-  /// Up to `eager_threads` are started as soon as calls wait; more only when all are stuck. One
-  /// write may concern thousands of watches, and a thread for each would cost more than the calls.
+  /// The pool starts up to `eager_threads` threads as soon as tasks are queued, and more only when
+  /// all threads are blocked. One write can trigger thousands of watch callbacks, and a thread for
+  /// each would cost more than the callbacks.
   explicit thread_pool(thread_lifetime lifetime, std::size_t eager_threads = 4)
     : is_persistent_(lifetime == thread_lifetime::persistent),
       eager_threads_max_(eager_threads) {
@@ -63,15 +64,18 @@ private:
   std::condition_variable task_added_;
   std::condition_variable became_idle_;
   std::deque<std::function<void()>> queued_tasks_;
-  std::vector<std::thread> threads_; ///< Persistent threads only.
-  std::size_t worker_count_ = 0;     ///< All threads but the supervisor.
+  /// The worker threads to join at shutdown. Empty in a transient pool, which detaches its threads.
+  std::vector<std::thread> threads_;
+  std::size_t worker_count_ = 0; ///< Number of threads, excluding the supervisor.
   std::size_t idle_worker_count_ = 0;
   std::uint64_t completed_task_count_ = 0;
-  std::thread supervisor_; ///< Started on demand. Not stored in a transient pool.
+  /// The thread that adds workers when all workers are blocked. It starts on demand. A transient
+  /// pool detaches the thread instead of storing it here.
+  std::thread supervisor_;
   bool has_supervisor_ = false;
   bool is_supervisor_waiting_ = false;
   std::condition_variable backlog_grew_;
-  bool is_wakeup_pending_ = false; ///< A thread was notified, and hasn't run yet.
+  bool is_wakeup_pending_ = false; ///< True if a notified worker hasn't woken yet.
   bool is_shutting_down_ = false;
   std::unique_ptr<actors::process_exit> exit_handler_; ///< Registered while transient threads
                                                        ///< exist.

@@ -35,7 +35,7 @@ std::optional<elected> to_elected_leader(const key_value* x) {
 
 // -- observing the leader -------------------------------------------------------------------------
 
-/// Caches all candidates through a watch.
+/// Tracks an election's leader by watching and caching the keys of all candidates.
 class election_watch::state : public std::enable_shared_from_this<election_watch::state> {
 public:
   state(const client& in, std::string prefix, on_leader_change callback)
@@ -84,8 +84,8 @@ private:
     leader_ = std::move(now);
   }
 
-  /// Runs one callback at a time, so that the last one reports the newest leader. The thread that
-  /// is notifying also delivers later changes.
+  /// Reports leader changes to the user's callback, one at a time, so that the last call has the
+  /// newest leader. If another thread is already reporting, that thread delivers this change too.
   void notify_leader_change() {
     {
       const std::lock_guard guard{mutex_};
@@ -114,7 +114,7 @@ private:
   std::mutex mutex_; ///< Guards the members below.
   bool is_leader_known_ = false;
   std::optional<elected> leader_;
-  bool has_unreported_change_ = false; ///< The user doesn't know the newest leader yet.
+  bool has_unreported_change_ = false; ///< True until `leader_` is passed to the callback.
   bool is_notifying_ = false;
 };
 
@@ -154,8 +154,8 @@ lock election::campaign(std::string value, lock_options options, on_lock_held he
   return client_.lock(name_, std::move(options), std::move(held));
 }
 
-/// Reads only the oldest key first. Reads all keys if that one belongs to an election with a nested
-/// name.
+/// Reads only the oldest key under the election's prefix. Falls back to reading all keys if that
+/// key belongs to a nested election, such as "a/b" under "a".
 result<std::optional<elected>> election::leader() {
   const auto prefix = client_side::lock_queue_prefix(name_);
   range_options options;

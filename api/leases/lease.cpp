@@ -11,8 +11,8 @@ namespace quorate {
 
 namespace {
 
-/// The destructor waits for the revocation. Otherwise a process that exits immediately would make
-/// other clients wait for the full TTL.
+/// Maximum time that the destructor waits for the revocation. Without the wait, a process that
+/// exits immediately would make other clients wait for the full TTL.
 constexpr std::chrono::seconds revoke_timeout{1};
 
 } // namespace
@@ -32,9 +32,9 @@ void lease::state::start_keep_alive(lease_id id, actors::lease_validity since) {
   }
   client_->handle().keep_lease_alive(
     id, since, [self = weak_from_this()](const actors::lease_update& update) {
-      const api::callback_scope scope{api::callback_kind::must_not_block}; // The last reference to
-                                                                           // the lease may be
-                                                                           // dropped here.
+      // The lease's last reference may be dropped here, and its destructor must not block this
+      // thread.
+      const api::callback_scope scope{api::callback_kind::must_not_block};
       if (const auto alive = self.lock())
         alive->on_keep_alive_result(update);
     });

@@ -20,7 +20,7 @@ namespace quorate {
 /// Thread safety: all methods may be called from any thread.
 class lease::state : public std::enable_shared_from_this<lease::state> {
 public:
-  /// Keeps the client's session open.
+  /// Holds `owner`, so that the client's session stays open while the lease exists.
   state(std::shared_ptr<client::state> owner, on_lease_lost on_lost);
 
   /// Starts the keep-alives for a granted lease.
@@ -48,7 +48,7 @@ private:
   mutable std::mutex mutex_; ///< Guards the members below.
   lease_id id_{};
   actors::lease_validity validity_;
-  bool is_lost_or_revoked_ = false; ///< The lease was lost, or revoked by its user.
+  bool is_lost_or_revoked_ = false; ///< True if the lease was lost, or revoked by its user.
   /// The cluster no longer has the lease, or a revocation is in flight. Shared with the
   /// revocation's callback, which may outlive this object.
   const std::shared_ptr<std::atomic<bool>> is_revoked_ = std::make_shared<std::atomic<bool>>(false);

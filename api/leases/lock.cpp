@@ -217,8 +217,8 @@ void lock::state::fail(const error& reason) {
       [self = shared_from_this(), reason] { self->options_.on_lost(reason); });
 }
 
-/// Revokes the lease only after all callbacks have returned, so that none runs while another client
-/// holds the lock.
+/// Revokes the lease only after all callbacks have returned, so that no callback runs while another
+/// client holds the lock.
 void lock::state::close() {
   if (actors::process_exit::is_forked_child())
     return;
@@ -247,7 +247,8 @@ void lock::state::detach() {
   close();
 }
 
-/// If the key is still being created, the handler of that reply deletes it.
+/// Does nothing while the key is still being created; `on_store_reply` deletes the key in that
+/// case.
 void lock::state::erase_lock_key(client::callback<void> done) {
   txn change;
   {
@@ -285,7 +286,8 @@ fencing_token lock::state::token() const {
   return token_;
 }
 
-/// For a lock that was never held, compares with a revision that no key has.
+/// Returns a comparison that is true while the lock is held. If the lock was never held, the
+/// comparison uses an impossible revision and always fails.
 comparison lock::state::still_held_comparison() const {
   const std::lock_guard guard{mutex_};
   const auto number = token_ ? token_.value : std::numeric_limits<std::uint64_t>::max();

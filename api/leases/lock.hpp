@@ -18,16 +18,16 @@
 
 namespace quorate {
 
-/// Covers a lock from request to release. While waiting, watches the preceding key in the queue.
-/// Once the lock is held, watches its own key for deletion.
+/// Manages a distributed lock from request to release. While waiting, watches the preceding key in
+/// the lock's queue. Once the lock is held, watches its own key for deletion.
 ///
-/// Thread safety: all methods may be called from any thread. Nothing is called or destroyed under
-/// the lock.
+/// Thread safety: all methods may be called from any thread. No callback or destructor runs while
+/// `mutex_` is held.
 class lock::state : public std::enable_shared_from_this<lock::state> {
 public:
   state(std::shared_ptr<client::state> owner, std::string name, lock_options options);
 
-  /// Makes `acquire` fail instead of waiting. Must be called first.
+  /// Makes `acquire` fail instead of waiting if the lock is taken. Must be called before `acquire`.
   void set_try_lock_mode() noexcept {
     is_try_lock_ = true;
   }
@@ -85,7 +85,8 @@ private:
   resources resources_;
   std::optional<client_side::lock_queue_entry> queue_entry_; ///< Set once the lease is granted.
   fencing_token token_{};                                    ///< Set when the lock is held.
-  std::uint64_t watch_generation_ = 0; ///< Counts the watches; only the newest one matters.
+  /// Incremented for each new watch, so that updates from a replaced watch can be ignored.
+  std::uint64_t watch_generation_ = 0;
 };
 
 } // namespace quorate

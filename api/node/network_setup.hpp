@@ -22,7 +22,8 @@ using certificate_check = std::function<std::string(const tls::identity& self)>;
 result<std::shared_ptr<network::tls_files>> open_tls_files(const tls_options& options,
                                                            const certificate_check& check);
 
-/// Credentials for `self` from a shared secret. Errors: `tls_unusable`.
+/// Derives TLS credentials for `self` from the shared secret in the file `path`. Errors:
+/// `tls_unusable`.
 result<std::shared_ptr<network::tls_files>> open_tls_secret(std::string path, tls::identity self);
 
 /// Returns the handshake message with this build's versions and the identity `self`.

@@ -1,4 +1,4 @@
-// The public node.
+// Implements the public `node` class.
 #include "quorate/node.hpp"
 
 #include "actors/subscription_signals.hpp"

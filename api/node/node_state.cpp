@@ -92,7 +92,7 @@ void node::state::start(actors::disk storage, int socket) {
                                                      options_.tick * options_.election_ticks);
   setup.options.address = address_;
   for (const auto& seed : api::seeds_of(options_))
-    if (seed != address_) // Skip this node, which queries its seeds before it bootstraps.
+    if (seed != address_) // A node must not query itself as a seed.
       setup.options.seeds.push_back(seed);
   setup.options.parked = options_.parked;
   setup.options.zone = options_.zone;
@@ -192,8 +192,9 @@ result<void> node::state::stop() {
   if (!actor)
     return api::node_stopped_error();
   exit_reporter_->expect_exit();
-  const auto handed_off = sharding_host_->shut_down(); // First, because this node may be the
-                                                       // leader.
+  // Hand off the shards before stopping the node, because the hand-off needs a leader, which may be
+  // this node.
+  const auto handed_off = sharding_host_->shut_down();
   network_settings_->shard_call_network->await_late_calls();
   api::reply_promise<void> promise;
   auto future = promise.future();

@@ -31,7 +31,8 @@ inline error node_stopped_error() {
   return make_error(errc::shutting_down, "The node has stopped.");
 }
 
-/// Returns the system options for a node. `network` may be null if they are only for `can_start`.
+/// Returns the system options for a node. `network` may be null if the result is only passed to
+/// `check_startup_resources`.
 system_options system_options_of(const node_options& from,
                                  std::shared_ptr<const network::network_settings> network);
 
@@ -75,7 +76,7 @@ public:
     return sharding_host_;
   }
   std::uint64_t next_seed();
-  /// Null once the node was stopped.
+  /// Returns the node's actor, or null after `stop`.
   caf::actor actor_handle();
 
   const node_options& options() const noexcept {

@@ -21,12 +21,13 @@ namespace quorate::api {
 
 namespace {
 
-/// A run is stuck when three checks in a row have found it again. That is before half an election
-/// timeout, so the report arrives before a follower campaigns. Checks are counted instead of time,
-/// because a paused process is no fault of the procedure.
+/// A procedure counts as stuck if it is still running three checks after it was first seen. That
+/// takes at most half an election timeout, so the report arrives before a follower campaigns.
+/// Counting checks instead of time avoids blaming the procedure when the whole process was paused.
 constexpr int checks_per_election_timeout = 8;
 constexpr int checks_until_stuck = 3;
-/// Timeout for reaching the other replicas. An unreachable replica delays a crash by this long.
+/// Timeout for sending a fault report to the other replicas. If a replica is unreachable, a
+/// crashing process takes this much longer to exit.
 constexpr std::chrono::milliseconds fault_report_timeout{1'000};
 
 class procedure_watchdog {
@@ -100,8 +101,8 @@ private:
     sem_clockwait(&wakeup_, CLOCK_MONOTONIC, &deadline);
   }
 
-  /// The lock keeps the node's thread inside the run, where it changes nothing that the report
-  /// reads.
+  /// Returns the messages that report a crashed or stuck procedure, if there is one. Holding the
+  /// lock keeps the node's thread from leaving `run`, so the data in the report can't change.
   std::vector<node_mail> check_for_fault(bool crashed) {
     const std::lock_guard guard{mutex_};
     if (running_procedure_ == nullptr || (!crashed && checks_during_run_++ != checks_until_stuck))
@@ -111,10 +112,10 @@ private:
 
   const std::shared_ptr<const network::network_settings> network_settings_;
   const std::chrono::milliseconds check_interval_;
-  sem_t wakeup_{};                       ///< A signal handler may post a semaphore.
+  sem_t wakeup_{};                       ///< A semaphore, because `sem_post` is async-signal-safe.
   std::atomic<bool> has_crashed_{false}; ///< Cleared once the report is sent.
   std::atomic<bool> is_stopping_{false};
-  std::mutex mutex_; ///< Guards `running_` and `checks_`.
+  std::mutex mutex_; ///< Guards the next two members.
   const procedures::execution_context* running_procedure_ = nullptr;
   std::int64_t checks_during_run_ = 0;
   std::thread thread_;

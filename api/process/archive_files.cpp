@@ -19,7 +19,8 @@ namespace quorate::api {
 
 namespace {
 
-/// Returns the fields that form a chunk's file name, in hexadecimal and separated by `-`.
+/// Returns pointers to the fields that make up a chunk's file name, in the order in which they
+/// appear there.
 std::array<std::uint64_t*, 7> file_name_fields_of(kv::chunk_descriptor& x) {
   return {&x.cluster.high,      &x.cluster.low,          &x.from.at_revision.value,
           &x.from.event_offset, &x.to.at_revision.value, &x.to.event_offset,

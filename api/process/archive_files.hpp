@@ -1,4 +1,4 @@
-// The history on a node's disk: a file for each chunk (docs/storage_format.md).
+// Stores archived key history on a node's disk, one file per chunk (docs/storage_format.md).
 #pragma once
 
 #include "runtime/storage/archive_disk.hpp"

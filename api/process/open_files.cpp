@@ -17,7 +17,8 @@ std::size_t open_file_limit() {
 }
 
 std::size_t count_open_files(std::size_t limit) {
-  // The kernel allocates the lowest free descriptor, so a low number makes counting unnecessary.
+  // Estimate the count by opening a descriptor. The kernel allocates the lowest free number, so a
+  // low number suggests that few files are open.
   const auto next = ::eventfd(0, EFD_CLOEXEC);
   if (next < 0)
     return limit;

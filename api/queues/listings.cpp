@@ -11,7 +11,7 @@ namespace quorate {
 namespace {
 
 constexpr std::size_t jobs_per_page_max = 1'000;
-/// A transaction has at most 128 steps.
+/// Number of job detail records to read per transaction, which is limited to 128 steps.
 constexpr std::size_t job_details_per_txn = 128;
 
 job_info parse_job_info(job_state state, std::string name, const std::string& text) {
@@ -36,7 +36,8 @@ job_info parse_job_info(job_state state, std::string name, const std::string& te
   return out;
 }
 
-/// `created` has the revision that created each job's key.
+/// Reads the failure details of the jobs in `listed`, and fills them in. `created[i]` is the
+/// creation revision of job i; older details belong to an earlier job of that name and are ignored.
 result<void> load_failure_details(client& store, const queues::queue_keys& keys,
                                   std::vector<job_info>& listed,
                                   const std::vector<revision>& created) {
@@ -86,7 +87,7 @@ result<job_page> queue::list(job_state state, const std::string& cursor, std::si
   for (const auto& entry : found->entries) {
     auto key = queues::parse_key(entry.key);
     const bool is_schedule = key && key->kind == queues::key_kind::schedule;
-    if (found->more) // After a schedule, the shard's other schedules are skipped.
+    if (found->more) // If this is a schedule, the next page skips the shard's other schedules.
       out.next = is_schedule ? prefix(entry.key.substr(0, entry.key.rfind('/') + 1)).to
                              : entry.key + '\0';
     if (!key || is_schedule)

@@ -14,7 +14,7 @@ namespace quorate {
 
 namespace {
 
-/// Jobs that one transaction removes. A transaction has at most 128 steps.
+/// Number of jobs to remove or retry per batch. Must stay below a transaction's limit of 128 steps.
 constexpr std::size_t jobs_per_batch = 100;
 
 std::uint64_t job_due_time_ms(const job_options& options) {
@@ -137,7 +137,8 @@ result<bool> enqueue(procedure_call& call, const std::string& queue, const std::
 
 // -- removing and retrying ------------------------------------------------------------------------
 
-/// Deleting the claim notifies the job's worker of the cancellation.
+/// Also deletes the job's claim key, which is how a worker that runs the job learns of the
+/// cancellation.
 result<bool> queue::cancel(const std::string& name) {
   if (auto valid = api::check_job_name(name_, name); !valid)
     return valid.error();

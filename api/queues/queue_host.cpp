@@ -64,7 +64,9 @@ void queue_host::run_effects(lease_id lease, const error& lease_refusal,
     const bool is_refused = refusal.code != errc::none && !sharding::is_transient(refusal.code);
     if ((worker.has_joined() || is_refused) && !std::exchange(hosted.has_reported_join, true))
       hosted.listener->on_joined(worker.has_joined() ? result<void>{} : refusal);
-    if (!worker.has_joined()) // `queue::work` returns the error.
+    // Until the worker has joined, errors are returned by `queue::work` instead of being reported
+    // as problems.
+    if (!worker.has_joined())
       effects.problems.clear();
     hosted.listener->apply_effects(std::move(effects));
     if (!worker.is_drained()) {

@@ -13,14 +13,16 @@
 
 namespace quorate::api {
 
-/// The user's side of a worker. The actor calls these methods, so they must not block.
+/// Receives the events of one queue worker on behalf of the public API. The methods run in the
+/// `participant_actor`, so they must not block.
 class queue_worker_listener {
 public:
   virtual ~queue_worker_listener() = default;
 
   /// Called once when the cluster accepts or refuses the worker, unless the worker drains first.
   virtual void on_joined(const result<void>& outcome) = 0;
-  /// Starts and stops handlers, and reports problems. `effects.requests` is empty.
+  /// Starts and cancels job handlers and reports problems, as `effects` specifies. The host has
+  /// already sent and removed `effects.requests`.
   virtual void apply_effects(queues::queue_worker::effects effects) = 0;
   /// Called when the worker has drained. No other method is called afterwards.
   virtual void on_drained() = 0;
@@ -40,7 +42,8 @@ struct drain_queue {
 /// Tells the actor that job handlers have returned.
 struct handlers_returned {
   std::shared_ptr<queue_worker_listener> listener;
-  /// Collects the results when the actor gets to this message, so that they form one batch.
+  /// Returns all handler results collected so far. The actor calls it when it handles this message,
+  /// so that results arriving meanwhile join the batch.
   std::function<std::vector<std::pair<queues::attempt_id, result<std::string>>>()>
     take_handler_results;
 };
@@ -55,13 +58,14 @@ public:
   explicit queue_host(base::random rng) : rng_(rng) {}
 
   void add_worker(join_queue request);
-  /// Drains the user's worker, or all workers if `user` is null.
+  /// Drains the worker whose listener is `user`, or all workers if `user` is null.
   void drain(const queue_worker_listener* user);
   void on_handlers_returned(const handlers_returned& returned);
   void on_reply(std::uint64_t worker, queues::queue_worker::request_id id,
                 sharding::store_response answer);
 
-  /// Executes the workers' effects. `lease_refusal` is the reason if the process has no lease.
+  /// Executes the pending effects of all workers. If the process has no lease, `lease_refusal` says
+  /// why.
   void run_effects(lease_id lease, const error& lease_refusal, const request_sender& send);
   std::uint64_t due_ms() const;
   bool empty() const noexcept {
@@ -79,8 +83,9 @@ private:
     bool has_reported_join = false;
   };
 
-  /// A new worker waits until its predecessor on the queue is drained, because the leader knows
-  /// one worker per queue and lease.
+  /// Returns whether an older worker of this process still exists for `queue`. A new worker must
+  /// wait until that one has drained, because the leader tracks only one worker per queue and
+  /// lease.
   bool has_older_worker(std::uint64_t number, const std::string& queue) const;
 
   base::random rng_;

@@ -17,19 +17,21 @@ result<void> check_queue_name(const std::string& queue);
 /// Validates the names and the value of a new job or schedule.
 result<void> check_new_job(const std::string& queue, const std::string& name,
                            const std::string& value);
-/// Validates the name of an existing job, which may be longer if a schedule generated it.
+/// Validates the name of an existing job. The length limit is higher than for new jobs, because
+/// schedules generate longer names.
 result<void> check_job_name(const std::string& queue, const std::string& name);
 
 /// Validates a new job, and returns the conditional block that adds it.
 result<kv::txn_block> make_enqueue_block(const std::string& queue, const std::string& name,
                                          const std::string& value, const job_options& options);
 
-/// Negative durations count as zero, and very long durations as a century.
+/// Converts a duration to milliseconds, clamped to the range from zero to a century.
 std::uint64_t clamp_job_duration_ms(std::chrono::milliseconds duration);
 kv::retry_policy retry_policy_of(const work_options& options);
 /// Converts an assigned job to the public type. Leaves `is_wanted` unset.
 job to_public(kv::assigned_job assigned, const queues::queue_keys& keys);
-/// How long the leader may hold a poll of a client with that deadline.
+/// Returns how long the leader may delay its reply to a long poll: half of the client's request
+/// timeout `deadline`, up to a fixed limit.
 std::uint32_t long_poll_wait_ms(std::chrono::milliseconds deadline);
 
 /// Sends one request and waits for its reply.

@@ -16,7 +16,8 @@
 
 namespace quorate {
 
-/// Thread safety: all methods may be called from any thread, those of `queue_user` from the actor.
+/// Thread safety: the `queue_worker_listener` overrides are called by the actor; the other methods
+/// may be called from any thread.
 class queue_workers::state final : public api::queue_worker_listener,
                                    public std::enable_shared_from_this<queue_workers::state> {
 public:
@@ -33,7 +34,8 @@ public:
       handler_pool_(std::make_shared<api::thread_pool>(api::thread_pool::thread_lifetime::transient,
                                                        concurrency)) {}
 
-  /// Returns when the cluster has accepted or refused the worker.
+  /// Registers the worker, and blocks until the cluster accepts or refuses it, or the request times
+  /// out.
   result<void> join(queues::worker_options options) {
     if (!client_->sharding().send(api::join_queue{std::move(options), shared_from_this()}))
       on_drained();
@@ -57,7 +59,7 @@ public:
     state_changed_.wait(lock, [this] { return is_drained_; });
   }
 
-  /// Drains, and waits for the user's functions.
+  /// Drains the worker, and waits for running user callbacks.
   void close() {
     if (actors::process_exit::is_forked_child())
       return;
@@ -121,7 +123,7 @@ private:
       self->finish_attempt(started.id, self->call_handler(content));
     };
     if (actors::process_exit::is_exiting())
-      run(); // Calls no handler any more, and fails the attempt.
+      run(); // During process exit, this skips the handler and fails the attempt.
     else
       handler_pool_->run(run);
   }
@@ -150,7 +152,8 @@ private:
       const std::lock_guard guard{mutex_};
       claim_lost_flags_.erase(id);
       unreported_results_.emplace_back(id, std::move(outcome));
-      if (unreported_results_.size() > 1) // The actor already has a message.
+      // The actor was already notified and will collect this result too.
+      if (unreported_results_.size() > 1)
         return;
     }
     client_->sharding().send_if_started(

@@ -20,7 +20,7 @@ result<void> queue::schedule(const std::string& name, const std::string& rule, s
   if (!parsed)
     return parsed.error();
   const auto key = queues::queue_keys{name_}.schedule_key(name);
-  // Each lost race means that the schedule has fired or was changed meanwhile.
+  // Retry the compare-and-swap below, which fails if the schedule fires or is changed concurrently.
   constexpr int races_max = 100;
   for (int race = 0; race < races_max; ++race) {
     const auto found = client_.get(key);

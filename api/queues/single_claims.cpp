@@ -1,5 +1,6 @@
-// Claims, renews and completes single jobs. Each claim has its own lease, so to the leader it is a
-// worker with one slot, and no process needs to remember it.
+// Claims, renews and completes individual jobs without a long-lived worker. Each claim has its own
+// lease, so the leader treats it as a worker with one slot, and the client process keeps no state
+// for it.
 #include "quorate/queue.hpp"
 #include "actors/lease_signals.hpp"
 #include "api/queues/queue_requests.hpp"
@@ -15,8 +16,9 @@ namespace quorate {
 
 namespace {
 
-/// Any process may send heartbeats and results, so they use fixed sequence numbers above those of
-/// the polls in `claim`.
+/// Sequence numbers of the poll requests that carry a claimed job's heartbeats and result. They are
+/// constants because any process may send these requests. Both exceed every number that
+/// `queue::claim` uses while it waits for a job.
 constexpr std::uint64_t heartbeat_poll_sequence = std::numeric_limits<std::uint64_t>::max() - 1;
 constexpr std::uint64_t result_poll_sequence = heartbeat_poll_sequence + 1;
 
@@ -39,7 +41,7 @@ bool has_timed_out(const claim_handle& claim) {
   return claim.deadline_ms != 0 && actors::unix_time_ms() >= claim.deadline_ms;
 }
 
-/// Returns whether the lease still exists.
+/// Renews the lease, and returns whether it still exists.
 result<bool> renew_lease(client& store, lease_id lease) {
   const auto renewed = store.keep_alive({lease});
   return renewed ? result<bool>{!renewed->empty() && renewed->front().ttl.count() > 0}
@@ -99,7 +101,7 @@ result<std::optional<claimed_job>> queue::claim(const claim_options& options) {
     poll = make_claim_poll(name_, handle, policy);
     poll.sequence = result_poll_sequence;
     poll.results = {{{handle.name, poll.last_received_token}, kv::attempt_outcome::released, {}}};
-    static_cast<void>(send_poll(client_, poll)); // After an error, the revocation frees the job.
+    static_cast<void>(send_poll(client_, poll)); // If this fails, revoking the lease frees the job.
     client_.revoke(handle.lease, {});
     return std::optional<claimed_job>{};
   }

@@ -25,8 +25,8 @@ bool is_valid_zone_name(const std::string& name) {
 std::shared_ptr<const queues::time_zone> find_time_zone(const std::string& name) {
   if (!is_valid_zone_name(name))
     return nullptr;
-  // cctz caches every name forever, also after a failure, so it gets only canonical paths that
-  // exist.
+  // Pass only existing, canonical paths to cctz, because it caches every name forever, even if
+  // loading fails.
   std::error_code failure;
   const auto path = std::filesystem::canonical(zoneinfo_directory + name, failure);
   cctz::time_zone zone;

@@ -1,4 +1,5 @@
-// An operator evicts a process by writing a key, on which the set's coordinator acts.
+// Evicts a process from a shard set, or readmits it. An eviction is a key in the store, which makes
+// the set's coordinator move the process's shards away.
 #include "quorate/shards.hpp"
 #include "runtime/client/sharding/keys.hpp"
 

@@ -107,7 +107,7 @@ caf::behavior participant_actor::make_behavior() {
   return queue_message_handlers()
     .or_else(sharding_message_handlers())
     .or_else(caf::message_handler{
-      // -- the cluster
+      // -- replies and watch updates from the cluster
       [this](participant_reply& x) {
         participant_.on_reply(x.id, extract_store_reply(std::move(x.reply)), actors::boottime_ms());
         schedule_flush();
@@ -120,7 +120,7 @@ caf::behavior participant_actor::make_behavior() {
           client_->acknowledge_watch(found->second);
         schedule_flush();
       },
-      // -- itself
+      // -- timers and control messages
       [this](actors::alarm x) {
         if (alarm_due_ms_ == x.at_ms)
           alarm_due_ms_ = actors::never;
@@ -150,8 +150,8 @@ void participant_actor::run_effects() {
   for (auto& each : todo.watches_to_open)
     open_watch(std::move(each));
   notify_listeners(todo);
-  // Send only after the users know which shards are released: another process may acquire a shard
-  // as soon as its release is committed.
+  // Send the requests only after the listeners have learned which shards are released, because
+  // another process may acquire a shard as soon as its release is committed.
   for (auto& [id, request] : todo.requests)
     send(id, std::move(request));
   run_queue_workers();
@@ -208,14 +208,15 @@ void participant_actor::open_watch(kv::watch_begin request) {
     });
 }
 
-/// Returns the id of the user's shard set, or 0 if the set no longer exists.
+/// Returns the id of the shard set whose listener is `user`, or 0 if the set no longer exists.
 sharding::shard_set_id participant_actor::set_id_of(const shard_set_listener* user) const {
   const auto found = std::find_if(set_listeners_.begin(), set_listeners_.end(),
                                   [user](const auto& x) { return x.second.get() == user; });
   return found != set_listeners_.end() ? found->first : sharding::shard_set_id{};
 }
 
-/// Lost shards go first: the expiry of a new lease must not apply to them.
+/// Passes the effects to the shard set listeners. Lost shards are reported first and the lease's
+/// validity afterwards, so that a new lease can't make a lost shard appear valid again.
 void participant_actor::notify_listeners(const sharding::participant::effects& effects) {
   for (const auto& each : effects.callbacks)
     if (each.event.is_lost())

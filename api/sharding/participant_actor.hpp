@@ -9,7 +9,7 @@
 #include "api/client_handle.hpp"
 #include "api/queues/queue_host.hpp"
 #include "api/sharding/entities/signals.hpp"
-#include "network/resolver.hpp" // Its message type ids precede this file's.
+#include "network/resolver.hpp" // This file's CAF type ids follow the resolver's.
 #include "runtime/client/sharding/calls/outbound_calls.hpp"
 #include "runtime/client/sharding/participant.hpp"
 
@@ -28,8 +28,8 @@
 
 namespace quorate::api {
 
-/// The actor's interface to a joined shard set. The methods run on an actor thread and must not
-/// block.
+/// Receives the events of one joined shard set on behalf of the public API. The methods run in the
+/// `participant_actor`, so they must not block.
 class shard_set_listener {
 public:
   virtual ~shard_set_listener() = default;
@@ -37,13 +37,15 @@ public:
   /// Runs the user's callback, then calls `returned` with whether the callback failed.
   virtual void run_shard_event_callback(const sharding::shard_event& event,
                                         std::function<void(bool)> returned) = 0;
-  /// The earliest expiry of the process's lease, as an `boottime`; zero: there is no lease.
+  /// Sets the `boottime` until which the process's lease is certainly valid. Zero means that the
+  /// process has no lease.
   virtual void set_lease_valid_until(std::uint64_t ms) = 0;
   virtual void set_status(const sharding::shard_set_status& status) = 0;
-  /// Reports the shards whose owner changed. After the first call, all owners are known.
+  /// Reports the shards whose owner changed. The first call reports all current owners.
   virtual void update_owners(
     std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>>) = 0;
-  /// The unreachable process at this address has left the set.
+  /// Called when the process at `address`, which was reported as unreachable, has left the shard
+  /// set.
   virtual void on_unreachable_process_left(const std::string& address) = 0;
 };
 
@@ -56,7 +58,7 @@ struct join_shards {
 
 struct drain_shards {
   const shard_set_listener* listener = nullptr;
-  bool is_closing = false; ///< The user's object is destroyed.
+  bool is_closing = false; ///< True if the public `shards` object is being destroyed.
 };
 
 /// Subscribes to changes of shard owners, which are reported through `update_owners`.
@@ -69,8 +71,8 @@ struct report_reachability {
   calls::reachability_change owner_reachability;
 };
 
-/// Lists the process until `end_presence`. `done` is called when other processes can see the value,
-/// or when the process's name is taken.
+/// Announces this process with `value` until an `end_presence` message. `done` is called once other
+/// processes can see the value, or with an error if the process's name is taken.
 struct begin_presence {
   std::uint64_t id = 0;
   std::string value;
@@ -82,9 +84,9 @@ struct end_presence {
 
 /// Starts a graceful shutdown.
 struct shut_down_participant {
-  std::function<void(result<void>)> on_handed_off; ///< All shard callbacks have returned or timed
-                                                   ///< out.
-  std::function<void(result<void>)> on_lease_revoked; ///< The lease is revoked.
+  /// Called once all shard callbacks have returned or timed out.
+  std::function<void(result<void>)> on_handed_off;
+  std::function<void(result<void>)> on_lease_revoked; ///< Called once the lease is revoked.
 };
 
 struct participant_reply {

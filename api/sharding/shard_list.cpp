@@ -70,10 +70,10 @@ private:
 
   shard_set shard_set_;
   std::set<std::string> failing_processes_;
-  std::map<std::string, std::vector<std::string>> unreachability_reporters_; ///< By unreachable
-                                                                             ///< process.
+  /// For each unreachable process, the callers that reported it.
+  std::map<std::string, std::vector<std::string>> unreachability_reporters_;
   std::map<std::string, std::uint64_t> death_counts_by_process_;
-  std::map<revision, shard_member> members_; ///< In the order in which they joined.
+  std::map<revision, shard_member> members_; ///< Keyed by join revision, so oldest first.
   std::map<std::uint32_t, shard_place> placements_;
 };
 

@@ -18,18 +18,20 @@ result<void> sharding_host::shut_down() {
     return {};
   const auto sets = call_host_->joined_sets();
   result<void> outcome;
-  if (!within_callback()) { // The hand-off may be waiting for that very callback.
+  if (!within_callback()) { // Waiting inside a callback could deadlock the hand-off.
     std::uint64_t callback_timeout_ms = 0;
     for (const auto& each : sets)
       callback_timeout_ms = std::max(callback_timeout_ms, each->options().callback_timeout_ms);
-    // A shard may still need its `on_begin` and its `on_end`.
+    // Allow two callback timeouts, because a shard may still have to run both `on_begin` and
+    // `on_end`.
     const auto timeout = clamp_timeout(std::chrono::milliseconds{2 * callback_timeout_ms})
                          + options_.request_timeout;
     outcome = handed_off.wait_for(timeout) == std::future_status::ready
                 ? handed_off.get()
                 : make_error(errc::deadline_exceeded, "The hand-off of the shards timed out.");
   }
-  // A stuck callback keeps the lease, so then only the release of its shard is awaited.
+  // If the hand-off failed, a stuck callback may prevent the lease's revocation, so wait only long
+  // enough for its shard to be released.
   left.wait_for(outcome ? options_.request_timeout : std::chrono::seconds{1});
   for (const auto& each : sets)
     each->await_one_way_messages();

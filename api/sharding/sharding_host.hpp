@@ -20,7 +20,8 @@ namespace quorate::api {
 
 class call_host;
 
-/// Starts its `participant_actor` on first use. May outlive the actor system.
+/// Gives access to the process's `participant_actor`, which it starts on first use. May outlive the
+/// actor system.
 ///
 /// Thread safety: all methods may be called from any thread.
 class sharding_host {
@@ -103,8 +104,8 @@ public:
   }
 
   /// Hands off the process's shards and jobs, and revokes its lease. Fails if a shard's callback
-  /// has thrown or timed out; a store without a quorum is no error, because the lease expires by
-  /// itself.
+  /// threw or timed out. Failing to revoke the lease, for example without a quorum, is not an
+  /// error, because the lease expires anyway.
   result<void> shut_down();
 
   /// Releases the actor, prevents it from starting, and fails outgoing shard calls.
@@ -116,7 +117,7 @@ private:
   std::mutex mutex_; ///< Guards the members below.
   std::function<caf::actor()> start_actor_;
   caf::actor actor_;
-  mutable std::mutex counts_mutex_; ///< Guards the counts.
+  mutable std::mutex counts_mutex_; ///< Guards the two maps below.
   std::map<std::string, shard_counts> shard_counts_;
   std::map<std::string, job_counts> job_counts_;
 };

@@ -113,7 +113,8 @@ result<void> shards::state::join() {
 
 // -- events from the participant ------------------------------------------------------------------
 
-/// `mine` lists a shard from before `on_begin` until its hand-off starts.
+/// Updates `owned_shards_` first, so that `shards::mine` includes a shard during `on_begin` and
+/// excludes it once its hand-off starts.
 void shards::state::run_shard_event_callback(const sharding::shard_event& event,
                                              std::function<void(bool)> returned) {
   auto owned = api::make_shard(options_.name, event.shard_number, event.token);
@@ -153,7 +154,7 @@ void shards::state::run_shard_event_callback(const sharding::shard_event& event,
       const bool has_begun = run_shard_callback(*queue, self->callbacks_.on_begin, owned);
       if (has_begun)
         self->shard_calls_->activate_shard(owned);
-      else // No `on_end` follows.
+      else // After a failed `on_begin`, no stop event will decrement the count.
         self->client_->sharding().update_shard_counts(self->options_.name,
                                                       [](auto& counts) { --counts.owned_count; });
       returned(!has_begun);
@@ -233,7 +234,7 @@ void shards::state::subscribe_to_owners() {
     client_->sharding().send_if_started(api::subscribe_to_owners{this});
 }
 
-/// The first call waits until the owners are read.
+/// The first call subscribes to owner changes, and waits until the current owners are loaded.
 std::optional<shard_holder> shards::state::owner_of(std::uint32_t number) {
   subscribe_to_owners();
   const bool may_wait = static_cast<bool>(api::check_may_block());
@@ -256,7 +257,7 @@ void shards::state::call_shard_owner(std::string key, std::string input,
                            std::move(done));
 }
 
-/// The wait is bounded by the callback timeout plus the lease's TTL.
+/// Hands off all shards, waiting at most for the callback timeout plus the lease's TTL.
 void shards::state::drain() {
   client_->sharding().send_if_started(api::drain_shards{this, false});
   if (!api::check_may_block() || api::within_callback())

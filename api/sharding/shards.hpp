@@ -28,7 +28,8 @@ namespace quorate {
 class shards::state final : public api::shard_set_listener,
                             public std::enable_shared_from_this<shards::state> {
 public:
-  /// Validates the arguments. `has_entities`: an `entity_host_actor` handles the calls.
+  /// Validates the arguments and creates the state. If `has_entities` is true, an
+  /// `entity_host_actor` handles incoming calls instead of `on_call`.
   static result<std::shared_ptr<state>> make(const client& store, const std::string& name,
                                              shard_callbacks callbacks,
                                              const shards_options& options, bool has_entities);
@@ -38,7 +39,7 @@ public:
   /// Blocks like `shards::join`. The caller must call `close` later, even after an error.
   result<void> join();
   void drain();
-  /// Drains, and waits for running callbacks. Idempotent.
+  /// Hands off all shards, and waits for running callbacks. Idempotent.
   void close();
 
   const std::shared_ptr<api::shard_set_calls>& calls() const noexcept {
@@ -71,13 +72,12 @@ private:
   std::atomic<bool> is_closed_{false};
   std::atomic<std::uint64_t> lease_valid_until_ms_{0};
 
-  mutable std::mutex mutex_; ///< Guards what follows: the actor's state, copied for other threads.
+  mutable std::mutex mutex_; ///< Guards the members below, which mirror the actor's state.
   std::condition_variable state_changed_;
   sharding::shard_set_status status_{false, make_error(errc::unreachable), {}, false};
   std::map<std::uint32_t, shard> owned_shards_;
-  std::map<std::uint32_t, std::shared_ptr<api::callback_queue>> callback_queues_; ///< For each
-                                                                                  ///< shard's
-                                                                                  ///< callbacks.
+  /// One queue per shard number, which runs that shard's callbacks in order.
+  std::map<std::uint32_t, std::shared_ptr<api::callback_queue>> callback_queues_;
   bool are_callback_queues_closed_ = false;
   bool are_owners_loaded_ = false;
   std::map<std::uint32_t, shard_holder> owners_;

@@ -32,13 +32,13 @@ void watch::state::start(key_range keys, const watch_options& options,
   request.include_previous = options.previous;
   request.include_puts = options.puts;
   request.include_deletions = options.erasures;
-  // Only the user keeps this object alive.
+  // Capture a weak pointer, so that the callback doesn't keep the watch alive.
   client_->handle().open_watch(std::move(request), options.progress,
                                [self = weak_from_this()](client_side::watch_notification event) {
                                  const api::callback_scope scope{
-                                   api::callback_kind::must_not_block}; // The last reference to
-                                                                        // the watch may be
-                                                                        // dropped here.
+                                   // The watch's last reference may be dropped here, where blocking
+                                   // isn't allowed.
+                                   api::callback_kind::must_not_block};
                                  if (const auto alive = self.lock())
                                    alive->on_notification(std::move(event));
                                });
@@ -59,7 +59,7 @@ void watch::state::report_started(const result<revision>& outcome) {
 void watch::state::cancel() {
   if (actors::process_exit::is_forked_child())
     return;
-  on_watch_updates dropped; // Destroyed after the lock is released, with all that it holds.
+  on_watch_updates dropped; // Destroys the callback's captures after the lock is released.
   const std::lock_guard guard{mutex_};
   if (std::exchange(is_cancelled_, true))
     return;

@@ -1,4 +1,4 @@
-// The state of a public watch: its callback, or updates that its user hasn't taken yet.
+// The state of a public watch, which passes updates to a callback or buffers them for `next`.
 #pragma once
 
 #include "quorate/client.hpp"
@@ -23,7 +23,8 @@ namespace quorate {
 /// Thread safety: all methods may be called from any thread.
 class watch::state : public std::enable_shared_from_this<watch::state> {
 public:
-  /// Without `on_update`, updates wait for `next`. Keeps the client's session open.
+  /// If `on_update` is null, updates are buffered until `next` is called. Holding `owner` keeps the
+  /// client's session open.
   state(std::shared_ptr<client::state> owner, on_watch_update on_update);
 
   /// Opens the watch. `on_started`, if set, receives the start revision or an error.
@@ -55,7 +56,9 @@ private:
   const kv::watch_id id_;
   const on_watch_update on_update_;
   const std::shared_ptr<api::callback_queue> callback_queue_;
-  bool reports_interruptions_ = false; ///< Set before the first event.
+  /// True if the user wants an update when the watch is interrupted or resumes. Set by `start`,
+  /// before any event arrives.
+  bool reports_interruptions_ = false;
 
   mutable std::mutex mutex_; ///< Guards the members below.
   std::condition_variable state_changed_;
@@ -64,8 +67,8 @@ private:
   bool is_cancelled_ = false;
   error failure_;
   std::deque<watch_update> buffered_updates_;
-  on_watch_updates on_next_; ///< The callback of `next`, if one waits.
-  bool ack_pending_ = false; ///< A batch must be acknowledged once `waiting_` is empty.
+  on_watch_updates on_next_; ///< The callback of a pending asynchronous `next`, if any.
+  bool ack_pending_ = false; ///< True if the buffered batch isn't acknowledged yet.
 };
 
 namespace api {

@@ -88,7 +88,7 @@ private:
     return function();
   }
 
-  /// `condition` is called under the lock.
+  /// Waits until `condition`, which is evaluated under the lock, returns true.
   template <class Condition>
   result<void> wait_until(Condition condition, std::chrono::milliseconds timeout) const {
     if (auto may = api::check_may_block(); !may)
@@ -125,7 +125,7 @@ private:
       });
   }
 
-  /// Reads all pages, or until a request fails.
+  /// Reads the key range into the cache page by page, and stops at the first failed request.
   void read_all_pages() {
     for (bool succeeded = true; succeeded && cache_.needs_read();) {
       auto page = api::call_and_wait<kv::range_reply>(
@@ -185,7 +185,7 @@ private:
   const std::shared_ptr<api::callback_queue> callbacks_;
   std::atomic<kv::watch_id> watch_id_{};
 
-  mutable std::mutex mutex_; ///< Guards what follows against readers on other threads.
+  mutable std::mutex mutex_; ///< Guards the members below, which other threads read.
   mutable std::condition_variable cache_changed_;
   client_side::range_cache cache_;
   revision last_change_revision_{};

@@ -9,8 +9,8 @@ namespace quorate::app {
 /// Returns whether the processor has the CRC-32C instruction.
 bool has_crc32c() noexcept;
 
-/// Extends the checksum `crc` (0 for empty input) with `bytes`. Requires `has_crc32c()`. O(size): 8
-/// bytes in 3 cycles.
+/// Extends the checksum `crc` with `bytes`; pass 0 to start a new checksum. Requires
+/// `has_crc32c()`. Takes about 3 CPU cycles per 8 bytes.
 std::uint32_t crc32c(std::uint32_t crc, const char* bytes, std::size_t size) noexcept;
 
 } // namespace quorate::app

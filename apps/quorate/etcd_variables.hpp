@@ -10,8 +10,8 @@
 
 namespace quorate::app {
 
-/// Returns the sorted names of the variables that aren't empty. Omits those that Kubernetes sets
-/// for a service whose name starts with etcd.
+/// Returns the sorted names of the non-empty ETCD_* environment variables. Omits the variables that
+/// Kubernetes injects for any service whose name starts with "etcd".
 inline std::vector<std::string> etcd_env_variable_names() {
   std::vector<std::string> names;
   for (auto** entry = environ; entry != nullptr && *entry != nullptr; ++entry) {

@@ -1,6 +1,5 @@
-// The cluster name of a restored data directory, which is the default of `--cluster-name` there. A
-// node needs the name before it has read its storage, so `backup restore` writes it to a small
-// file.
+// Stores the cluster name in a restored data directory, as the default for `--cluster-name`. A node
+// needs the name before it opens its storage, so `backup restore` writes the name to a small file.
 #pragma once
 
 #include <fcntl.h>
@@ -16,7 +15,8 @@ inline std::string restored_cluster_name_path(const std::string& data_dir) {
   return data_dir + "/restored_cluster_name";
 }
 
-/// Returns an empty string if the directory records no name, or its record is incomplete.
+/// Returns the cluster name stored in the directory, or an empty string if the file is missing or
+/// incomplete.
 inline std::string read_restored_cluster_name(const std::string& data_dir) {
   std::string name;
   std::ifstream file{restored_cluster_name_path(data_dir)};
@@ -29,7 +29,8 @@ inline bool write_restored_cluster_name(const std::string& data_dir, const std::
   if (read_restored_cluster_name(data_dir) == name)
     return true;
   const auto path = restored_cluster_name_path(data_dir);
-  ::unlink(path.c_str()); // With O_EXCL, root never writes through a link.
+  // Remove the file and recreate it with O_EXCL, so that root never writes through a symlink.
+  ::unlink(path.c_str());
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
   if (file < 0)
     return false;

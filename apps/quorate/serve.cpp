@@ -149,7 +149,8 @@ int run_node(const std::string& subcommand, const serve_options& options,
     };
   auto notes = options.warnings;
   process.start_extra_server = [&](node& self, service::node_service& services) {
-    for (const auto& note : std::exchange(notes, {})) // This function may be retried.
+    // Clear the warnings, so that a retry of this function doesn't log them again.
+    for (const auto& note : std::exchange(notes, {}))
       services.log().setting(note.name, note.message);
     result<std::shared_ptr<void>> front = std::shared_ptr<void>{};
     if (options.process.etcd != "off")

@@ -47,7 +47,8 @@ using etcd_server_starter = std::function<result<std::shared_ptr<void>>(
   node& self, const serve_options& options, service::node_service& services)>;
 
 /// Parses the command line, runs a node, and returns the exit code. `argv[0]` is the subcommand. If
-/// `etcd` is empty and the options enable the etcd port, execs `etcd_program` instead.
+/// the options enable the etcd port but no `etcd` starter is given, execs the program that includes
+/// the etcd server instead.
 int serve(int argc, const char* const* argv, const etcd_server_starter& etcd);
 
 /// Runs a node with validated options. Returns the exit code.
@@ -61,7 +62,7 @@ int report_start_failure(const std::string& subcommand, const error& failure);
 /// installation's directory for helper programs.
 inline constexpr const char* etcd_program_name = "quorate-serve-etcd";
 
-/// Replaces this process with `etcd_program`. Returns only on failure.
+/// Replaces this process with `etcd_program_name`. Returns only on failure.
 error exec_etcd_program(int argc, const char* const* argv);
 
 } // namespace quorate::app

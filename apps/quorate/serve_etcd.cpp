@@ -51,7 +51,9 @@ quorate::result<std::shared_ptr<void>> start_etcd_server(quorate::node& node,
                     config.process.etcd_jwt_public_key, config.process.etcd_jwt_method};
   options.progress_interval = config.process.etcd_progress_interval;
   options.metrics = [&services] { return services.metrics(); };
-  if (options.external_ca) // The node reports failures of its own files.
+  // Log TLS failures only if the etcd port has its own certificate. The node already reports
+  // problems with the node certificate.
+  if (options.external_ca)
     options.on_tls_failure = [&services](const quorate::error& failure) {
       services.log().failed("etcd_certificate", failure);
     };

@@ -18,7 +18,7 @@ result<void> notify_ready(const std::string& socket_name) {
   if (socket_name.size() >= sizeof address.sun_path)
     return make_error(errc::address_unusable, "NOTIFY_SOCKET is too long.");
   socket_name.copy(address.sun_path, socket_name.size());
-  if (address.sun_path[0] == '@') // The abstract namespace.
+  if (address.sun_path[0] == '@') // A leading '@' denotes Linux's abstract socket namespace.
     address.sun_path[0] = '\0';
   const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + socket_name.size());
   const platform::descriptor socket{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};

@@ -7,7 +7,8 @@
 
 namespace quorate::app {
 
-/// `socket_name` is the value of NOTIFY_SOCKET. Errors: `address_unusable`.
+/// Tells systemd that the service is ready. `socket_name` is the value of NOTIFY_SOCKET. Errors:
+/// `address_unusable`.
 result<void> notify_ready(const std::string& socket_name);
 
 } // namespace quorate::app

@@ -22,8 +22,8 @@ callers::~callers() {
   stop_and_wait();
 }
 
-/// The reply may arrive on another thread before this function returns, so no state may be accessed
-/// after sending the call.
+/// Sends the caller's next call. The reply may arrive on another thread before this function
+/// returns, so no state may be accessed after sending the call.
 void callers::send_next_call(caller& sender) {
   sender.started_at = clock::now();
   shards_.call(sender.key, call_payload_, {}, [this, &sender](const result<std::string>& answer) {

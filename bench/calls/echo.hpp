@@ -12,8 +12,8 @@ namespace quorate::bench {
 /// Thread safety: not thread-safe.
 class echo {
 public:
-  /// Forks, so it must run before any thread starts. Throws `std::runtime_error` if connecting
-  /// fails.
+  /// Forks the server process, so construct this object before any thread starts. Throws
+  /// `std::runtime_error` if connecting fails.
   echo();
   ~echo();
   echo(const echo&) = delete;

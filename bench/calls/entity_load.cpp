@@ -34,7 +34,8 @@ struct request_loop {
   std::size_t reply_count = 0;
   std::string failure{};
 
-  /// quorate enforces the deadline, as for a shard call, so the request needs no timer of CAF's.
+  /// Sends requests one after another until `stop_at`. The CAF timeout is infinite because quorate
+  /// enforces its own deadline.
   void send(caf::event_based_actor* self, const caf::actor& target) {
     actors::request(self, target, caf::infinite, message)
       .then(

@@ -13,7 +13,8 @@ namespace quorate::bench {
 /// Thread safety: not thread-safe. Errors: throws `std::runtime_error`.
 class entity_load {
 public:
-  /// The process either hosts all entities, which reply with their message, or sends the requests.
+  /// If `hosts_entities` is set, this process hosts all entities, which echo each message.
+  /// Otherwise it only sends requests.
   entity_load(const client& store, bool hosts_entities);
   ~entity_load();
 

@@ -101,7 +101,8 @@ ordered_json measure_many_callers(const shards& shard_set, const settings& optio
   return out;
 }
 
-/// Alternates between plain calls and entities, so that both see the same machine.
+/// Compares entity requests with plain shard calls. The measurements alternate, so that background
+/// load affects both equally.
 ordered_json compare_entities_with_calls(two_nodes& nodes, const settings& options) {
   entity_load load{nodes.client(), false};
   const settings slice{options.seconds / measurement_rounds, options.caller_count};

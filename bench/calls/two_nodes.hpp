@@ -14,8 +14,8 @@ namespace quorate::bench {
 /// Thread safety: not thread-safe. The returned client and shard set have their own guarantees.
 class two_nodes {
 public:
-  /// Forks, so it must run before any thread starts. Throws `std::runtime_error` if the cluster
-  /// fails to start.
+  /// Forks the second process, so construct this object before any thread starts. Throws
+  /// `std::runtime_error` if the cluster fails to start.
   explicit two_nodes(bool with_tls);
 
   const shards& shard_set() const noexcept {

@@ -25,7 +25,7 @@ namespace pb = ::etcdserverpb;
 namespace internal = ::grpc::internal;
 using bytes = ::grpc::ByteBuffer;
 
-/// Further events wait for the next message.
+/// Maximum number of events in one watch response. Further events go into the next response.
 constexpr std::size_t events_per_message_max = 100;
 
 template <class Message>
@@ -93,7 +93,7 @@ private:
   std::set<watcher*> watchers_;
 };
 
-/// Owns itself until gRPC is done with it.
+/// The server side of a watch stream. Deletes itself when gRPC calls `OnDone`.
 class watcher final : public ::grpc::ServerBidiReactor<bytes, bytes> {
 public:
   watcher(const canned_responses& responses, watcher_set& watchers)
@@ -169,7 +169,8 @@ void watcher_set::notify_all() {
     single->on_put();
 }
 
-/// Registers its methods in the same way as gRPC's generated code.
+/// A gRPC service that sends the canned responses. It registers its methods as gRPC's generated
+/// code does.
 class service final : public ::grpc::Service {
 public:
   service() {

@@ -21,8 +21,8 @@ struct clients_report {
 /// Returns the steady clock's time, which all measurements use.
 std::uint64_t now_ns() noexcept;
 
-/// Start and end of the measurement, as `now_ns()` values. `fill` instead runs until all keys are
-/// written.
+/// Start and end of the measurement, as `now_ns()` values. The `fill_keys` workload has no time
+/// limit; it runs until all keys are written.
 struct measurement_window {
   std::uint64_t start_ns = 0;
   std::uint64_t end_ns = 0;

@@ -51,7 +51,7 @@ public:
     --active_handlers_;
   }
 
-  /// Runs until every `enter` has been matched by a `leave`.
+  /// Dispatches completions until no handler is active.
   void run() {
     void* tag = nullptr;
     for (bool ok = false; active_handlers_ > 0 && queue_.Next(&tag, &ok);)

@@ -30,13 +30,14 @@ private:
   const etcd_operation operation_;
   const bool use_restate_protocol_;
   const std::string method_;
-  const std::string padding_; ///< Follows the timestamp in each value.
+  const std::string padding_; ///< Filler bytes that follow the timestamp in each value.
 };
 
 /// Summary of the events in a watch response.
 struct event_summary {
   std::uint64_t count = 0;
-  std::uint64_t sent_at_ns = 0; ///< Timestamp of the first put, if requested.
+  /// Send time of the put behind the first event; 0 unless `with_timestamp` was set.
+  std::uint64_t sent_at_ns = 0;
 };
 
 /// Counts the events in a watch response. Parses them only if the timestamp is requested.

@@ -13,7 +13,7 @@ namespace quorate::bench {
 
 namespace {
 
-/// The delay is sampled once per this many responses.
+/// The write-to-event delay is sampled once per this many watch responses.
 constexpr std::uint64_t sample_interval = 64;
 
 struct shared_watcher_state {

@@ -11,7 +11,8 @@ namespace {
 
 using nlohmann::ordered_json;
 
-/// Returns the name encoded in `value`, which is unique and shorter than the value.
+/// Returns the short unique id that is embedded in `value`. History lines record this id instead of
+/// the whole value.
 ordered_json value_id_to_json(const std::string& value, const workload_shape& shape) {
   if (value.empty())
     return nullptr; // The value was not requested.
@@ -91,7 +92,7 @@ ordered_json to_json_array(const std::vector<T>& all, const workload_shape& shap
   return out;
 }
 
-/// Tolerates invalid UTF-8, because a corrupt value may contain arbitrary bytes.
+/// Serializes JSON. Tolerates invalid UTF-8, because a corrupt value may contain arbitrary bytes.
 std::string dump_json(const ordered_json& x) {
   return x.dump(-1, ' ', true, ordered_json::error_handler_t::replace);
 }
@@ -147,7 +148,9 @@ txn make_workload_txn(const operation& op, std::uint32_t client, const workload_
       out.then.emplace_back(erase_request{only(other), true});
     out.otherwise = {range_request{near, last}, put(other, 1, true)};
     break;
-  case txn_kind::by_value: // Half of the clients write greater values.
+  // Compares with a value of client 5, so that the values of some clients pass and those of others
+  // fail.
+  case txn_kind::by_value:
     out.when = {{only(other), compared_field::value, relation::greater, 0,
                  value_text({5, 1}, shape.value_bytes)}};
     out.then = {erase_request{only(other), true}, range_request{near, last}};

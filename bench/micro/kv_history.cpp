@@ -13,7 +13,7 @@ namespace quorate::micro {
 
 namespace {
 
-/// Like `kv_apply`, with the default amount of retained history.
+/// Measures puts on a store that retains the default amount of history.
 void kv_apply_with_history(benchmark::State& state) {
   populated_store store{true};
   store.fill_history();
@@ -114,7 +114,7 @@ void kv_range_100_before(benchmark::State& state) {
 
 // -- compaction -----------------------------------------------------------------------------------
 
-/// 1,000 events are compacted and freed.
+/// Measures compacting and freeing 1,000 events.
 void kv_compact_1000(benchmark::State& state) {
   constexpr std::uint64_t events = 1'000;
   constexpr std::uint64_t batches = 100; // Events are generated in bulk, because that is slow.
@@ -130,7 +130,8 @@ void kv_compact_1000(benchmark::State& state) {
     for (std::uint64_t i = 0; i < batches * events; ++i)
       store.put_next_key();
   };
-  make_events(); // Outside the loop: instruction counts include paused sections.
+  // Runs before the timed loop, because `PauseTiming` does not pause instruction counting.
+  make_events();
   for (auto _ : state) {
     if (compact_to == content.current_revision()) {
       state.PauseTiming();

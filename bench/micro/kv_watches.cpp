@@ -24,7 +24,7 @@ void start_watch(kv::watches& watches, std::uint64_t number, const std::string& 
   watches.start(kv::watcher_id{number % watcher_count + 1}, std::move(request), store);
 }
 
-/// Like `kv_apply_with_history`, with `state.range(0)` watches on unrelated keys.
+/// Measures puts while `state.range(0)` watches are open on unrelated keys.
 void kv_apply_watched(benchmark::State& state) {
   populated_store store{true};
   kv::watches watches;

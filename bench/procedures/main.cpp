@@ -36,7 +36,8 @@ std::string increment_counter(procedure_call& call) {
   return next;
 }
 
-/// The input is a digit for each of the two accounts.
+/// Moves one unit between two accounts. The input is two digits: the source and the destination
+/// account.
 std::string transfer(procedure_call& call) {
   const auto from = std::string{"account/"} + call.input().at(0);
   const auto to = std::string{"account/"} + call.input().at(1);
@@ -54,7 +55,8 @@ struct load_client {
   std::promise<errc> final_status;
 };
 
-/// Receives `none` on success, or `precondition_failed` if the step must be retried.
+/// Receives `errc::none` if the operation succeeded, `precondition_failed` if it must be retried,
+/// or another error.
 using operation_callback = std::function<void(errc)>;
 using client_operation = void (*)(load_client&, const operation_callback&);
 
@@ -106,7 +108,7 @@ struct measurement {
   double operations_per_second = 0;
 };
 
-/// Runs `count` clients, each starting its next step when the previous step completes.
+/// Runs `count` clients, each starting its next operation when the previous operation completes.
 measurement measure_workload(local_cluster& cluster, std::size_t count, double seconds,
                              client_operation run_step) {
   std::vector<load_client> clients;

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t in_flight_max = 1'000;
 constexpr std::size_t value_bytes = 100;
-/// `queue::schedule` has no asynchronous form.
+/// Number of threads that add schedules. Threads are needed because `queue::schedule` blocks.
 constexpr std::size_t producer_thread_count = 64;
 
 } // namespace

@@ -75,11 +75,13 @@ double measure_idle_cpu_percent() {
   return (cpu_seconds() - before) * 100 / 5;
 }
 
-/// Elects another leader, and adds the size and the build time of its index.
+/// Transfers leadership, and adds to `figures` the size of the new leader's queue index and the
+/// time to build that index.
 void measure_index_rebuild(local_cluster& cluster, nlohmann::ordered_json& figures) {
   const auto from = clock::now();
   const auto leader = require_ok(cluster.membership().transfer_leadership()).leader;
-  require_ok(list_queues(cluster.client())); // Waits for the index.
+  // Blocks until the new leader has built its queue index.
+  require_ok(list_queues(cluster.client()));
   figures["election_and_index_ms"] = std::chrono::duration<double, std::milli>{clock::now() - from}
                                        .count();
   std::string name;

@@ -58,7 +58,7 @@ private:
   std::unique_ptr<queue_workers> workers_;
 };
 
-/// Runs a child process, which adds its share of the jobs once `start_key` is written.
+/// Runs a child process, which adds its share of the jobs once `start_signal_key` is written.
 [[noreturn]] void run_child_worker(const node_options& options, std::size_t jobs) {
   worker_process self{options};
   auto client = self.client();
@@ -99,8 +99,8 @@ double median_us(std::vector<clock::duration> times) {
   return std::chrono::duration<double, std::micro>{*middle}.count();
 }
 
-/// The median times of a put, and from `add` to the start of the handler, measured alternately on
-/// an idle cluster.
+/// Returns the median put latency and the median delay from adding a job to starting its handler,
+/// in microseconds. The two are measured alternately on an idle cluster.
 std::pair<double, double> measure_latency(quorate::client store) {
   constexpr std::size_t samples = 300;
   std::vector<std::promise<clock::time_point>> started(samples);

@@ -42,7 +42,7 @@ ownership_tracker::clock::time_point ownership_tracker::last_release_time() cons
   return last_release_;
 }
 
-// -- victim ---------------------------------------------------------------------------------------
+// -- killable_worker ------------------------------------------------------------------------------
 
 namespace {
 

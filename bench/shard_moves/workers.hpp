@@ -45,7 +45,7 @@ private:
 /// Thread safety: not thread-safe.
 class killable_worker {
 public:
-  /// Forks, so it must run before any thread starts.
+  /// Forks the child process, so construct this object before any thread starts.
   killable_worker();
   ~killable_worker();
   killable_worker(const killable_worker&) = delete;

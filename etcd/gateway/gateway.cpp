@@ -19,8 +19,8 @@ namespace {
 /// The current API path prefix, and older prefixes that clients still use.
 constexpr std::array<std::string_view, 3> api_path_prefixes{"/v3", "/v3beta", "/v3alpha"};
 
-/// Delay before abandoning a request: a half-closed client looks disconnected, but still expects
-/// its response.
+/// How long a request keeps running after its client seems to have disconnected. A half-closed
+/// client looks disconnected, but still expects its response.
 constexpr std::chrono::milliseconds half_closed_grace{500};
 
 web::response text_response(int status, std::string text) {

@@ -22,7 +22,7 @@ outcome read_json(const std::string& text, google::protobuf::Message& message);
 
 /// Returns the response body for a failed RPC.
 std::string json_of(const outcome& result);
-/// Returns the last line of a failed stream.
+/// Returns the JSON error object that is sent as the last line of a failed stream.
 std::string stream_error_json(const outcome& result);
 
 int http_status_of(status_code code) noexcept;

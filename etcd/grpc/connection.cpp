@@ -9,7 +9,8 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Output buffered for a client that does not read. Each stream buffers one additional message.
+/// Maximum output buffered for a client that does not read. Each stream buffers one additional
+/// message.
 constexpr std::size_t output_bytes_max = std::size_t{64} << 10;
 
 } // namespace
@@ -81,7 +82,7 @@ void grpc_connection::close() {
   const auto alive = self();
   is_closed_ = true;
   if (socket_.is_open()) {
-    session_.send_goaway(); // Follows the responses already queued.
+    session_.send_goaway(); // The GOAWAY frame is sent after the responses that are already queued.
     channel_.send(session_.take_output(output_bytes_max));
     channel_.flush();
   }

@@ -45,9 +45,9 @@ private:
   std::string initial_input_; ///< Bytes that were read before HTTP/2 was detected.
   bool is_closed_ = false;
   bool flush_scheduled_ = false;
-  bool long_lived_slot_denied_ = false; ///< The connection was denied a slot for long-lived
-                                        ///< streams.
-  grpc_session session_;                ///< Declared last: its listeners may use the members above.
+  /// True if the connection was denied a slot for long-lived streams.
+  bool long_lived_slot_denied_ = false;
+  grpc_session session_; ///< Declared last: its listeners may use the members above.
 };
 
 } // namespace quorate::etcd

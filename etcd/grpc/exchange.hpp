@@ -1,4 +1,5 @@
-// A gRPC call of any method, whose messages are raw bytes.
+// The server's handle to one gRPC call. It works for any method, because it treats messages as raw
+// bytes.
 #pragma once
 
 #include "etcd/rpc/outcome.hpp"
@@ -23,8 +24,9 @@ namespace quorate::etcd {
 class grpc_connection;
 
 struct grpc_request {
-  std::string method;        ///< `/package.Service/Method`.
-  bool needs_leader = false; ///< The client has sent the metadata `hasleader`.
+  std::string method; ///< `/package.Service/Method`.
+  /// True if the client sent the `hasleader` metadata, which requires the member to have a leader.
+  bool needs_leader = false;
   web::peer sender;
   std::string token{};
   /// The client's deadline, from the `grpc-timeout` header.
@@ -60,8 +62,8 @@ public:
   /// Sends a single response and completes the RPC.
   void respond(std::string message);
 
-  /// Runs `task` on the server's thread after all input received so far, so that requests reach the
-  /// store in batches.
+  /// Runs `task` on the server's thread once the input received so far has been processed, so that
+  /// requests reach the store in batches.
   void post(std::function<void()> task);
 
 private:

@@ -189,7 +189,8 @@ void grpc_server::add_unary(const char* name, const char*) {
     };
 }
 
-/// Single-response streams need no special handling in gRPC.
+/// Registers a streaming method. `responses` only selects the metrics label, because gRPC sends one
+/// response in the same way as many.
 template <class Request, class Response>
 void grpc_server::add_stream(const char* name, const char*,
                              stream_ptr<Request, Response> (rpc_service::*method)(ready_callback,

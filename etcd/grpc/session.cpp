@@ -18,10 +18,11 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Per-connection limit. Many services watch thousands of prefixes over one connection.
+/// Maximum number of streams per connection. It is high because many services watch thousands of
+/// prefixes over one connection.
 constexpr std::uint32_t concurrent_streams_max = 100'000;
-/// Lets a client cancel all its RPCs in a burst, and then as fast as they could be served. By
-/// default, nghttp2 closes the connection after 1,000 resets.
+/// Rate limit for stream resets, high enough for a client to cancel RPCs as fast as they could be
+/// served. By default, nghttp2 closes the connection after a burst of 1,000 resets.
 [[maybe_unused]] constexpr std::uint64_t resets_per_second_max = 100'000;
 /// Flow-control windows per stream and per connection. The largest request must fit.
 constexpr std::uint32_t stream_window_bytes = 2U << 20;
@@ -54,7 +55,7 @@ std::string percent_encoded(std::string_view text) {
   return out;
 }
 
-/// Uses the same error messages as standard gRPC servers.
+/// Returns the error for an unknown method, with the same message as standard gRPC servers.
 outcome unknown_method_error(const std::string& path) {
   const auto slash = path.rfind('/');
   if (slash == std::string::npos || slash == 0)
@@ -90,9 +91,9 @@ struct rpc_state {
   bool has_grpc_content_type = false;
   std::shared_ptr<grpc_listener> listener;
 
-  bool headers_submitted = false;  ///< The headers of the response were submitted.
-  bool is_output_deferred = false; ///< nghttp2 has paused the stream until more messages are
-                                   ///< queued.
+  bool headers_submitted = false; ///< True once the response headers were passed to nghttp2.
+  /// True while nghttp2 has paused the stream to wait for more messages.
+  bool is_output_deferred = false;
   std::deque<queued_message> outgoing_messages;
   std::size_t front_message_sent_bytes = 0; ///< Bytes of the first queued message already sent.
   std::optional<outcome> final_status;
@@ -113,7 +114,8 @@ public:
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
     nghttp2_option* options = nullptr;
     nghttp2_option_new(&options);
-    nghttp2_option_set_no_closed_streams(options, 1); // Only needed for stream priorities.
+    // nghttp2 retains closed streams only for priorities, which are unused.
+    nghttp2_option_set_no_closed_streams(options, 1);
     // Some clients send a whole URL as `:authority`, which nghttp2 would refuse.
     nghttp2_option_set_no_http_messaging(options, 1);
 #ifdef QUORATE_NGHTTP2_LIMITS_RESETS

@@ -26,8 +26,8 @@ public:
   grpc_session& operator=(const grpc_session&) = delete;
   ~grpc_session();
 
-  /// Processes input. Returns false on an HTTP/2 protocol error, which `output` then reports to the
-  /// client.
+  /// Processes input. Returns false on an HTTP/2 protocol error; `take_output` then returns the
+  /// error frame for the client.
   bool receive(std::string_view bytes);
   /// Returns pending output, if any. The result may exceed `bytes` by one frame.
   std::string take_output(std::size_t bytes);

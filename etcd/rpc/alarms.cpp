@@ -14,10 +14,12 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Internal keys can be written even when memory is full.
+/// The key that lists the raised alarms. As an internal key, it can be written even when memory is
+/// full.
 constexpr auto alarms_key = "_quorate/1/etcd/nospace";
 
-/// A node without a log must read from another node, so it polls less often.
+/// How often a node without a log polls the alarm key. Such a node must read from another node, so
+/// it polls less often.
 constexpr std::chrono::seconds spare_refresh_interval{1};
 
 alarms::member_ids parse_members(const std::optional<versioned_value>& found) {
@@ -60,7 +62,8 @@ void alarms::read_alarmed_members(client store, read_level level,
               auto raised = parse_members(*found);
               self->update_cache(raised, level);
               if (raised.empty() && level == read_level::linearizable) {
-                const std::lock_guard guard{self->mutex_}; // Later invalidations stay pending.
+                // Resolve only the invalidations that happened before this read started.
+                const std::lock_guard guard{self->mutex_};
                 self->resolved_invalidations_ = std::max(self->resolved_invalidations_.load(),
                                                          invalidations_before);
               }

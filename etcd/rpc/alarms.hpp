@@ -16,16 +16,17 @@
 
 namespace quorate::etcd {
 
-/// Caches the alarm key from the local replica, so that puts need no extra read. Local data may be
-/// stale, so it only invalidates the cached "no alarm" state; a linearizable read then decides.
+/// Caches whether a NOSPACE alarm is raised, so that puts need no extra read. The local replica may
+/// be stale, so a local read can only invalidate the cached "no alarm" state. Only a linearizable
+/// read can confirm that state.
 ///
 /// Thread safety: all methods may be called from any thread.
 class alarms : public std::enable_shared_from_this<alarms> {
 public:
   using member_ids = std::set<std::uint64_t>;
 
-  /// Returns whether no alarm is known or suspected. Otherwise, writes that add data must call
-  /// `check_space` first.
+  /// Returns true if the cache confirms that no alarm is raised. If it returns false, writes that
+  /// add data must call `check_space` first.
   bool are_clear() const noexcept {
     return invalidation_count_.load() == resolved_invalidations_.load();
   }
@@ -46,11 +47,13 @@ private:
 
   void update_cache(const member_ids& raised, read_level level);
 
-  std::atomic<std::uint64_t> invalidation_count_{1}; ///< Starts at 1: the initial state is unknown.
+  /// Counts invalidations of the cached "no alarm" state. Starts at 1, because the initial state is
+  /// unknown.
+  std::atomic<std::uint64_t> invalidation_count_{1};
   std::atomic<std::uint64_t> resolved_invalidations_{0};
-  mutable std::mutex mutex_; ///< Guards the members below, and writes to `validated_`.
+  mutable std::mutex mutex_; ///< Guards the members below, and writes to `resolved_invalidations_`.
   member_ids alarmed_members_;
-  bool is_refreshing_ = false; ///< A read started by `refresh` is in flight.
+  bool is_refreshing_ = false; ///< True while a read started by `refresh` is in flight.
   revision refreshed_revision_{};
   clock::time_point refreshed_at_;
 };

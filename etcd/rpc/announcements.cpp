@@ -16,9 +16,10 @@ namespace quorate::etcd {
 
 namespace {
 
-/// A member needs only one URL per network.
+/// Maximum number of peer URLs per member. A member needs only one URL per network.
 constexpr std::size_t peer_urls_max = 8;
-/// Exceeds the total number of members, learners and listed spares.
+/// Maximum number of announcements that are parsed; more than the total number of members, learners
+/// and listed spares.
 constexpr std::size_t announcements_max = 64;
 
 constexpr std::array<std::string_view, 3> addition_kind_names{"member", "extra_member", "learner"};

@@ -16,14 +16,17 @@ namespace quorate::etcd {
 inline constexpr auto member_announcements_key = "_quorate/1/etcd/members";
 
 enum class member_addition_kind {
-  member,       ///< Fills a vacancy below the target size.
-  extra_member, ///< Raised the target size, which the next removal lowers again.
-  learner,      ///< Stays a learner until `member promote`.
+  member, ///< A voter that was added while the cluster was below its target size.
+  /// A voter whose addition raised the cluster's target size. The next removal lowers the target
+  /// again.
+  extra_member,
+  learner, ///< Stays a learner until `member promote`.
 };
 
 struct member_announcement {
-  std::uint64_t member_id = 0; ///< The id returned by `member add`; 0 after only `member update`.
-  node_id node{};              ///< Zero until the node has started.
+  /// The id returned by `member add`; 0 if the announcement comes only from `member update`.
+  std::uint64_t member_id = 0;
+  node_id node{}; ///< Zero until the node has started.
   member_addition_kind kind = member_addition_kind::member;
   std::string previous_address;       ///< The node's address before `member update`, or empty.
   std::vector<std::string> peer_urls; ///< The expected peer URLs; cleared once the node uses them.
@@ -32,7 +35,7 @@ struct member_announcement {
 /// Returns whether `urls` holds 1 to 8 URLs of the form `http(s)://host:port`.
 bool are_valid_peer_urls(const std::vector<std::string>& urls);
 
-/// The `host:port` of a peer's URL.
+/// Returns the `host:port` part of a peer URL.
 std::string address_of(const std::string& peer_url);
 
 /// Serializes the announcements; empty if there are none. Includes the cluster id, because a

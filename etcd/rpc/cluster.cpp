@@ -9,8 +9,9 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Each client batches up to 128 writes per message. More clients would send more messages; fewer
-/// could not fill a disk sync.
+/// Number of store clients over which RPCs are spread. Each client batches up to 128 writes per
+/// message. More clients would send more messages; fewer would put too few writes into each disk
+/// sync.
 constexpr std::size_t clients_per_node = 8;
 
 constexpr std::chrono::milliseconds status_timeout{1'000};

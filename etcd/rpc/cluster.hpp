@@ -1,5 +1,5 @@
-// The RPC service's interface to a cluster. `cluster_of` builds it from a node; tests build it from
-// a local cluster.
+// The RPC service's interface to a cluster. `make_node_backend` builds it from a node; tests build
+// it from a local cluster.
 //
 // Thread safety: plain values. The functions may block, so they run on threads that allow blocking.
 #pragma once
@@ -33,7 +33,7 @@ struct cluster {
   /// Returns the local node's term without blocking. If unset, the term from the last `status` is
   /// used.
   std::function<term()> current_term;
-  /// Where etcd's clients reach this endpoint: `http://host:port`, or `https`.
+  /// The URL at which etcd clients reach this endpoint: `http://host:port` or `https://host:port`.
   std::string url;
   /// How often a watch without events reports its progress, if its client has asked for that.
   std::chrono::milliseconds progress_interval{5'000};
@@ -45,8 +45,8 @@ struct cluster {
                                                    ///< JWTs.
 };
 
-/// Also publishes the URL in the node's status, from which other nodes learn it. The node has to
-/// outlive the cluster.
+/// Creates the RPC service's backend for a node, and publishes `url` in the node's status for other
+/// nodes to read. The node must outlive the result.
 cluster make_node_backend(node& from, std::string url);
 
 } // namespace quorate::etcd

@@ -59,7 +59,7 @@ result<std::uint32_t> hash_of_keys(client& store, revision at) {
 
 } // namespace
 
-/// A zero `at` means the current revision.
+/// Handles Hash and HashKV by hashing all keys at revision `at`. Zero means the current revision.
 template <class Response>
 void rpc_service::handle_hash(revision at, Response& response, done_callback on_done) {
   state_->context->blocking_tasks.run([self = state_, at, &response, on_done = std::move(on_done)] {

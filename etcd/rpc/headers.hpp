@@ -38,7 +38,7 @@ constexpr node_id node_id_of_member(std::uint64_t member) noexcept {
 /// Thread safety: all methods may be called from any thread.
 class headers {
 public:
-  /// See `cluster::current_term` for the argument.
+  /// `current_term` optionally returns the local node's Raft term without blocking.
   explicit headers(std::function<term()> current_term = {})
     : current_term_(std::move(current_term)) {
     // nop
@@ -49,7 +49,7 @@ public:
   /// Records a revision that the store has reached.
   void record_revision(revision at) noexcept;
 
-  /// The newest revision that is known here.
+  /// Returns the newest store revision that this endpoint has seen.
   revision newest_revision() const noexcept {
     return revision{newest_revision_.load(std::memory_order_relaxed)};
   }
@@ -63,7 +63,7 @@ public:
   }
 
   void fill(pb::ResponseHeader& header, revision store_revision) const;
-  /// Calls `note_revision` and then `fill`.
+  /// Fills the header with revision `at`, and records that the store has reached that revision.
   void fill_and_record_revision(pb::ResponseHeader& to, revision at);
   /// Fills the header with the newest known revision.
   void fill(pb::ResponseHeader& to) const {

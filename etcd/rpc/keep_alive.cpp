@@ -17,8 +17,8 @@ namespace {
 /// Maximum number of outstanding requests per stream; more than any client has leases.
 constexpr std::size_t outstanding_requests_max = 100'000;
 
-/// Batches the requests that arrive while a renewal is in flight. Without a leader, retries until
-/// one is elected.
+/// Serves a keep-alive stream. Requests that arrive while a renewal is in flight form the next
+/// batch. Without a leader, a renewal is retried until a leader is elected.
 class keep_alive_rpc : public keep_alive_stream,
                        public closable_stream,
                        public std::enable_shared_from_this<keep_alive_rpc> {
@@ -139,12 +139,14 @@ private:
 
   const std::shared_ptr<rpc_context> context_;
   const std::string auth_token_; ///< The client's auth token, if any.
-  bool has_renewed_ = false;     ///< Only used by `on_renewed`, whose calls never overlap.
-  client client_;                ///< A single client keeps responses in request order.
+  /// True once a renewal has succeeded. Needs no lock: only `on_renewed` uses it, and those calls
+  /// never overlap.
+  bool has_renewed_ = false;
+  client client_; ///< All renewals use this one client, which keeps responses in request order.
   response_queue<pb::LeaseKeepAliveResponse> responses_;
   mutable std::mutex mutex_; ///< Guards the members below.
   std::vector<lease_id> queued_lease_ids_;
-  bool is_renewal_in_flight_ = false; ///< A renewal is in flight.
+  bool is_renewal_in_flight_ = false; ///< True while a renewal is in flight.
   bool half_closed_ = false;
   bool disconnected_ = false;
 };

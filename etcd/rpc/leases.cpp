@@ -10,7 +10,7 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Matches etcd's minimum: 1.5 election timeouts, rounded up to seconds.
+/// The minimum lease TTL, as in etcd: 1.5 election timeouts, rounded up to seconds.
 constexpr std::int64_t ttl_seconds_min = 2;
 constexpr std::int64_t ttl_seconds_max = 9'000'000'000;
 
@@ -49,7 +49,8 @@ void rpc_service::handle(const pb::LeaseGrantRequest& request, pb::LeaseGrantRes
   user_store.grant(
     ttl, context.lease_ids.next(context.headers.member_id()),
     [user_store, ttl, answered = std::move(answered)](result<lease_state> granted) mutable {
-      if (!granted && granted.error().code == errc::lease_exists) // Let the store pick.
+      // The generated id is taken, so let the store pick an id.
+      if (!granted && granted.error().code == errc::lease_exists)
         return user_store.grant(ttl, {}, std::move(answered));
       answered(std::move(granted));
     });

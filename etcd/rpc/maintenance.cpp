@@ -39,7 +39,8 @@ void fill_status(pb::StatusResponse& response, const node_status& status,
 
 } // namespace
 
-/// `fill(context, status)` writes the response, and returns the outcome.
+/// Reads the node's status on the thread for blocking tasks, then calls `fill(context, status)`,
+/// which writes the response and returns the RPC's outcome.
 template <class Fill>
 void rpc_service::handle_with_node_status(done_callback on_done, Fill fill) {
   state_->context->blocking_tasks.run(
@@ -62,7 +63,7 @@ void rpc_service::handle(const pb::StatusRequest&, pb::StatusResponse& response,
                           });
 }
 
-/// Falls back to a local read if there is no leader.
+/// Lists the raised alarms. Uses a linearizable read, or a local read if there is no leader.
 void rpc_service::list_alarms(pb::AlarmResponse& response, done_callback on_done) {
   auto& context = *state_->context;
   const auto level = context.has_leader ? read_level::linearizable : read_level::local;

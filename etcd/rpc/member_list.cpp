@@ -17,9 +17,10 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr milliseconds member_cache_ttl{1'000};
-/// Nodes hardly ever change their URLs.
+/// How long a queried client URL is cached. The time is long because nodes rarely change their
+/// URLs.
 constexpr milliseconds url_cache_ttl{30'000};
-/// Spares are queried for their URLs only if there are at most this many.
+/// Spare nodes are listed and queried for their URLs only if there are at most this many spares.
 constexpr std::size_t listed_spares_max = 16;
 
 /// Builds a node table row from a node's local status.
@@ -83,7 +84,7 @@ result<std::vector<pb::Member>> member_list::fetch_linearizable() {
   if (!found)
     return found.error();
   if (found->members.nodes().version < std::max(self->version, roster_.nodes().version))
-    return make_error(errc::no_leader); // A deposed leader has replied.
+    return make_error(errc::no_leader); // The list is outdated, so it came from a deposed leader.
   save_and_cache_roster(*std::move(found));
   return update_cache(self->id);
 }
@@ -159,7 +160,8 @@ result<void> member_list::write_roster(const stored_roster& before, const roster
                                     before.stored_announcements, std::move(text));
 }
 
-/// Queries all nodes concurrently, because unreachable nodes take long to time out.
+/// Queries the nodes for their client URLs. The queries run concurrently, because unreachable nodes
+/// take long to time out.
 void member_list::fetch_client_urls(node_id self) {
   const auto now = clock::now();
   std::map<node_id, cached_client_url> remaining;
@@ -178,8 +180,8 @@ void member_list::fetch_client_urls(node_id self) {
     if (id == self
         || (cached != client_urls_.end() && now - cached->second.queried_at < url_cache_ttl))
       continue;
-    client_urls_[id].queried_at = now; // Even if the query fails; the previous URL then stays
-                                       // valid.
+    // Set even if the query fails, in which case the previous URL stays in use.
+    client_urls_[id].queried_at = now;
     queries.emplace_back(id, std::async(std::launch::async, cluster_.query_client_url, row.record));
   }
   for (auto& [id, answer] : queries)

@@ -16,14 +16,16 @@
 
 namespace quorate::etcd {
 
-/// A roster and the stored value from which it was read.
+/// A roster (the nodes and announced members), with the stored value from which its announcements
+/// were parsed.
 struct stored_roster {
   roster members;
-  std::optional<versioned_value> stored_announcements; ///< The value of `announcements_key`.
+  std::optional<versioned_value> stored_announcements; ///< The value of `member_announcements_key`.
 };
 
-/// The leader knows the nodes and their client URLs. A node without a recorded URL, as below
-/// feature level 5, is asked directly. The last list is kept for the time without a leader.
+/// Caches the member list, which it reads from the leader together with the client URLs. A node
+/// whose URL the leader has not recorded, as is the case below feature level 5, is queried
+/// directly. While there is no leader, the last known list is served.
 ///
 /// Thread safety: all methods may be called from any thread.
 class member_list {
@@ -38,7 +40,8 @@ public:
   std::vector<pb::Member> fetch();
   /// Refreshes the list regardless of the cache, so that it reflects a recent membership change.
   std::vector<pb::Member> fetch_uncached();
-  /// Includes every acknowledged change, and fails instead of returning an older list.
+  /// Returns a member list that includes every acknowledged change. Fails instead of returning an
+  /// older list.
   result<std::vector<pb::Member>> fetch_linearizable();
 
   /// Reads the roster from the leader. Blocks. Fails with `invalid_argument` if the endpoint has no
@@ -64,7 +67,7 @@ private:
   void fetch_client_urls(node_id self);
 
   const cluster& cluster_;
-  std::mutex fetch_mutex_; ///< Guards `roster_` and `urls_`.
+  std::mutex fetch_mutex_; ///< Guards `roster_` and `client_urls_`.
   roster roster_;
   std::map<node_id, cached_client_url> client_urls_;
 

@@ -17,7 +17,8 @@ inline std::uint64_t counter_value(const node_status& status, std::string_view n
   return found != status.counters.end() ? found->value : 0;
 }
 
-/// Whether writes are refused because disk or memory is full: the alarm NOSPACE.
+/// Returns whether writes are refused because disk or memory is full, which etcd reports as the
+/// NOSPACE alarm.
 inline bool is_out_of_space(const node_status& status) {
   return status.room != disk_room::enough || memory_taken(status) >= 1;
 }
@@ -29,8 +30,8 @@ inline std::uint64_t database_bytes(const node_status& status) {
     counter_value(status, "memory_bytes") + counter_value(status, "kv_history_bytes"), 1);
 }
 
-/// A node without a log does not learn the leader's id, so it counts as having a leader unless it
-/// reports a problem.
+/// Returns whether the node has a leader. A node without a log never learns the leader's id, so it
+/// is assumed to have a leader unless it reports a problem.
 inline bool knows_of_leader(const node_status& x) {
   return x.leader
          || (!x.has_log && x.cluster && x.halted.code == errc::none

@@ -18,8 +18,10 @@ namespace pb = ::etcdserverpb;
 struct known_client_urls {
   node_id local_id{};
   std::string local_url;
-  std::map<node_id, std::string> queried_urls; ///< For nodes without a replicated URL.
-  std::string peer_scheme = "http://";         ///< etcd tools accept only http and https.
+  /// URLs obtained by querying the nodes whose URL is not in the replicated node table.
+  std::map<node_id, std::string> queried_urls;
+  /// The prefix of peer URLs; etcd tools accept only http and https.
+  std::string peer_scheme = "http://";
 };
 
 /// Lists voters, learners, spares with an etcd endpoint, and announced members. A node without an

@@ -21,8 +21,8 @@ void add_members_to_response(Response& response, const std::vector<pb::Member>& 
     *response.add_members() = each;
 }
 
-/// Maps a membership error to a gRPC status. A guard's refusal keeps its message, which names the
-/// guard and a remedy.
+/// Maps a membership error to a gRPC status. If a safety guard refused the change, its message is
+/// kept, because the message names the guard and a remedy.
 outcome membership_outcome_of(const error& failure) {
   if (failure.code == errc::unknown_node)
     return error_outcome(status_code::not_found, texts::member_unknown);
@@ -101,8 +101,9 @@ outcome add_member(rpc_context& context, const pb::MemberAddRequest& request, pb
   });
 }
 
-/// Raises the target size only if the leader would promote this learner now. Automation may promote
-/// another learner first; reconfiguring with an explicit voter list corrects that.
+/// Promotes a learner. The cluster's target size is raised only if a dry run shows that the leader
+/// accepts the promotion. The controller may fill the new vacancy with another learner first, so
+/// the voters are then set explicitly.
 outcome promote_member(rpc_context& context, std::uint64_t member) {
   auto membership = *context.backend().membership;
   std::vector<node_id> wanted;
@@ -120,7 +121,8 @@ outcome promote_member(rpc_context& context, std::uint64_t member) {
   return membership_outcome_of(membership.reconfigure(std::move(wanted)));
 }
 
-/// A dead voter may always be removed, since that costs no fault tolerance.
+/// Checks whether a node may be removed now. A dead voter may always be removed, since that costs
+/// no fault tolerance.
 outcome check_member_removable(membership_client& membership, const roster& all, node_id node) {
   auto if_live = all.check_live_voter_removal(node);
   if (if_live)
@@ -133,8 +135,8 @@ outcome check_member_removable(membership_client& membership, const roster& all,
   return is_live ? if_live : outcome{};
 }
 
-/// Ignores `min_members`, because etcd's replacement procedure may start with the removal. The
-/// leader still requires a live quorum.
+/// Removes a member. Ignores `min_members`, because etcd's procedure for replacing a member may
+/// start with the removal. The leader still requires a live quorum.
 outcome remove_member(rpc_context& context, std::uint64_t member) {
   const auto before = context.members.read_roster();
   if (!before)
@@ -149,8 +151,8 @@ outcome remove_member(rpc_context& context, std::uint64_t member) {
     return allowed;
   if (const auto target = before->members.target_size_after_removal(node);
       target != before->members.target_size()) {
-    // Lowering the target first would release another voter, and removing the node first might halt
-    // this endpoint. So the node is parked in between.
+    // Park the node, then lower the target size, then remove the node. Lowering the target first
+    // would demote another voter, and removing the node first might halt this endpoint.
     if (const auto parked = membership.park(node, true); !parked)
       return membership_outcome_of(parked);
     auto lowered = change_roster(context.members, [&](roster& all) {
@@ -163,7 +165,8 @@ outcome remove_member(rpc_context& context, std::uint64_t member) {
   return membership_outcome_of(membership.remove(node, true));
 }
 
-/// A first read waits for a quorum without occupying the thread for blocking tasks.
+/// Serves a linearizable MemberList. It starts with an asynchronous read, so that waiting for a
+/// quorum does not occupy the thread for blocking tasks.
 template <class State>
 void list_members_linearizably(const std::shared_ptr<State>& state, client store,
                                pb::MemberListResponse& response, const done_callback& on_done) {

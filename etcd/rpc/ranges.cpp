@@ -56,7 +56,8 @@ bool sorts_before(sort_by order, const key_value& a, const key_value& b) {
   return a.key < b.key;
 }
 
-/// Revisions begin at 1, so a negative bound is the same as none, which is zero.
+/// Converts a revision bound. Revisions begin at 1, so a negative bound becomes zero, which means
+/// no bound.
 revision to_revision_bound(std::int64_t bound) {
   return revision{static_cast<std::uint64_t>(std::max<std::int64_t>(bound, 0))};
 }

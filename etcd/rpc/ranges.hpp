@@ -24,7 +24,8 @@ outcome validate_request(const pb::RangeRequest& request);
 
 range_request to_store_request(const pb::RangeRequest& request);
 
-/// Fills all but the header. Sorts, limits and strips the entries where the store hasn't done so.
+/// Fills the response except for its header. Applies the sort order, the limit and `keys_only`
+/// where the store has not done so.
 void fill_proto(pb::RangeResponse& response, const pb::RangeRequest& request, range_result found);
 
 void fill_proto(mvccpb::KeyValue& message, key_value from);

@@ -101,7 +101,8 @@ private:
   std::optional<outcome> final_status_;
   bool is_sender_waiting_ = true;
   bool closed_ = false;
-  std::vector<std::thread::id> notifying_threads_; ///< Threads that are within `on_ready`.
+  /// The threads that are currently running `on_ready_`.
+  std::vector<std::thread::id> notifying_threads_;
   std::condition_variable notification_done_;
 };
 

@@ -217,7 +217,8 @@ outcome roster::promote(std::uint64_t member) {
 
 outcome roster::check_live_voter_removal(node_id node) const {
   const auto* leaving = find_node(etcd_member_id(node));
-  // At the target, a spare has taken the place of the added member.
+  // If the voter count has reached the target size, a spare has taken the added member's place, so
+  // the removal is safe.
   if (leaving == nullptr || leaving->role != node_role::voter
       || count_nodes_with_role(node_role::voter) >= target_size())
     return {};
@@ -241,7 +242,8 @@ std::uint32_t roster::target_size_after_removal(node_id node) const {
   const auto* added = announcement_of(etcd_member_id(node));
   const bool votes = row->role == node_role::voter;
   const bool has_place = votes || (added != nullptr && awaits_promotion(*added));
-  if (!has_place && row->record.state != node_state::standby) // Parked by an interrupted removal.
+  // A standby node may have been parked by an interrupted removal, which this call resumes.
+  if (!has_place && row->record.state != node_state::standby)
     return target_size();
   const bool leaves_vacancy = expected_voter_count() - (has_place ? 1U : 0U) < target_size();
   return leaves_vacancy || (votes && target_size() % 2 == 0) ? target_size() - 1 : target_size();

@@ -1,5 +1,5 @@
-// The cluster's nodes plus announced members, and the logic of `member add`, `update`, `promote`
-// and `remove`. No I/O: `member_list` reads a roster and writes back its target size and
+// The cluster's nodes plus announced members, and the logic of `member add`, `update_peer_urls`,
+// `promote` and `remove`. No I/O: `member_list` reads a roster and writes back its target size and
 // announcements.
 #pragma once
 
@@ -20,8 +20,9 @@ namespace quorate::etcd {
 class roster {
 public:
   roster() = default;
-  /// Reconciles the announcements with `nodes`, which must be at least as recent: records which
-  /// nodes have started or moved, and drops removed nodes.
+  /// Reconciles the announcements with `nodes`, which must be at least as recent as the
+  /// announcements. Records which nodes have started or changed their address, and drops the
+  /// announcements of removed nodes.
   roster(nodes_view nodes, std::vector<member_announcement> announced);
 
   const nodes_view& nodes() const noexcept {
@@ -41,20 +42,21 @@ public:
 
   std::vector<node_id> voters() const;
 
-  /// Announces a member, and raises the target size if there is no vacancy. A learner uses a warm
-  /// spare's slot.
+  /// Records a member that is about to start. For a voter, raises the cluster's target size if
+  /// there is no vacancy. A learner counts against the limit of warm spares instead.
   outcome add_member(std::uint64_t member_id, std::vector<std::string> urls, bool as_learner);
   outcome update_peer_urls(std::uint64_t member, std::vector<std::string> urls);
   /// Creates a voter vacancy for a learner. The leader decides whether the learner has caught up.
   outcome promote(std::uint64_t member);
-  /// Undoes an `add` whose node has not started.
+  /// Undoes an `add_member` whose node has not started.
   outcome cancel_member_add(std::uint64_t member);
 
-  /// Refuses to remove a live voter while an added member is still waiting for its vote.
+  /// Refuses to remove a live voter while an added member has yet to become a voter.
   outcome check_live_voter_removal(node_id node) const;
-  /// Returns the target after the node's removal, which undoes one raise by `add` or `promote`.
+  /// Returns the cluster's target size after the node's removal. A removal undoes at most one
+  /// increase made by `add_member` or `promote`.
   std::uint32_t target_size_after_removal(node_id node) const;
-  /// Applies the result of `target_without`.
+  /// Lowers the cluster's target size to `new_target`, a result of `target_size_after_removal`.
   void lower_target_size(node_id leaving, std::uint32_t new_target);
 
 private:
@@ -70,7 +72,8 @@ private:
   /// Counts the voters and the added members that will become voters.
   std::size_t expected_voter_count() const;
   bool has_learner_capacity() const;
-  /// Raises the target size unless there is a vacancy. Returns whether it was raised.
+  /// Raises the target size unless there is already room for another voter. Returns whether the
+  /// target was raised.
   bool ensure_voter_vacancy();
 
   nodes_view nodes_;

@@ -14,8 +14,8 @@ using std::chrono::milliseconds;
 
 /// The faster poll interval used until the node knows its id, term and leader.
 constexpr milliseconds startup_poll_interval{50};
-/// A node without a term is assumed to be joining for this long. After that it counts as a spare,
-/// which may stay idle for months.
+/// How long after startup a node without a Raft term is assumed to be joining, and is polled at the
+/// faster interval. After that it counts as a spare, which may stay idle for months.
 constexpr milliseconds join_time_max{10'000};
 /// Time without a leader before streams that require one are closed; matches etcd.
 constexpr milliseconds leaderless_timeout{3'000};

@@ -78,9 +78,11 @@ private:
 
   cluster backend_;
   std::atomic<std::size_t> next_client_index_{0};
-  std::mutex mutex_;                        ///< Guards the members below.
-  std::vector<tracked_stream> streams_;     ///< May contain expired entries.
-  std::size_t stream_purge_threshold_ = 64; ///< Expired entries are purged at this size.
+  std::mutex mutex_; ///< Guards the members below.
+  /// Open streams; may include streams that were already destroyed.
+  std::vector<tracked_stream> streams_;
+  /// When `streams_` reaches this size, destroyed streams are purged from it.
+  std::size_t stream_purge_threshold_ = 64;
   bool stopped_ = false;
   term last_leader_term_{}; ///< The latest term known to have had a leader.
   const std::chrono::steady_clock::time_point started_at_;
@@ -92,7 +94,8 @@ public:
   platform::task_thread login_thread;    ///< Checks passwords, which is slow on purpose.
   platform::task_thread snapshot_thread; ///< Streams snapshots at their clients' pace.
   std::atomic<std::size_t> queued_login_count{0};
-  const access_control auth{backend_.clients.front()}; ///< Has the node's privileges.
+  /// Access control that acts with the node's own privileges.
+  const access_control auth{backend_.clients.front()};
   const std::shared_ptr<etcd::tokens> tokens = std::make_shared<etcd::tokens>(auth, backend_);
 };
 

@@ -29,7 +29,7 @@ namespace health = ::quorate_health;
 /// The etcd version reported to clients, which use it for feature detection. kubeadm rejects lower
 /// versions (docs/etcd.md).
 inline constexpr std::string_view reported_etcd_version = "3.5.24";
-/// `version` without the patch number.
+/// The reported etcd version without its patch number.
 inline constexpr std::string_view reported_minor_version = reported_etcd_version.substr(
   0, reported_etcd_version.rfind('.'));
 
@@ -51,23 +51,26 @@ struct credentials {
 /// The endpoint's cached view of the cluster, at most 100 ms old.
 struct cluster_state {
   bool has_leader = false;
-  bool is_out_of_space = false; ///< Writes are refused: disk or memory is full, or an alarm is
-                                ///< raised.
+  /// True if writes are refused because disk or memory is full, or an alarm is raised.
+  bool is_out_of_space = false;
   std::uint64_t leader_changes = 0;
 };
 
 /// The access check that a client must pass before its request is handled.
 enum class access_check {
   checked_by_store, ///< No check here: the store authorizes each operation.
-  any_user,         ///< Like `root`, enforced only while auth is enabled.
+  any_user,         ///< Any authenticated user. Enforced only while auth is enabled, as is `root`.
   root,
-  root_or_operator, ///< While auth is disabled, refuses ordinary client certificates.
-  login,            ///< Needs no credentials, not even a certificate.
-  member_list,      ///< No user: `etcdctl --cluster` lists the members before it logs in.
-  /// The next three are like `checked_by_store`, but the stream outlives its token.
+  /// Needs the root role while auth is enabled, and operator access while auth is disabled.
+  root_or_operator,
+  login,       ///< Needs no credentials, not even a certificate.
+  member_list, ///< Needs no user, because `etcdctl --cluster` lists the members before it logs in.
+  /// The remaining levels are for streams: the store authorizes each operation, and the stream
+  /// stays open after its token expires.
   token_checked_per_watch, ///< The token is checked for each new watch.
-  token_checked_once,      ///< The token is checked once.
-  keep_alive,              ///< See `tokens::use_for_keep_alive`.
+  token_checked_once,      ///< The token is checked only when the stream opens.
+  /// Also accepts some expired or revoked tokens; see `tokens::authenticate_keep_alive`.
+  keep_alive,
 };
 
 /// Thread safety: all methods are thread-safe and non-blocking. The request and response must live
@@ -80,9 +83,10 @@ public:
   /// Waits for all RPCs to complete. Must not be called from an `on_done`.
   ~rpc_service();
 
-  /// `admit` calls `on_admitted` once, possibly before returning. On success, pass the client's
-  /// requests to the given service, which acts with the client's permissions and is valid only
-  /// during the callback. The original service acts with the node's privileges.
+  /// `admit` authorizes a client and calls `on_admitted` once, possibly before returning. The
+  /// callback receives a service that acts with the client's permissions and is valid only during
+  /// the callback; on success, pass the client's requests to that service. The original service
+  /// acts with the node's privileges.
   using admitted_callback = std::function<void(const outcome&, rpc_service& as)>;
   void admit(const credentials& presented, access_check needed, admitted_callback on_admitted);
 
@@ -224,7 +228,7 @@ private:
   const principal requester_;
   std::string keep_alive_token_; ///< The auth token of a keep-alive stream.
   std::optional<call_limits> call_limits_;
-  bool alarms_checked_ = false;    ///< This request has passed the alarm check.
+  bool alarms_checked_ = false;    ///< True if this request has passed the NOSPACE alarm check.
   const bool owns_context_ = true; ///< False for the per-client services that `admit` creates.
 };
 

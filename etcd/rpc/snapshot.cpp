@@ -16,10 +16,11 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Clients reject messages above 4 MiB.
+/// Maximum snapshot bytes per response; well below the 4 MiB above which clients reject a message.
 constexpr std::size_t blob_bytes_max = std::size_t{256} << 10;
 constexpr std::size_t buffered_bytes_max = 4 * blob_bytes_max;
-/// A stalled client pins a snapshot in memory and blocks the next snapshot request.
+/// The transfer is aborted if the client reads nothing for this long, because a stalled client pins
+/// a snapshot in memory and blocks the next snapshot request.
 constexpr std::chrono::seconds stalled_client_timeout{60};
 
 class snapshot_rpc final : public snapshot_stream,
@@ -112,8 +113,9 @@ private:
   const client store_;
   response_queue<pb::SnapshotResponse> responses_;
   std::atomic<bool> started_{false};
-  std::uint64_t remaining_bytes_ = 0; ///< Only used by the snapshot thread.
-  std::mutex mutex_;                  ///< Guards the members below.
+  /// Bytes that are still to be sent. Only used by the snapshot thread.
+  std::uint64_t remaining_bytes_ = 0;
+  std::mutex mutex_; ///< Guards the members below.
   std::condition_variable buffer_space_changed_;
   bool aborted_ = false;
 };

@@ -23,7 +23,8 @@ public:
   state(const state&) = delete;
   state& operator=(const state&) = delete;
 
-  const std::shared_ptr<rpc_context> context; ///< Also shared with streams.
+  /// The endpoint's shared context. Streams also hold a reference to it.
+  const std::shared_ptr<rpc_context> context;
   std::promise<void> all_rpcs_completed;
 };
 
@@ -33,7 +34,7 @@ bool rpc_service::defer_for_alarm_check(const Request& request, Response& respon
   auto& context = *state_->context;
   if (alarms_checked_ || context.alarms->are_clear())
     return false;
-  // The user may not be allowed to read the alarm key.
+  // Use the node's own client, because the user may not be allowed to read the alarm key.
   const auto& node_client = context.next_client();
   context.alarms->check_space(call_limits_ ? node_client.within(*call_limits_) : node_client,
                               [shared = state_, requester = requester_, limits = call_limits_,

@@ -10,14 +10,15 @@
 
 namespace quorate::etcd {
 
-/// Thread safety: all methods may be called from any thread; `on_request` in the client's order.
+/// Thread safety: all methods may be called from any thread. Calls to `on_request` must be in the
+/// order in which the client sent the requests.
 template <class Request, class Response>
 class stream {
 public:
   virtual ~stream() = default;
 
   virtual void on_request(const Request& request) = 0;
-  /// The client sends no more requests; it may still read responses.
+  /// Reports that the client sends no more requests; it may still read responses.
   virtual void on_half_close() = 0;
   /// Returns the next response. After `nullopt`, the `ready_callback` fires when a response or the
   /// final status is available. It also fires for the first response.
@@ -32,7 +33,8 @@ public:
 template <class Request, class Response>
 using stream_ptr = std::shared_ptr<stream<Request, Response>>;
 
-/// May run on any thread, including inside `on_request` or `take`. Must not block.
+/// Signals that a stream has a response or its final status. May run on any thread, including
+/// inside `on_request` or `take`. Must not block.
 using ready_callback = std::function<void()>;
 
 } // namespace quorate::etcd

@@ -6,7 +6,7 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Uses quorate's message, for errors that have no etcd equivalent.
+/// Builds a status with quorate's own message, for errors that have no etcd equivalent.
 outcome outcome_with_native_message(status_code code, const error& failure) {
   return {code, "etcdserver: " + (failure.message.empty() ? to_string(failure) : failure.message)};
 }

@@ -16,15 +16,17 @@ namespace quorate::etcd {
 
 namespace {
 
-/// etcd limits the size of its log entry: the encoded request plus some overhead.
+/// etcd's size limit for a log entry, which holds the encoded request plus some overhead.
 constexpr std::size_t log_entry_bytes_max = std::size_t{1536} << 10;
 constexpr std::size_t log_overhead_bytes = 24;
 
 constexpr int txn_operations_max = 128;
-/// The store's limit for a transaction including all nested transactions.
+/// The store's limit on the number of operations in a transaction, including all nested
+/// transactions.
 constexpr int nested_operations_max = 8 * txn_operations_max;
 
-/// Most requests are so far below the limit that their exact length doesn't matter.
+/// Refuses a request whose log entry would exceed etcd's size limit. The entry's overhead is an
+/// estimate.
 template <class Request>
 outcome check_request_size(const Request& x) {
   if (x.ByteSizeLong() + log_overhead_bytes > log_entry_bytes_max)
@@ -130,8 +132,9 @@ comparison to_store_request(const pb::Compare& request) {
   out.value = request.value();
   const auto number = numeric_operand_of(request);
   out.number = static_cast<std::uint64_t>(number);
-  // The store compares unsigned numbers. Against a negative operand, "greater" is always true and
-  // "less" always false, which "unequal" and "equal" to the wrapped value reproduce.
+  // The store compares unsigned numbers, so a negative operand wraps to a huge value. "Greater than
+  // a negative number" is always true, so it becomes "unequal"; "less" is always false, so it
+  // becomes "equal".
   if (number < 0 && out.field != compared_field::value && out.how == relation::greater)
     out.how = relation::unequal;
   else if (number < 0 && out.field != compared_field::value && out.how == relation::less)
@@ -163,7 +166,7 @@ private:
   bool has_seen_write_ = false;
 };
 
-/// The next step of a transaction whose response is being written.
+/// Tracks which step of a (possibly nested) transaction is converted to a response next.
 struct response_cursor {
   const pb::TxnRequest* request;
   pb::TxnResponse* response;

@@ -15,7 +15,7 @@ namespace quorate::etcd {
 
 outcome validate_request(const pb::PutRequest& request);
 outcome validate_request(const pb::DeleteRangeRequest& request);
-/// Does not detect duplicate keys; the store does that.
+/// Validates a transaction, except for duplicate keys, which the store detects.
 outcome validate_request(const pb::TxnRequest& request);
 
 // -- requests -------------------------------------------------------------------------------------

@@ -22,7 +22,7 @@
 
 namespace quorate {
 
-/// What a permission allows.
+/// The kind of access that a permission allows.
 enum class access_mode : std::uint8_t { read = 1, write = 2, read_write = 3 };
 
 /// Access to a range of keys.
@@ -41,14 +41,15 @@ QUORATE_EXPORT std::vector<permission> permissions_for_durable_entities(std::str
 /// Returns whether all shard sets and queues share this permission. Keep such a permission when you
 /// revoke access to one set or queue.
 QUORATE_EXPORT bool is_shared_permission(const permission& granted);
-/// Whether a role with these permissions may change the presence entries of other users, as those
-/// that release 0.3.0 granted for shards and queues may. Granting them again confines the role.
+/// Returns whether a role with these permissions may change the presence entries of other users.
+/// The shard and queue permissions of release 0.3.0 allowed that; grant them again with this
+/// release to restrict the role.
 QUORATE_EXPORT bool may_change_other_processes(const std::vector<permission>& role);
 
 /// A bcrypt password hash, in etcd's format. The cluster never sees the password itself.
 class QUORATE_EXPORT password_hash {
 public:
-  /// Creates the hash of no password, with which no login succeeds.
+  /// Creates an empty hash, which matches no password.
   password_hash() = default;
 
   /// Hashes a password, which takes about 60 ms. Errors: `invalid_argument` for more than 72 bytes,
@@ -72,7 +73,7 @@ struct access_status {
   std::uint64_t revision = 0; ///< Increases with each change of users, roles or `enabled`.
 };
 
-/// The privilege that an operation needs if it doesn't concern keys.
+/// The privilege required for an operation that does not access keys.
 enum class clearance : std::uint8_t { any_user, root };
 
 /// The user of a simple token, and the token's remaining lifetime.
@@ -81,7 +82,7 @@ struct token_state {
   std::chrono::milliseconds left{0};
 };
 
-/// Manages users and roles. No request is authorized until `enable` is called. Changes need a
+/// Manages users and roles. Permissions are not enforced until `enable` is called. Changes need a
 /// node's or an operator's certificate or, while auth is enabled, the role `root`. A user may read
 /// its own record and its roles.
 ///
@@ -94,7 +95,7 @@ public:
   template <class T>
   using callback = client::callback<T>;
 
-  /// Sends its requests through `store`.
+  /// Creates an object that sends its requests through `store`.
   explicit access_control(client store);
 
   /// Returns whether auth is enabled.
@@ -111,7 +112,8 @@ public:
   result<void> add_user(std::string name, const password_hash& password = {}) const;
   /// Changes a user's password, and revokes the user's tokens.
   result<void> set_password(std::string name, const password_hash& password) const;
-  /// Removes a user. Errors, also of `revoke_role` and `remove_role`: `root_needed`.
+  /// Removes a user. Like `revoke_role` and `remove_role`, fails with `root_needed` if the change
+  /// would remove root's access while auth is enabled.
   result<void> remove_user(std::string name) const;
   /// Grants a role to a user.
   result<void> grant_role(std::string user, std::string role) const;
@@ -151,8 +153,9 @@ public:
   /// Looks up a token. The holder is `proof::invalid` if the token doesn't exist.
   void find_token(std::string_view token, callback<token_state> done) const;
 
-  /// Checks whether `user` has the privilege `needed`. A `local` check times out after one second;
-  /// auth then counts as disabled, unless this object or a copy last saw it enabled.
+  /// Checks whether `user` has the privilege `needed`. A `local` check times out after one second.
+  /// After such a timeout, auth is assumed to be disabled, unless this object or a copy of it last
+  /// saw auth enabled.
   void admit(principal user, clearance needed, read_level level,
              callback<access_status> done) const;
   result<access_status> admit(principal user, clearance needed, read_level level) const;

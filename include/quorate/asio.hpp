@@ -27,7 +27,8 @@ auto async_operation(Executor fallback, Start start, Token&& token) {
   const auto initiate = [](auto handler, Executor other, Start begin) {
     auto executor = asio::prefer(asio::get_associated_executor(handler, other),
                                  asio::execution::outstanding_work.tracked);
-    // Handlers are move-only, and a leftover copy of the callback must not keep the executor busy.
+    // The callback must be copyable but handlers are move-only, so share the handler. It is reset
+    // on completion, so that a leftover copy of the callback does not keep the executor busy.
     using operation = std::pair<decltype(executor), decltype(handler)>;
     auto pending = std::make_shared<std::optional<operation>>(std::in_place, std::move(executor),
                                                               std::move(handler));

@@ -55,11 +55,11 @@ struct save_options {
   /// The timeout of the whole backup. Zero: none, but each response must arrive within the client's
   /// request timeout.
   std::chrono::milliseconds at_most{0};
-  /// Called with a warning about a file that is nevertheless complete. Optional.
+  /// Optional callback for warnings. A warning does not mean that the file is incomplete.
   std::function<void(const std::string&)> warning{};
-  /// etcd's format orders keys differently. It therefore needs 64 bytes of local memory per key,
-  /// plus the store's size unless the replica is in this process. `progress` reports the file's
-  /// size before the first byte.
+  /// The output format. etcd's format orders keys differently, so writing it needs 64 bytes of
+  /// local memory per key, plus the store's size unless the replica is in this process. With that
+  /// format, `progress` reports the file's size before the first byte is written.
   file_format format = file_format::quorate;
 };
 
@@ -87,15 +87,15 @@ QUORATE_EXPORT result<contents> save(const client& store, const std::string& fil
 QUORATE_EXPORT result<contents> describe(const std::string& file);
 /// Reads the whole backup, one MiB at a time, and verifies its checksums. Errors: as `describe`.
 ///
-/// For an etcd snapshot, both functions read the whole file, with the memory use and errors of
-/// `restore`.
+/// For an etcd snapshot, both `describe` and `verify` read the whole file, with the memory use and
+/// errors of `restore`.
 QUORATE_EXPORT result<contents> verify(const std::string& file);
 
 /// Options of `restore`, which describe the first node of the new cluster.
 struct restore_options {
-  std::string name{};         ///< The name under which the node will be started.
-  std::string address{};      ///< Its address; the node corrects it when it starts.
-  std::string cluster_name{}; ///< Empty: the old cluster's name.
+  std::string name{};    ///< The name under which the node will be started.
+  std::string address{}; ///< The node's address. If it is wrong, the node corrects it at startup.
+  std::string cluster_name{}; ///< The new cluster's name. If empty, the old cluster's name is used.
   /// Asserts that nothing was written to the old cluster after the backup. Revisions then continue
   /// without a jump, history is kept, and watches resume without a gap. If the assertion is false,
   /// watches miss changes.
@@ -109,23 +109,24 @@ struct restore_options {
   bool without_checksum = false;
   /// Called periodically with the progress through the file, which is read twice. Optional.
   std::function<void(std::uint64_t done, std::uint64_t all)> progress{};
-  /// Called with each difference in the new cluster, or requirement for its nodes. Optional.
+  /// Optional callback for warnings: ways in which the new cluster differs from the old cluster,
+  /// and requirements for its nodes.
   std::function<void(const std::string&)> warning{};
 
-  /// The number of nodes in the new cluster's `node_options::initial_nodes`. A lower target is
-  /// raised to it, as in a bootstrap.
+  /// The number of nodes in the new cluster's `node_options::initial_nodes`. If the backup's target
+  /// member count is lower, it is raised to this number, as in a bootstrap.
   std::uint32_t initial_node_count = 0;
 };
 
 /// The result of `restore`.
 struct outcome {
-  bool changed = false; ///< False: the directory already contained this backup.
+  bool changed = false; ///< False if the directory already contained this backup.
   contents what{};
   fingerprint cluster{}; ///< The new cluster's fingerprint.
-  revision store{};      ///< Its first revision; zero if nothing was changed.
+  revision store{};      ///< The new cluster's first revision; zero if `changed` is false.
   std::string cluster_name{};
-  /// If nothing was changed: the node has since been started, so it may hold newer data than the
-  /// backup.
+  /// True if the directory already contained this backup and its node has been started since, so it
+  /// may hold newer data than the backup.
   bool has_begun = false;
 };
 

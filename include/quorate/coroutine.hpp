@@ -15,9 +15,10 @@
 
 namespace quorate {
 
-/// `post(handle)` must schedule the coroutine on a thread of the service. It must not resume the
-/// coroutine itself, because in a process with a node it runs on the consensus thread. Don't
-/// destroy a suspended coroutine; `client::within` cancels an operation.
+/// Returns an awaitable for the operation that `start` begins. `post(handle)` must schedule the
+/// coroutine on a thread of the service instead of resuming it inline, because in a process with a
+/// node `post` runs on the consensus thread. Don't destroy a suspended coroutine; use
+/// `client::within` to cancel an operation.
 template <class T, class Post, class Start>
 [[nodiscard]] auto awaitable(Post post, Start start) {
   struct awaiter {

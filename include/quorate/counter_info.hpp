@@ -24,7 +24,7 @@ struct counter_info {
   std::string_view name{}; ///< The name of the `counter`.
   counter_type type = counter_type::gauge;
   std::string_view label{}; ///< The name of its label, such as `code`; empty: no label.
-  std::string_view help{};  ///< One sentence.
+  std::string_view help{};  ///< A one-sentence description of the counter.
 };
 
 /// Returns every counter of this release, sorted by name.

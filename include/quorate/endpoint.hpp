@@ -16,7 +16,8 @@ namespace quorate {
 
 /// A parsed address.
 struct endpoint {
-  std::string host{};     ///< A name, or an IPv4 or IPv6 address without brackets. Empty: none.
+  /// A host name, or an IPv4 or IPv6 address without brackets. Empty if no host was given.
+  std::string host{};
   std::uint16_t port = 0; ///< 0: any free port.
 
   friend bool operator==(const endpoint& a, const endpoint& b) {

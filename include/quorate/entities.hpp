@@ -36,13 +36,13 @@ public:
   const std::string& key() const noexcept {
     return key_;
   }
-  /// Returns the entity's shard, whose `still_held` fences writes.
+  /// Returns the entity's shard. Use its `still_held` condition to fence writes.
   const shard& held() const noexcept;
-  /// Returns a handle to another entity of the same `entities`.
+  /// Returns a handle to another entity of the same entity set.
   caf::actor at(std::string key) const;
 
-  /// Asks quorate to stop this actor: after its outstanding replies, it receives an `exit_msg`.
-  /// Messages that arrive meanwhile go to the key's next actor. Idempotent.
+  /// Asks quorate to stop this actor, which receives an `exit_msg` once it has sent its outstanding
+  /// replies. Messages that arrive meanwhile go to the key's next actor. Idempotent.
   void passivate() const;
   /// Returns why quorate has sent the `exit_msg`; for use in an exit handler, or in `on_exit`.
   quorate::stop_reason stop_reason() const noexcept;
@@ -71,12 +71,12 @@ struct entities_options {
   /// The maximum number of actors in this process. A message for a further key passivates the least
   /// recently used entity, or fails with `overloaded` if all entities stay busy.
   std::size_t actors_max = 1'000'000;
-  /// Called for each one-way message that is or may be lost, also because its handler is missing,
+  /// Called for each one-way message that is or may be lost, including when its handler is missing,
   /// throws or returns an error. Runs on any thread, and must not block.
   std::function<void(const std::string& key, const error& reason)> on_lost{};
   /// How long a passivation waits for the actor's outstanding replies before it sends the
-  /// `exit_msg`. A long poll delays a hand-off by this time. Limited to a third of
-  /// `shards_options::patience`.
+  /// `exit_msg`. An unanswered request, such as a long poll, delays a shard hand-off by this time.
+  /// Limited to a third of `shards_options::patience`.
   std::chrono::milliseconds drain_timeout = std::chrono::seconds{3};
 };
 
@@ -91,7 +91,7 @@ public:
   using spawn_function = std::function<caf::actor(const entity&)>;
 
   /// Joins the set `name`. `host` must outlive the result. Errors: those of `shards::join`;
-  /// `invalid_argument`, also if two messages have the same name.
+  /// `invalid_argument`, including when two messages have the same name.
   static result<entities> join(const client& store, caf::actor_system& host, std::string name,
                                const entity_messages& messages, spawn_function spawn,
                                const entities_options& options = {});
@@ -129,7 +129,7 @@ private:
   std::shared_ptr<state> state_;
 };
 
-/// Converts an error as a requester receives it: `deadline_exceeded` becomes CAF's
+/// Converts an error to the CAF error that a requesting actor receives: `deadline_exceeded` becomes
 /// `request_timeout`, `outcome_unknown` becomes `request_receiver_down`, and all others become
 /// `runtime_error`. The text is `to_string(reason)`.
 QUORATE_EXPORT caf::error to_caf_error(const error& reason);

@@ -1,4 +1,4 @@
-// Fencing tokens, by which a resource tells a former owner from the current owner.
+// Fencing tokens, which let a resource distinguish its current owner from a former owner.
 #pragma once
 
 #include <quorate/types.hpp>

@@ -1,4 +1,4 @@
-// Non-blocking requests from CAF actors: the result continues inside the actor. Link
+// Non-blocking requests from CAF actors, whose continuations run inside the actor. Link
 // `quorate::caf`.
 //
 //   auto reply = self->make_response_promise();
@@ -28,8 +28,8 @@ namespace quorate {
 
 namespace detail {
 
-/// `responder` takes one request, and responds when `respond` is called or its last copy is
-/// destroyed.
+/// A helper actor, `responder`, that accepts one request. It replies when `respond` is called, or
+/// when the last copy of `respond` is destroyed.
 struct deferred_response {
   caf::actor responder;
   std::function<void()> respond;

@@ -57,16 +57,17 @@ public:
   explicit lock(std::shared_ptr<state> implementation);
   lock(lock&&) noexcept;
   lock& operator=(lock&&) noexcept;
-  /// Waits for running callbacks, then releases the lock as `~lease` revokes a lease. With a
-  /// caller's lease, doesn't wait for the cluster. A pending acquisition is cancelled.
+  /// Waits for running callbacks, then releases the lock, waiting for the cluster as `~lease` does.
+  /// If the caller supplied `lock_options::lease`, doesn't wait for the cluster. A pending
+  /// acquisition is cancelled.
   ~lock();
 
-  /// Returns whether the lock is held, by the local clock. With a caller's lease, expiry isn't
-  /// tracked here.
+  /// Returns whether the lock is held, judging lease expiry by the local clock. The expiry of a
+  /// caller-supplied lease is not tracked.
   bool held() const;
   /// Returns the fencing token, which increases with each new holder; zero: not acquired yet.
   fencing_token token() const;
-  /// Returns a transaction condition that holds only for this holder.
+  /// Returns a transaction condition that is true only while this object holds the lock.
   comparison still_held() const;
 
   /// Updates the published value. Errors: `precondition_failed` if the lock was lost.

@@ -77,8 +77,9 @@ public:
   result<membership_change> set_policy(const policy_change& change, op_id op = {});
   /// Automation stands still for so long of log time, 1 ms to 24 h, whoever leads meanwhile:
   /// nobody is admitted, promoted, replaced, released or given up. Operators, registrations and the
-  /// end of a joint change go on. Replaces a pause that is on. `by` says in own words who asks for
-  /// it, in 255 bytes at most; `plan` and `explain` repeat it. Errors: `pause_out_of_range`.
+  /// end of a joint change go on. Replaces a pause that is on. `requester` says in own words who
+  /// asks for it, in 255 bytes at most; `plan` and `explain` repeat it. Errors:
+  /// `pause_out_of_range`.
   result<membership_change> pause(std::chrono::milliseconds duration = std::chrono::hours{1},
                                   std::string requester = {}, op_id op = {});
   /// Ends a pause before its time.
@@ -100,7 +101,7 @@ public:
   result<nodes_page> find_nodes(const nodes_filter& wanted = {});
 
   /// Has each member write an entry that does nothing, and tells who did: as soon as all members
-  /// have, or after `at_most`. Nothing that was seen before the question counts. Errors:
+  /// have, or after `timeout`. Nothing that was seen before the question counts. Errors:
   /// `feature_level_too_low` if the leader is of a build that doesn't know the question.
   result<health_report> check_health(std::chrono::milliseconds timeout = std::chrono::seconds{2});
 

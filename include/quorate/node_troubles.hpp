@@ -14,13 +14,16 @@ namespace quorate {
 /// A slow request with its latency breakdown, accurate to the node's tick. `disk_ms` and
 /// `quorum_ms` overlap, because the members write concurrently.
 struct slow_request {
-  std::uint64_t number = 0;   ///< The count of slow requests since the node started.
+  /// The sequence number of this slow request, counted since the node started.
+  std::uint64_t number = 0;
   std::string what{};         ///< `put`, `erase`, `get` or `open_session`.
   std::string key{};          ///< The key, shortened if it is long; empty: none.
   std::uint64_t took_ms = 0;  ///< The total latency, or the latency so far.
   std::uint64_t queue_ms = 0; ///< The time until the write reached the node's disk.
-  std::uint64_t disk_ms = 0;  ///< The time from then until the local sync completed.
-  /// The time from then until a quorum had the write, or confirmed the leader.
+  /// The time from the end of `queue_ms` until the local sync completed.
+  std::uint64_t disk_ms = 0;
+  /// The time from the end of `queue_ms` until a quorum had stored the write or, for a read,
+  /// confirmed the leader.
   std::uint64_t quorum_ms = 0;
   bool answered = true;      ///< False: the request is still pending.
   errc outcome = errc::none; ///< The error code, if the request was refused.
@@ -38,7 +41,8 @@ struct faulty_procedure {
   std::string name{};
   std::uint64_t calls = 0;
   std::string node{}; ///< The node that ran the latest of these calls.
-  /// False: that call was stuck for about half an election timeout or longer.
+  /// True if the latest call crashed its node. False if that call was instead stuck for about half
+  /// an election timeout or longer.
   bool crashed = false;
 };
 
@@ -64,7 +68,7 @@ enum class audit_kind : std::uint8_t {
 /// An entry of the audit trail. It never contains a password, a token or a value. Fields that don't
 /// apply are empty or zero.
 struct audit_record {
-  std::uint64_t number = 0; ///< Consecutive, from 1 at the node's start.
+  std::uint64_t number = 0; ///< The record's sequence number, starting from 1 when the node starts.
   audit_kind kind = audit_kind::auth_change;
   std::string operation{}; ///< For example `add_user`, `write` or `login`.
   std::string requester{}; ///< The requesting user. Empty: anonymous, a node or an operator.
@@ -76,14 +80,15 @@ struct audit_record {
   std::uint64_t revision = 0; ///< The auth revision after a change; the store revision of a backup.
   bool replayed = false;      ///< The change was committed before this node started.
   error reason{};             ///< Why the request was denied.
-  /// If not zero, the record only reports this number of denials that exceeded the rate limit.
+  /// If nonzero, this is a summary record: the number of denials that were not recorded because of
+  /// the rate limit.
   std::uint64_t suppressed = 0;
 };
 
 /// The result of `node::troubles`. Thread safety: plain values.
 struct node_troubles {
-  /// Why the node is waiting, if it is unregistered, has no leader, or has halted and retries: what
-  /// it tried, and how that failed. `none`: it isn't waiting.
+  /// Set if the node is unregistered, has no leader, or has halted and is retrying. Describes what
+  /// the node tried and how that failed. The code is `none` if the node isn't waiting.
   error waits_for{};
   /// The number of requests slower than `node_options::slow_request` since the node started.
   std::uint64_t slow_total = 0;
@@ -93,9 +98,10 @@ struct node_troubles {
   /// Set if the process has contacted another cluster of the same name, which is usually a mistake.
   /// The message names that cluster and the remedy.
   error other_cluster{};
-  /// The number of initial nodes, including this node, if they have bootstrapped a new cluster
-  /// since this node started, because their disks were empty. If a cluster existed before, its
-  /// disks are missing. Zero: the cluster already existed, or was provisioned on one node.
+  /// If the initial nodes found their disks empty and bootstrapped a new cluster since this node
+  /// started: their number, including this node. If a cluster was expected to exist, this means
+  /// that its disks are missing. Zero if the cluster already existed, or was provisioned on one
+  /// node.
   std::uint64_t founders = 0;
   /// Set if the limit of open files is too low for `node_options::connections_max`. The message has
   /// the numbers and the remedy.

@@ -33,7 +33,7 @@ struct notice {
   std::string node{}; ///< The node's name.
   error why{};
   node_id leader{};
-  std::string leader_name{}; ///< Empty: not known yet.
+  std::string leader_name{}; ///< The leader's name; empty if it is not known yet.
   disk_room room = disk_room::enough;
 };
 

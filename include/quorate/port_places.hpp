@@ -25,7 +25,9 @@ inline constexpr int waiting_connections_max = 4'096;
 /// The numbers of connections that a port should close because slots are scarce.
 struct surplus_connections {
   std::size_t idle = 0; ///< Idle connections beyond the port's reserved slots.
-  std::size_t any = 0;  ///< Connections of any kind, because the budget of files has shrunk.
+  /// Connections to close even if they are busy, because fewer file descriptors are available than
+  /// before.
+  std::size_t any = 0;
 };
 
 /// The slots of one port: some are reserved, and the rest is shared with all ports of the process.
@@ -45,7 +47,8 @@ public:
   /// that many aren't available. Lowering the number always succeeds.
   bool take_shared(std::size_t count);
 
-  /// Checks the limit and the process's open files. Call it once per second.
+  /// Compares the process's open files with their limit, and returns how many connections to close.
+  /// Call it once per second.
   surplus_connections surplus();
 
 private:

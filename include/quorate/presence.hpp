@@ -32,9 +32,9 @@ public:
   /// Called after each change. May block.
   using on_change = std::function<void(const std::vector<present_process>& other_processes)>;
 
-  /// Returns when this process is visible and knows the others. If another process still has the
-  /// same name, returns earlier and waits for the name in the background. Errors: `value_too_large`
-  /// above 4 KiB; those of `client::range`.
+  /// Announces this process, and returns once it is visible and has loaded the list of other
+  /// processes. If another process still holds the same name, returns early and waits for the name
+  /// in the background. Errors: `value_too_large` above 4 KiB; those of `client::range`.
   static result<presence> announce(client store, std::string value, on_change changed = {});
 
   class QUORATE_LOCAL state;

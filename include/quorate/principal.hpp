@@ -22,7 +22,8 @@ struct principal {
   proof by = proof::trusted;
   std::string user{};
   std::uint64_t revision = 0; ///< The auth revision at which the password was checked.
-  /// The client presented no certificate on a TLS port, so it is refused while auth is disabled.
+  /// True if the client presented no certificate on a TLS port. Such a client can only be admitted
+  /// by password, so it is refused while auth is disabled.
   bool needs_rights = false;
 };
 

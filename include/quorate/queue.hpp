@@ -29,8 +29,9 @@ struct job {
   std::string name{};
   std::string value{};
   std::uint32_t attempt = 1;
-  fencing_token token{};      ///< Increases with each attempt.
-  comparison still_claimed{}; ///< A transaction condition that holds only for this attempt.
+  fencing_token token{}; ///< Increases with each attempt.
+  /// A transaction condition that is true only while this attempt still owns the job.
+  comparison still_claimed{};
   /// Returns false once the job is cancelled, has timed out, or this process has lost it.
   std::function<bool()> is_wanted{};
   std::chrono::milliseconds timeout{}; ///< The time limit of this attempt; zero: none.
@@ -43,7 +44,7 @@ struct job_options {
   std::chrono::milliseconds delay{}; ///< The job runs no earlier than after this delay.
   /// An attempt that takes longer fails. Zero: `work_options::timeout` applies.
   std::chrono::milliseconds timeout{};
-  /// The job runs no earlier than at this time, to which `delay` is added.
+  /// The earliest time at which the job may run. `delay` is added to this time.
   std::optional<std::chrono::system_clock::time_point> run_at{};
 };
 
@@ -55,7 +56,8 @@ struct work_options {
   /// `longest_pause`.
   std::chrono::milliseconds first_pause = std::chrono::seconds{1};
   std::chrono::milliseconds longest_pause = std::chrono::minutes{10};
-  /// A job is dead-lettered when this many workers have crashed or lost their lease with it.
+  /// A job is dead-lettered when this many workers have crashed or lost their lease while running
+  /// it.
   std::uint32_t crashes_max = 5;
   /// The time limit of an attempt, unless the job has its own. Zero: none.
   std::chrono::milliseconds timeout{};
@@ -66,7 +68,7 @@ struct work_options {
   std::function<void(const error&)> on_problem{};
 };
 
-/// The lists of a queue.
+/// The state of a job, which also selects the jobs to list or clear.
 enum class job_state : std::uint8_t {
   waiting, ///< Includes running jobs.
   running,
@@ -78,7 +80,7 @@ enum class job_state : std::uint8_t {
 struct job_info {
   std::string name{};
   job_state state = job_state::waiting;
-  std::string value{}; ///< For a completed job: the handler's result.
+  std::string value{}; ///< The job's payload or, for a completed job, the handler's result.
   std::int32_t priority = 0;
   std::uint32_t attempts = 0;  ///< The number of failed attempts.
   std::uint64_t due_ms = 0;    ///< The earliest start, in Unix milliseconds.
@@ -87,7 +89,7 @@ struct job_info {
   std::string cause{};         ///< The whole last error, up to 16 KiB.
   std::uint64_t failed_ms = 0; ///< When the last attempt failed, in Unix milliseconds; zero:
                                ///< unknown.
-  std::uint32_t crashes = 0;   ///< How often a worker has crashed with the job.
+  std::uint32_t crashes = 0;   ///< The number of times that a worker crashed while running the job.
 };
 
 /// One page of `queue::list`.
@@ -125,24 +127,25 @@ struct queue_info {
   std::uint64_t running = 0;
   std::uint64_t failed = 0;
   std::uint64_t schedules = 0;
-  std::uint64_t workers = 0; ///< Excludes workers that run release 0.3.0.
+  std::uint64_t workers = 0; ///< The number of workers, excluding workers that run release 0.3.0.
   /// How long the oldest ready job has waited, in whole seconds. For a job without a due time, the
   /// count starts again after a leader election.
   std::chrono::milliseconds oldest_ready{};
   bool paused = false;
-  std::string problem{}; ///< Why a schedule doesn't fire as declared; empty: all do.
+  /// The reason why a schedule doesn't fire as declared; empty if all schedules work.
+  std::string problem{};
 };
 
 /// Options of `queue::claim`.
 struct claim_options {
-  std::string worker{};                                     ///< A name for listings.
+  std::string worker{}; ///< The worker name that job listings show.
   std::chrono::milliseconds ttl = std::chrono::seconds{30}; ///< The claim's lease TTL.
   std::chrono::milliseconds wait{};                         ///< How long to wait for a ready job.
   std::uint32_t crashes_max = 5;                            ///< See `work_options::crashes_max`.
   std::function<bool()> keep_waiting{}; ///< Polled about once a second; false stops waiting.
 };
 
-/// Identifies a claim that `queue::claim` has made. Any process may present it.
+/// Identifies a claim made by `queue::claim`. Any process may pass it to `heartbeat` or `complete`.
 struct claim_handle {
   std::string name{};
   fencing_token token{};
@@ -151,7 +154,8 @@ struct claim_handle {
   std::uint64_t deadline_ms = 0; ///< When the job times out, in Unix milliseconds; zero: never.
 };
 
-/// The result of `queue::claim`. `content.is_wanted` is empty: use `queue::heartbeat`.
+/// The result of `queue::claim`. `content.is_wanted` is not set; call `queue::heartbeat` to detect
+/// cancellation.
 struct claimed_job {
   job content{};
   claim_handle handle{};
@@ -230,18 +234,19 @@ public:
   /// Returns all schedules of the queue.
   result<std::vector<schedule_info>> schedules();
 
-  /// Runs up to `concurrency` jobs at a time, each on its own thread, until the result is
+  /// Runs up to `concurrency` jobs at a time, each on its own thread, until the returned object is
   /// destroyed. `handler` may block. It returns the result to record, or an error, after which the
   /// job is retried; the error `job_rejected` dead-letters the job immediately. Errors:
-  /// `invalid_argument`, also if this process already works on the queue; `deadline_exceeded`; and
-  /// refusals of the cluster, such as `not_authorised`.
+  /// `invalid_argument`, including when this process already works on the queue;
+  /// `deadline_exceeded`; and refusals of the cluster, such as `not_authorised`.
   result<queue_workers> work(std::size_t concurrency,
                              std::function<result<std::string>(const job&)> handler,
                              const work_options& options = {});
 
-  // -- single jobs, for a worker that drives itself; these need feature level 5 -------------------
+  // -- claiming single jobs, for workers with their own loop; needs feature level 5 ---------------
 
-  /// Claims the best ready job under a new lease. Returns nothing if no job became ready in time.
+  /// Claims the ready job with the highest priority under a new lease. Returns `nullopt` if no job
+  /// became ready in time.
   result<std::optional<claimed_job>> claim(const claim_options& options);
   /// Renews the claim's lease. Returns false if the job was cancelled, has timed out or is lost.
   result<bool> heartbeat(const claim_handle& claim, const work_options& options = {});

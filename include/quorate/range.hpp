@@ -60,7 +60,8 @@ struct range_options {
 /// A consistent snapshot of a range, even if it took several responses to transfer.
 struct range_result {
   std::vector<key_value> entries{};
-  /// The limit omitted entries: continue after the last key, at revision `at`.
+  /// True if the limit cut off entries. To get them, read again after the last key, at revision
+  /// `at`.
   bool more = false;
   /// The number of keys in the range, if it was requested or no entry was omitted.
   std::uint64_t count = 0;

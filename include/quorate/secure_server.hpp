@@ -39,8 +39,9 @@ public:
   /// Feeds bytes from the socket, in pieces of any size.
   ///
   /// All errors are final: `untrusted_peer` if the client's certificate is missing or untrusted;
-  /// `malformed` for data that isn't TLS 1.3 or is corrupt; `tls_unusable`. An error that follows
-  /// unread bytes is returned after they are read, by `read` or the next call.
+  /// `malformed` for data that isn't TLS 1.3 or is corrupt; `tls_unusable`. If decrypted bytes are
+  /// still unread, the error is deferred until they are read, and is then returned by `read` or by
+  /// the next call of this method.
   result<void> received(std::string_view ciphertext);
 
   /// Appends the bytes that must be sent to the client.
@@ -72,7 +73,8 @@ private:
   std::unique_ptr<state> state_;
 };
 
-/// A server's certificate and trusted CAs, used as a node uses the same files.
+/// Holds a server's certificate and trusted CAs. The TLS files are handled in the same way as by a
+/// node.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.
 class QUORATE_EXPORT secure_server {
@@ -104,7 +106,8 @@ public:
   /// the previous files if the new files are unusable.
   secure_connection accept() const;
 
-  /// Returns why the newest files aren't in use; `none` if they are.
+  /// Returns the error that prevented loading the latest TLS files; its code is `none` if they are
+  /// in use.
   error failure() const;
 
 private:

@@ -1,4 +1,4 @@
-// A shard, and a call to it, as the owner sees them.
+// The types that a shard's owner receives in its callbacks: the shard, and incoming calls.
 #pragma once
 
 #include <quorate/export.hpp>
@@ -17,8 +17,9 @@ namespace quorate {
 /// A shard that this process owns.
 struct shard {
   std::uint32_t number = 0;
-  fencing_token token{};   ///< Increases with each new owner.
-  comparison still_held{}; ///< A transaction condition that holds only for this owner.
+  fencing_token token{}; ///< Increases with each new owner.
+  /// A transaction condition that is true only while this owner still holds the shard.
+  comparison still_held{};
 };
 
 /// A call to the owner of a key's shard (`shard_callbacks::on_call`).
@@ -39,7 +40,7 @@ public:
   std::string_view input() const noexcept;
   /// Returns the name of the calling process.
   std::string_view caller() const noexcept;
-  /// Returns the key's shard, whose `still_held` fences writes.
+  /// Returns the key's shard. Use its `still_held` condition to fence writes.
   const shard& held() const noexcept;
 
   /// Sends the reply, immediately or later. Further replies are ignored. An error reaches the

@@ -29,10 +29,10 @@ namespace quorate {
 /// shards run concurrently. All callbacks may block (docs/embedding.md, Callbacks), for up to
 /// `shards_options::patience`.
 struct shard_callbacks {
-  /// This process has acquired the shard.
+  /// Called when this process has acquired the shard.
   std::function<void(const shard&)> on_begin{};
-  /// This process must release the shard. The next owner starts when the callback returns, unless
-  /// this process stalled or was partitioned: then the next owner may already be running.
+  /// Called when this process must release the shard. The next owner starts after the callback
+  /// returns. If this process stalled or was partitioned, the next owner may already be running.
   std::function<void(const shard&)> on_end{};
   /// Handles `shards::call`, between `on_begin` and `on_end`. Calls for one key run one at a time,
   /// in each caller's order. Needs a process with a node that other processes can reach.
@@ -80,10 +80,10 @@ struct shard_holder {
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.
 class QUORATE_EXPORT shards {
 public:
-  /// Joins the set `name`. Returns when the process has joined, or is waiting for its own name,
-  /// which another process or its previous incarnation may hold until a lease expires. Errors:
-  /// `invalid_argument`, also if other processes use another count or hash, or this process has
-  /// already joined; those of a store request.
+  /// Joins the set `name`. Returns once the process has joined. Also returns if the process must
+  /// wait for its process name, which another process or a previous incarnation may hold until a
+  /// lease expires. Errors: `invalid_argument`, including when other processes use another count or
+  /// hash, or this process has already joined; those of a store request.
   static result<shards> join(const client& store, std::string name, shard_callbacks callbacks,
                              const shards_options& options = {});
 
@@ -99,7 +99,7 @@ public:
   /// Returns a shard's owner from a watched cache, which the first call loads. Returns `nullopt`
   /// while the shard moves, or if the cluster is unreachable.
   std::optional<shard_holder> holder(std::uint32_t number) const;
-  /// Returns the shards that this process owns, by its local clock.
+  /// Returns the shards that this process owns, judging lease expiry by the local clock.
   std::vector<shard> mine() const;
   /// Succeeds if the process is currently a member of the set; otherwise returns the reason.
   result<void> takes_part() const;
@@ -108,8 +108,8 @@ public:
   /// the new owner. A zero `timeout` means the client's request timeout.
   ///
   /// Errors: those that `on_call` replies with; `deadline_exceeded`, `unreachable` and `overloaded`
-  /// if no handler ran; `outcome_unknown` if a handler may have run; `shutting_down`, also within
-  /// an `on_call` whose own shard is being released.
+  /// if no handler ran; `outcome_unknown` if a handler may have run; `shutting_down`, including
+  /// when called from an `on_call` whose own shard is being released.
   result<std::string> call(std::string key, std::string input,
                            std::chrono::milliseconds timeout = {}) const;
   std::future<result<std::string>> async_call(std::string key, std::string input,
@@ -135,7 +135,8 @@ struct shard_member {
   /// How often the process exited without releasing its shards in about the last ten minutes. Each
   /// time lengthens the backoff before it gets shards again.
   std::uint64_t deaths = 0;
-  /// `on_begin` keeps failing, so the process gets no more shards until a trial succeeds.
+  /// True if `on_begin` keeps failing. The process gets no more shards until it starts a trial
+  /// shard successfully.
   bool is_failing = false;
   std::vector<std::string> unreachable_from{}; ///< The callers that can't connect to the process.
 };
@@ -160,7 +161,7 @@ struct shard_place {
 /// The state of a shard set.
 struct shard_set {
   std::string name{};
-  /// In the order of joining; the first is the coordinator.
+  /// The processes in the order in which they joined; the first process is the coordinator.
   std::vector<shard_member> members{};
   std::vector<shard_place> shards{}; ///< Indexed by shard number.
   shard_hash hash = shard_hash::fnv1a;

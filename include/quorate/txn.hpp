@@ -46,7 +46,8 @@ struct range_request {
 };
 
 struct txn;
-/// A step of a transaction. A nested transaction's comparisons are also evaluated before any step.
+/// A step of a transaction. The comparisons of a nested transaction are evaluated up front, before
+/// any step runs.
 using txn_step = std::variant<put_request, erase_request, range_request,
                               std::shared_ptr<const txn>>;
 
@@ -62,18 +63,20 @@ struct comparison {
   compared_field field = compared_field::version;
   relation how = relation::equal;
   std::uint64_t number = 0;
-  std::string value{}; ///< For the field `value`.
+  /// The operand if `field` is `value`; all other fields are compared with `number`.
+  std::string value{};
 };
 
-/// Holds if the key doesn't exist.
+/// Returns a condition that is true if the key doesn't exist.
 QUORATE_EXPORT comparison is_absent(std::string key);
-/// Holds if the key exists.
+/// Returns a condition that is true if the key exists.
 QUORATE_EXPORT comparison is_present(std::string key);
-/// Holds if the key has this value.
+/// Returns a condition that is true if the key has this value.
 QUORATE_EXPORT comparison has_value(std::string key, std::string value);
-/// Holds if the key was last written at this revision.
+/// Returns a condition that is true if the key was last written at this revision.
 QUORATE_EXPORT comparison is_unchanged(std::string key, revision since);
-/// Holds if the key was created at this revision, and hasn't been deleted since.
+/// Returns a condition that is true if the key was created at this revision, and hasn't been
+/// deleted since.
 QUORATE_EXPORT comparison is_there_since(std::string key, revision created);
 
 /// Runs one of two branches atomically. Each step sees the effects of earlier steps. A key may be

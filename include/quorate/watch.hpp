@@ -26,15 +26,19 @@ struct watch_options {
   bool puts = true;
   bool erasures = true;
   bool progress = false; ///< Also deliver progress notifications, which have no events.
-  /// Also deliver an update when the watch loses its node for a while, and when it resumes.
+  /// Also deliver an update when the watch has been disconnected from its node for a while, and
+  /// another when it resumes.
   bool interruptions = false;
 };
 
 /// A put or a deletion of one key.
 struct key_event {
   bool erased = false;
-  key_value now{};                   ///< For a deletion: only the key and the revision.
-  std::optional<key_value> before{}; ///< If it was requested, existed, and isn't compacted.
+  /// The key after the change. For a deletion, only the key and the revision are set.
+  key_value now{};
+  /// The key before the change. Set if `watch_options::previous` is on, the key existed, and that
+  /// version isn't compacted.
+  std::optional<key_value> before{};
 };
 
 /// The watched changes of one write.
@@ -42,8 +46,8 @@ struct watch_update {
   revision at{};
   std::vector<key_event> events{};
   bool complete = true; ///< False: the write was large, and the next update continues it.
-  /// No node currently serves the watch, so known data may be stale. Such an update has no events;
-  /// the watch resumes automatically.
+  /// True if no node currently serves the watch, so data received earlier may be stale. Such an
+  /// update has no events; the watch resumes automatically.
   bool interrupted = false;
 };
 
@@ -73,9 +77,9 @@ public:
   result<watch_update> next();
   /// Like `next()`, but returns `nullopt` after `timeout`.
   result<std::optional<watch_update>> next(std::chrono::milliseconds timeout);
-  /// For event loops: calls `on_updates` once with all pending updates, as soon as there is one. It
-  /// runs like a client's callback, but not if the watch is destroyed first. Only one such call may
-  /// be outstanding.
+  /// Non-blocking form for event loops: calls `on_updates` once with all pending updates, as soon
+  /// as any are available. The callback runs like a client's callback, and is dropped if the watch
+  /// is destroyed first. Only one such call may be outstanding.
   void next(on_watch_updates on_updates);
 
   /// Requests a progress notification as soon as all changes up to `reached` have been delivered.
@@ -86,8 +90,8 @@ private:
   std::shared_ptr<state> state_;
 };
 
-/// Receives updates one at a time, and may block. An error is the last call: those of
-/// `watch::next`, or `deadline_exceeded` if no node started the watch in time.
+/// Receives updates one at a time, and may block. After an error it is not called again. The errors
+/// are those of `watch::next`, or `deadline_exceeded` if no node started the watch in time.
 using on_watch_update = std::function<void(result<watch_update>)>;
 
 } // namespace quorate

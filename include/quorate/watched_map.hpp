@@ -67,7 +67,8 @@ private:
   watched_map(std::shared_ptr<state> implementation, bool owns);
 
   std::shared_ptr<state> state_;
-  bool owns_state_ = true; ///< False for the view that a callback receives.
+  /// False for the non-owning `watched_map` that is passed to the `on_change` callback.
+  bool owns_state_ = true;
 };
 
 } // namespace quorate

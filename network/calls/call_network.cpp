@@ -27,11 +27,13 @@ namespace {
 
 using std::chrono::steady_clock;
 
-/// Short enough for heartbeats and timeouts, which are at least half a second.
+/// How often connection timers are checked. Heartbeat intervals and timeouts are at least half a
+/// second, so this resolution is sufficient.
 constexpr std::chrono::milliseconds call_tick_interval{100};
 /// Delay before retrying to create the event loop.
 constexpr std::chrono::milliseconds loop_creation_retry_delay{100};
-/// Idle connections are closed, because a thousand processes could otherwise hold a million.
+/// Connections are closed after this idle time; otherwise a thousand processes that all call each
+/// other would keep a million connections open.
 constexpr std::uint64_t call_idle_timeout_ms = 60'000;
 
 /// How far a caller's view of the owners may lag in a healthy cluster, including a slow sync.
@@ -83,7 +85,7 @@ public:
     return true;
   }
 
-  /// Like `run`, but retries until the event loop can be created.
+  /// Like `post_to_loop`, but retries until the event loop can be created.
   template <class Task>
   void post_to_loop_with_retry(Task task) {
     if (!post_to_loop(task))
@@ -200,7 +202,8 @@ private:
     std::function<void()> on_closed;
   };
 
-  /// Requires `mutex_`. Returns false if the system refuses a thread or file descriptors.
+  /// Creates the event loop and its thread. Requires `mutex_`. Returns false if the system has no
+  /// thread or file descriptors left.
   bool start_event_loop() {
     try {
       auto loop = std::make_shared<boost::asio::io_context>(1);
@@ -431,13 +434,14 @@ private:
   const call_network_options options_;
   const std::uint64_t local_process_id_ = random_caller_id();
   const steady_clock::time_point start_ = steady_clock::now();
-  /// Created lazily, because it uses file descriptors.
+  /// The event loop. Created on first use, because it consumes file descriptors.
   std::shared_ptr<boost::asio::io_context> loop_;
   std::optional<boost::asio::executor_work_guard<boost::asio::io_context::executor_type>>
     work_guard_;
   std::optional<boost::asio::steady_timer> timer_;
   bool tick_scheduled_ = false;
-  std::map<std::string, dialed_connection> dialed_connections_; ///< By address.
+  /// The outbound connections, keyed by peer address.
+  std::map<std::string, dialed_connection> dialed_connections_;
   std::map<calls::caller_id, accepted_connection> accepted_connections_;
   std::unordered_map<std::uint64_t, calls::caller_id> caller_ids_by_process_;
   std::uint64_t last_caller_id_ = 0;
@@ -446,7 +450,8 @@ private:
 
   mutable std::mutex mutex_; ///< Guards the members below.
   std::weak_ptr<call_event_listener> listener_;
-  std::unordered_map<std::string, std::shared_ptr<call_socket>> open_connections_; ///< By address.
+  /// The outbound connections that have completed the handshake, keyed by peer address.
+  std::unordered_map<std::string, std::shared_ptr<call_socket>> open_connections_;
   std::thread thread_;
   bool stopped_ = false;
 };

@@ -22,7 +22,7 @@ namespace quorate::network {
 
 struct call_network_options {
   std::shared_ptr<actors::local_hello> own_hello;
-  std::shared_ptr<tls_files> tls; ///< Null: no TLS.
+  std::shared_ptr<tls_files> tls; ///< The TLS certificate files, or null if TLS is disabled.
   std::uint64_t handshake_timeout_ms = 5'000;
   std::uint64_t heartbeat_ms = 500;
   std::uint64_t timeout_ms = 3'000;
@@ -33,9 +33,10 @@ struct handed_off_connection {
   platform::descriptor socket;
   wire::link link;
   std::uint64_t now_ms = 0; ///< The current time on the clock that has driven `link` so far.
-  std::uint64_t caller_process_id = 0; ///< As in `calls::open_channel`.
+  /// The random id of the calling process, from `calls::open_channel`.
+  std::uint64_t caller_process_id = 0;
   std::vector<wire::message> messages; ///< Messages received after `calls::open_channel`.
-  /// Set by the previous owner to close the connection.
+  /// The actor that handed over the connection sets this flag to have the connection closed.
   std::shared_ptr<std::atomic<bool>> close_requested;
   std::function<void()> on_closed; ///< Called once, on any thread.
 };

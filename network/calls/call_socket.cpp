@@ -16,15 +16,15 @@ namespace quorate::network {
 
 namespace {
 
-/// Maximum encoded bytes in the link. Further messages are queued unencoded, which shares their
-/// payload instead of copying it.
+/// Maximum number of encoded bytes in the link's output buffer. Further messages are queued
+/// unencoded, which avoids copying their payload.
 constexpr std::size_t encoded_bytes_max = std::size_t{1} << 20;
 /// Maximum output queued for a peer that doesn't read. Beyond this limit reading pauses, so the
 /// peer can't send more requests.
 constexpr std::size_t call_backlog_bytes_max = std::size_t{16} << 20;
 
-/// The unit of encryption, writing and reading. After each full piece of a large message, the
-/// thread yields the CPU, because consensus may be waiting for it.
+/// Large messages are encrypted, written and read in pieces of this size. The thread yields after
+/// each full piece, so that it doesn't starve the consensus threads.
 constexpr std::size_t io_piece_bytes = std::size_t{64} << 10;
 /// Upper bound on the TLS overhead per piece.
 constexpr std::size_t tls_overhead_bytes = 256;
@@ -121,7 +121,7 @@ bool call_socket::enqueue(const T& message) {
     return false;
   if constexpr (std::is_same_v<T, wire::call<calls::request>>)
     ++calls_in_flight_;
-  // Large messages aren't copied on this thread.
+  // Queue a large message unencoded, so that the sender's thread doesn't have to copy it.
   const bool is_long = call_payload_bytes(message) >= io_piece_bytes;
   if (!is_long && send_queue_.empty() && link_.unwritten_bytes() < encoded_bytes_max
       && link_.send(message))

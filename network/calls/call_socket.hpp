@@ -1,4 +1,4 @@
-// The socket and the link of a `call_connection`.
+// Implements `call_connection` with a socket and a `wire::link`.
 #pragma once
 
 #include "messages/wire.hpp"
@@ -22,10 +22,11 @@ namespace quorate::network {
 
 /// Reads on the event-loop thread, and writes on the sender's thread.
 ///
-/// Thread safety: as `call_connection`; all other methods in the loop's thread only.
+/// Thread safety: the methods of `call_connection` may be called from any thread, all others only
+/// from the event-loop thread.
 class call_socket final : public call_connection, public std::enable_shared_from_this<call_socket> {
 public:
-  /// Called in the loop's thread.
+  /// The connection's event callbacks, which run on the event-loop thread.
   struct callbacks {
     /// Called when the handshake has completed.
     std::function<void()> on_open;
@@ -41,8 +42,8 @@ public:
 
   void start(callbacks owner, std::uint64_t now_ms);
   void tick(std::uint64_t now_ms);
-  /// Sends `reason` to the peer and closes the connection. `errc::none` means that it is no longer
-  /// needed.
+  /// Sends `reason` to the peer and closes the connection. Pass `errc::none` to close a connection
+  /// that is no longer needed.
   void close(error reason);
   /// Closes the connection if it has been idle for `for_ms` and no call is in flight.
   void close_if_idle(std::uint64_t for_ms);
@@ -56,8 +57,8 @@ public:
   bool send(const wire::call<calls::reply>& x) override;
   bool send(const wire::call_refused& x) override;
   bool send(const calls::open_channel& x);
-  /// During message delivery on the event-loop thread, the write is deferred until the whole batch
-  /// is delivered.
+  /// Writes the queued messages. If called while the event loop is delivering received messages,
+  /// defers the write until the whole batch is delivered.
   void flush() override;
   void flush_soon() override;
 
@@ -90,7 +91,8 @@ private:
   std::uint64_t now_ms_ = 0; ///< The event loop's time at the last event.
   /// When the peer was last known to be alive; used while reading is paused.
   std::uint64_t peer_last_alive_ms_ = 0;
-  /// Total time that reading was paused while the peer was alive.
+  /// Total time for which reading was paused although the peer was alive. This time doesn't count
+  /// towards the link's timeouts.
   std::uint64_t read_paused_ms_ = 0;
   std::uint64_t last_used_ms_ = 0; ///< When the last message arrived, not counting heartbeats.
   bool handshake_completed_ = false;
@@ -101,14 +103,19 @@ private:
   std::deque<outgoing_message> send_queue_; ///< Messages that wait for buffer space in the link.
   std::size_t send_queue_bytes_ = 0;
   std::size_t calls_in_flight_ = 0; ///< Sent calls that await a reply.
-  std::string output_;              ///< The buffer being written; `written_` bytes are done.
+  /// The buffer being written to the socket. The first `output_offset_` bytes have been sent.
+  std::string output_;
   std::size_t output_offset_ = 0;
-  bool is_writing_ = false;              ///< A thread is in `write_all`.
-  bool send_buffer_full_ = false;        ///< The kernel's send buffer is full.
-  bool is_reading_ = true;               ///< False while backpressure pauses reading.
-  bool wrote_while_read_paused_ = false; ///< The kernel accepted output while reading was paused.
-  bool write_scheduled_ = false;         ///< A write is posted to the event loop.
-  bool is_shut_down_ = false; ///< The event loop may have stopped, so nothing may be posted to it.
+  bool is_writing_ = false;       ///< A thread is in `write_all`.
+  bool send_buffer_full_ = false; ///< The kernel's send buffer is full.
+  bool is_reading_ = true;        ///< False while backpressure pauses reading.
+  /// True if the socket accepted output while reading was paused, which shows that the peer is
+  /// alive.
+  bool wrote_while_read_paused_ = false;
+  bool write_scheduled_ = false; ///< A write is posted to the event loop.
+  /// True once the socket is shut down. The event loop may then have stopped, so nothing may be
+  /// posted to it.
+  bool is_shut_down_ = false;
 };
 
 } // namespace quorate::network

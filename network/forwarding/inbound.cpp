@@ -13,9 +13,10 @@ namespace quorate::network {
 
 namespace {
 
-/// Longer than any caller waits for one attempt.
+/// The timeout of a forwarded request. It exceeds any caller's timeout for one attempt.
 constexpr std::uint64_t forwarded_request_timeout_ms = 60'000;
-/// The connect timeout is short, because the peer may know another reachable node.
+/// The timeout for connecting to the destination of a forwarded request. Short, so that the caller
+/// can soon try another node.
 constexpr std::uint64_t forward_connect_timeout_ms = 1'000;
 
 bool is_store_request(const wire::enclosed_request& x) {
@@ -25,8 +26,9 @@ bool is_store_request(const wire::enclosed_request& x) {
 
 } // namespace
 
-/// Returns whether the message is for this node. A caller may know the node by another address, and
-/// ask it to forward to itself; then `message` becomes the request inside.
+/// Forwards `message` and returns false if it is addressed to another node. Returns true if this
+/// node should handle it. A request to forward to this node itself, which the caller may know by
+/// another address, is unwrapped in place.
 bool inbound_connection_actor::unwrap_or_forward(wire::message& message) {
   auto* wrapper = std::get_if<wire::call<wire::forward_request>>(&message);
   if (wrapper == nullptr)
@@ -67,7 +69,8 @@ void inbound_connection_actor::forward(wire::call<wire::forward_request>& call) 
       [this, id = call.id](const caf::error&) { send_reply(id, make_error(errc::shutting_down)); });
 }
 
-/// The reply arrives as `client_replies`, like replies from the local node.
+/// Sends a forwarded request to the node at `address`. The reply arrives as `client_replies`, like
+/// replies from the local node.
 void inbound_connection_actor::forward(wire::call_id id, const std::string& address,
                                        wire::forwarded_request content) {
   auto out = std::make_shared<actors::client_requests>();

@@ -1,5 +1,5 @@
-// Outbound connections: requests that another node could forward, and requests that are forwarded
-// for the peers of this process's inbound connections.
+// Request forwarding in outbound connections: enforces connect deadlines, so that callers can fall
+// back to forwarding through another node, and fails forwarded requests when the connection closes.
 #include "network/outbound_connection_actor.hpp"
 #include "runtime/wire/forwarded_watches.hpp"
 

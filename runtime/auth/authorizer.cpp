@@ -112,8 +112,8 @@ const kv::key_range* authorizer::find_permitted_range(mode access, std::string_v
   return out;
 }
 
-/// Adjacent permissions may cover the range together. An unbounded range needs an unbounded
-/// permission.
+/// The range may be covered by several adjacent permissions. A range without an upper bound
+/// requires a permission without an upper bound.
 result<void> authorizer::check_range_access(mode access, const kv::key_range& range) const {
   if (user_ == nullptr)
     return require_authenticated_user();
@@ -141,8 +141,8 @@ result<void> authorizer::check_key_access(mode access, const std::string& name) 
            : check_range_access(access, kv::single_key(name));
 }
 
-/// Skips all attached keys that one permission covers in a single step. The error names no key,
-/// because the user may not be allowed to see it.
+/// Checks access to every key attached to the lease, with one lookup for all keys within the same
+/// permitted range. The error names no key, because the user may not be allowed to see the key.
 result<void> authorizer::check_lease_keys_access(mode access, lease_id lease) const {
   const auto* lease_state = user_ != nullptr ? leases_.find(lease) : nullptr;
   if (lease_state == nullptr)
@@ -171,8 +171,9 @@ bool authorizer::owns_presence_entry(const std::string& key) const {
          && presence_context_.owners->is_owner(*presence_context_.store, key, caller_.user);
 }
 
-/// An entry without a lease would occupy its name permanently, so a lease is required. The names of
-/// nodes and of other users are reserved, even while their processes are down.
+/// Returns whether a user with a confined role may write this presence entry. The put must have a
+/// lease, or the entry would occupy the process name forever. The names of nodes and of other users
+/// are reserved, even while their processes are down.
 bool authorizer::may_put_presence_entry(const kv::put_step& put) const {
   if (!kv::is_process_key(put.key) || !put.lease || !has_confined_role())
     return false;

@@ -1,5 +1,6 @@
 // Decides whether a principal may perform a request. Each request is broken down into the key
-// ranges that it reads or writes in any branch, and `authorizer::check_range` checks each range.
+// ranges that it reads or writes in any branch, and `authorizer::check_range_access` checks each
+// range.
 //
 // | request | required permission |
 // |---|---|
@@ -28,14 +29,17 @@
 
 namespace quorate::auth {
 
-/// The state needed to authorize a confined role, which may write only its user's presence entries.
+/// The state needed to authorize writes to presence entries, the keys that list running processes.
+/// A user with a confined role may write only the presence entries that the same user created.
 struct presence_auth_context {
-  const process_owners* owners = nullptr; ///< Null below feature level 5: no role is confined.
+  /// Null below feature level 5, where roles are never confined.
+  const process_owners* owners = nullptr;
   const kv::store* store = nullptr;
   std::function<bool(const std::string& name)> is_node_name{};
 };
 
-/// All checks fail with `not_authorised`, `no_user`, `invalid_token` or `outdated_token`.
+/// Checks the permissions of one caller. A failed check returns `not_authorised`, `no_user`,
+/// `invalid_token` or `outdated_token`.
 class authorizer {
 public:
   /// The registry, the leases and the principal must outlive the authorizer.
@@ -50,8 +54,8 @@ public:
   result<void> check_lease_keys_access(mode access, lease_id lease) const;
 
   result<void> check_command(const kv::command& command) const;
-  /// Checks a read-only request. For a keep-alive it checks only the user; the caller must check
-  /// each lease separately.
+  /// Checks a read-only request. For a keep-alive, only authentication is checked; the calling code
+  /// must check the permission for each lease.
   result<void> check_request(const kv::store_request& request) const;
 
 private:
@@ -73,13 +77,16 @@ private:
   const principal& caller_;
   presence_auth_context presence_context_;
   errc auth_error_ = errc::none; ///< If set, every check fails with this error.
-  const user* user_ = nullptr;   ///< Null without an auth error: access is unrestricted.
+  /// The user whose permissions apply. If this is null and `auth_error_` is `none`, access is
+  /// unrestricted.
+  const user* user_ = nullptr;
 };
 
-/// Returns the owner of the sessions that the principal opens: the user of a client connection,
-/// otherwise the empty name that nodes and operators share.
+/// Returns the owner name to record for a session that `caller` opens. For a client connection this
+/// is the user name. Nodes and operators share the empty name.
 const std::string& owner_of_new_session(const principal& caller) noexcept;
-/// Returns the owner whose sessions the principal may use, or null if it may use any session.
+/// Returns the owner name that a session must have for `caller` to use it, or null if `caller` may
+/// use any session.
 const std::string* required_session_owner(const registry& auth_state,
                                           const principal& caller) noexcept;
 

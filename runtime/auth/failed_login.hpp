@@ -1,7 +1,8 @@
 // Reports a wrong password to a node's audit trail.
 //
-// Passwords are hashed outside of the node, which therefore doesn't see a login fail. The caller
-// reports the failure as a local auth query with invalid credentials, which every release denies.
+// Passwords are verified outside of the node, so the node never sees a login fail. To get the
+// failure audited, the verifier sends the node a local auth query with invalid credentials. Nodes
+// of every release deny such a query.
 #pragma once
 
 #include "messages/auth.hpp"

@@ -29,7 +29,7 @@ void process_owners::record_owner(const kv::store& store, const std::string& key
                                   const std::string& user) {
   if (is_entry_vacant(store, key))
     return;
-  // Depends on the replicated state alone, so all replicas remove the same owners.
+  // Cleanup is triggered by replicated state only, so that all replicas remove the same records.
   constexpr std::size_t cleanup_interval = 64;
   if (owners_.size() % cleanup_interval == cleanup_interval - 1)
     remove_owners_of_deleted_keys(store);

@@ -21,19 +21,22 @@
 
 namespace quorate::auth {
 
-/// From this feature level on, owners are recorded and confined roles are enforced.
+/// The feature level from which the creator of each presence entry is recorded, and users with a
+/// confined role may write only their own entries.
 inline constexpr std::uint16_t process_owners_feature_level = 5;
 
 class process_owners {
 public:
-  /// Whether no process holds the entry: the key is absent, or attached to no lease.
+  /// Returns whether the presence entry is free to be claimed, because its key is absent or has no
+  /// lease.
   static bool is_entry_vacant(const kv::store& store, const std::string& key);
-  /// The vacant entries that a transaction may put. Call it before the transaction is applied.
+  /// Returns the keys that the transaction may put, in any branch, and that are currently vacant
+  /// presence entries. Call this before applying the transaction.
   static std::vector<std::string> find_entries_claimed_by_txn(const kv::store& store,
                                                               const kv::txn& transaction);
 
-  /// Makes `user` the owner of `key`, if the transaction since `vacant_entries_put_by` has claimed
-  /// the key.
+  /// Makes `user` the owner of `key`, unless the entry is still vacant. Call this after applying a
+  /// transaction, for each key that `find_entries_claimed_by_txn` returned.
   void record_owner(const kv::store& store, const std::string& key, const std::string& user);
   bool is_owner(const kv::store& store, const std::string& key, const std::string& user) const;
 

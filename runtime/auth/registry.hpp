@@ -29,8 +29,9 @@ struct role {
   /// The permissions merged into sorted ranges that neither overlap nor touch.
   std::vector<kv::key_range> readable;
   std::vector<kv::key_range> writable;
-  /// Set for a confined role (`kv::own_processes_only_key`): `writable` without the presence
-  /// entries.
+  /// The writable ranges, excluding the blanket permission on presence entries. Set only if the
+  /// role is confined, meaning that its users may write only their own presence entries. A
+  /// permission on `kv::confined_role_marker_key` marks such a role.
   std::optional<std::vector<kv::key_range>> writable_if_confined{};
 };
 
@@ -46,7 +47,8 @@ struct user {
 struct token {
   std::string user;
   std::uint64_t auth_revision = 0;
-  std::uint64_t expires_ms = 0; ///< Expiry, in log time.
+  /// When the token expires, measured by the timestamps of log entries.
+  std::uint64_t expires_ms = 0;
 };
 
 class registry {
@@ -80,7 +82,7 @@ public:
   /// unchanged, and auth has not been re-enabled since.
   bool is_login_valid(const std::string& name, std::uint64_t checked_at) const;
 
-  /// Both return null if the name is unknown.
+  /// `find_user` and `find_role` return null if the name is unknown.
   const user* find_user(const std::string& name) const;
   const role* find_role(const std::string& name) const;
   const std::map<std::string, user>& users() const noexcept {

@@ -11,11 +11,12 @@ namespace quorate::backup {
 
 namespace {
 
-/// The signature is text so that users and `file` can identify a backup. Its newline detects a
-/// text-mode transfer.
+/// The file's signature line is text, so that users and the `file` command can identify a backup. A
+/// text-mode transfer changes the line's newline, and is thus detected.
 constexpr std::string_view signature_prefix = "quorate backup ";
 constexpr std::string_view signature_line = "quorate backup 1\n";
-constexpr std::size_t version_text_bytes_max = 5; ///< Digits of a format number, plus newline.
+/// Maximum length of the format version in the signature line, including the newline.
+constexpr std::size_t version_text_bytes_max = 5;
 
 constexpr std::size_t length_field_bytes = 4;
 constexpr std::size_t checksum_bytes = 8;

@@ -31,16 +31,17 @@ struct file_header {
   std::uint64_t created_ms = 0; ///< Unix time, by the writer's clock.
   std::uint64_t image_bytes = 0;
   kv::snapshot_image_metadata source_metadata;
-  bool is_etcd_snapshot = false; ///< The source is an etcd snapshot. Not serialized.
+  /// True if the source is an etcd snapshot. This field isn't serialized.
+  bool is_etcd_snapshot = false;
 };
 
-/// A longer part indicates a corrupt file.
+/// Maximum size of one part of a backup file. A larger length field means that the file is corrupt.
 inline constexpr std::size_t file_part_bytes_max = std::size_t{16} << 20;
 
 class part_writer {
 public:
   std::string encode_header(const file_header& x);
-  /// Encodes the next 1 to `part_bytes_max` bytes of the snapshot image.
+  /// Encodes the next 1 to `file_part_bytes_max` bytes of the snapshot image.
   std::string encode_part(std::string_view image);
   std::string encode_end_marker();
 

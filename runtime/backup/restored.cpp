@@ -17,12 +17,13 @@ namespace quorate::backup {
 
 namespace {
 
-/// Exceeds the sustained write rate of any cluster.
+/// An upper bound on the sustained write rate of any cluster.
 constexpr std::uint64_t writes_per_ms_max = 1'000;
 
-/// The jump for a snapshot that doesn't record when it was saved. It grows with the date, so that a
-/// later restore starts above an earlier one. Until 2028 it grows at the rate of release 0.3.0, and
-/// then at a tenth of that, which keeps revisions within the 14 digits of Lua's cjson until 2039.
+/// Returns the revision jump for a snapshot without a timestamp. The jump grows with the current
+/// date, so that a later restore starts at a higher revision than an earlier restore. Until 2028
+/// the jump grows as fast as in release 0.3.0, and afterwards ten times slower. That keeps
+/// revisions within 14 digits, the precision of Lua's cjson library, until 2039.
 std::uint64_t undated_revision_jump(std::uint64_t now_ms) noexcept {
   constexpr std::uint64_t start_of_2026_ms = 1'767'225'600'000;
   constexpr std::uint64_t start_of_2028_ms = 1'830'297'600'000;
@@ -61,7 +62,8 @@ result<membership::nodes_config> make_nodes_config(const file_header& header,
                                                : node.cluster_name;
   if (node.name.empty() || node.name.size() > limits::name_bytes_max)
     return make_error(errc::invalid_argument, "a node name must have 1 to 255 bytes.");
-  // The feature level rises again when the node starts, unless an option pins it.
+  // Start at the backup's feature level. The running node raises the level later, unless an option
+  // pins it.
   auto versions = membership::this_build;
   versions.feature_level = header.source_metadata.feature_level;
   const membership::initial_member founder{node.name, node.address, node.storage,

@@ -17,11 +17,12 @@
 
 namespace quorate::backup {
 
-/// Describes the first node and its cluster. Random ids must be unique to this restore.
+/// Describes the first node of the restored cluster. The random ids must be generated afresh for
+/// each restore.
 struct first_node_options {
   std::string name;
   std::string address;
-  std::string cluster_name;     ///< Empty: the old cluster's name is kept.
+  std::string cluster_name;     ///< If empty, the restored cluster keeps the old cluster's name.
   storage_id storage;           ///< Random, or the id of an unprovisioned node's storage.
   std::uint64_t boot_count = 1; ///< The storage's boot count, including this boot.
   fingerprint cluster;          ///< From `new_cluster_fingerprint()`.
@@ -30,12 +31,14 @@ struct first_node_options {
   /// If true, no client has seen a write newer than the backup, so revisions continue without a gap
   /// and the history is retained.
   bool no_writes_since_backup = false;
-  std::uint32_t initial_node_count = 0; ///< Lower bound for `target_members`.
+  /// The number of initial nodes. The policy's `target_members` is raised to at least this number.
+  std::uint32_t initial_node_count = 0;
 };
 
-/// Returns how far log indexes jump ahead of the backup's. Revisions jump equally, unless
-/// `no_later_writes` is set. The jump exceeds the number of writes possible since the backup, in
-/// the old cluster or in another cluster restored from the same file.
+/// Returns how far the restored cluster's log index jumps ahead of the backup's log index. The
+/// revision jumps by the same amount, unless `no_writes_since_backup` is set. The jump exceeds the
+/// number of writes that the old cluster, or another cluster restored from the same file, can have
+/// made since the backup.
 std::uint64_t restore_revision_jump(const file_header& header, std::uint64_t now_ms) noexcept;
 /// Returns the store's revision when the new cluster starts.
 revision revision_after_restore(const file_header& header, const first_node_options& node) noexcept;
@@ -55,7 +58,8 @@ result<storage::write_batch> make_restore_batch(const file_header& header, machi
 /// Describes an earlier restore of the same backup to a disk.
 struct earlier_restoration {
   std::string cluster_name;
-  bool has_writes_since_restore = false; ///< The new cluster has written since the restore.
+  /// True if the restored cluster has been written to since the restore.
+  bool has_writes_since_restore = false;
 };
 
 /// Returns nullopt unless the disk's node or its cluster was restored from this backup.

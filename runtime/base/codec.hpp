@@ -32,7 +32,7 @@ template <class T>
 result<T> decode(std::string_view in) {
   T decoded{};
   decoder f{in};
-  f.value(decoded); // A failure is remembered by the decoder.
+  f.value(decoded); // `finish` below reports any decoding error.
   auto done = f.finish();
   if (!done)
     return done.error();

@@ -36,8 +36,9 @@ public:
     // nop
   }
 
-  /// Byte strings of at least half the size of `in` share its buffer. Shorter strings are copied,
-  /// so that they don't pin the whole buffer. `in` must outlive the decoder, but not the values.
+  /// Decodes without copying large byte strings: a string of at least half the size of `in` shares
+  /// the buffer of `in`. Shorter strings are copied, so that they don't pin the whole buffer. `in`
+  /// must outlive the decoder; the decoded values may outlive `in`.
   explicit decoder(const shared_bytes& in) : input_(in.view()), shared_input_(&in) {
     // nop
   }
@@ -175,7 +176,8 @@ private:
   bool read_fixed64(std::uint64_t& out);
   bool read_length_prefixed(std::string_view& x);
 
-  // Reads a count of elements or bytes. Each must occupy at least one byte of the remaining input.
+  // Reads a count of elements or bytes. Fails if the count exceeds `max` or the number of remaining
+  // input bytes.
   bool read_length(std::uint64_t& out, std::uint64_t max, std::string_view unit);
 
   // Prepends the enclosing field's name to the error path. Returns false.
@@ -211,7 +213,8 @@ private:
   template <class T>
   bool read_enum(T& out) {
     using rep = std::underlying_type_t<T>;
-    using bounds = enum_bounds<T>; // Not defined? See messages/enum_bounds.hpp.
+    // If this fails to compile, specialize `enum_bounds` (messages/enum_bounds.hpp).
+    using bounds = enum_bounds<T>;
     rep number{};
     if (!value(number))
       return false;
@@ -229,7 +232,8 @@ private:
   }
 
   std::string_view input_;
-  const shared_bytes* shared_input_ = nullptr; ///< The buffer of `input_`, if shareable.
+  /// The buffer that `input_` points into; null if decoded values can't share it.
+  const shared_bytes* shared_input_ = nullptr;
   std::size_t position_ = 0;
   std::string first_error_; ///< The first error; empty if none.
   std::string error_path_;  ///< Path of the field that failed to decode.

@@ -114,7 +114,8 @@ std::optional<std::vector<std::uint16_t>> parse_ipv6_groups(std::string_view tex
 }
 
 std::optional<ipv6> parse_ipv6(std::string_view text) {
-  constexpr std::size_t text_bytes_max = 45; // Eight groups, the last two as IPv4.
+  // The longest textual form: six hex groups followed by a dotted IPv4 address.
+  constexpr std::size_t text_bytes_max = 45;
   if (text.empty() || text.size() > text_bytes_max)
     return std::nullopt;
   ipv6 out{};
@@ -142,7 +143,8 @@ bool is_dns_label(std::string_view text) {
          && text.back() != '-' && std::all_of(text.begin(), text.end(), allowed);
 }
 
-/// A host whose last label is numeric must be an IPv4 address, because such a name is ambiguous.
+/// Returns true for a valid host name or IPv4 address. Text whose last label is numeric is accepted
+/// only as an IPv4 address, because it would be ambiguous as a name.
 bool is_valid_host(std::string_view text) {
   if (text.size() > host_bytes_max)
     return false;
@@ -195,7 +197,7 @@ std::string without_url_scheme(std::string_view text) {
     auto address = text.substr(scheme.size());
     if (!address.empty() && address.back() == '/')
       address.remove_suffix(1);
-    // An empty address would mean "not set".
+    // Keep a bare scheme unchanged, because callers treat an empty address as "not set".
     return std::string{address.empty() ? text : address};
   }
   return std::string{text};

@@ -52,8 +52,8 @@ public:
   }
 };
 
-/// Walks a message that is only read. `inspect` takes a mutable reference because the decoder needs
-/// one; encoder and describer never write through it.
+/// Inspects a const message. `inspect` takes a mutable reference only for the decoder's sake; the
+/// inspectors that encode or print never modify the message.
 template <class Inspector, class T>
 bool inspect_read_only(Inspector& f, const T& x) {
   return inspect(f, const_cast<T&>(x)); // NOLINT: see above

@@ -17,7 +17,7 @@ namespace quorate::base {
 /// ("ab", "c") and ("a", "bc") differ. Detects corruption and bugs, but isn't cryptographic.
 class hasher {
 public:
-  /// O(bytes).
+  /// Adds `bytes` to the hash, in linear time.
   void add(std::string_view bytes) {
     state_ = XXH3_64bits_withSeed(bytes.data(), bytes.size(), state_);
   }
@@ -46,7 +46,7 @@ public:
     XXH3_64bits_reset(&state_);
   }
 
-  /// O(bytes).
+  /// Adds `piece` to the hash, in linear time.
   void add(std::string_view piece) {
     XXH3_64bits_update(&state_, piece.data(), piece.size());
   }

@@ -1,5 +1,5 @@
 // Mutants: deliberate bugs that the tests must detect. Each is a `mutated(mutant::...)` condition
-// at the rule that it breaks, or a lifecycle table without one guard (`active_table` in
+// at the rule that it breaks, or a lifecycle table without one guard (`active_transition_table` in
 // runtime/membership/transitions.cpp). Outside checked builds, the condition is constant false and
 // costs nothing.
 //

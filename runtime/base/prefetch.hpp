@@ -7,7 +7,8 @@ namespace quorate::base {
 
 enum class prefetch_access { read, write };
 
-/// Issues a cheap hint without side effects. The address need not be valid.
+/// Hints to the CPU that `bytes` bytes at `address` will be accessed soon. The address need not be
+/// valid.
 template <prefetch_access Use = prefetch_access::read>
 void prefetch(const void* address, std::size_t bytes) noexcept {
   constexpr std::size_t line_bytes = 64;

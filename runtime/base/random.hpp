@@ -1,5 +1,5 @@
-// A seeded source of randomness: the only kind that decisions may use, so that a seed replays a
-// run.
+// A seeded random number generator. The runtime must use no other source of randomness, so that a
+// seed reproduces a run.
 #pragma once
 
 #include "runtime/base/check.hpp"
@@ -10,7 +10,7 @@ namespace quorate::base {
 
 /// SplitMix64 (Steele, Lea, Flood 2014): tiny state, passes BigCrush, any seed is good.
 ///
-/// Thread safety: none; each owner has its own.
+/// Thread safety: not thread-safe.
 class random {
 public:
   explicit constexpr random(std::uint64_t seed) : state_(seed) {

@@ -26,8 +26,9 @@ constexpr std::uint32_t shard_of(std::string_view key, std::uint32_t count) noex
   return static_cast<std::uint32_t>(fnv1a(key) % count);
 }
 
-/// The upper 32 bits of FNV-1a after MurmurHash3's finalizer. Under `shard_hash::mixed`, each shard
-/// is one range of positions.
+/// Returns the key's position in a 32-bit hash space: the upper half of its FNV-1a hash, mixed by
+/// MurmurHash3's finalizer. With `shard_hash::mixed`, each shard covers one contiguous range of
+/// positions.
 constexpr std::uint32_t hash_position_of(std::string_view key) noexcept {
   auto hash = fnv1a(key);
   hash = (hash ^ (hash >> 33)) * 0xff51afd7ed558ccd;
@@ -35,7 +36,7 @@ constexpr std::uint32_t hash_position_of(std::string_view key) noexcept {
   return static_cast<std::uint32_t>(hash >> 32);
 }
 
-/// The settings on which all processes of a set must agree.
+/// The settings on which all processes of a shard set must agree.
 struct shard_layout {
   std::uint32_t count = 64;
   shard_hash hash = shard_hash::fnv1a;

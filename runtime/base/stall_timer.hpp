@@ -6,7 +6,8 @@
 
 namespace quorate::base {
 
-/// Accurate to the interval between calls of `update`. The caller chooses the time unit.
+/// Measures the time without progress. The resolution is the interval between calls of
+/// `record_position`. The caller chooses the time unit.
 ///
 /// Thread safety: not thread-safe.
 class stall_timer {
@@ -19,7 +20,7 @@ public:
     last_progress_time_ = now;
   }
 
-  /// Returns the time since the last `update` that saw progress or no pending work.
+  /// Returns the time since the last `record_position` that saw progress or no pending work.
   std::uint64_t time_without_progress(std::uint64_t now) const noexcept {
     return now - last_progress_time_;
   }

@@ -37,7 +37,7 @@ void caller::submit(call_id id, client_request request, std::uint64_t now_ms,
     return finish_call(id, fits.error());
   if (calls_.size() >= options_.pending_calls_max)
     return finish_call(id, make_error(errc::overloaded));
-  if (call_options.timeout_ms == 0) // Sending a write now would only make its outcome unknown.
+  if (call_options.timeout_ms == 0) // Don't send: a write would fail with an unknown outcome.
     return finish_call(id, make_error(errc::deadline_exceeded));
   auto& pending = calls_[id];
   pending.request = std::move(request);
@@ -83,7 +83,8 @@ std::uint64_t caller::lowest_pending_sequence() const {
 }
 
 void caller::start_attempt(call_id id, pending_call& pending, std::uint64_t now_ms) {
-  if (pending.cancelled != nullptr && *pending.cancelled) { // The next tick fails the call.
+  // The call was cancelled. Move its deadline to now, so that the next tick fails it.
+  if (pending.cancelled != nullptr && *pending.cancelled) {
     pending.deadline_ms = pending.retry_at_ms = std::max<std::uint64_t>(now_ms, 1);
     return update_timer(id, pending);
   }
@@ -114,8 +115,8 @@ void caller::start_attempt(call_id id, pending_call& pending, std::uint64_t now_
     ++pending.attempts_in_doubt;
     out.content = *transfer;
   } else {
-    out.content = to_wire_read_request(pending.request); // Reads have no effect, so they aren't
-                                                         // counted.
+    // Reads have no side effects, so they never count as attempts in doubt.
+    out.content = to_wire_read_request(pending.request);
   }
   effects_.requests.push_back(std::move(out));
 }
@@ -160,7 +161,8 @@ void caller::on_reply(std::uint64_t attempt, reply_content reply, std::uint64_t 
   const auto* err = find_reply_error(reply);
   if (err == nullptr && !pending.allows_follower)
     leader_address_ = pending.target;
-  // A successful leadership transfer can also result in `not_leader`.
+  // For a leadership transfer, `not_leader` doesn't prove that the request had no effect: the
+  // transfer may have succeeded.
   const bool handed_over = std::holds_alternative<ops::transfer_request>(pending.request);
   if (err != nullptr && base::has_trait(err->code, base::never_executed) && !handed_over
       && pending.attempts_in_doubt > 0)
@@ -180,7 +182,8 @@ void caller::on_reply(std::uint64_t attempt, reply_content reply, std::uint64_t 
     return on_session_reply(reply, now_ms);
   if (write_outcome_of(reply) == errc::session_expired)
     on_expired_session(id, pending, now_ms);
-  else if (is_evicted_read_only_reply(reply)) // Nothing was written, so rerun it for a full reply.
+  // The transaction wrote nothing, so it is safe to run it again to get its read results.
+  else if (is_evicted_read_only_reply(reply))
     requeue_write(id, pending, now_ms);
   else
     finish_call(id, to_client_reply(std::move(reply)));
@@ -239,12 +242,12 @@ void caller::fail_waiting_writes(const error& reason) {
 bool caller::is_retryable(errc code, const pending_call& pending) const {
   if (code == errc::outcome_unknown) // The session and the op id make a retry safe.
     return !mutated(mutant::client_gives_up_on_unknown);
-  if (code == errc::feature_level_too_low) // Another node may forward it.
+  if (code == errc::feature_level_too_low) // A newer node may be able to forward the request.
     return pending.attempts_in_doubt > 0
            || (!pending.forwarder.empty()
                && pending.outdated_forwarder_count < options_.nodes.size());
-  // A refusal before proposal is usually permanent. Retry anyway if an earlier attempt may have
-  // been applied, to learn its outcome.
+  // An error that rejects a request before it is proposed is usually permanent. Retry anyway if an
+  // earlier attempt may have been applied, to learn that attempt's outcome.
   return base::has_trait(code, base::retryable)
          || (base::has_trait(code, base::never_executed) && pending.attempts_in_doubt > 0);
 }
@@ -269,7 +272,7 @@ void caller::clear_attempt(call_id id, pending_call& pending) {
 
 void caller::schedule_retry(call_id id, pending_call& pending, std::uint64_t now_ms) {
   clear_attempt(id, pending);
-  // Jitter keeps callers that failed together from coming back together.
+  // Add jitter, so that clients that failed together don't retry together.
   pending.retry_at_ms = now_ms + pending.backoff_ms / 2 + rng_.below(pending.backoff_ms / 2 + 1);
   const auto longest_ms = std::max(options_.backoff_ms_max,
                                    (now_ms - pending.started_ms) / call_age_to_backoff_ratio);
@@ -277,9 +280,9 @@ void caller::schedule_retry(call_id id, pending_call& pending, std::uint64_t now
   update_timer(id, pending);
 }
 
-/// Updates the call's timer. A write without a sequence number is started by `start_writes`, so
-/// only its deadline applies. The session request is retried only while writes wait, and the leader
-/// probe only while calls are stalled.
+/// Updates the call's timer. A write without a sequence number is started by
+/// `start_waiting_writes`, so only its deadline applies. The session request is retried only while
+/// writes wait, and the leader probe only while calls are stalled.
 void caller::update_timer(call_id id, pending_call& pending) {
   if (pending.due_ms != 0)
     timers_.erase({pending.due_ms, id});

@@ -5,9 +5,9 @@
 // once. At its deadline, a call fails with `outcome_unknown` if it is a write that may have been
 // proposed, and with `deadline_exceeded` otherwise.
 //
-// Over a network, a request isn't resent to a slow node, which would add to its load. The caller
-// keeps waiting (`caller_options::reliable_transport`), and sends small probes to other nodes. It
-// resends the request only if they report a different leader.
+// Over a reliable transport (`caller_options::reliable_transport`), a request isn't resent to a
+// slow node, because that would add to its load. Instead, the client keeps waiting and sends small
+// probes to other nodes. It resends the request only if they report a different leader.
 //
 // A request for an unreachable node is forwarded by a reachable node (`forwarding_routes`). The
 // request is unchanged, so a write still takes effect at most once.
@@ -81,7 +81,7 @@ using reply_content = std::variant<error, kv::reply, kv::store_reply, membership
 using cancellation_flag = std::shared_ptr<const std::atomic<bool>>;
 
 struct submit_options {
-  /// Applies if shorter than `caller_options::deadline_ms`.
+  /// The call's timeout. The shorter of this and `caller_options::deadline_ms` applies.
   std::uint64_t timeout_ms = std::numeric_limits<std::uint64_t>::max();
   principal requester{};
   cancellation_flag cancelled{};
@@ -106,13 +106,15 @@ struct caller_options {
   /// Whether every request gets either a reply or `on_disconnect`. If so, a slow attempt triggers a
   /// leader probe, and is retried only if the leader has changed.
   bool reliable_transport = false;
-  /// Exponential backoff with jitter. After prolonged failure, the limit grows in proportion to the
-  /// call's age.
+  /// Bounds of the exponential retry backoff, which has jitter. For a call that has been failing
+  /// for long, the upper bound grows in proportion to the call's age.
   std::uint64_t backoff_ms_min = 5;
   std::uint64_t backoff_ms_max = 250;
-  std::size_t writes_in_flight_max = 128; ///< Fewer than the replies that a session retains.
-  std::size_t pending_calls_max = 65'536; ///< More are refused as `overloaded`.
-  /// The connect timeout when another node could forward the request instead.
+  /// Must be less than the number of replies that the cluster caches per session for deduplication.
+  std::size_t writes_in_flight_max = 128;
+  std::size_t pending_calls_max = 65'536; ///< Further calls fail with `overloaded`.
+  /// Timeout for connecting directly to a node. Applies only if another node could forward the
+  /// request instead.
   std::uint64_t connect_timeout_ms = 1'000;
 };
 
@@ -151,16 +153,16 @@ private:
     std::uint64_t deadline_ms = 0;
     std::uint64_t sequence = 0;            ///< A write's sequence number; 0 until assigned.
     std::uint64_t attempt_id = 0;          ///< The attempt in flight, or 0.
-    std::uint64_t attempt_deadline_ms = 0; ///< The attempt's timeout; 0 waits indefinitely.
+    std::uint64_t attempt_deadline_ms = 0; ///< When the attempt times out; 0 for never.
     std::uint64_t retry_at_ms = 0;         ///< The earliest time of the next attempt.
     std::uint64_t backoff_ms = 0;
-    std::uint64_t due_ms = 0;            ///< The call's entry in `due_`.
-    std::uint32_t attempts_in_doubt = 0; ///< Requests that may have been proposed.
+    std::uint64_t due_ms = 0;            ///< This call's key in `timers_`.
+    std::uint32_t attempts_in_doubt = 0; ///< Number of attempts that may have taken effect.
     std::string target;                  ///< The node that should handle the request.
     std::string forwarder;               ///< The forwarding node; empty if sent directly.
-    /// Attempts that failed because a node's version lacks forwarding.
+    /// Number of attempts that failed because the forwarding node is too old to support forwarding.
     std::uint32_t outdated_forwarder_count = 0;
-    bool allows_follower = false; ///< The target needn't be the leader.
+    bool allows_follower = false; ///< True if the target needn't be the leader.
     std::string last_error;       ///< Why the last attempt was refused, if one was.
 
     bool was_sent_to(const std::string& address) const noexcept {
@@ -215,10 +217,11 @@ private:
   std::string leader_address_;
   forwarding_routes routes_;
   std::uint64_t direct_probe_attempt_ = 0; ///< The attempt that tests a direct connection, or 0.
-  std::string direct_probe_address_;       ///< The target of that attempt.
+  std::string direct_probe_address_;       ///< The node being probed directly.
   std::size_t next_node_index_ = 0;
   kv::session_id session_{};
-  pending_call session_request_;    ///< Its `attempt` is 0 unless a session is being opened.
+  /// The internal call that opens a session. Its `attempt_id` is 0 unless a request is in flight.
+  pending_call session_request_;
   std::set<call_id> stalled_calls_; ///< Calls whose target is slow and may no longer lead.
   pending_call leader_probe_;       ///< The leader probe, active while calls are stalled.
   std::uint64_t next_sequence_ = 1;

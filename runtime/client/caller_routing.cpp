@@ -9,8 +9,8 @@
 
 namespace quorate::client_side {
 
-/// Sends a local read to this process's node, or else to a random node. After a refusal, it goes to
-/// the leader like other calls.
+/// Returns the node that should handle the call. A local read goes to this process's node, or to a
+/// random node if there is none. Once refused, it goes to the leader like other calls.
 std::string caller::choose_target_node(pending_call& pending, std::uint64_t now_ms) {
   if (const auto& only = required_node_of(pending.request); !only.empty()) {
     pending.allows_follower = true;
@@ -72,8 +72,8 @@ void caller::on_direct_probe_reply(const reply_content& reply) {
     routes_.on_direct_reply(direct_probe_address_);
 }
 
-/// Updates the routes from a reply. Nodes send typed replies, so a plain error comes from a
-/// connection: either the client's or the forwarder's.
+/// Updates the forwarding routes from a reply. Nodes wrap their errors in typed replies, so a bare
+/// `error` means that the client's or the forwarder's connection failed.
 void caller::update_routes(pending_call& pending, const reply_content& reply,
                            std::uint64_t now_ms) {
   const auto* failed = std::get_if<error>(&reply);

@@ -21,7 +21,8 @@ namespace quorate::client_side {
 
 class forwarding_routes {
 public:
-  /// The most unreachable nodes that are tracked. An evicted node is tried directly again.
+  /// Maximum number of unreachable nodes to remember. A node that is dropped from the list is tried
+  /// directly again.
   static constexpr std::size_t unreachable_nodes_max = 64;
   /// Exponential backoff before a direct connection is retried.
   static constexpr std::uint64_t backoff_ms_min = 1'000;
@@ -43,8 +44,9 @@ public:
   /// Returns whether a direct probe of an unreachable node is due, and if so schedules the next
   /// one.
   bool start_probe_if_due(const std::string& to, std::uint64_t now_ms);
-  /// Returns whether a leader search should contact `to` directly: it needs no forwarder, or its
-  /// backoff has expired. The forwarder may not know the leader.
+  /// Returns whether the search for the leader should contact `to` directly, which is the case if
+  /// `to` needs no forwarder or its backoff has expired. Such retries matter because the forwarder
+  /// may not know the leader.
   bool should_try_directly(const std::string& to, std::uint64_t now_ms);
 
 private:

@@ -8,8 +8,9 @@ namespace quorate::client_side {
 
 namespace {
 
-/// The probe interval is the elapsed time divided by this number. A new leader is found within a
-/// fraction of the election's duration, and a slow leader causes few probes.
+/// The interval between leader probes is the duration of the stall divided by this number. A new
+/// leader is thus found soon after its election, while a leader that is merely slow causes few
+/// probes.
 constexpr std::uint64_t probe_interval_divisor = 8;
 
 } // namespace
@@ -28,8 +29,9 @@ void caller::probe_if_stalled(std::uint64_t now_ms) {
   probe_leader(now_ms);
 }
 
-/// Sends a linearizable read to the next other node. Only the leader serves it. A follower names
-/// the leader instead, but stops within an election timeout of losing contact.
+/// Looks for a new leader by sending a linearizable read to a node other than the stalled one. A
+/// leader serves the read. A follower replies with the leader's address, unless it hasn't heard
+/// from that leader for an election timeout.
 void caller::probe_leader(std::uint64_t now_ms) {
   clear_attempt(leader_probe_call_id, leader_probe_);
   leader_probe_.retry_at_ms = 0;

@@ -11,9 +11,10 @@ namespace quorate::client_side {
 
 namespace {
 
-/// The most hexadecimal digits of an id.
+/// Maximum number of hexadecimal digits in a lease id.
 constexpr std::size_t lease_id_hex_digits_max = 16;
-/// Keys that each query returns. More than two are needed only if names are nested: `a` and `a/b`.
+/// Page size of the predecessor query. Two keys would suffice, except that keys of a nested lock
+/// (`a/b` under `a`) must be skipped.
 constexpr std::uint64_t keys_per_query = 8;
 
 std::string to_hex_id(lease_id id) {
@@ -63,7 +64,8 @@ kv::txn lock_queue_entry::make_enqueue_txn(shared_bytes value) const {
   return out;
 }
 
-/// Lists entries from this one backwards. Until `created_` is known, this entry is the newest.
+/// Lists entries from newest to oldest, starting at this entry. While the creation revision is
+/// unknown, the query runs in the transaction that creates the key, so it needs no upper bound.
 kv::range_query lock_queue_entry::predecessor_query() const {
   kv::range_query out;
   out.keys = kv::prefix_range(prefix_);

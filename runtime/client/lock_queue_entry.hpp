@@ -17,7 +17,7 @@
 
 namespace quorate::client_side {
 
-/// The prefix of all keys of the queue.
+/// Returns the key prefix of the wait queue of the lock or election `name`.
 std::string lock_queue_prefix(std::string_view name);
 /// Returns whether a key under `prefix` is a direct entry: `a/b/1f` belongs to `a/b`, but not to
 /// `a`.
@@ -30,26 +30,27 @@ public:
   const std::string& key() const noexcept {
     return key_;
   }
-  /// The revision that created the key, which orders the queue. Zero: not known yet.
+  /// Returns the key's creation revision, which determines its position in the queue, or zero if it
+  /// isn't known yet.
   revision create_revision() const noexcept {
     return create_revision_;
   }
 
-  /// Creates the key. Idempotent.
+  /// Returns an idempotent transaction that creates this entry's key.
   kv::txn make_enqueue_txn(shared_bytes value) const;
-  /// Finds the entry before this one.
+  /// Returns the query that finds the preceding entry in the queue.
   kv::range_query predecessor_query() const;
 
-  /// The key is the oldest one: its owner holds the lock.
+  /// Outcome: this entry is the oldest in the queue, so it holds the lock.
   struct lock_grant {
     revision watch_from_revision{}; ///< The revision from which to watch this entry's key.
   };
-  /// Another entry is before this one.
+  /// Outcome: another entry is ahead in the queue, so the caller must wait for its deletion.
   struct predecessor {
     std::string key;                ///< Query again when this key is deleted.
     revision watch_from_revision{}; ///< The revision from which to watch `key`.
   };
-  /// Send `predecessor_query` now.
+  /// Outcome: the position isn't known yet, so the caller must send `predecessor_query`.
   struct query_again {};
   /// The entry's key was deleted, or its lease expired.
   struct entry_lost {};

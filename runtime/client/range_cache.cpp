@@ -25,7 +25,8 @@ std::vector<range_cache::change> range_cache::on_read_reply(result<kv::store_rep
   state_ = state::needs_read;
   auto* reply = found ? std::get_if<kv::range_reply>(&*found) : nullptr;
   if (reply == nullptr) {
-    partial_read_records_.clear(); // Perhaps that revision is compacted.
+    // Start over, because the pages' revision may have been compacted.
+    partial_read_records_.clear();
     failure_ = found ? make_error(errc::malformed) : found.error();
     return {};
   }
@@ -46,7 +47,7 @@ std::vector<range_cache::change> range_cache::on_read_reply(result<kv::store_rep
 
 std::vector<range_cache::change> range_cache::replace_records(std::vector<kv::record> fresh) {
   std::vector<change> out;
-  partial_events_.clear(); // The read includes the partially received write.
+  partial_events_.clear(); // The fresh records already include these events.
   auto before = std::exchange(records_, {});
   for (auto& record : fresh) {
     const auto old = before.find(record.key);

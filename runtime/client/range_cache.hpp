@@ -29,12 +29,13 @@ public:
     // nop
   }
 
-  /// Returns whether the owner should send the request from `next_read`.
+  /// Returns whether the cache's user should send the request from `next_read_request`.
   bool needs_read() const noexcept {
     return state_ == state::needs_read;
   }
   kv::store_request next_read_request();
-  /// Applies the reply to `next_read`, and returns the changes. An error restarts the read.
+  /// Applies the reply to `next_read_request`, and returns the changed keys. An error restarts the
+  /// read.
   std::vector<change> on_read_reply(result<kv::store_reply> found);
 
   /// Returns the generation of the watch that should be open, or 0 for none. The owner must replace
@@ -58,7 +59,7 @@ public:
   const error& failure() const noexcept {
     return failure_;
   }
-  /// Whether reading the keys again can't help.
+  /// Returns whether the cache has failed with an error that reading again can't fix.
   bool has_failed_permanently() const noexcept;
 
 private:
@@ -74,8 +75,8 @@ private:
   error failure_;
   std::map<std::string, kv::record> records_;
   std::vector<kv::record> partial_read_records_; ///< The records of an unfinished paged read.
-  revision read_revision_{};                     ///< The revision of `pages_`.
-  std::vector<kv::watch_event> partial_events_;  ///< The events of a partially received write.
+  revision read_revision_{}; ///< The store revision at which `partial_read_records_` were read.
+  std::vector<kv::watch_event> partial_events_; ///< The events of a partially received write.
 };
 
 /// Splits a batch into one batch per revision, for an owner that wants to see each write.

@@ -38,7 +38,7 @@ public:
 private:
   struct lease {
     std::uint64_t expires_ms = 0;
-    std::uint64_t due_ms = 0; ///< The lease's entry in `due_`.
+    std::uint64_t due_ms = 0; ///< This lease's key in `timers_`.
     bool is_renewing = false; ///< A keep-alive is in flight.
   };
 

@@ -10,12 +10,11 @@ namespace quorate::client_side {
 /// Returns the node's or the operation's error in a reply, or null.
 const error* find_reply_error(const reply_content& reply);
 
-/// Returns the outcome of a write that was applied or rejected by its session, and `none` for other
-/// replies.
+/// Returns the outcome code of a reply to a write, or `errc::none` for any other reply.
 errc write_outcome_of(const reply_content& reply);
 
-/// Returns whether the reply is for a retried transaction that wrote nothing, and whose read
-/// results the session no longer has.
+/// Returns whether this is the reply to a retried transaction that wrote nothing and whose read
+/// results were evicted from the session's reply cache.
 bool is_evicted_read_only_reply(const reply_content& reply);
 
 /// Converts a wire reply to the result for the user.

@@ -14,12 +14,14 @@ namespace {
 /// Attempt ids wrap around after this many attempts, long after any old message has arrived.
 constexpr std::uint64_t attempt_ids_per_watch = 4'096;
 
-/// Returns the backoff above which a watch stops trying random nodes and tries the leader.
+/// Returns the retry backoff at which a watch has failed often enough to try the leader instead of
+/// random nodes.
 std::uint64_t try_leader_after_backoff_ms(const watch_client_options& x) {
   return std::min(4 * x.backoff_ms_min, x.backoff_ms_max / 2);
 }
 
-/// Returns an id that is unique in the process, because all its watches share connections.
+/// Returns the id under which a node knows this attempt of the watch. The id is unique within the
+/// process, because all watches of a process share connections.
 kv::watch_id id_of_attempt(kv::watch_id watch, std::uint64_t attempt) {
   if (mutated(mutant::watch_attempts_share_an_id))
     attempt = 0;
@@ -121,11 +123,11 @@ void watch_client::remove(watch_map::iterator entry) {
 
 // -- node selection -------------------------------------------------------------------------------
 
-/// Tries the local node first, then random nodes to spread the load. Random choice rarely succeeds
-/// if few nodes are replicas, so after repeated failures uses the leader hint, or the node that
-/// last started a watch.
+/// Picks a node and opens the watch there. Tries the local node first, then random nodes to spread
+/// the load. If few nodes are replicas, a random pick rarely succeeds, so after repeated failures
+/// this uses the leader hint or the node that last accepted a watch.
 void watch_client::start_attempt(watch& watched, std::uint64_t now_ms) {
-  if (watched.buffered_batch) // Keep one batch at most for a slow user.
+  if (watched.buffered_batch) // Don't reconnect while a batch is buffered for a slow user.
     return set_timer(watched, now_ms + options_.backoff_ms_max);
   const bool again = watched.backoff_ms > options_.backoff_ms_min;
   const bool failed_repeatedly = watched.backoff_ms > try_leader_after_backoff_ms(options_);

@@ -26,20 +26,20 @@
 
 namespace quorate::client_side {
 
-/// The watch has started, and reports all changes since revision `from`.
+/// Reports that the watch has started and will deliver all changes from `start_revision` on.
 struct watch_started {
   revision start_revision{};
 };
 
-/// All changes before revision `next` have been reported.
+/// Reports that all changes before `next_revision` have been delivered.
 struct watch_progress {
   revision next_revision{};
 };
 
-/// The watch was interrupted because no node serves it, or has resumed.
+/// Reports that the watch was interrupted because no node serves it, or that it has resumed.
 struct watch_availability {
   bool is_available = false;
-  revision next_revision{}; ///< All earlier changes were reported. Zero if the watch never started.
+  revision next_revision{}; ///< The first unreported revision; zero if the watch never started.
 };
 
 /// A notification for a watch's user. An error is final; for `compacted`, `error::at` is the
@@ -66,13 +66,14 @@ public:
   /// the default timeout for starting.
   void start(kv::watch_begin request, bool progress, std::uint64_t now_ms,
              std::optional<std::uint64_t> deadline_ms = std::nullopt);
-  /// The user has processed the last batch, and is ready for the next.
+  /// Signals that the user has processed the last batch and is ready for the next.
   void acknowledge(kv::watch_id id);
   void cancel(kv::watch_id id);
-  /// Reports `watch_progress` once, as soon as all changes up to that revision were reported.
+  /// Requests one `watch_progress` notification, sent once all changes up to revision `reached`
+  /// have been reported.
   void request_progress(kv::watch_id id, revision reached);
 
-  // -- nodes and time: messages name watches by the ids in `effects::calls` -----------------------
+  // -- node events and timers; messages identify a watch by its attempt id ------------------------
 
   void on_node_message(const std::string& from, kv::watch_notification message,
                        std::uint64_t now_ms);
@@ -86,29 +87,33 @@ public:
   // -- effects ------------------------------------------------------------------------------------
 
   struct effects {
-    std::map<std::string, kv::watch_request_batch> requests_by_node; ///< By the node's address.
-    std::vector<std::pair<kv::watch_id, watch_notification>> notifications; ///< By the ids that
-                                                                            ///< users chose.
+    std::map<std::string, kv::watch_request_batch> requests_by_node; ///< Keyed by node address.
+    /// Notifications for users, each with the watch id that was passed to `start`.
+    std::vector<std::pair<kv::watch_id, watch_notification>> notifications;
   };
   effects take_effects();
 
 private:
   struct watch {
-    kv::watch_begin request; ///< `from` is the revision to resume at; zero if not known yet.
+    /// The request that opens the watch. Its `start_revision` is the revision to resume at, or zero
+    /// if that isn't known yet.
+    kv::watch_begin request;
     std::string node;        ///< The node of the current attempt, if any.
     kv::watch_id attempt_id; ///< The watch's id at that node.
     std::uint64_t attempt_count = 0;
     bool is_confirmed = false;    ///< The node has confirmed the attempt.
     bool node_awaits_ack = false; ///< The node awaits the acknowledgement of a batch.
-    bool start_reported = false;  ///< The user has got `watch_started`.
+    bool start_reported = false;  ///< True once `watch_started` was delivered.
     bool interrupted = false;     ///< The user has received `watch_availability{false}`.
     bool wants_progress = false;
     revision progress_target{};   ///< Report progress once this revision is reached.
     bool awaits_user_ack = false; ///< The user hasn't acknowledged its last batch.
-    /// Received from a new node while the user was busy.
+    /// A batch that arrived after a failover while the user was still processing the previous
+    /// batch.
     std::optional<kv::watch_batch> buffered_batch;
-    std::size_t partial_revision_events = 0; ///< Events of revision `request.from` already
-                                             ///< received.
+    /// Number of events already received for the partially delivered revision
+    /// `request.start_revision`.
+    std::size_t partial_revision_events = 0;
     std::size_t events_to_skip = 0; ///< Duplicate events that the current node will still send.
     std::uint64_t start_deadline_ms = 0; ///< The deadline for starting; zero once started.
     std::uint64_t due_ms = 0;

@@ -1,4 +1,4 @@
-// Tracks the auth changes in the log that a node has started with.
+// Tracks the auth changes that were already in the log when the node started.
 //
 // The commit index on disk may be older than an auth change that the node enforced before it
 // stopped. Until the node has applied those changes again, its state allows too much.
@@ -14,16 +14,18 @@ namespace quorate::driver {
 
 class auth_replay {
 public:
-  /// O(entries).
+  /// Scans the log entries for auth changes, in O(entries).
   explicit auth_replay(const std::vector<raft::entry>& entries);
 
-  /// Whether an unapplied entry may restrict access. `last` is the current end of the log, which a
-  /// new leader may have truncated.
+  /// Returns whether an auth change that may restrict access has yet to be replayed. `last` is the
+  /// current last log index; a new leader may have truncated the log since startup.
   bool has_unapplied_change(log_index applied, log_index last, bool auth_enabled) const noexcept;
 
 private:
   log_index last_auth_enable_index_{};
-  log_index last_change_index_{}; ///< Last change of users or roles. Tokens never restrict access.
+  /// Log index of the last change of users or roles. Token entries are ignored, because they never
+  /// restrict access.
+  log_index last_change_index_{};
 };
 
 } // namespace quorate::driver

@@ -14,7 +14,8 @@
 
 namespace quorate::driver {
 
-/// Thread safety: not thread-safe. Bounded: one row for each event and code.
+/// Thread safety: not thread-safe. Memory is bounded by one counter per lifecycle event and error
+/// code.
 class counters {
 public:
   void count(lifecycle_event transition);
@@ -44,10 +45,11 @@ private:
   base::latency_histogram sync_latencies_;
   std::uint64_t disk_stalls_ = 0; ///< Disk stalls that have started.
   std::uint64_t disk_stalls_ended_ = 0;
-  std::uint64_t heartbeats_sent_ = 0; ///< Join heartbeats, not Raft heartbeats.
+  /// Counts membership heartbeats (`join_request`), not Raft heartbeats.
+  std::uint64_t heartbeats_sent_ = 0;
   std::uint64_t registrations_sent_ = 0;
   std::uint64_t member_lists_sent_ = 0;
-  std::uint64_t messages_sent_ = 0; ///< Messages of all types.
+  std::uint64_t messages_sent_ = 0; ///< Counts sent messages of all types.
 };
 
 } // namespace quorate::driver

@@ -23,8 +23,8 @@ public:
   }
   void set_local_space(disk_room space, std::uint64_t now_ms) noexcept;
 
-  /// Records the free space that a peer reported. Low space is ignored unless the peer is in
-  /// `active`.
+  /// Records the free space that a peer reported. A report of low space is ignored unless the peer
+  /// belongs to the `active` Raft configuration.
   void set_peer_space(const raft::configuration& active, const raft::replica& from,
                       disk_room space);
   /// Discards the reports of replicas that are not in `active`.
@@ -53,17 +53,19 @@ public:
   bool is_leader_transfer_due(std::uint64_t now_ms) const noexcept {
     return local_space_ != disk_room::enough && now_ms >= next_leader_transfer_ms_;
   }
-  /// Schedules the next attempt in two election timeouts. The delay doubles with each attempt that
-  /// found a successor, because a transfer blocks membership changes for an election timeout.
+  /// Schedules the next attempt to transfer leadership, two election timeouts from now. The delay
+  /// doubles with each attempt that found a successor, because a transfer blocks membership changes
+  /// for an election timeout.
   void record_leader_transfer_attempt(bool found_successor, std::uint64_t now_ms,
                                       std::uint64_t election_timeout_ms) noexcept;
 
 private:
   disk_room local_space_ = disk_room::enough;
   std::map<node_id, raft::replica> peers_low_on_space_; ///< Peers that are low on space.
-  std::uint64_t next_leader_transfer_ms_ = 0;           ///< When the next attempt is due.
-  std::uint32_t leader_transfer_attempts_ = 0; ///< Attempts that found a successor, since the space
-                                               ///< changed.
+  std::uint64_t next_leader_transfer_ms_ = 0; ///< When the next leadership transfer attempt is due.
+  /// Number of leadership transfers started since `local_space_` was last set. Determines the
+  /// backoff.
+  std::uint32_t leader_transfer_attempts_ = 0;
 };
 
 } // namespace quorate::driver

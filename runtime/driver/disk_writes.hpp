@@ -11,8 +11,8 @@
 
 namespace quorate::driver {
 
-/// The Raft core and the driver number their writes from one sequence, which restarts with the
-/// node.
+/// Writes of the Raft core and of the driver share one series of sequence numbers, which starts
+/// over when the node restarts.
 ///
 /// Thread safety: not thread-safe. Complexity: O(1).
 class disk_writes {
@@ -21,7 +21,7 @@ public:
   storage::write_sequence allocate_sequence() noexcept {
     return last_submitted_ = storage::write_sequence{last_submitted_.value + 1};
   }
-  /// Records a write that the Raft core has numbered.
+  /// Records a write whose sequence number the Raft core has allocated.
   void record_submitted(storage::write_sequence sequence) {
     QUORATE_CHECK(sequence > last_submitted_, "sequence", sequence.value);
     last_submitted_ = sequence;

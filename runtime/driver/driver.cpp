@@ -41,7 +41,8 @@ result<void> validate_options(const options& settings) {
   return {};
 }
 
-/// Returns the name of the storage's cluster, from the snapshot or else from the first log entry.
+/// Returns the cluster name recorded on disk. The name is read from the snapshot if there is one,
+/// otherwise from the first log entry.
 std::string stored_cluster_name(const machine::machine& state,
                                 const std::vector<raft::entry>& entries) {
   if (state.nodes().version())
@@ -139,7 +140,8 @@ void driver::restore_from_disk(storage::recovered disk) {
   halt_if_disk_lost_or_build_old();
 }
 
-/// Halts the node if the applied nodes config marks its storage as lost, or requires a newer build.
+/// Halts the node if the applied nodes config marks this node's storage as lost, or if the
+/// cluster's feature level is too high for this build.
 void driver::halt_if_disk_lost_or_build_old() {
   const auto& nodes = node_.replica->state.nodes();
   const auto* row = nodes.find(node_.marker.id);
@@ -290,9 +292,9 @@ std::uint64_t driver::next_tick_due_ms() const noexcept {
   return std::max<std::uint64_t>(std::min({due_ms, node_.bootstrapper.next_tick_ms(), disk_ms}), 1);
 }
 
-/// A node that only waits for its disk needs ticks just to detect a stall, so it requests few. When
-/// ten thousand nodes start together, most wait for their disks, and regular ticks would use all
-/// the CPU.
+/// Returns whether the node has nothing to do but wait for a disk write. Such a node needs ticks
+/// only to detect a disk stall, so it is ticked rarely. When ten thousand nodes start together,
+/// most wait for their disks, and regular ticks would use all the CPU.
 bool driver::is_only_waiting_for_disk() const noexcept {
   return is_waiting_for_disk() && !shutdown_ && !(is_online() && node_.replica != nullptr);
 }
@@ -319,7 +321,8 @@ bool driver::is_online() const noexcept {
   return known && is_active() && !has_announced_shutdown();
 }
 
-/// A halted or departed node sends nothing, even for its controller.
+/// A node that has halted or announced its shutdown sends nothing, not even the controller's
+/// replies.
 void driver::send(const std::string& to, node_message message) {
   if (is_active() && !has_announced_shutdown())
     outbox_.send(to, std::move(message));
@@ -349,10 +352,11 @@ bool driver::validate_message_sender(const node_mail& incoming) {
   return false;
 }
 
-/// Halts if a peer knows another process of this storage with the same or a higher boot counter,
-/// which proves that the disk was cloned or rolled back. A lower counter proves nothing: a message
-/// of this node's previous process may be late. So a clone that started later is only refused, and
-/// counts the refusals, while the original runs.
+/// Handles a peer's report that another process uses this node's storage. If that process has the
+/// same or a higher boot counter, the disk was cloned or rolled back, and this node halts. A lower
+/// counter may stem from a delayed message of this node's previous process, so the report is only
+/// counted. A clone that started later therefore keeps running, but peers refuse it while the
+/// original runs.
 void driver::on(const std::string&, storage_in_use& m) {
   if (m.storage != node_.marker.storage || !(m.to == boot_number_) || m.other == boot_number_
       || mutated(mutant::copies_go_on))

@@ -63,9 +63,10 @@ public:
   // -- events -------------------------------------------------------------------------------------
 
   /// Advances the node's monotonic clock. Call it every `options::tick_ms` while the node has a
-  /// log, otherwise no later than `next_due_ms`.
+  /// log, otherwise no later than `next_tick_due_ms`.
   void tick(std::uint64_t now_ms);
-  /// Unix time, for the due times of jobs and schedules. Set it before each tick. It may jump.
+  /// Sets the Unix time, which determines when jobs and schedules are due. Call this before each
+  /// tick. The time need not be monotonic.
   void set_wall_clock(std::uint64_t wall_ms) noexcept {
     node_.wall_ms = wall_ms;
   }
@@ -73,7 +74,7 @@ public:
   void on_persisted(const storage::persisted& done);
   void on_chunk_read(kv::chunk_read_result found);
   /// Sets whether this node has clients that expect minutes of history, such as etcd clients. While
-  /// any member does, all members keep history on disk after it is evicted from memory.
+  /// any member has such clients, all members archive their history on disk.
   void set_archive_wanted(bool wanted) noexcept {
     archive_.set_wanted(wanted);
   }
@@ -102,7 +103,8 @@ public:
   void request(request_token token, kv::store_request content, const principal& caller = {});
   void request(request_token token, membership::reconfigure_request content,
                const principal& caller = {});
-  /// The leader's controller replies to the query; other nodes reply with a leader hint.
+  /// Handles an operator's query. On the leader, the membership controller replies; other nodes
+  /// reply with a leader hint.
   void request(request_token token, ops::question question);
   /// Transfers leadership. The old leader replies with a hint to the new leader, which replies to
   /// the retried request with success. Fails with `no_successor` after an election timeout.
@@ -114,9 +116,10 @@ public:
   /// `limits::join_waiters_max` requests may wait.
   void request(request_token token, ops::joined_request content);
 
-  /// Returns why this node won't forward a request to the address `to`, or `none`. It forwards only
-  /// to known nodes of its cluster. A node without a log knows only the members, so it accepts any
-  /// address from a node or an operator. O(nodes).
+  /// Returns an error if this node must not forward a request to the given address, otherwise
+  /// `none`. Requests are forwarded only to known nodes of the cluster. A node without a log knows
+  /// only the members, so it allows any address if the requester is a node or an operator.
+  /// O(nodes).
   error check_forwarding_target(const std::string& to, wire::peer_role role) const;
 
   // -- watches ------------------------------------------------------------------------------------
@@ -155,7 +158,7 @@ public:
   std::vector<faulty_procedure> faulty_procedures() const {
     return procedures_.catalog().faulty_procedures();
   }
-  /// Both return null if the node has no log.
+  /// `raft_core` and `state_machine` return null if the node has no log.
   const raft::core* raft_core() const noexcept;
   const machine::machine* state_machine() const noexcept;
   const membership::view& cluster_view() const noexcept {
@@ -178,8 +181,8 @@ public:
   const membership::bootstrapper& group_bootstrap() const noexcept {
     return node_.bootstrapper;
   }
-  /// Returns how many initial nodes, including this one, bootstrapped the cluster since this node
-  /// started; 0 if the cluster already existed.
+  /// Returns the number of initial nodes, including this one, that bootstrapped the cluster
+  /// together. Returns 0 if this process took no part in such a bootstrap.
   std::size_t bootstrap_node_count() const noexcept {
     return bootstrap_node_count_;
   }
@@ -189,17 +192,19 @@ public:
   boot_number boot() const noexcept {
     return boot_number_;
   }
-  /// Returns why the node halted, or `none`. A reason that retires the storage is reported only
-  /// once it is durable, so a restart can't clear it.
+  /// Returns why the node halted, or `none`. A reason that makes the storage permanently unusable
+  /// is reported only after it is persisted, so that a restart can't clear it.
   const error& halt_reason() const noexcept;
-  /// Describes the last cluster with the same name that the node met since its start, or `none`.
+  /// Returns a warning if this node has detected, since it started, a different cluster with the
+  /// same name as its own. Otherwise returns `none`.
   const error& duplicate_cluster_warning() const noexcept {
     return duplicate_cluster_warning_;
   }
   /// Returns whether the node sends and receives messages: its id and boot number are durable, and
   /// it has neither halted nor sent its shutdown notice.
   bool is_online() const noexcept;
-  /// Returns false as soon as the node has halted, even before the reason is durable.
+  /// Returns true until the node halts. Unlike `halt_reason`, this doesn't wait for the reason to
+  /// be persisted.
   bool is_active() const noexcept {
     return halt_reason_.code == errc::none;
   }
@@ -224,7 +229,8 @@ public:
   }
   /// Returns whether the shutdown is complete, so that the process may exit.
   bool stopped() const noexcept;
-  /// Returns whether the node's id is durable and the node has seen its row in the nodes config.
+  /// Returns whether the node's id is durable and the node has seen itself listed in the cluster's
+  /// nodes config.
   bool has_joined() const noexcept;
 
 private:
@@ -340,20 +346,26 @@ private:
   // -- storage and persistent state ---------------------------------------------------------------
   disk_writes disk_;
   boot_number boot_number_;
-  storage::write_sequence identity_write_sequence_{}; ///< Must be durable before the node sends.
-  storage::hard_state saved_hard_state_;              ///< Term and vote, while there is no log.
-  std::uint64_t saved_read_request_count_ = 0; ///< The core's read counter, while there is no log.
+  /// The write that stores the node's identity. The node sends no message until this write is
+  /// durable.
+  storage::write_sequence identity_write_sequence_{};
+  /// Preserves the Raft term and vote while the node has no log.
+  storage::hard_state saved_hard_state_;
+  /// Preserves the Raft core's count of read requests while the node has no log.
+  std::uint64_t saved_read_request_count_ = 0;
   storage::write_sequence log_drop_write_sequence_{}; ///< The last write that dropped the log.
   error halt_reason_;
   bool halt_reason_unwritten_ = false;                   ///< The halt reason has yet to be written.
   storage::write_sequence halt_reason_write_sequence_{}; ///< The write that stores the halt reason.
 
   // -- other nodes and clusters -------------------------------------------------------------------
-  std::string foreign_peer_address_; ///< The last peer that replied `foreign_cluster`.
-  error duplicate_cluster_warning_;  ///< The last cluster with the same name that the node met.
+  /// Address of the last peer that refused this node with `foreign_cluster`.
+  std::string foreign_peer_address_;
+  /// Describes the last detected cluster that has the same name as this node's cluster.
+  error duplicate_cluster_warning_;
   std::uint64_t last_seed_probe_ms_;
-  std::deque<std::string> unregistered_addresses_; ///< Nodes that tried to register without a
-                                                   ///< leader.
+  /// Addresses of nodes that tried to register while no leader was known.
+  std::deque<std::string> unregistered_addresses_;
 
   // -- lifecycle ----------------------------------------------------------------------------------
   storage::write_sequence bootstrap_write_sequence_{}; ///< The pending bootstrap write.

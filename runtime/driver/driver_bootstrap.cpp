@@ -10,8 +10,8 @@ namespace quorate::driver {
 
 namespace {
 
-/// The proposer of the first entry campaigns within this many ticks. The other initial nodes
-/// campaign only if it isn't elected.
+/// The node that proposed the first log entry starts an election within this many ticks. The other
+/// initial nodes campaign only if the proposer isn't elected.
 constexpr std::uint64_t proposer_campaign_ticks = 2;
 
 } // namespace

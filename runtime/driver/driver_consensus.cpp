@@ -58,14 +58,16 @@ void driver::start_replica(raft::boot_state from, machine::machine state) {
 void driver::on(const std::string& from, raft::envelope& m) {
   if (!node_.marker.id || m.cluster != node_.marker.cluster || m.to != node_.self()) {
     outbox_.stats().count_message_dropped();
-    if (base::is_recovered_from(node_.marker.cluster, m.cluster)) // The sender may know no other
-                                                                  // node.
+    // The sender belongs to the old cluster that a forced recovery replaced. Tell the sender, which
+    // may have no other way to find out.
+    if (base::is_recovered_from(node_.marker.cluster, m.cluster))
       send(from, discover_reply{node_.marker.cluster, node_.settings.cluster_name});
     return;
   }
   if (node_.replica == nullptr) {
-    // A leader has admitted this node, so its log starts here. Ignore messages from configurations
-    // up to the last dismissal, and wait until a pending drop of the log is durable.
+    // A leader has admitted this node, so create its log. Ignore messages whose config version is
+    // not newer than the one at which the node last dropped its log, and wait until that drop is
+    // durable.
     if (!is_leader_message(m.content) || m.config <= node_.floor.version
         || !disk_.is_durable(log_drop_write_sequence_)
         || (node_.settings.versions.kind == node_kind::worker && !mutated(mutant::worker_admitted)))
@@ -118,7 +120,8 @@ bool driver::is_waiting_for_disk() const noexcept {
   return !disk_.all_durable() && !has_halted;
 }
 
-/// Counts disk stalls for the node's status. The Raft core handles their effect on consensus.
+/// Detects disk stalls and counts them for the node's status. The Raft core reacts to stalls on its
+/// own.
 void driver::check_disk_stall() {
   const auto timeout_ms = raft::disk_stuck_election_timeouts * node_.election_timeout_ms();
   if (disk_.update_stall_state(is_waiting_for_disk(), node_.awake_ms, timeout_ms))
@@ -276,8 +279,9 @@ void driver::on_config_changed(const machine::config_changed& change) {
       node_.replica->peer_addresses.erase(id); // The updated row has the newer address.
   for (const auto& m : change.node_moves) {
     if (m.id == node_.marker.id && m.from != m.to)
-      node_.outsider.leader_discovery().request_now(node_.now_ms); // A demoted node asks whether to
-                                                                   // drop its log.
+      // This node's role changed. Contact the leader now to learn whether the log should be
+      // dropped.
+      node_.outsider.leader_discovery().request_now(node_.now_ms);
     if (m.to == membership::position::removed && node_.leadership)
       node_.leadership->remove_node(m.id);
   }
@@ -285,11 +289,12 @@ void driver::on_config_changed(const machine::config_changed& change) {
 
 // -- dropping the log -----------------------------------------------------------------------------
 
-/// Returns whether a leader may have re-admitted this node after the reply was read, and so relies
-/// on its log. Since the node's start, leader messages would show that: a later config in the same
-/// term, or a later term. Before the start, it would have left a later config in the log, in the
-/// reply's term or a later one. A later config from an *earlier* term can never commit, because the
-/// replying leader has applied an entry of its own term.
+/// Returns whether a leader may have re-admitted this node after `confirmed` was produced. If so,
+/// the leader relies on the node's log, which must not be dropped. A re-admission since the node
+/// started shows in leader messages, as a newer config in the same term or as a newer term. A
+/// re-admission before the start shows as a newer config in the log, written in the reply's term or
+/// later. A newer config from an *earlier* term can never commit, because the replying leader has
+/// applied an entry of its own term.
 bool driver::may_have_been_readmitted(const membership::join_reply& confirmed) const {
   const auto& core = node_.replica->core;
   const auto version = confirmed.current.version;
@@ -305,8 +310,8 @@ bool driver::may_have_been_readmitted(const membership::join_reply& confirmed) c
          && core.current_status().last_log_position.entry_term >= confirmed.leader_term;
 }
 
-/// Drops the log after a quorum-confirmed reply, requested since the node's start, has shown that
-/// the node is no longer a replica.
+/// Drops the log because the node is no longer a replica. `confirmed` is the proof: a
+/// quorum-confirmed reply to a request that this process sent.
 void driver::drop_log(const membership::join_reply& confirmed) {
   QUORATE_CHECK(confirmed.confirmed && node_.replica != nullptr);
   if (may_have_been_readmitted(confirmed))

@@ -1,4 +1,5 @@
-// Halts a node. A halted node sends nothing, and persists the reason if it concerns the storage.
+// Halts a node after a fatal error. A halted node sends nothing. If the error makes the storage
+// permanently unusable, the node records the error on disk.
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/base/retirement.hpp"
@@ -16,8 +17,8 @@ void driver::halt(error reason) {
   reply_to_join_waiters();
 }
 
-/// Halts for a reason that concerns the storage and so survives a restart. The reason is persisted:
-/// otherwise the restarted node would vote and acknowledge with a disk that lacks promised data.
+/// Halts the node because its storage must never be used again. The reason is persisted; otherwise
+/// the node could restart and vote with a disk that lacks acknowledged data.
 void driver::halt_permanently(error reason) {
   if (!is_active())
     return;
@@ -25,8 +26,8 @@ void driver::halt_permanently(error reason) {
   halt(std::move(reason));
 }
 
-/// Must run after the Raft core's writes were collected, because they already have sequence
-/// numbers.
+/// Persists a permanent halt reason. Must run after the Raft core's writes were collected, because
+/// those writes already have the next sequence numbers.
 void driver::write_halt_reason() {
   if (!std::exchange(halt_reason_unwritten_, false))
     return;
@@ -37,7 +38,7 @@ void driver::write_halt_reason() {
   outbox_.pending().writes.push_back(std::move(batch));
 }
 
-/// Also returns true if there is no halt reason to persist.
+/// Returns true if the halt reason is on disk, or if there is no reason to persist.
 bool driver::halt_reason_is_durable() const noexcept {
   return !halt_reason_unwritten_ && disk_.is_durable(halt_reason_write_sequence_);
 }

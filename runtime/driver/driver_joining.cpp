@@ -26,7 +26,7 @@ constexpr std::uint64_t leaderless_timeouts_max = 3;
 /// How often a leader probes the seeds that are not in its cluster.
 constexpr std::uint64_t seed_probe_interval_ms = 10'000;
 
-/// The end of the error message for a node whose cluster was recovered without it.
+/// The end of the error message for a node that was left out of its cluster's forced recovery.
 constexpr const char* obsolete_storage_advice =
   " was recovered from another disk. This storage is obsolete: start the node with an empty "
   "directory to rejoin (docs/recovery.md).";
@@ -121,7 +121,8 @@ void driver::contact_leader() {
   if (in_consensus || solo_bootstrap_ || restored_cluster_
       || node_.bootstrapper.has_undecided_entry())
     return;
-  // New labels go straight to the leader, without the backoff that is left from the bootstrap.
+  // Send changed node labels to the leader right away, skipping any backoff left over from the
+  // bootstrap.
   if (is_own_node_record_outdated() && !has_lost_leader_contact()
       && membership::updated_labels(node_.replica->state.nodes(), local_node_info()))
     if (const auto leader = node_.replica->core.current_status().leader)
@@ -150,8 +151,9 @@ bool driver::has_lost_leader_contact() const {
          > leaderless_timeouts_max * node_.election_timeout_ms();
 }
 
-/// Returns whether the node's row has an outdated address, version or label. The node sends
-/// heartbeats until the row is updated; a leader notifies its controller directly.
+/// Returns whether this node's record in the nodes config has an outdated address, version or
+/// label. If so, the node sends heartbeats until the leader updates the record. Always false on the
+/// leader, which notifies its controller directly.
 bool driver::is_own_node_record_outdated() const {
   if (node_.replica == nullptr
       || node_.replica->core.current_status().role == raft::role_kind::leader)
@@ -167,8 +169,9 @@ membership::node_news driver::local_node_info() const {
           node_.settings.zone,    node_.settings.client_url};
 }
 
-/// An endpoint opens after its node starts, and closes before it stops. Neither gap clears the
-/// recorded URL, which monitors need most while the member is down.
+/// The etcd endpoint opens after the node starts and closes before the node stops. The empty URL
+/// during those periods must not clear the recorded URL, which monitoring tools need most while the
+/// member is down.
 void driver::set_client_url(std::string url) {
   constexpr std::uint64_t startup_grace_ms = 10'000;
   if (!url.empty() || (!node_.settings.client_url && node_.awake_ms >= startup_grace_ms))
@@ -203,7 +206,8 @@ void driver::on(const std::string& from, membership::register_reply& m) {
     return node_.outsider.leader_discovery().abandon_target();
   }
   if (m.storage != node_.marker.storage)
-    return; // The id belongs to a previous disk; using it would retire this storage.
+    // The id was issued for a previous disk. Using it would get this storage rejected permanently.
+    return;
   if (node_.marker.cluster && m.cluster != node_.marker.cluster)
     return node_.outsider.leader_discovery().abandon_target(); // A node registers again only with
                                                                // its own cluster.
@@ -213,13 +217,14 @@ void driver::on(const std::string& from, membership::register_reply& m) {
   node_.bootstrapper.on_joined_cluster(m.cluster);
   node_.outsider.clear_local_node_record();
   write_identity();
-  node_.outsider.leader_discovery().request_now(node_.now_ms); // Sent once the identity is durable.
+  // The first heartbeat is sent once the new identity is durable.
+  node_.outsider.leader_discovery().request_now(node_.now_ms);
 }
 
 void driver::on(const std::string& from, membership::join_reply& m) {
   if (m.to != node_.marker.id)
     return;
-  // A leader also sends this hint unsolicited; see `send_hints_to_silent_outsiders`.
+  // A leader also sends this hint unsolicited; see `announce_leader_to_outsiders`.
   if (m.refusal.code == errc::not_leader)
     return node_.outsider.leader_discovery().on_leader_hint(m.refusal.leader_address, node_.now_ms);
   if (!(m.boot == boot_number_))
@@ -228,7 +233,8 @@ void driver::on(const std::string& from, membership::join_reply& m) {
   case errc::no_leader:
   case errc::unprovisioned:
     return node_.outsider.leader_discovery().on_leader_unknown(node_.now_ms);
-  case errc::foreign_cluster: // The peer's fingerprint decides whether this node must halt.
+  // Ask for the peer's cluster fingerprint, which determines whether this node must halt.
+  case errc::foreign_cluster:
     foreign_peer_address_ = from;
     return send(from, discover_request{});
   case errc::storage_id_differs: // A node id is bound to one storage permanently.
@@ -260,13 +266,14 @@ void driver::register_again() {
   node_.marker.id = node_id{};
   node_.outsider.clear_local_node_record();
   write_identity();
-  node_.outsider.leader_discovery().request_now(node_.now_ms); // Sent once the identity is durable.
+  // The registration is sent once the new identity is durable.
+  node_.outsider.leader_discovery().request_now(node_.now_ms);
 }
 
-/// Handles the identity of another cluster. Either this node requested it after a `foreign_cluster`
-/// refusal, or the other cluster sent it because it was recovered from this node's cluster. Only
-/// the second case halts a node with a log, and only if the node has lost its leader. The cluster
-/// from which the node's own cluster was recovered never halts it.
+/// Handles a discovery reply from another cluster. The reply arrives either because this node
+/// requested it, or because the other cluster replaced this node's cluster in a forced recovery. A
+/// node with a log halts only after such a recovery, and only if it has lost its leader. A reply
+/// from the cluster that this node's cluster replaced never causes a halt.
 void driver::on_reply_from_other_cluster(const std::string& from, const discover_reply& other) {
   const bool refused = !foreign_peer_address_.empty() && from == foreign_peer_address_;
   if (refused)
@@ -295,8 +302,8 @@ void driver::on_reply_from_other_cluster(const std::string& from, const discover
                                                                node_.marker.cluster, other.cluster);
 }
 
-/// Detects a split bootstrap: two clusters that list each other as seeds would otherwise never
-/// exchange a message.
+/// Probes the seeds that are not in this cluster, to detect that they have bootstrapped a separate
+/// cluster. The two clusters would otherwise never exchange a message.
 void driver::probe_for_other_clusters() {
   if (node_.now_ms < last_seed_probe_ms_ + seed_probe_interval_ms)
     return;

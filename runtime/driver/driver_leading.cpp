@@ -18,9 +18,11 @@ namespace quorate::driver {
 
 namespace {
 
-/// Heartbeats that an outsider may miss before the leader sends it a hint.
+/// After a node without a log misses this many heartbeats, the leader sends its own address to that
+/// node.
 constexpr std::uint64_t outsider_missed_heartbeats_max = 3;
-/// Maximum number of unregistered nodes to remember. Any others retry after their backoff.
+/// Maximum number of remembered nodes that tried to register while there was no leader. Nodes
+/// beyond the limit retry after their backoff.
 constexpr std::size_t unregistered_addresses_max = 16;
 
 /// Returns a `not_leader` error that points to the given leader.
@@ -81,7 +83,8 @@ void driver::update_leadership() {
 void driver::establish_leadership() {
   announce_leader_to_unregistered();
   archive_.on_leadership_established();
-  // The timestamps of all earlier leaders are applied only now.
+  // Restart the clock that timestamps log entries. This must wait until now, when the entries of
+  // all earlier leaders have been applied.
   node_.leadership->establish(node_.log_time_ms(), node_.now_ms);
   leases_.on_leadership_established(last_led_ms_);
   auto table = std::make_shared<const membership::nodes_table>(
@@ -110,7 +113,8 @@ void driver::leave_joint_config() {
   const bool settled = now.joint && now.active_config == node_.replica->state.nodes().version();
   if ((!settled && !mutated(mutant::second_change_in_flight)) || now.is_transferring_leadership)
     return;
-  // The proposal fails only while leadership is lost or transferred. The next report retries it.
+  // The proposal fails only while leadership is being lost or transferred. `report_to_controller`
+  // retries it.
   static_cast<void>(
     propose_membership_change(membership::make_leave_joint_delta(node_.replica->state.nodes())));
 }
@@ -220,7 +224,8 @@ void driver::on(const std::string& from, membership::join_request& m) {
     if (membership::is_row_outdated(nodes, *row, reported))
       outbox_.pending().controller_inputs.push_back(reported);
     // A node that still has a log must not be re-admitted: it would drop the log later, including
-    // entries that the leader relies on (docs/adr/0003). So report it as not knowing its row yet.
+    // entries that the leader relies on (docs/adr/0003). Reporting config version 0 for the node
+    // keeps the controller from admitting it.
     const auto known = m.has_log ? config_version{} : m.known;
     node_.leadership->record_outsider_heartbeat({m.from.id, known, m.wants_join, every_ms},
                                                 node_.now_ms);
@@ -259,9 +264,9 @@ void driver::confirm_join(const membership_check& confirmation) {
   send(confirmation.reply_to, std::move(reply));
 }
 
-/// A node without a log contacts only its seeds and the members of its last view, and all of those
-/// may have left the cluster. So the leader sends a hint to the node's recorded address. A hint
-/// needs no reply, and is harmless if it is late or misdelivered.
+/// Sends the leader's address to nodes without a log whose heartbeats have stopped. Such a node
+/// contacts only its seeds and the members that it last knew, all of which may have left the
+/// cluster. The hint needs no reply, and is harmless if it is late or misdelivered.
 void driver::announce_leader_to_outsiders() {
   const auto every_ms = node_.heartbeat_ms();
   if (!node_.leadership->start_leader_hint_round_if_due(node_.now_ms, every_ms))
@@ -277,7 +282,7 @@ void driver::announce_leader_to_outsiders() {
 }
 
 /// Remembers a node that tried to register while there was no leader. If this node becomes the
-/// leader, it sends a hint that saves the other node its backoff.
+/// leader, it notifies that node, which can then register without waiting for its backoff.
 void driver::remember_unregistered_node(const std::string& address) {
   if (std::find(unregistered_addresses_.begin(), unregistered_addresses_.end(), address)
       != unregistered_addresses_.end())
@@ -287,7 +292,7 @@ void driver::remember_unregistered_node(const std::string& address) {
   unregistered_addresses_.push_back(address);
 }
 
-/// Tells the remembered unregistered nodes that this node is now the leader.
+/// Announces this node as the leader to the nodes that tried to register while there was no leader.
 void driver::announce_leader_to_unregistered() {
   membership::register_reply hint;
   hint.refusal = make_leader_hint(node_.marker.id, node_.settings.address);

@@ -12,7 +12,8 @@ namespace quorate::driver {
 
 namespace {
 
-/// Election timeouts that a shutdown waits for the disk. Exiting afterwards is as safe as a crash.
+/// Maximum number of election timeouts for which a shutdown waits for pending disk writes. Exiting
+/// without them is safe, because it is equivalent to a crash.
 constexpr std::uint64_t flush_wait_election_timeouts = 2;
 
 } // namespace
@@ -54,7 +55,8 @@ void driver::request(request_token token, ops::transfer_request wanted, const pr
     return refuse(make_error(errc::transfer_in_progress));
   if (auto begun = node_.replica->core.transfer_leadership(*target); !begun)
     return refuse(begun.error().code == errc::unknown_node
-                    ? make_error(errc::transition_in_flight) // Not a voter in both joint halves.
+                    // The target is not a voter in both halves of the joint configuration.
+                    ? make_error(errc::transition_in_flight)
                     : begun.error());
   node_.replica->leader_transfer = pending_leader_transfer{token, *target};
 }
@@ -133,8 +135,9 @@ void driver::advance_shutdown() {
   announce_shutdown();
 }
 
-/// Transfers leadership, and returns whether the shutdown must keep waiting. A former leader stays
-/// until the successor's first message, because its vote and acknowledgements may be needed.
+/// Transfers leadership, and returns whether the shutdown must keep waiting. A former leader keeps
+/// running until it hears from the new leader, because the election may need the former leader's
+/// vote.
 bool driver::advance_shutdown_handover() {
   if (node_.replica == nullptr || mutated(mutant::leader_stops_at_once))
     return false;

@@ -29,7 +29,7 @@ struct reply {
   request_token token{};
   reply_body body;
   /// For a read served under the leader's read lease: when the lease expires, by this node's clock.
-  /// The host must call `expire` before delivery. Zero for all other replies.
+  /// The host must call `fail_if_read_lease_expired` before delivery. Zero for all other replies.
   std::uint64_t read_lease_expiry_ms = 0;
 };
 

@@ -15,17 +15,20 @@ namespace quorate::driver {
 class leader_callbacks {
 public:
   struct callback {
-    quorate::term elected_term{}; ///< None for a "deposed" callback.
+    /// The term in which the node was elected, or zero if the callback reports the loss of
+    /// leadership.
+    quorate::term elected_term{};
   };
 
-  /// Sets the term in which the node leads; none if it doesn't lead or is stopping.
+  /// Sets the term in which this node is the leader. Pass zero if the node doesn't lead or is
+  /// stopping.
   void set_leadership(quorate::term leads_in) noexcept {
     current_term_ = leads_in > deposed_term_ && leads_in >= notified_elected_term_
                       ? leads_in
                       : quorate::term{};
   }
 
-  /// Returns the next callback, if one is due. Run it before calling `next` again.
+  /// Returns the next callback, if one is due. Run it before calling `take_next_callback` again.
   std::optional<callback> take_next_callback() noexcept {
     if (notified_elected_term_ == current_term_)
       return std::nullopt;

@@ -23,7 +23,8 @@ struct leader_contact {
   quorate::term leader_term{};
   config_version highest_config_version{}; ///< The highest config version seen in `leader_term`.
   std::uint64_t received_ms = 0;
-  bool cluster_has_watchers = false; ///< The leader retains history for a watcher on some node.
+  /// True if the leader reported that a client watches the store on some node.
+  bool cluster_has_watchers = false;
 };
 
 } // namespace quorate::driver

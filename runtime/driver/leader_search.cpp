@@ -9,10 +9,11 @@ namespace quorate::driver {
 
 namespace {
 
-/// Unanswered requests before another address is tried. This tolerates one lost message.
+/// Number of unanswered requests after which the node tries another address. This tolerates one
+/// lost message.
 constexpr std::uint32_t unanswered_requests_max = 2;
 
-/// Number of heartbeat intervals for which a reply shows that there is a leader.
+/// Number of heartbeat intervals after a leader's reply during which that leader is presumed alive.
 constexpr std::uint64_t leader_liveness_heartbeats = 3;
 
 } // namespace
@@ -54,7 +55,9 @@ void leader_search::on_leader_hint(const std::string& leader_address, std::uint6
   if (leader_address.empty() || leader_address == options_.address)
     return on_leader_unknown(now_ms);
   if (leader_address == presumed_leader_)
-    return; // Already contacted; that node may not know yet that it leads, so keep the schedule.
+    // The hinted node is already the target but may not know yet that it leads, so don't retry
+    // early.
+    return;
   presumed_leader_ = leader_address;
   unanswered_requests_ = 0;
   leaderless_replies_ = 0;

@@ -20,9 +20,10 @@ class leader_search {
 public:
   leader_search(const options& settings, base::random rng);
 
-  /// Returns the target address if a request is due. Schedules the next request after the backoff
-  /// (while unregistered) or the node's heartbeat interval. Only a reply can lengthen that delay,
-  /// so an unresponsive leader is detected equally fast in any cluster size.
+  /// Returns the address to contact if a request is due, and schedules the next request. The delay
+  /// is the registration backoff, or the heartbeat interval once the node is registered. Only a
+  /// leader's reply can lengthen the delay, so a dead leader is detected equally fast in clusters
+  /// of any size.
   std::optional<std::string> take_target_if_request_due(std::uint64_t now_ms, bool registered);
 
   /// Returns when the next request is due.
@@ -36,8 +37,8 @@ public:
   /// Directs the next request to the hinted leader.
   void on_leader_hint(const std::string& leader_address, std::uint64_t now_ms);
 
-  /// Handles a reply other than a hint: resets the backoff, and keeps sending to that node. The
-  /// leader of a large cluster requests a longer interval through `heartbeat_ms`.
+  /// Handles a reply from the leader: resets the backoff, and directs further requests to `from`.
+  /// The leader of a large cluster requests a longer heartbeat interval through `heartbeat_ms`.
   void on_reply(const std::string& from, std::uint64_t now_ms, std::uint64_t heartbeat_ms);
 
   /// Returns whether a leader replied within the last three heartbeat intervals, which tolerates
@@ -57,7 +58,8 @@ public:
   /// addresses were tried.
   void on_leader_unknown(std::uint64_t now_ms);
 
-  /// Adds the members of a newer view to the seeds as targets, replacing the previous members.
+  /// Replaces the known member addresses with those in `newest`. The search tries these addresses
+  /// in addition to the seeds.
   void on_cluster_view(const membership::view& newest);
 
 private:
@@ -69,17 +71,19 @@ private:
   std::uint64_t next_request_ms_ = 0;
   std::uint64_t last_request_ms_ = 0;
   std::uint64_t backoff_ms_;
-  std::uint64_t queued_registration_backoff_ms_ = 0; ///< The current backoff while queued at the
-                                                     ///< leader.
-  std::string presumed_leader_;                      ///< The address of the presumed leader.
-  std::size_t leaderless_replies_ = 0;               ///< Consecutive replies that named no leader.
-  std::uint64_t original_next_request_ms_ = 0; ///< The due time to restore after an early retry, or
-                                               ///< 0.
+  /// The current retry backoff while the node's registration is queued at the leader.
+  std::uint64_t queued_registration_backoff_ms_ = 0;
+  std::string presumed_leader_;        ///< The address of the presumed leader.
+  std::size_t leaderless_replies_ = 0; ///< Consecutive replies that named no leader.
+  /// While a request is sent ahead of schedule, this holds the originally scheduled time, which is
+  /// restored afterwards. Otherwise 0.
+  std::uint64_t original_next_request_ms_ = 0;
   std::optional<std::uint64_t> last_reply_ms_; ///< When a leader last replied.
-  std::uint64_t leader_liveness_timeout_ms_ = 0; ///< How long that reply shows a live leader.
-  std::uint32_t unanswered_requests_ = 0;        ///< Requests to `preferred_` since its last reply.
-  std::vector<std::string> member_addresses_;    ///< Member addresses from the latest view.
-  std::size_t next_target_index_ = 0;            ///< Round-robin index into members and seeds.
+  /// How long after its last reply the leader is presumed alive.
+  std::uint64_t leader_liveness_timeout_ms_ = 0;
+  std::uint32_t unanswered_requests_ = 0; ///< Requests to `presumed_leader_` since its last reply.
+  std::vector<std::string> member_addresses_; ///< Member addresses from the latest view.
+  std::size_t next_target_index_ = 0;         ///< Round-robin index into members and seeds.
 };
 
 } // namespace quorate::driver

@@ -10,16 +10,17 @@ namespace quorate::driver {
 
 namespace {
 
-/// Maximum early reports per tick. Each costs O(peers), so a burst of joins falls back to the
-/// periodic reports.
+/// Maximum number of unscheduled reports to the controller per tick. Each report costs O(peers), so
+/// a burst of joins falls back to the periodic reports.
 constexpr std::uint32_t early_reports_per_tick_max = 4;
 
-/// Maximum rows scanned per round of hints; a large cluster takes several rounds.
+/// Maximum number of node records scanned in one search for unresponsive nodes. A large cluster
+/// takes several rounds.
 constexpr std::size_t nodes_scanned_per_round_max = 256;
 /// Maximum leader hints sent per round.
 constexpr std::size_t leader_hints_per_round_max = 16;
-/// Caps the backoff between hints to a dead node. The backoff exists because each hint opens a
-/// connection, whose actor takes memory.
+/// The maximum backoff between leader hints to an unresponsive node, as a multiple of the silence
+/// threshold. The backoff exists because each hint opens a connection, which takes memory.
 constexpr std::uint64_t hint_backoff_factor_max = 10;
 
 } // namespace

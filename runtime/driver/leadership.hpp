@@ -24,8 +24,9 @@ public:
     return elected_term_;
   }
 
-  /// Called when the leader has applied an entry of its own term, and so all earlier committed
-  /// entries. From then on it serves requests and its controller runs.
+  /// Marks the leadership as established. Called when the leader has applied an entry of its own
+  /// term, which implies that all earlier committed entries are applied. From then on the leader
+  /// serves requests and runs its controller.
   void establish(std::uint64_t log_time_ms, std::uint64_t now_ms);
   bool established() const noexcept {
     return established_;
@@ -52,12 +53,13 @@ public:
   bool was_reported_caught_up(node_id id) const {
     return caught_up_replicas_.count(id) != 0;
   }
-  /// Requests an early report, because a node may be ready for its next transition.
+  /// Requests a report to the controller ahead of schedule, because a node may be ready for its
+  /// next membership transition.
   void request_early_controller_report() noexcept {
     early_report_requested_ = true;
   }
-  /// Consumes a request for an early report. Returns false if there is none, or too many in this
-  /// tick.
+  /// Returns whether to report to the controller ahead of schedule, and clears the request. Returns
+  /// false if no report was requested or this tick's limit is reached.
   bool consume_early_report_request() noexcept;
 
   // -- outsiders: registered nodes that are not replicas and send heartbeats ----------------------
@@ -71,9 +73,9 @@ public:
 
   /// Returns whether it is time to send leader hints to unresponsive outsiders.
   bool start_leader_hint_round_if_due(std::uint64_t now_ms, std::uint64_t every_ms);
-  /// Returns up to 16 outsiders that have sent nothing for `silent_ms`, scanning up to 256 rows in
-  /// round-robin order. A node is returned again when its silence has doubled, but after at most
-  /// ten times `silent_ms`.
+  /// Returns up to 16 nodes without a log that have sent no heartbeat for `silent_ms`. Each call
+  /// scans up to 256 node records, in round-robin order. A node that stays silent is returned again
+  /// with exponential backoff, capped at ten times `silent_ms`.
   std::vector<const node_record*> next_silent_outsiders(const membership::nodes_config& nodes,
                                                         const raft::configuration& active,
                                                         std::uint64_t silent_ms,
@@ -82,11 +84,13 @@ public:
 private:
   quorate::term elected_term_{};
   bool established_ = false;
-  std::uint64_t leader_since_ms_;      ///< Time of the election, later of `establish`.
-  std::uint64_t log_time_at_start_ms_; ///< The log time at `since_ms_`.
+  /// Initially the time of the election; `establish` resets it to the current time.
+  std::uint64_t leader_since_ms_;
+  std::uint64_t log_time_at_start_ms_; ///< The log time at `leader_since_ms_`.
 
   std::uint64_t last_controller_report_ms_ = 0;
-  std::uint32_t early_reports_this_tick_ = 0; ///< Early reports since the last tick.
+  /// Number of unscheduled reports to the controller since the last tick.
+  std::uint32_t early_reports_this_tick_ = 0;
   bool early_report_requested_ = false;
   std::set<node_id> caught_up_replicas_; ///< Replicas that were caught up in the last report.
 

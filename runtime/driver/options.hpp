@@ -22,7 +22,8 @@ struct options {
   std::string address;            ///< The address that other nodes connect to.
   std::string cluster_name;       ///< The cluster to join or bootstrap, 1 to 255 bytes.
   std::vector<std::string> seeds; ///< Addresses at which to look for the cluster.
-  bool parked = false;            ///< Register as `standby`; first registration only.
+  /// If true, the node registers in the `standby` state. Applies only to its first registration.
+  bool parked = false;
   /// The protocol versions and feature level of this build. Upgrade tests override them.
   node_versions versions = membership::this_build;
 
@@ -46,13 +47,13 @@ struct options {
   std::uint64_t controller_report_interval_ms = 100;
   /// The number of entries after which the node takes a snapshot and compacts its log.
   std::uint64_t snapshot_entries = 10'000;
-  /// A snapshot also waits until the log since the last one is this many times the snapshot's size.
-  /// A snapshot costs time proportional to the state, so this keeps the amortized cost per put
-  /// constant.
+  /// A snapshot is taken only when the log written since the last snapshot is this many times the
+  /// estimated snapshot size. A snapshot costs time proportional to the state, so this keeps the
+  /// amortized cost per put constant.
   std::uint64_t snapshot_log_ratio = 2;
-  /// Bytes of applied log retained in memory for lagging followers. A quarter of the last
-  /// snapshot's size is retained if that is more, because sending the log is faster than sending
-  /// the snapshot.
+  /// Minimum number of bytes of applied log to keep in memory for lagging followers. If a quarter
+  /// of the last snapshot's size is larger, that much is kept, because sending log entries is
+  /// faster than sending a snapshot.
   std::uint64_t log_memory_bytes_min = std::uint64_t{32} << 20;
   /// Approximate maximum size of one snapshot step. The node encodes at most one step per
   /// event-loop iteration, so that requests aren't blocked, and at least one per tick.
@@ -71,16 +72,17 @@ struct options {
   std::shared_ptr<const procedures::table> procedures;
   /// The names of the procedures whose calls fail instead of running again after a failover.
   std::set<std::string> procedures_without_retry;
-  /// The node's port has no TLS.
+  /// True if the node's port doesn't use TLS.
   bool has_plaintext_port = false;
-  /// The port has no TLS and doesn't listen on loopback only: the node halts while auth is enabled.
+  /// True if the node's port has no TLS and is reachable from other machines. Such a node halts if
+  /// auth is enabled.
   bool has_exposed_port = false;
   kv::archive_settings archive;
   /// Maximum keys deleted, or events scanned for watches, per event-loop iteration. The default
   /// takes a few milliseconds.
   std::size_t keys_per_loop_iteration = 10'000;
   queues::dispatcher_options queues;
-  std::string zone; ///< The node's failure domain; empty: unknown.
+  std::string zone; ///< The node's failure domain, or empty if it is unknown.
   /// The URL for etcd clients. Empty if the node serves none; unset if not known yet.
   std::optional<std::string> client_url;
 };

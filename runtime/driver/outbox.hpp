@@ -19,7 +19,7 @@ public:
   /// Queues a message, or drops it if the address is empty.
   void send(const std::string& address, node_message&& message);
 
-  /// Queues the reply to a request. See `reply::not_after_ms` for the last parameter.
+  /// Queues the reply to a request. See `reply::read_lease_expiry_ms` for the last parameter.
   void respond(request_token token, reply_body&& body, std::uint64_t not_after_ms = 0);
 
   /// Removes and returns all queued effects.

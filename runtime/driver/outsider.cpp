@@ -35,8 +35,8 @@ void outsider::redirect_if_leader_down(error& hint, node_id self) const {
     }
 }
 
-/// An older view comes from a stale leader. A view without members means that nothing relevant to
-/// this node has changed up to its version.
+/// A view older than the current one comes from a stale leader and is ignored. A view with an empty
+/// member list means that nothing relevant to this node has changed.
 bool outsider::adopt_cluster_view(const membership::join_reply& response, std::uint64_t now_ms) {
   disconnected_leader_ = node_id{}; // Only leaders send views.
   if (response.current.version < cluster_view_.version)
@@ -81,7 +81,8 @@ membership::join_request outsider::make_heartbeat(const storage::marker& self, b
   out.cluster = self.cluster;
   out.address = options_.address;
   out.versions = membership::versions_to_report(options_.versions);
-  // A leader of an earlier release knows no workers, but never admits a node with an outdated view.
+  // A leader of an earlier release doesn't recognize worker nodes and could make this one a
+  // replica. Reporting an outdated view prevents that.
   const bool hides_view = options_.versions.kind == node_kind::worker
                           && (!cluster_view_.own
                               || cluster_view_.own->versions.feature_level

@@ -20,27 +20,28 @@ class outsider {
 public:
   outsider(const options& settings, base::random rng);
 
-  // -- the view -----------------------------------------------------------------------------------
+  // -- the node's view of the cluster -------------------------------------------------------------
 
   const membership::view& cluster_view() const noexcept {
     return cluster_view_;
   }
-  /// Returns the leader if it has replied recently. An older leader is still worth contacting, but
-  /// must not be reported as current.
+  /// Returns the leader if it has replied recently, otherwise none. A leader that has stopped
+  /// replying is still worth contacting, but must not be reported as the current leader.
   node_id leader(std::uint64_t now_ms) const noexcept {
     return leader_search_.has_recent_reply(now_ms) ? cluster_view_.leader : node_id{};
   }
   /// Returns null if the view has no such member.
   const node_record* find_member(node_id id) const noexcept;
   bool knows_address(const std::string& address) const noexcept;
-  /// Redirects the hint to another member if its leader has disconnected. Members learn the next
-  /// leader at the election, but this node only with its next heartbeat.
+  /// Points `hint` to another member if the connection to the hinted leader has closed. Members
+  /// learn of a new leader during the election, whereas this node learns only from its next
+  /// heartbeat.
   void redirect_if_leader_down(error& hint, node_id self) const;
 
   // -- events -------------------------------------------------------------------------------------
 
-  /// Adopts the view in a leader's reply unless it is older. Returns whether the leader waits for
-  /// an acknowledgement of the view.
+  /// Adopts the cluster view in a leader's reply, unless the current view is newer. Returns true if
+  /// the leader is waiting for this node to acknowledge the new view.
   bool adopt_cluster_view(const membership::join_reply& response, std::uint64_t now_ms);
   /// Sets the view from the nodes config that the replica has applied.
   void set_cluster_view(membership::view newest) {
@@ -72,7 +73,8 @@ public:
 private:
   const options& options_;
   membership::view cluster_view_;
-  node_id disconnected_leader_{}; ///< A disconnected leader, until any leader replies.
+  /// The leader whose connection closed. Cleared when any leader replies.
+  node_id disconnected_leader_{};
   leader_search leader_search_;
 };
 

@@ -25,12 +25,14 @@ namespace quorate::driver {
 /// because another leader may reuse the index.
 struct pending_write {
   quorate::term entry_term{};
-  request_token token{};          ///< The original request, not a retry.
-  std::optional<kv::write_id> id; ///< None for a request that opens a session.
+  request_token token{}; ///< The token of the original request; retries are tracked separately.
+  /// The write's session and sequence number. Unset for a request that opens a session.
+  std::optional<kv::write_id> id;
 };
 
-/// A retried write joins the pending original instead of creating another entry. Otherwise a slow
-/// disk or network would cause retries that slow it down further.
+/// The proposed writes that wait for their replies. A retry is attached to the pending original
+/// instead of creating another log entry. Otherwise a slow disk or network would cause retries that
+/// add even more load.
 ///
 /// Thread safety: not thread-safe. Bounded by the limits on uncommitted entries and on in-flight
 /// requests per connection. Complexity: O(log writes).
@@ -48,8 +50,8 @@ public:
     QUORATE_CHECK(fresh, "index", position.index.value);
   }
 
-  /// Registers a write that has no log entry yet, so that retries can join it. `unreserve` undoes
-  /// that.
+  /// Registers a write that has no log entry yet, so that retries can be attached to it.
+  /// `unreserve_write_id` removes the registration.
   void reserve_write_id(const kv::write_id& name, request_token token) {
     tokens_by_write_id_[name] = token;
   }
@@ -57,7 +59,8 @@ public:
     tokens_by_write_id_.erase(name);
   }
 
-  /// Attaches a retry to the pending write with that name. Returns false if there is none.
+  /// Attaches a retry to the pending write with the same write id. Returns false if there is no
+  /// such write.
   bool attach_retry(const kv::write_id& name, request_token token) {
     const auto found = tokens_by_write_id_.find(name);
     if (found == tokens_by_write_id_.end())
@@ -66,7 +69,8 @@ public:
     return true;
   }
 
-  /// Removes and returns the retries that joined `first`, which get the same reply.
+  /// Removes and returns the retries attached to the request `first`. They must get the same reply
+  /// as that request.
   std::vector<request_token> take_retries(request_token first) {
     const auto found = retries_.find(first);
     if (found == retries_.end())
@@ -126,7 +130,8 @@ struct pending_keep_alive {
                                          ///< expired.
 };
 
-/// A node with a log asks whether it is still a replica.
+/// A pending request in which a node with a log asks the leader whether the node is still a
+/// replica.
 struct membership_check {
   std::string reply_to;
   membership::join_request request;

@@ -9,11 +9,12 @@ namespace quorate::driver {
 
 namespace {
 
-/// Snapshot bytes encoded per byte of log applied meanwhile. This makes the cost per put
-/// independent of the store's size, and limits the growth of the in-memory log to a quarter of the
-/// snapshot.
+/// While a snapshot is in progress, this many snapshot bytes are encoded for each applied log byte.
+/// The cost per put is thus independent of the store's size, and the log grows by at most a quarter
+/// of the snapshot's size meanwhile.
 constexpr std::uint64_t snapshot_bytes_per_log_byte = 4;
-/// A step is at least a quarter of the maximum, because resuming the encoding has a fixed cost.
+/// A snapshot step encodes at least a quarter of `snapshot_step_bytes`, because resuming the
+/// encoding has a fixed cost.
 constexpr std::size_t snapshot_min_step_divisor = 4;
 /// Number of samples that `log_tail` takes within the retained log.
 constexpr std::uint64_t log_tail_sample_count = 16;
@@ -38,7 +39,8 @@ replica::replica(const options& config, raft::boot_state from, machine::machine 
   recent_tick_times.add(0, now_ms);
 }
 
-/// Also frees old log entries. A follower that still needs them gets a new snapshot instead.
+/// Advances the Raft core by one tick and frees old log entries. A follower that still needs those
+/// entries gets a new snapshot instead.
 void replica::tick(std::uint64_t now_ms) {
   core.tick();
   recent_tick_times.add(core.current_status().now_tick, now_ms);
@@ -84,8 +86,9 @@ void replica::begin_snapshot_if_due(std::uint64_t now_ms) {
   backup_download.on_snapshot_started(state);
 }
 
-/// A snapshot runs at full speed only if a follower or a download waits for it. Otherwise it keeps
-/// pace with the log and the ticks, and finishes within `snapshot_ms_max` even on an idle node.
+/// A snapshot is encoded at full speed only if a follower or a download waits for it. Otherwise the
+/// encoding advances in proportion to log growth and elapsed time, and meets the configured maximum
+/// duration even on an idle node.
 std::size_t replica::snapshot_bytes_to_encode(std::uint64_t now_ms) const noexcept {
   const auto image = state.current_snapshot_progress();
   if (!image)

@@ -27,8 +27,8 @@ struct pending_leader_transfer {
   node_id target{};
 };
 
-/// Maps the Raft core's recent ticks to clock times, because the read lease starts at a tick but
-/// expires at a time.
+/// Maps the Raft core's recent ticks to clock times. The core reports the start of the read lease
+/// as a tick number, but the lease's expiry must be computed in milliseconds.
 class tick_times {
 public:
   /// Records the time of a tick. Ticks must be consecutive.
@@ -44,7 +44,8 @@ public:
   }
 
 private:
-  /// A read lease that started more ticks ago has expired in any sensible configuration.
+  /// Number of ticks remembered. With any sensible settings, a read lease that started before these
+  /// ticks has expired.
   static constexpr std::size_t capacity = 256;
 
   std::uint64_t newest_tick_ = 0;
@@ -55,10 +56,10 @@ private:
 /// samples an index at regular intervals.
 ///
 /// Complexity: O(1) amortized. Memory: 16 bytes for each `step_bytes` of log
-/// since the last `older_than`.
+/// since the last `last_index_before_tail`.
 class log_tail {
 public:
-  /// `step_bytes` is the sampling interval, and so the precision of `older_than`.
+  /// `step_bytes` is the sampling interval, and so the precision of `last_index_before_tail`.
   explicit log_tail(std::uint64_t step_bytes) : sample_interval_bytes_(step_bytes) {
     // nop
   }
@@ -71,8 +72,8 @@ public:
       samples_.push_back({applied, total_bytes_});
   }
 
-  /// Returns the last index before the newest `kept_bytes` of the log, or zero. The result never
-  /// decreases, even if `kept_bytes` grows.
+  /// Returns the index of the last entry that precedes the newest `kept_bytes` bytes of the log, or
+  /// zero if there is none. The result never decreases, even if `kept_bytes` grows.
   log_index last_index_before_tail(std::uint64_t kept_bytes) {
     for (; !samples_.empty() && total_bytes_ - samples_.front().cumulative_bytes >= kept_bytes;
          samples_.pop_front())
@@ -117,10 +118,13 @@ struct replica {
   /// Replaces the state machine with the snapshot. Fails if the snapshot can't be decoded.
   result<void> install_snapshot(const raft::snapshot& image);
 
-  auth_replay startup_auth_replay; ///< Declared before `core`, which consumes the entries.
+  /// Must be declared before `core`, because it reads the log entries that are then moved into
+  /// `core`.
+  auth_replay startup_auth_replay;
   raft::core core;
   machine::machine state;
-  std::deque<raft::entry> unapplied_entries; ///< Committed entries that wait for a large deletion.
+  /// Committed entries that can't be applied until a large incremental deletion finishes.
+  std::deque<raft::entry> unapplied_entries;
   std::map<node_id, std::string> peer_addresses; ///< Peer addresses learned from their messages.
 
   // -- pending requests ---------------------------------------------------------------------------

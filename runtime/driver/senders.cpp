@@ -12,9 +12,11 @@ namespace {
 
 /// The sender that a message claims to have.
 struct claimed_sender {
-  fingerprint cluster;             ///< Empty: the receiver's cluster, or no cluster yet.
-  raft::replica node;              ///< The id or storage is empty if the message has none.
-  std::optional<boot_number> boot; ///< None if the message identifies no process.
+  /// Empty if the message implies the receiver's cluster, or the sender has no cluster yet.
+  fingerprint cluster;
+  /// The sender's node id and storage id. Each is set only if the message includes it.
+  raft::replica node;
+  std::optional<boot_number> boot; ///< The sender's boot number, if the message includes one.
 };
 
 struct sender_extractor {
@@ -51,7 +53,8 @@ struct sender_extractor {
 
 } // namespace
 
-/// A node id and a storage keep their name permanently, so stale rows are safe to use.
+/// The node name that belongs to a node id or storage id never changes, so the check is safe with
+/// stale node records.
 bool is_impersonating(const node_mail& incoming, const fingerprint& own_cluster,
                       const membership::nodes_config* nodes, const membership::view& known) {
   if (incoming.speaker == nullptr)
@@ -127,8 +130,8 @@ const peer_processes::process* peer_processes::find_conflicting_process(const st
   return nullptr;
 }
 
-/// Evicts silent processes. Runs at most once per window, so that a sender beyond the limit costs
-/// only a lookup.
+/// Evicts silent processes if the table is full. Runs at most once per `window_ms`, so that
+/// messages from untracked senders don't each cause a scan.
 void peer_processes::evict_silent_processes(std::uint64_t now_ms, std::uint64_t window_ms) {
   if (process_by_storage_.size() < tracked_processes_max || now_ms - last_eviction_ms_ < window_ms)
     return;
@@ -138,7 +141,7 @@ void peer_processes::evict_silent_processes(std::uint64_t now_ms, std::uint64_t 
                                                          : std::next(it);
 }
 
-// -- goodbyes -------------------------------------------------------------------------------------
+// -- shutdown notices -----------------------------------------------------------------------------
 
 void peer_processes::on_shutdown_notice(const storage_id& disk, const boot_number& boot) {
   stopped_processes_[disk] = boot;

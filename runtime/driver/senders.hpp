@@ -35,19 +35,21 @@ struct receiver_info {
   const std::string& address;
   bool is_leader = false;
   std::uint64_t now_ms = 0;
-  /// How long a storage's earlier process must be silent before a later process at another address
-  /// is accepted.
+  /// How long a node's previous process must be silent before a newer process with the same storage
+  /// is accepted from another address.
   std::uint64_t previous_process_timeout_ms = 0;
 };
 
-/// Maximum number of tracked storages, enough for a large cluster. At the limit, silent processes
-/// are evicted; the Raft core still tracks the boot numbers of its replicas.
+/// Maximum number of tracked peer processes, enough for a large cluster. At the limit, processes
+/// that have stopped sending are evicted. The Raft core tracks the boot numbers of its replicas
+/// separately.
 constexpr std::size_t tracked_processes_max = 16'384;
 
-/// Tracks the current process of each storage, and which processes have shut down.
+/// Tracks which process currently uses each peer's data directory, and which processes have shut
+/// down.
 ///
-/// Thread safety: not thread-safe. Complexity: O(log storages), and a sweep in each window when it
-/// is full.
+/// Thread safety: not thread-safe. Complexity: O(log storages). While the table is full, it is also
+/// scanned for silent processes once per `window_ms`.
 class peer_processes {
 public:
   struct process {
@@ -60,8 +62,8 @@ public:
   /// then drops the message. The reply is harmless for a delayed message, whose sender has exited.
   std::optional<storage_in_use> check_sender(const node_mail& incoming, const receiver_info& self);
 
-  /// Records a message from the given process. Returns null if that process holds the storage,
-  /// otherwise the process that does.
+  /// Records a message from the given process. If a different process is already using the same
+  /// storage, returns that other process; otherwise returns null.
   ///
   /// A later process is accepted immediately from the same address (a restart), and from another
   /// address only after the earlier process was silent for `window_ms`. So a clone can't displace a
@@ -76,15 +78,15 @@ public:
 
   // -- shutdown notices ---------------------------------------------------------------------------
 
-  /// Marks the storage as shut down until a later process of it sends a message. Delayed messages
-  /// from the stopped process don't clear the mark.
+  /// Marks the node with this storage as shut down, until a restarted process of that node sends a
+  /// message. Delayed messages from the stopped process don't clear the mark.
   void on_shutdown_notice(const storage_id& disk, const boot_number& boot);
   bool has_shut_down(const storage_id& disk) const {
     return stopped_processes_.count(disk) != 0;
   }
   bool has_shut_down(const storage_id& disk, const boot_number& boot) const;
-  /// Returns the nodes that have shut down, and discards the marks of storages that are not in
-  /// `nodes`.
+  /// Returns the nodes that have announced their shutdown. Also forgets the shutdown notices of
+  /// nodes that are no longer in `nodes`.
   std::vector<node_id> collect_stopped_nodes(const membership::nodes_config& nodes);
 
 private:

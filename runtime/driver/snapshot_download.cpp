@@ -6,7 +6,8 @@ namespace quorate::driver {
 
 namespace {
 
-/// Large enough for efficient disk writes, and small enough not to delay other traffic.
+/// The size of one downloaded snapshot part: large enough for efficient disk writes, and small
+/// enough not to delay other traffic.
 constexpr std::size_t download_part_bytes = std::size_t{1} << 20;
 
 } // namespace

@@ -53,7 +53,8 @@ private:
   void end_download(kv::image_id id);
 
   kv::image_id id_{}; ///< Zero if there is no download.
-  /// The last released download, which a late request must not restart.
+  /// The id of the last finished or abandoned download. A delayed request with this id must not
+  /// start the download again.
   kv::image_id last_ended_download_id_{};
   std::optional<kv::snapshot_image_metadata> metadata_;
   shared_bytes snapshot_data_;

@@ -28,8 +28,9 @@ bool solo_bootstrap::on_probe(const std::string& address) {
   return true;
 }
 
-/// If several nodes bootstrap concurrently, the one with the lowest address wins. A seed that
-/// replies from a different address is awaited until `is_due`.
+/// If several nodes bootstrap concurrently, the node with the lowest address wins. A seed whose
+/// reply comes from an address other than the configured one stays pending until the discovery
+/// timeout.
 solo_bootstrap::discovery_outcome solo_bootstrap::on_reply(const std::string& from,
                                                            const discover_reply& response) {
   if (response.cluster)

@@ -55,7 +55,7 @@ public:
     return request_.cluster_name;
   }
   /// Builds the write batch with the first entry; the caller assigns its sequence number. Errors:
-  /// see `make_provision`.
+  /// see `make_bootstrap_delta`.
   result<storage::write_batch> make_first_entry_batch(const membership::cluster_identity& identity,
                                                       const membership::initial_member& self);
   void set_write_sequence(storage::write_sequence sequence) noexcept {

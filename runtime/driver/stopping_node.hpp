@@ -5,7 +5,8 @@
 
 namespace quorate::driver {
 
-/// The deadlines exclude process pauses and clock jumps, which must not shorten them.
+/// The progress of a graceful shutdown. The deadlines use a clock that excludes process pauses and
+/// clock jumps, so that neither cuts the shutdown short.
 struct shutdown_state {
   std::uint64_t handover_deadline_ms = 0; ///< Deadline for the leadership transfer.
   std::uint64_t flush_deadline_ms = 0;    ///< Deadline for pending writes to become durable.

@@ -11,7 +11,7 @@ namespace quorate::kv {
 
 namespace {
 
-/// Encoded size of a command and of a step, excluding keys and values.
+/// Estimated encoded size of a command and of a transaction operation, excluding keys and values.
 constexpr std::size_t command_overhead_bytes = 64;
 constexpr std::size_t txn_step_overhead_bytes = 16;
 
@@ -27,7 +27,7 @@ std::size_t estimate_payload_bytes(const write& x) {
   return std::visit([](const auto& content) { return estimate_payload_bytes(content); }, x);
 }
 
-/// Counts only the puts; the other parts are small.
+/// Estimates a transaction's encoded size from its puts; the other parts are small.
 std::size_t estimate_payload_bytes(const txn& x) {
   std::size_t out = 0;
   for (const auto& block : x.blocks)
@@ -60,13 +60,15 @@ std::string encode_command(std::uint16_t format, What payload) {
   return out;
 }
 
-/// The format of commands unknown to release 0.1.0.
+/// The format number of commands added after release 0.1.0.
 constexpr std::uint16_t command_format_v2 = 2;
-/// The format of commands unknown to release 0.2.0.
+/// The format number of commands added after release 0.2.0.
 constexpr std::uint16_t command_format_v3 = 3;
-/// A principal followed by a command of another format. Encoded as a single leading byte.
+/// This leading byte marks an entry that holds a principal, followed by an ordinary encoded
+/// command.
 constexpr char format_with_principal = 4;
-/// The format of procedure entries with `replaces_reply`; unknown to release 0.3.0.
+/// The format number of procedure entries that set `replaces_provisional_reply`. Release 0.3.0
+/// can't read this format.
 constexpr std::uint16_t reply_replacement_format = 5;
 /// The format of the job dispatcher's entries; unknown to release 0.3.0.
 constexpr std::uint16_t job_dispatch_format = 6;
@@ -112,7 +114,7 @@ result<command> read_without_principal(const shared_bytes& from) {
   result<command> out{command{}};
   base::decoder in{from};
   auto& found = out.value();
-  in.value(found); // A failure is remembered by the decoder.
+  in.value(found); // `finish` below reports any decoding error.
   if (const auto whole = in.finish(); !whole)
     out = whole.error();
   else if (found.format == reply_replacement_format
@@ -188,7 +190,8 @@ result<session_change> read_change_request(const change_request& from) {
   return make_error(errc::malformed, "The command isn't a change.");
 }
 
-/// Relies on `session_write` and `session_change` starting with the same fields.
+/// Decodes `session_write` and `session_change` in the same way, since both start with the session
+/// id and sequence number.
 std::optional<write_id> write_id_of(const shared_bytes& command) {
   base::decoder in{command.view()};
   auto format = kv::command{}.format;

@@ -24,7 +24,7 @@ struct write_id {
   }
 };
 
-/// Encodes a write. This is the only copy of key and value on their way to the replicas.
+/// Encodes a write. The key and value are copied here, and not again on their way to the replicas.
 write_request make_write_request(session_write payload);
 
 /// These functions encode commands that need feature level 3.
@@ -36,7 +36,7 @@ shared_bytes make_procedure_entry(session_procedure payload);
 shared_bytes make_auth_entry(auth::session_change payload);
 shared_bytes make_archive_entry(archiving payload);
 
-/// Needs feature level 5.
+/// Encodes a log entry of the job dispatcher. Requires feature level 5.
 shared_bytes make_job_dispatch_entry(dispatch changes);
 
 /// Prefixes `command` with the principal, so that it is authorized again when applied.

@@ -63,9 +63,8 @@ void history::restore_event(key_entry& key, key_version before, revision at, boo
   append_event(key, std::move(before), at, erased);
   const auto back = mutable_event_at(end_event_number_ - 1).previous_event_distance;
   if (back != 0)
-    mutable_event_at(end_event_number_ - 1 - back).next_event_distance = back; // Cheap: the caller
-                                                                               // has just read that
-                                                                               // event.
+    // No cache miss: the caller has just read the previous event.
+    mutable_event_at(end_event_number_ - 1 - back).next_event_distance = back;
 }
 
 void history::append_event(key_entry& key, key_version before, revision rev, bool erased) {

@@ -30,28 +30,34 @@ struct key_version {
   }
 };
 
-/// Numbers a replica's events from 1. Not replicated: numbering restarts when a snapshot is loaded.
+/// The sequence number of an event in a replica's history, starting at 1. Numbers are local to the
+/// replica, and restart when a snapshot is loaded.
 using event_number = std::uint64_t;
 
 struct key_state {
   key_version current;
-  event_number newest_event = 0; ///< Below `history::first()` if no event is retained.
+  /// The key's latest event. Less than `history::first_number()` if none of the key's events is
+  /// retained.
+  event_number newest_event = 0;
 };
 
 /// Entries have stable addresses, so events can point to them.
 using key_map = std::map<std::string, key_state, std::less<>>;
 using key_entry = key_map::value_type;
 
-// With 32 bytes of tree node, an entry fills a 128-byte allocation; the next size class is 160.
+// Keep `key_state` small: with the key and 32 bytes of tree node, a map entry exactly fills a
+// 128-byte allocation, and the allocator's next size class is 160.
 static_assert(sizeof(key_state) <= 64);
 
 struct event {
   const key_entry* key = nullptr;
   key_version previous_content; ///< The key's content before this event.
   revision rev{};
-  std::uint32_t key_bytes = 0; ///< Avoids a cache miss on the key when the event is freed.
-  bool is_deletion = false;    ///< The event deleted the key.
-  /// Distance to the same key's previous event; 0 if none. 2^32 events wouldn't fit in memory.
+  /// The key's length, copied here to avoid a cache miss when the event is freed.
+  std::uint32_t key_bytes = 0;
+  bool is_deletion = false; ///< The event deleted the key.
+  /// Number of events back to the same key's previous event; 0 if none. 32 bits suffice, because
+  /// 2^32 events wouldn't fit in memory.
   std::uint32_t previous_event_distance = 0;
   /// Distance to the same key's next event; 0 if none or not yet computed. Computed lazily, so that
   /// a put avoids a cache miss on the previous event.
@@ -66,7 +72,7 @@ struct event {
 /// Thread safety: not thread-safe. Complexity: O(1), unless stated.
 class history {
 public:
-  /// Returns the number of the oldest event, or `end()` if the history is empty.
+  /// Returns the number of the oldest event, or `end_number()` if the history is empty.
   event_number first_event_number() const noexcept {
     return first_event_number_;
   }
@@ -99,8 +105,8 @@ public:
     return event_at(number + recorded.next_event_distance).previous_content;
   }
 
-  /// Returns the key's content just before event `since`. O(later events of the key); adds their
-  /// count to `steps`.
+  /// Returns the key's content just before event `since`. Walks back through the key's later
+  /// events, and adds the number of visited events to `steps`.
   const key_version& content_before(const key_entry& key, event_number since,
                                     std::size_t& steps) const;
   const key_version& content_before(const key_entry& key, event_number since) const {
@@ -114,8 +120,8 @@ public:
   /// Records a change. `key` already holds the new content, which replaced `before`.
   void record_change(key_entry& key, key_version before, revision at);
 
-  /// Adds an event from a snapshot; `key` already holds its final content. Call `recompute_sums`,
-  /// which is O(events), after the last event.
+  /// Adds an event from a snapshot; `key` already holds its final content. After the last event,
+  /// call `recompute_running_sums`, which is O(events).
   void restore_event(key_entry& key, key_version before, revision at, bool erased);
   void recompute_running_sums();
 
@@ -125,7 +131,8 @@ public:
   /// Drops the oldest event.
   void drop_oldest_event();
 
-  /// Return the sums over all events before `number`, including dropped events.
+  /// These functions return the sum of the hashes or sizes of all events before `number`, including
+  /// dropped events.
   std::uint64_t hash_sum_before(event_number number) const;
   std::uint64_t byte_sum_before(event_number number) const;
 
@@ -133,12 +140,13 @@ public:
   std::uint64_t retained_bytes() const noexcept {
     return retained_bytes_;
   }
-  /// Upper bound of an event's memory besides key and value. Includes the rest of the command that
-  /// a long value pins.
+  /// Upper bound on an event's memory use, excluding its key and value. A long value keeps its
+  /// whole encoded command alive, so the command's other bytes are included.
   static constexpr std::uint64_t event_overhead_bytes = 262;
 
 private:
-  /// Events are allocated and freed in FIFO order, so an emptied block is reused next.
+  /// Events are stored in blocks of this many. They are freed in FIFO order, so an emptied block
+  /// can be reused for the next events.
   static constexpr std::size_t events_per_block = 64;
   using event_block = std::array<event, events_per_block>;
 

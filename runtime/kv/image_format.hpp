@@ -12,10 +12,10 @@ inline constexpr std::uint16_t without_history = 1;
 inline constexpr std::uint16_t with_history = 2;
 inline constexpr std::uint16_t with_archive = 3;
 
-/// Precedes each key and event from format 2 on.
+/// In snapshot format 2 and later, this tag precedes each key and each event.
 enum class record_tag : std::uint8_t { end = 0, value = 1, erased = 2 };
 
-/// Archive chunks use the same encoding.
+/// Encodes one version of a key for a snapshot. Archive chunks use the same encoding.
 inline void write_key_version(base::encoder& out, const key_version& item) {
   out.value(item.mod_revision);
   if (!item)

@@ -14,7 +14,7 @@ bool is_earlier_change(const image_index::change& a, const image_index::change& 
   return std::tie(a.rev.value, a.key) < std::tie(b.rev.value, b.key);
 }
 
-/// Returns `end` on errors, too.
+/// Reads the next record tag. Returns `end` if decoding fails.
 image_format::record_tag read_tag(base::decoder& in) {
   std::uint8_t out = 0;
   const bool is_valid = in.value(out)
@@ -23,7 +23,8 @@ image_format::record_tag read_tag(base::decoder& in) {
   return is_valid ? static_cast<image_format::record_tag>(out) : image_format::record_tag::end;
 }
 
-/// Skips the archive's bounds: a snapshot doesn't contain the on-disk history.
+/// Skips the two revisions that delimit the on-disk history. They aren't needed, because a snapshot
+/// doesn't contain that history.
 bool skip_archive_bounds(base::decoder& in, std::uint16_t format) {
   revision unused;
   return format != image_format::with_archive || (in.value(unused) && in.value(unused));

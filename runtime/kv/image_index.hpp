@@ -22,7 +22,8 @@ public:
   struct change {
     std::string_view key{};
     revision rev{};
-    revision create_revision{}; ///< Zero for a deletion, as are the following fields.
+    /// Zero if the change is a deletion. The fields below are then unset, too.
+    revision create_revision{};
     std::uint64_t version = 0;
     std::string_view value{};
     lease_id lease{};
@@ -41,7 +42,7 @@ public:
   revision oldest_readable_revision() const noexcept {
     return oldest_readable_revision_;
   }
-  /// Returns zero if there are no changes.
+  /// Returns the revision of the newest change, or zero if there are no changes.
   revision newest_change_revision() const noexcept;
   /// Returns each lease's TTL in milliseconds.
   const std::map<lease_id, std::uint64_t>& leases() const noexcept {

@@ -20,18 +20,19 @@ inline constexpr std::string_view entity_keys = "_quorate/1/entities/";
 /// The commit markers of durable entities: at most one small key per shard.
 inline constexpr std::string_view commit_marker_keys = "_quorate/1/commits/";
 
-/// The claims of running jobs, and the markers of paused queues.
+/// The key prefix for the claims of running jobs and for the markers of paused queues.
 inline constexpr std::string_view job_claim_key_prefix = "_quorate/1/claims/";
 
-/// The presence entries: one key for each process that takes part in sharding or queues.
+/// The key prefix of presence entries. Each process that uses sharding or queues has one entry.
 inline constexpr std::string_view process_key_prefix = "_quorate/1/process/";
 
-/// Appended to a process's key, names the key that records whether the process has announced
-/// itself. Release 0.3.0 ignores that key, because an escaped name has no slash.
+/// A process's key plus this suffix is the key that records whether the process has announced
+/// itself. Release 0.3.0 ignores such keys, because an escaped process name never contains a slash.
 inline constexpr std::string_view announcement_key_suffix = "/announced";
 
-/// Never written. A role with a permission for exactly this key is *confined*: its write permission
-/// for `process_keys` covers only its user's entries (runtime/auth/process_owners.hpp).
+/// A marker key that appears only in permissions and is never written. If a role has a permission
+/// for exactly this key, the role is *confined*: its users may write only their own entries under
+/// `process_key_prefix` (runtime/auth/process_owners.hpp).
 inline constexpr std::string_view confined_role_marker_key = "_quorate/1/own-processes-only";
 
 constexpr bool is_process_key(std::string_view key) noexcept {

@@ -26,7 +26,8 @@ namespace quorate::kv {
 template <class Iterator>
 class key_index {
 public:
-  /// A rehash takes a few ms at 10 million keys.
+  /// With this many partitions, rehashing one partition takes a few milliseconds at 10 million
+  /// keys.
   static constexpr std::size_t partition_count = 64;
   static constexpr std::size_t probes_max = 64;
 
@@ -84,7 +85,8 @@ public:
     if ((table.used_slots + 1) * 4 > table.hashes.size() * 3)
       grow(table);
     while (!try_insert(table, hashed.hash, entry)) {
-      if (table.used_slots * 4 < table.hashes.size()) { // Mostly empty, so the keys collide.
+      // The table is mostly empty, so the hashes collide and growing wouldn't help.
+      if (table.used_slots * 4 < table.hashes.size()) {
         ++unindexed_count_;
         return;
       }
@@ -116,7 +118,8 @@ private:
     std::uint32_t hash; ///< Never 0, which marks a free slot.
   };
 
-  /// Uses linear probing. The slot count is a power of two, and the load factor is at most 3/4.
+  /// One open-addressing hash table with linear probing. The slot count is a power of two, and the
+  /// load factor is at most 3/4.
   struct partition {
     std::vector<std::uint32_t> hashes;
     std::vector<Iterator> entries;

@@ -10,7 +10,7 @@ namespace quorate::kv {
 
 namespace {
 
-/// Like `event_for_watch`, for an archived event.
+/// Converts an event from the on-disk history into a watch event.
 watch_event archived_event_for_watch(const store& source, const archived_event& event,
                                      bool previous) {
   watch_event out;
@@ -52,7 +52,8 @@ void watches::catch_up(watch& watched, const store& source, std::size_t& budget)
     catch_up_from_memory(watched, source, budget);
 }
 
-/// Suspends catch-up because the event at `next` exceeds the batch or watcher limit.
+/// Suspends catch-up at event `next`, because the watch's batch is full or its watcher has too many
+/// bytes in flight.
 void watches::suspend_catch_up(watch& watched, history_position next) {
   watched.resume_position = next;
   if (watched.batch.empty())
@@ -61,8 +62,9 @@ void watches::suspend_catch_up(watch& watched, history_position next) {
     send_batch(watched, next.at_revision);
 }
 
-/// Yields to other lagging watches. A batch that ends within a revision promises more events of
-/// that revision, so it is held until that is certain.
+/// Pauses this watch's catch-up so that other lagging watches can run. A batch that ends in the
+/// middle of a revision isn't sent yet: the client would expect more events of that revision, and
+/// there may be none.
 void watches::yield_catch_up(watch& watched, history_position next) {
   watched.resume_position = next;
   if (watched.batch.empty() || watched.last_batched_revision == next.at_revision)
@@ -73,8 +75,8 @@ void watches::yield_catch_up(watch& watched, history_position next) {
 
 // -- from memory ----------------------------------------------------------------------------------
 
-/// Returns the events from `watched.next` on that may match. A single-key watch follows its key's
-/// event chain instead of scanning.
+/// Returns the numbers of the events that may match the watch, starting at its resume position. For
+/// a single-key watch, follows the links between that key's events instead of scanning the history.
 std::vector<event_number> watches::find_events_for_catch_up(const watch& watched,
                                                             const store& source,
                                                             std::size_t count_max) {
@@ -175,8 +177,8 @@ void watches::on_chunk_found(const std::shared_ptr<const chunk>& found) {
   }
 }
 
-/// Fails the waiting watches, and reports the first revision in memory, which is certain to be
-/// available.
+/// Fails the watches that wait for the missing chunk. The error carries the first revision of the
+/// in-memory history, from which a watch can safely restart.
 void watches::on_chunk_missing(const history_position& position, const store& at) {
   for (auto* watched :
        take_watches_awaiting_chunk(position, {position.at_revision, position.event_offset + 1}))

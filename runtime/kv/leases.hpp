@@ -26,14 +26,15 @@ class leases {
 public:
   struct lease {
     std::uint64_t ttl_ms = 0;
-    /// Stable pointers into the store's maps.
+    /// The attached keys. The pointers refer to the strings in the store's maps, whose addresses
+    /// are stable.
     std::set<const std::string*, string_pointer_less> keys;
   };
   using map = std::map<lease_id, lease>;
 
   /// Returns false if the id is in use.
   bool add(lease_id id, std::uint64_t ttl_ms);
-  /// The lease must exist and have no keys.
+  /// Removes a lease, which must exist and have no attached keys.
   void remove(lease_id id);
 
   /// Returns null if the lease doesn't exist.
@@ -48,7 +49,8 @@ public:
   std::size_t size() const noexcept {
     return by_id_.size();
   }
-  /// Returns the hash of all ids and TTLs. The keys' hashes cover the attachments. O(1).
+  /// Returns the hash of all lease ids and TTLs. Attached keys are omitted, because each key's hash
+  /// already includes its lease. O(1).
   std::uint64_t hash() const noexcept {
     return hash_sum_;
   }

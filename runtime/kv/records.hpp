@@ -28,7 +28,7 @@ inline std::size_t size_of(const record& x) {
   return record_bytes(x.key.size(), x.value.size());
 }
 
-/// `Content` is any type with a key's revisions and version.
+/// Returns true if `item` satisfies the query's bounds on the create and modification revisions.
 template <class Content>
 bool passes_revision_filters(const range_query& query, const Content& item) {
   const auto within = [](revision at, revision min, revision max) {

@@ -138,8 +138,8 @@ change_result sessions::execute(session_change session_request, std::uint64_t lo
                         });
 }
 
-/// The final reply is at least as large as the provisional reply, so the same replies are evicted
-/// as in a one-step execution.
+/// The final reply is at least as large as the provisional reply that it replaces. The cache
+/// therefore evicts the same replies as if the deletion had run in one step.
 void sessions::finalize_cached_reply(session_id id, std::uint64_t sequence,
                                      const change_result& final_result) {
   auto& state = open_sessions_.at(id);
@@ -190,7 +190,8 @@ std::optional<procedure_reply> sessions::execute(session_procedure call, log_ind
                                    authorization.required_session_owner,
                                    call.replaces_provisional_reply},
                                   log_time_ms, action);
-  // An outdated entry needn't invalidate other runs: any run that read its writes is outdated, too.
+  // Later procedure runs may have read this entry's unapplied writes, so invalidate them. If this
+  // entry is itself outdated, those runs are already invalid.
   if (has_unapplied_writes && !is_outdated)
     last_invalidation_index_ = index;
   if (dedup.error_code != errc::none)
@@ -223,8 +224,8 @@ sessions::cached_reply sessions::to_cached_reply(const write_result& item) {
   return out;
 }
 
-/// Drops the records of an oversized result. A retrying client can read them at the result's
-/// revision.
+/// If the result is too large to cache, drops its key-value records. A retrying client can read the
+/// records at the result's revision.
 sessions::cached_reply sessions::to_cached_reply(change_result change) {
   cached_reply out;
   out.kind = reply_kind::change_reply;
@@ -291,7 +292,8 @@ void sessions::drop_acknowledged_replies(session& state, std::uint64_t ack_below
 }
 
 void sessions::enforce_cache_limits(session& state) {
-  // The newest reply always fits: a value is smaller than `reply_bytes_max`.
+  // This loop never evicts the last remaining reply, because any single reply is smaller than
+  // `reply_cache_bytes_max`.
   while (state.replies.size() > limits::session_replies_max
          || state.reply_bytes > reply_cache_bytes_max)
     evict_oldest_reply(state);

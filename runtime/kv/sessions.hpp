@@ -36,13 +36,14 @@ struct write_authorization {
 ///
 /// Limits: beyond `limits::sessions_max`, the longest-idle session is evicted. A session expires
 /// after `limits::session_idle_ms_max` without a write. Each session caches up to
-/// `limits::session_replies_max` replies with `reply_bytes_max` bytes of payload.
+/// `limits::session_replies_max` replies with `reply_cache_bytes_max` bytes of payload.
 ///
 /// Thread safety: not thread-safe. Complexity, with n sessions: as stated.
 class sessions {
 public:
-  /// Cache size per session; fits two of the largest replies. A failed precondition's reply carries
-  /// a value, and a transaction's reply carries up to `limits::cached_reply_bytes_max` of records.
+  /// Maximum size of a session's cached replies: enough for two of the largest replies. Replies can
+  /// be large because a failed precondition returns the current value, and a transaction returns up
+  /// to `limits::cached_reply_bytes_max` of records.
   static constexpr std::size_t reply_cache_bytes_max = std::size_t{4} << 20;
 
   /// Opens a session. `id` is the index of its log entry, and thus unique. O(log n), plus O(log n)
@@ -86,8 +87,8 @@ public:
 
   /// Returns true if the session is open and `owner` opened it. O(log n).
   bool is_owned_by_user(session_id id, const std::string& owner) const;
-  /// Returns true if a write with this sequence number would execute now. If not, it never will.
-  /// O(log n).
+  /// Returns true if a write with this sequence number would be executed now. A false result is
+  /// final: the write can't execute later either. O(log n).
   bool would_execute(session_id id, std::uint64_t sequence) const;
   /// Returns the index of the last entry that invalidated procedure runs (refused procedure writes
   /// or an auth change), or 0.
@@ -95,7 +96,7 @@ public:
     return last_invalidation_index_;
   }
 
-  /// O(log n).
+  /// Returns true if the session exists. O(log n).
   bool is_open(session_id id) const {
     return open_sessions_.count(id) != 0;
   }
@@ -123,7 +124,7 @@ public:
 
   // -- snapshots: `base::encode(sessions)` and `base::decode<sessions>(bytes)` --------------------
 
-  /// O(bytes).
+  /// Encodes all sessions for a snapshot. O(bytes).
   void save(base::encoder& out) const;
 
   /// Replaces all sessions. On failure, changes nothing, records the error in `in` and returns
@@ -142,23 +143,26 @@ private:
   /// The kind of request that a reply belongs to. Snapshots store these numbers.
   enum class reply_kind : std::uint8_t { write_reply = 0, change_reply = 1, procedure = 2 };
 
-  /// For a write, `payload` shares a long value with the store, or copies a short value.
+  /// A reply retained for retries. In a write's reply, `payload` shares the store's buffer if the
+  /// value is long, and is a copy otherwise.
   struct cached_reply {
     errc outcome = errc::none;
     revision rev{};
     bool has_payload = false;
-    shared_bytes payload; ///< A write's current value, or else the encoded result.
+    /// For a plain write, the key's current value; for other requests, the encoded result.
+    shared_bytes payload;
     reply_kind kind = reply_kind::write_reply;
     std::uint64_t hash = 0; ///< Contribution to `session::reply_hash_sum`.
   };
 
   struct session {
     std::uint64_t last_active_ms = 0;
-    std::uint64_t lowest_accepted_sequence = 1;    ///< Lower sequence numbers are never executed.
-    std::map<std::uint64_t, cached_reply> replies; ///< By sequence number.
-    std::size_t reply_bytes = 0;                   ///< Total payload size.
-    std::uint64_t reply_hash_sum = 0;              ///< Modulo 2^64.
-    std::string owner; ///< The user who opened the session; empty without auth.
+    std::uint64_t lowest_accepted_sequence = 1; ///< Lower sequence numbers are never executed.
+    /// The cached replies, keyed by sequence number.
+    std::map<std::uint64_t, cached_reply> replies;
+    std::size_t reply_bytes = 0;      ///< Total payload size.
+    std::uint64_t reply_hash_sum = 0; ///< Sum of the cached replies' hashes, modulo 2^64.
+    std::string owner;                ///< The user who opened the session; empty without auth.
   };
   using session_map = std::map<session_id, session>;
 
@@ -178,10 +182,12 @@ private:
     session_id session{};
     std::uint64_t sequence = 0;
     std::uint64_t acked_below_sequence = 0;
-    const std::string* required_session_owner = nullptr; ///< See `write_authorization::owner`.
+    /// The user who must own the session; null accepts any user.
+    const std::string* required_session_owner = nullptr;
     bool replaces_cached_reply = false;
   };
-  /// Holds an error or the cached reply if the write was skipped, and neither if it was executed.
+  /// The outcome of deduplicating a write. If the write was skipped, one field holds the error or
+  /// the cached reply. If the write was executed, both fields are unset.
   struct dedup_result {
     errc error_code = errc::none;
     const cached_reply* cached = nullptr;
@@ -203,9 +209,9 @@ private:
   std::set<std::pair<std::uint64_t, session_id>> sessions_by_last_use_; ///< Longest idle first.
   std::uint64_t log_time_ms_ = 0;
   std::uint64_t hash_sum_ = 0;           ///< Sum of all session hashes, modulo 2^64.
-  std::uint64_t cached_reply_bytes_ = 0; ///< Total over all sessions.
-  /// Selects the snapshot format, so that older builds can read snapshots until a newer kind of
-  /// write is used.
+  std::uint64_t cached_reply_bytes_ = 0; ///< Total size of the cached replies of all sessions.
+  /// The most recently introduced kind of reply that has been used. It selects the snapshot format,
+  /// so that older builds can read snapshots until a newer feature is used.
   reply_kind highest_reply_kind_used_ = reply_kind::write_reply;
   log_index last_invalidation_index_{};
 };

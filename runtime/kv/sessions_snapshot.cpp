@@ -11,8 +11,9 @@ namespace quorate::kv {
 
 namespace {
 
-/// Each reply kind introduced a format. Format 2 adds each reply's kind. Format 3 adds the last
-/// refused procedure entry and each session's owner.
+/// The range of supported snapshot formats, one per `reply_kind`. Format 2 adds each reply's kind.
+/// Format 3 adds each session's owner, and the log index at which procedure runs were last
+/// invalidated.
 constexpr std::uint16_t first_sessions_format = 1;
 constexpr std::uint16_t last_sessions_format = 3;
 

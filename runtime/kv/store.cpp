@@ -13,7 +13,7 @@
 
 namespace quorate::kv {
 
-// -- one key --------------------------------------------------------------------------------------
+// -- single-key operations ------------------------------------------------------------------------
 
 write_result store::apply(write request) {
   QUORATE_CHECK(check_write(request), "error", to_string(check_write(request).error()));
@@ -104,7 +104,8 @@ key_map::iterator store::find_live_key(std::string_view key) {
   return live_key_index_.find_with_fallback(live_keys_, key);
 }
 
-/// `found` is the key's entry, or `live_.end()` if the key is absent.
+/// Writes a key at the next revision. `found` is the key's entry, or `live_keys_.end()` if the key
+/// is absent.
 void store::put_key(std::string&& key, key_map::iterator found, stored_value&& value,
                     lease_id lease) {
   key_version fresh;
@@ -178,8 +179,9 @@ void store::replace_content(key_entry& key, key_version&& fresh) {
 
 // -- observers ------------------------------------------------------------------------------------
 
-/// Hashes the fields unknown to 0.1.0 only if they differ from those of a newly created key, so
-/// that starting the history needs no rehash.
+/// Hashes a key and its content. The create revision, version and lease didn't exist in release
+/// 0.1.0, and are hashed only if they differ from a new key's values. Enabling history therefore
+/// changes no hash.
 std::uint64_t store::hash_of(std::string_view key, const key_version& item) {
   base::hasher result;
   result.add(key);

@@ -32,8 +32,9 @@ namespace quorate::kv {
 /// precondition and deleting an absent key don't count; the latter succeeds at the current
 /// revision.
 ///
-/// After `begin_history`, the store retains a bounded history and supports all requests in
-/// messages/store.hpp. Until then, its snapshots and hashes are bit-identical to those of 0.1.0.
+/// After `enable_history`, the store retains a bounded history and supports all requests in
+/// messages/store.hpp. Until then, its snapshots and hashes are bit-identical to those of release
+/// 0.1.0.
 ///
 /// Thread safety: not thread-safe. Errors: requests must already be validated; an invalid request
 /// is a bug. Complexity, with n keys: as stated.
@@ -46,17 +47,18 @@ public:
   store& operator=(store&&) = default;
   ~store() = default;
 
-  // -- one key --------------------------------------------------------------------------------------
+  // -- single-key operations ----------------------------------------------------------------------
 
-  /// Executes one write if its precondition holds. `matches` with revision zero requires an absent
-  /// key, so any read's revision works as a precondition. O(size of the write), plus O(log n) to
-  /// create or delete a key.
+  /// Executes one write if its precondition holds. A `matches` precondition with revision zero
+  /// requires the key to be absent, so the revision returned by any read can serve as a
+  /// precondition. O(size of the write), plus O(log n) to create or delete a key.
   write_result apply(write request);
 
-  /// Reads a key. The result shares a long value and copies a short value. O(size of the key).
+  /// Reads a key. The result shares the store's buffer if the value is long, and holds a copy
+  /// otherwise. O(size of the key).
   read_result get(std::string_view key) const;
 
-  // -- with history -----------------------------------------------------------------------------------
+  // -- operations that need history ---------------------------------------------------------------
 
   /// Starts the history at the current revision, when the cluster reaches feature level 3. An empty
   /// store moves to revision 1, as in etcd. Idempotent. O(1).
@@ -70,15 +72,17 @@ public:
 
   /// Executes a change atomically. O(size of the change + keys touched).
   ///
-  /// If `erase_batch_size` isn't 0, a transaction whose only step deletes a range without returning
-  /// previous values has no key limit. This call deletes one batch, and `erase_some` continues.
+  /// A nonzero `erase_batch_size` enables incremental deletion, which has no key limit. It applies
+  /// to a transaction that only deletes one range and doesn't return previous values. This call
+  /// then deletes the first batch of keys, and `continue_erase` deletes the rest.
   change_result execute(change op, std::size_t erase_batch_size = 0);
   void execute(const housekeeping& op);
   void execute(const archiving& op);
   void execute(dispatch changes);
 
-  /// Returns true during an incremental deletion. Until it completes, no other change may execute
-  /// and no key may be read. Events up to `current()` and a snapshot in progress stay valid.
+  /// Returns true during an incremental deletion. Until the deletion completes, no other change may
+  /// execute and no key may be read. Events up to `current_revision()` and a snapshot in progress
+  /// stay valid.
   bool is_erase_in_progress() const noexcept {
     return pending_erase_.has_value();
   }
@@ -87,9 +91,9 @@ public:
   std::optional<change_result> continue_erase(std::size_t keys);
 
   /// Reads a range at the current or an earlier revision. Returns up to about `bytes_max` bytes,
-  /// but at least one matching record. Errors: `compacted` and `future_revision`, with a revision
-  /// in `at`; `too_many_keys` to sort. O(log n + keys visited), plus their later events for an
-  /// earlier revision.
+  /// but at least one matching record. Errors: `compacted` and `future_revision`, with the nearest
+  /// readable revision in `error::at`; `too_many_keys` if the range is too large to sort. O(log n +
+  /// keys visited); a read at an earlier revision also visits those keys' later events.
   result<range_result> range(const range_query& query,
                              std::size_t bytes_max = limits::range_page_bytes) const;
 
@@ -100,8 +104,8 @@ public:
   /// no steps if a put would fail. O(steps + keys compared).
   std::vector<const txn_step*> planned_steps(const txn& transaction) const;
 
-  /// Return the oldest revision readable from memory, and the oldest whose events are all in
-  /// memory.
+  /// These functions return the oldest revision that can be read from memory, and the oldest
+  /// revision whose events are all in memory.
   revision oldest_revision_in_memory() const noexcept {
     return compacted_revision_;
   }
@@ -112,7 +116,8 @@ public:
   bool has_archive() const noexcept {
     return archive_bounds_.has_value();
   }
-  /// Like `readable_from` and `events_from`, but including the archive.
+  /// These functions return the oldest readable revision and the oldest revision with all its
+  /// events, counting the on-disk archive as well as memory.
   revision oldest_retained_revision() const noexcept {
     return archive_bounds_ ? archive_bounds_->oldest_readable_revision : compacted_revision_;
   }
@@ -122,14 +127,16 @@ public:
   const history& events() const noexcept {
     return history_;
   }
-  /// Returns one past the last event of revision `current()`.
+  /// Returns the event number that follows the last event of the current revision. Excludes the
+  /// events of an unfinished deletion.
   event_number events_end_number() const {
     return pending_erase_ ? pending_erase_->first_event : history_.end_event_number();
   }
   const kv::leases& leases() const noexcept {
     return leases_;
   }
-  /// Return the size of the readable history, and the size above which the leader compacts.
+  /// These functions return the size of the readable history, and the size above which the leader
+  /// compacts the history.
   std::uint64_t history_bytes() const;
   std::uint64_t history_limit_bytes() const noexcept {
     return history_limit_bytes_.value_or(limits::history_bytes_default);
@@ -144,15 +151,16 @@ public:
 
   /// Frees up to `steps` compacted events. Returns true if more can be freed. O(steps).
   bool free_compacted_events(std::size_t steps);
-  /// If `hold` is true, pins all future events against compaction until the next call, so that
-  /// up-to-date watches miss nothing. Otherwise releases the pin.
+  /// If `hold` is true, keeps all future events in memory until the next call, even if they are
+  /// compacted, so that up-to-date watches miss nothing. If false, releases the pinned events.
   void pin_future_events(bool hold) noexcept {
     first_pinned_event_ = hold ? events_end_number() : no_event;
   }
   bool is_event_pinned(event_number number) const noexcept {
     return first_pinned_event_ <= number;
   }
-  /// Pins the events from `from` on until they are archived; nullopt releases the pin.
+  /// Keeps event `from` and all later events in memory, so that they can be archived. nullopt
+  /// releases them.
   void pin_events_for_archive(std::optional<event_number> from) noexcept {
     first_unarchived_event_ = from.value_or(no_event);
   }
@@ -161,8 +169,8 @@ public:
   /// Returns the first existing key at or after `key`, or null. O(log n).
   const key_entry* first_key_at_or_after(std::string_view key) const;
 
-  /// Calls `visit(entry)` for the keys from `from` on, in order, until it returns false. O(log n +
-  /// visited keys).
+  /// Calls `visit(entry)` for each key at or after `from`, in order, until `visit` returns false.
+  /// O(log n + visited keys).
   template <class Visitor>
   void visit_keys_from(std::string_view from, Visitor visit) const {
     for (auto next = live_keys_.lower_bound(from); next != live_keys_.end() && visit(*next);
@@ -179,11 +187,12 @@ public:
   /// Prefetches the entries of keys that are about to be accessed. O(keys).
   void prefetch(const std::vector<std::string_view>& keys, bool with_values) const;
 
-  // -- from another store's records (store_replay.cpp) ------------------------------------------------
+  // -- importing another store's records (store_replay.cpp) ---------------------------------------
 
-  /// Sets the key's content at a revision no older than `current()`. Empty content deletes the key.
+  /// Sets the key's content at revision `rev`, which must not be older than the current revision.
+  /// Empty content deletes the key.
   void replay_change(std::string_view key, key_version item, revision rev);
-  /// Like `begin_history`, but starts at the given revision.
+  /// Like `enable_history`, but starts the history at the given revision.
   void enable_history_at(revision at);
   /// Attaches keys to their leases; call after replaying all keys and granting all leases. Clears
   /// references to missing leases, and returns their number. O(n).
@@ -205,7 +214,8 @@ public:
     return key_value_bytes_;
   }
 
-  /// Count puts and deletions since the store was created or loaded. Not replicated.
+  /// These functions return the number of puts and deletions since the store was created or loaded.
+  /// The counts aren't replicated.
   std::uint64_t put_count() const noexcept {
     return put_count_;
   }
@@ -221,8 +231,8 @@ public:
            + (history_.end_event_number() - history_.first_event_number())
                * history::event_overhead_bytes;
   }
-  /// Covers the map node, the index slot, and the allocation overhead of a long key and value.
-  /// Short keys and values need half as much.
+  /// Estimated memory overhead per key: the map node, the index slot, and the allocations of a long
+  /// key and value. With a short key and value, the real overhead is half as much.
   static constexpr std::uint64_t key_overhead_bytes = 300;
 
   /// Returns a hash that depends only on content, revisions and readable history. Each write
@@ -247,13 +257,13 @@ public:
   std::size_t snapshot_bytes_max() const noexcept;
   /// Starts an incremental snapshot of the current state. O(leases).
   void begin_snapshot();
-  /// Appends about `bytes_max` more bytes, and returns true when the snapshot is complete. Requires
-  /// `begin_save`. O(bytes + log n).
+  /// Appends about `bytes_max` more bytes, and returns true when the snapshot is complete. Call
+  /// `begin_snapshot` first. O(bytes + log n).
   bool continue_snapshot(std::string& out, std::size_t bytes_max);
 
   // -- snapshots: `base::encode(store)` and `base::decode<store>(bytes)` ---------------------------
 
-  /// O(bytes).
+  /// Encodes a complete snapshot of the store. O(bytes).
   void save(base::encoder& out) const;
 
   /// Replaces the content. On failure, changes nothing, records the error in `in` and returns
@@ -269,7 +279,7 @@ private:
   /// The progress of an incremental snapshot (store_image.cpp).
   struct snapshot_cursor {
     bool with_history = false;
-    std::string header; ///< Encoded when the snapshot starts.
+    std::string header; ///< The snapshot's header, encoded when the snapshot starts.
     event_number next_event = 0;
     event_number end_event = 0; ///< The first event excluded from the snapshot.
     std::string next_key;       ///< All lower keys are already written.
@@ -280,7 +290,7 @@ private:
   struct pending_erase {
     key_range keys;
     event_number first_event = 0;
-    change_result result; ///< Final except for the number of deleted keys.
+    change_result result; ///< The transaction's result, except for the final count of deleted keys.
   };
 
   /// The oldest revisions of the on-disk history.
@@ -296,7 +306,8 @@ private:
   revision next_revision() const noexcept {
     return revision{current_revision_.value + 1}; // The revision of the write in progress.
   }
-  /// Stays true while any event remains, because events point to their keys' entries.
+  /// Returns true if writes must record events. Recording continues while any event remains,
+  /// because events point to key entries, which must therefore survive a deletion.
   bool is_recording_events() const noexcept {
     return has_history() || snapshot_cursor_
            || history_.first_event_number() != history_.end_event_number();
@@ -347,11 +358,11 @@ private:
 
   key_map live_keys_;
   key_map tombstones_;                          ///< Deleted keys that events still refer to.
-  key_index<key_map::iterator> live_key_index_; ///< Indexes `live_`.
+  key_index<key_map::iterator> live_key_index_; ///< A hash index for point lookups in `live_keys_`.
   key_index<key_map::iterator> tombstone_index_;
   revision current_revision_{};
   std::size_t key_value_bytes_ = 0; ///< Total size of keys and values.
-  std::uint64_t key_hash_sum_ = 0;  ///< Sum of all `content::hash`, modulo 2^64.
+  std::uint64_t key_hash_sum_ = 0;  ///< Sum of all keys' hashes, modulo 2^64.
   std::uint64_t put_count_ = 0;
   std::uint64_t deletion_count_ = 0;
 

@@ -68,7 +68,8 @@ revision store::compaction_target(std::uint64_t bytes) const {
   return to > compacted_revision_ ? to : revision{};
 }
 
-/// Makes revisions before `to` unreadable. `free_compacted` frees their events incrementally.
+/// Makes revisions before `to` unreadable. `free_compacted_events` later frees their events
+/// incrementally.
 void store::compact(revision to) {
   compacted_revision_ = to;
   oldest_event_revision_ = std::max(oldest_event_revision_, to);
@@ -79,7 +80,8 @@ void store::compact(revision to) {
     ++first_readable_event_;
 }
 
-/// Never compacts the archive beyond the start of the in-memory history.
+/// Compacts the on-disk history up to revision `to`, but never beyond the start of the in-memory
+/// history.
 void store::compact_archive(revision to) {
   to = std::min(to, compacted_revision_);
   if (archive_bounds_ && to > archive_bounds_->oldest_readable_revision)
@@ -115,13 +117,14 @@ bool store::free_compacted_events(std::size_t steps) {
   const auto until = std::min({readable, first_pinned_event_, first_unarchived_event_,
                                snapshot_cursor_ ? snapshot_cursor_->next_event : no_event});
   for (std::size_t i = 0; i < steps && history_.first_event_number() < until; ++i) {
-    if (i % events_freed_per_batch == 0) // Freeing and reusing a value writes to its memory.
+    // Prefetch the values, because the allocator writes to memory when freeing it.
+    if (i % events_freed_per_batch == 0)
       history_.prefetch(history_.first_event_number(), std::min(steps - i, events_freed_per_batch),
                         1);
     const auto number = history_.first_event_number();
     const auto& oldest = history_.event_at(number);
-    if (oldest.is_deletion && oldest.key->second.newest_event == number) { // The tombstone's last
-                                                                           // event.
+    // No other event refers to this deleted key.
+    if (oldest.is_deletion && oldest.key->second.newest_event == number) {
       const auto forgotten = tombstone_index_.find_with_fallback(tombstones_, oldest.key->first);
       tombstone_index_.erase(forgotten);
       tombstones_.erase(forgotten);
@@ -131,11 +134,14 @@ bool store::free_compacted_events(std::size_t steps) {
   return history_.first_event_number() < until;
 }
 
-/// Frees as many events as were added since `newest`, so that the next writes reuse their memory;
-/// larger batches make a put 50 % slower. Frees faster after a large compaction.
+/// Frees about as many compacted events as were added since event `newest`, so that the next writes
+/// reuse that memory. Freeing in larger batches makes a put 50 % slower. Frees proportionally more
+/// while a large backlog of compacted events remains.
 void store::free_compacted_after_write(event_number newest) {
-  constexpr std::size_t typical_backlog = 10'000; ///< Events per compaction under load.
-  constexpr std::size_t drain_batch_size = 4;     ///< Writes are cheaper once no event is left.
+  /// Typical number of events that one compaction releases under load.
+  constexpr std::size_t typical_backlog = 10'000;
+  /// Without history, free leftover events quickly: writes are cheaper once none remain.
+  constexpr std::size_t drain_batch_size = 4;
   if (!has_history()) {
     free_compacted_events(drain_batch_size);
     return;
@@ -190,7 +196,8 @@ void store::execute(const housekeeping& op) {
     compact(op.compact_to);
 }
 
-/// The dispatcher reads the effects from the store, so no result is returned.
+/// Applies an entry of the job dispatcher. Returns no result, because the dispatcher reads the
+/// effects from the store.
 void store::execute(dispatch changes) {
   if (changes.completed_jobs_lease.lease)
     execute(change{changes.completed_jobs_lease});

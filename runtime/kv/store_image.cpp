@@ -1,6 +1,6 @@
 // The store's snapshot formats. Format 1 (release 0.1.0) holds the keys. Format 2 adds the readable
-// events, each with its key's previous content as in memory, so the writer scans them sequentially
-// and never follows per-key links. Format 3 adds the start of the on-disk history.
+// events. As in memory, each event holds its key's previous content, so the writer can scan the
+// events sequentially. Format 3 adds the revision at which the on-disk history starts.
 #include "runtime/base/check.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/base/mutants.hpp"
@@ -42,11 +42,13 @@ bool read_key_version(base::decoder& in, key_version& x) {
 constexpr std::size_t snapshot_header_bytes_max = 96;
 constexpr std::size_t encoded_lease_bytes_max = 20;
 constexpr std::size_t record_overhead_max = 1 + 3 + 4 + 5 * 10; // Tag, lengths and numbers.
-constexpr std::size_t skipped_keys_per_step_max = 1'000; ///< Keys newer than the snapshot, per
-                                                         ///< step.
-constexpr std::size_t visited_events_per_step_max = 500; ///< Per step; each event is a cache miss.
+/// A snapshot step ends after skipping this many keys that were absent when the snapshot started.
+constexpr std::size_t skipped_keys_per_step_max = 1'000;
+/// A snapshot step ends after visiting this many events, because each visit is a cache miss.
+constexpr std::size_t visited_events_per_step_max = 500;
 constexpr event_number prefetch_batch_size = 16;
-constexpr std::size_t prefetch_bytes_max = 256; ///< The hardware prefetcher loads the rest.
+/// Maximum number of bytes prefetched per value. The hardware prefetcher loads the rest.
+constexpr std::size_t prefetch_bytes_max = 256;
 constexpr auto no_byte_limit = std::numeric_limits<std::size_t>::max();
 
 } // namespace
@@ -54,7 +56,8 @@ constexpr auto no_byte_limit = std::numeric_limits<std::size_t>::max();
 // -- writing --------------------------------------------------------------------------------------
 
 std::size_t store::estimated_snapshot_bytes() const noexcept {
-  constexpr std::size_t typical_record_overhead = 16; // Cf. `record_overhead_max`.
+  // An average; `record_overhead_max` is the upper bound.
+  constexpr std::size_t typical_record_overhead = 16;
   const auto events = history_.end_event_number() - history_.first_event_number();
   return key_value_bytes_ + history_.retained_bytes()
          + (live_keys_.size() + events) * typical_record_overhead;
@@ -225,7 +228,7 @@ bool store::load_without_history(base::decoder& in) {
   return true;
 }
 
-/// Keys must arrive in ascending order.
+/// Adds a key read from a snapshot. Fails unless the keys arrive in ascending order.
 bool store::append_loaded_key(base::decoder& in, std::string&& key, key_version&& fresh) {
   if (key.empty())
     return in.fail("a key is empty");

@@ -81,7 +81,7 @@ public:
     return reply_bytes_;
   }
 
-  /// Both arguments must stay valid until `take`.
+  /// Adds a record. `key` and `item` must stay valid until `take_records` is called.
   void add(const std::string& key, const key_version& item) {
     reply_bytes_ += record_bytes(key.size(), with_values_ ? item.value.size() : 0);
     base::prefetch(key.data(), key.size());
@@ -169,7 +169,8 @@ const key_entry* store::first_key_at_or_after(std::string_view key) const {
   return found != live_keys_.end() ? &*found : nullptr;
 }
 
-/// Calls `visit(key, content)` for each key that existed at the revision, until it returns false.
+/// Calls `visit(key, key_version)` for each key that existed at the revision, until it returns
+/// false.
 template <class Visit>
 void store::visit_range(const key_range& keys, revision at, bool descending, Visit visit) const {
   auto [low, high] = find_range(live_keys_, live_key_index_, keys);

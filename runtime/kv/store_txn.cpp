@@ -68,10 +68,12 @@ private:
   const store& store_;
   const txn& transaction_;
   std::vector<selected_branch> selected_branches_;
-  std::uint64_t erased_key_count_ = 0; ///< Upper bound.
-  std::uint64_t reply_bytes_ = 0;      ///< Upper bound.
+  std::uint64_t erased_key_count_ = 0; ///< Upper bound on the number of keys to delete.
+  std::uint64_t reply_bytes_ = 0;      ///< Upper bound on the reply's size.
   std::map<lease_id, std::size_t> put_counts_by_lease_;
-  std::size_t erase_batch_size_ = 0; ///< 0: delete all keys at once, up to the limit.
+  /// The number of keys after which a range deletion pauses. If zero, the deletion runs in one
+  /// step.
+  std::size_t erase_batch_size_ = 0;
   const key_range* partly_erased_range_ = nullptr;
 };
 
@@ -171,7 +173,8 @@ result<void> txn_executor::check_executable(const put_step& step) {
   return {};
 }
 
-/// Counts keys that are already attached twice, which matters only for a nearly full lease.
+/// Checks that no lease would exceed its key limit. A rewritten key that is already attached to the
+/// lease counts twice, which matters only if the lease is nearly full.
 result<void> txn_executor::check_lease_key_limits() const {
   for (const auto& [id, count] : put_counts_by_lease_)
     if (store_.leases_.find(id)->keys.size() + count > limits::keys_per_change_max)
@@ -182,7 +185,8 @@ result<void> txn_executor::check_lease_key_limits() const {
 result<void> txn_executor::check_executable(const erase_step& step) {
   if (erase_batch_size_ != 0)
     return {};
-  if (is_single_key(step.keys) && !step.return_previous) { // Avoids a cache miss on the next key.
+  // A point lookup avoids a cache miss on the next key.
+  if (is_single_key(step.keys) && !step.return_previous) {
     erased_key_count_ += find_current_version(step.keys.from) != nullptr ? 1 : 0;
     return {};
   }
@@ -195,7 +199,8 @@ result<void> txn_executor::check_executable(const erase_step& step) {
   return {};
 }
 
-/// Returns the bytes that the transaction puts into the range, which a later range step may return.
+/// Returns the size of the transaction's puts within `keys`. A later range read in the same
+/// transaction may return those bytes.
 std::uint64_t txn_executor::put_bytes_within_range(const key_range& keys) const {
   std::uint64_t out = 0;
   for (const auto& each : selected_branches_)
@@ -222,8 +227,8 @@ result<void> txn_executor::check_executable(const range_query& query) {
 txn_result txn_executor::run(store* target) {
   txn_result out;
   struct block_frame {
-    std::size_t block_index;  ///< Index in the transaction.
-    std::size_t result_index; ///< Index in the result.
+    std::size_t block_index;  ///< Index of the block in the transaction.
+    std::size_t result_index; ///< Index of the block's result in `out.blocks`.
     std::size_t next_step_index = 0;
   };
   std::vector<block_frame> entered;

@@ -11,11 +11,13 @@
 
 namespace quorate::kv {
 
-/// Copies a short value into an exact-size allocation. Sharing its command's buffer would cost
-/// about 100 more bytes per key for the command, a reference count and a wider handle. A long value
-/// is shared, because copying it costs more.
+/// A value in the store. A short value is copied into an exact-size allocation, because sharing the
+/// buffer of the command that wrote it would cost about 100 more bytes per key (the rest of the
+/// command, a reference count and a larger handle). A long value shares that buffer, because
+/// copying would cost more.
 ///
-/// Thread safety: not thread-safe. Complexity: O(size) up to `copied_max`, and O(1) beyond.
+/// Thread safety: not thread-safe. Complexity: O(size) up to `copy_threshold_bytes`, and O(1)
+/// beyond.
 class stored_value {
 public:
   static constexpr std::size_t copy_threshold_bytes = 1'024;
@@ -60,7 +62,7 @@ public:
       std::allocator<char>{}.deallocate(data_.heap_bytes, size_);
   }
 
-  /// Valid until this is changed, moved or destroyed.
+  /// The view is valid until this object is changed, moved or destroyed.
   std::string_view view() const noexcept {
     return is_shared()
              ? data_.shared_buffer->view()
@@ -90,7 +92,7 @@ private:
     return size_ <= sizeof(representation::inline_bytes);
   }
 
-  /// Requires that this object is empty.
+  /// Copies `bytes` into this object, which must be empty.
   void init_with_copy(std::string_view bytes) {
     const bool fits = bytes.size() <= sizeof(representation::inline_bytes);
     if (!fits)

@@ -19,9 +19,11 @@ namespace quorate::txns {
 kv::comparison key_exists(std::string_view key);
 kv::comparison key_absent(std::string_view key);
 kv::comparison create_revision_equals(std::string_view key, revision created);
-/// Holds if the key was last written at that revision. Revision zero stands for an absent key.
+/// Returns a condition that the key was last written at revision `modified`. Revision zero matches
+/// an absent key.
 kv::comparison mod_revision_equals(std::string_view key, revision modified);
-/// Lease zero stands for a key that is absent or has no lease.
+/// Returns a condition that the key is attached to `lease`. Lease zero matches a key that is absent
+/// or has no lease.
 kv::comparison lease_equals(std::string_view key, lease_id lease);
 kv::comparison value_equals(std::string_view key, shared_bytes value);
 
@@ -33,10 +35,12 @@ kv::range_query keys_only_query(kv::key_range keys);
 // -- transactions ---------------------------------------------------------------------------------
 
 kv::txn single_block_txn(kv::txn_block block);
-/// Runs the first case whose conditions hold, or the `otherwise` branch of the last case.
+/// Returns an if/else-if chain: a transaction that runs the first block whose conditions hold, or
+/// else the last block's `otherwise` branch.
 kv::txn first_match_txn(std::vector<kv::txn_block> cases);
 
-/// A transaction of independent steps and blocks, under common conditions.
+/// Builds a transaction from independent steps and nested blocks, all guarded by the same top-level
+/// conditions.
 class txn_builder {
 public:
   txn_builder() {
@@ -47,7 +51,7 @@ public:
   void add_condition(kv::comparison condition);
   void add(kv::txn_step step);
   void add(kv::txn_block block);
-  /// Adds `outer`, and `inner` as the last step of its first branch.
+  /// Adds the block `outer`, and nests `inner` at the end of the `then` branch of `outer`.
   void add(kv::txn_block outer, kv::txn_block inner);
 
   /// Returns true if `steps` more steps and conditions fit within the store's limit.

@@ -15,14 +15,15 @@ namespace quorate::kv {
 
 namespace {
 
-/// Limit over all blocks. More steps would fit into an etcd request, but every replica must process
-/// them.
+/// Maximum number of steps and comparisons in all blocks of a transaction. An etcd request could
+/// hold more, but this limit bounds the work on every replica.
 constexpr std::size_t txn_total_steps_max = 8 * limits::txn_steps_max;
 
 /// The keys that a branch may change, including both branches of its nested blocks.
 struct write_set {
-  std::vector<std::string_view> put_keys;        ///< Sorted and unique.
-  std::vector<std::string_view> must_exist_keys; ///< The puts that need the key to exist.
+  std::vector<std::string_view> put_keys; ///< Sorted and unique.
+  /// Keys of the puts that keep the old value or lease, and so need the key to exist.
+  std::vector<std::string_view> must_exist_keys;
   std::vector<const key_range*> erased_ranges;
 };
 
@@ -89,7 +90,7 @@ private:
 
 result<void> check_range_key_sizes(const key_range& x) {
   const auto longest = std::max(x.from.size(), x.to.size());
-  if (longest > limits::key_bytes_max + 1) // The end of a range of one key is a byte longer.
+  if (longest > limits::key_bytes_max + 1) // A single-key range ends at the key plus a zero byte.
     return make_error(errc::key_too_large,
                       "A range ends at a key of " + std::to_string(longest) + " bytes.");
   return {};
@@ -141,7 +142,8 @@ result<void> check_block_structure(const txn& transaction) {
   if (count == 0)
     return make_error(errc::invalid_argument, "A transaction needs at least one block.");
   std::vector<bool> named(count, false);
-  std::vector<std::size_t> used(count, 0); ///< Steps including enclosing blocks.
+  /// For each block, its step count plus that of its enclosing blocks.
+  std::vector<std::size_t> used(count, 0);
   named[0] = true;
   std::size_t steps = 0;
   for (std::size_t i = 0; i < count; ++i) {
@@ -180,7 +182,8 @@ result<void> check_block(const txn_block& x) {
   return {};
 }
 
-/// Keys and values only: the leader also checks the size of the encoded request.
+/// Returns the total size of the transaction's keys and values. The leader separately checks the
+/// size of the encoded request.
 std::size_t payload_bytes_of(const txn& transaction) {
   const auto of_range = [](const key_range& x) { return x.from.size() + x.to.size(); };
   std::size_t out = 0;

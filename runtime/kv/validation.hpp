@@ -23,9 +23,9 @@ struct size_limits {
 inline constexpr size_limits legacy_size_limits{limits::legacy_key_bytes_max,
                                                 limits::legacy_value_bytes_max};
 
-/// Errors: `key_empty`, `key_too_large`. O(1).
+/// Checks that a key is neither empty (`key_empty`) nor too long (`key_too_large`). O(1).
 result<void> check_key(std::string_view key, const size_limits& max_sizes = {});
-/// Errors: `value_too_large`. O(1).
+/// Returns `value_too_large` if the value exceeds the size limit. O(1).
 result<void> check_value(std::string_view value, const size_limits& max_sizes = {});
 
 /// Checks key and value. Returns `invalid_argument` for an unknown kind of precondition. O(1).
@@ -44,11 +44,12 @@ consistency consistency_of(const store_request& input) noexcept;
 result<void> check_request(const store_request& input, command* decoded = nullptr);
 result<void> check_change(const change& input);
 
-/// `value_too_large` if a transaction of that size doesn't fit into a log entry.
+/// Returns `value_too_large` if a transaction of `bytes` bytes doesn't fit into a log entry.
 result<void> check_request_size(std::size_t bytes);
 /// Errors: `invalid_argument` for an invalid procedure name; `value_too_large`. O(1).
 result<void> check_procedure_invocation(const procedure_invocation& input);
-/// Errors: `invalid_argument`, `key_too_large`. O(1).
+/// Validates the names, key range and token TTL of an auth change. Errors: `invalid_argument`,
+/// `key_too_large`. O(1).
 result<void> check_auth_change(const auth::change& input);
 
 } // namespace quorate::kv

@@ -15,8 +15,9 @@
 
 namespace quorate::kv {
 
-/// Indexes watches by range. Nearly all watch a single key or a prefix, and are found by hash, with
-/// one lookup per watched prefix length. Every other distinct range is compared with each event.
+/// Indexes watches by key range. Most watches cover a single key or a prefix, and are found by
+/// hashing, with one lookup per watched prefix length. All other ranges are checked one by one for
+/// each event.
 ///
 /// `Watch` must have a member `index_slot`, which the index maintains.
 ///
@@ -69,8 +70,8 @@ private:
     }
   };
 
-  /// Maps a key or prefix to its watches. Most written keys aren't watched, and such a miss reads
-  /// only one cache line.
+  /// Maps a key or prefix to its watches. Most written keys aren't watched, so a failed lookup is
+  /// kept cheap: it reads one cache line.
   class watch_group_map {
   public:
     /// Returns null if there is no such group.
@@ -127,8 +128,8 @@ private:
 
   watch_group_map single_key_watches_;
   watch_group_map prefix_watches_;
-  std::map<std::size_t, std::size_t> prefix_counts_by_length_; ///< Prefix length to number of
-                                                               ///< prefixes.
+  /// The number of watched prefixes of each length.
+  std::map<std::size_t, std::size_t> prefix_counts_by_length_;
   std::map<key_range, watch_group, key_range_less> other_range_watches_;
 };
 

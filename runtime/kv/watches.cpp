@@ -168,7 +168,8 @@ void watches::cancel_all(const error& reason) {
     for (const auto& [which, waiting] : std::exchange(owner.pending_watches, {}))
       refuse(id, which, reason);
   }
-  catch_up_queue_.clear(); // A node without a log never scans, so `has_work` would stay true.
+  // Otherwise `has_work` would stay true on a node without a log, which never calls `scan`.
+  catch_up_queue_.clear();
   scan_cursor_ = 0;
   watches_awaiting_chunk_.clear();
   chunk_requests_.clear();
@@ -199,7 +200,7 @@ std::vector<watcher_update> watches::take_updates() {
 
 // -- new events -----------------------------------------------------------------------------------
 
-/// Returns false if unread events remain.
+/// Distributes new events to the up-to-date watches. Returns false if unread events remain.
 bool watches::scan_new_events(const store& source) {
   // The store's revision restarts when a node drops its log.
   scanned_revision_ = std::min(scanned_revision_, source.current_revision());
@@ -258,7 +259,8 @@ bool watches::passes_event_filter(const watch& watched, revision at, bool erased
 
 void watches::dispatch_event(const store& source, event_number number) {
   const auto& event = source.events().event_at(number);
-  // Caches the event without and with the previous value, so that all watches share its bytes.
+  // Build the watch event at most twice, without and with the previous value, so that all watches
+  // share its bytes.
   std::array<const watch_event*, 2> made{};
   index_.for_each_matching_watch(event.key->first, [&](watch& watched) {
     if (watched.is_lagging || !passes_event_filter(watched, event.rev, event.is_deletion))
@@ -330,7 +332,7 @@ void watches::notify_progress() {
       continue;
     owner.last_progress_revision = next;
     watch_mark out{next, {}};
-    if (owner.lagging_watch_count > 0) // Skipping the loop keeps idle watches free of cost.
+    if (owner.lagging_watch_count > 0) // Avoid iterating over the watches when none is lagging.
       for (const auto& [own_id, watched] : owner.active_watches)
         if (watched.is_lagging && !mutated(mutant::watch_mark_runs_ahead))
           out.lagging_watches.push_back(own_id);

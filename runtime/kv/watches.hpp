@@ -31,16 +31,19 @@ struct watcher_update {
 struct pending_watch {
   watcher_id owner{};
   watch_id id{};
-  std::uint64_t request_serial = 0; ///< Unique, whereas `id` may be reused after a cancellation.
+  /// Identifies this request uniquely; `id` may be reused after a cancellation.
+  std::uint64_t request_serial = 0;
 };
 
-/// Up-to-date watches share the replica's position, and cost nothing until their keys change. A
-/// watch that gets an event before its last batch is acknowledged becomes lagging: it records its
-/// position, and later catches up from the in-memory history or from archive chunks.
+/// Delivers the store's events to watches. Up-to-date watches share one scan position, and cost
+/// nothing until their keys change. A watch that gets an event before its last batch is
+/// acknowledged becomes lagging: it records its own position, and later catches up from the
+/// in-memory history or from archive chunks.
 ///
-/// Limits: `limits::watches_max` watches; one batch of about `limits::range_page_bytes` in flight
-/// per watch, and `limits::watcher_bytes_max` per watcher. One `scan` reads up to `events_per_scan`
-/// old events and as many new events.
+/// Limits: a node has at most `limits::watches_max` watches. Each watch has one batch of about
+/// `limits::range_page_bytes` in flight, and each watcher about
+/// `limits::watcher_inflight_bytes_max` in total. One scan reads up to `events_per_scan` old events
+/// and as many new events.
 ///
 /// Thread safety: not thread-safe. Complexity: one index lookup per event (watch_index.hpp).
 class watches {
@@ -49,14 +52,16 @@ public:
     // nop
   }
 
-  /// Starts a watch; `request.from` must be set. All calls must pass the same store, unless a
-  /// snapshot replaced it. Replies with `watch_begun`, or with `watch_ended`: `compacted`,
-  /// `overloaded` beyond the limits, or `invalid_argument` for a duplicate id.
+  /// Starts a watch; `request.start_revision` must be set. All calls must pass the same store,
+  /// unless a snapshot replaced it. Replies with `watch_begun` on success. Otherwise replies with
+  /// `watch_ended` and one of these errors: `compacted`, `overloaded` beyond the limits, or
+  /// `invalid_argument` for a duplicate id.
   void start(watcher_id subscriber, watch_begin request, const store& source);
 
-  /// Registers a pending watch. Follow with `start` or `refuse`, which do nothing if it was
-  /// cancelled meanwhile. Without `spec.from`, the watch starts at the store's next revision at
-  /// that time. If the id is in use, sends an error and returns nullopt.
+  /// Registers a watch that can't start yet. The caller must later call `start` or `refuse`; both
+  /// do nothing if the watch was cancelled meanwhile. If `spec.start_revision` is unset, the watch
+  /// begins after the revision that is current when `start` is called. If the id is in use, sends
+  /// an error and returns nullopt.
   std::optional<pending_watch> add_pending(watcher_id owner_id, watch_begin spec);
   void start(const pending_watch& pending, const store& source);
   void refuse(const pending_watch& pending, const error& reason);
@@ -68,7 +73,8 @@ public:
   void acknowledge_batch(watcher_id subscriber, watch_id id);
   /// Cancels an active or pending watch.
   void cancel(watcher_id subscriber, watch_id id);
-  /// Sends a batch, possibly empty, as soon as all events up to `reached` have been sent.
+  /// Requests a progress report: the watch gets a batch, possibly empty, once all events up to
+  /// revision `reached` have been sent.
   void request_progress(watcher_id subscriber, watch_id id, revision reached);
   /// Removes a disconnected watcher and all its watches.
   void remove_watcher(watcher_id subscriber);
@@ -85,11 +91,12 @@ public:
   bool has_unscanned_events() const noexcept {
     return scan_cursor_ != 0;
   }
-  /// Sends a progress notification to each watcher whose position has changed.
+  /// Sends a progress notification to each watcher that hasn't yet been told the latest scanned
+  /// revision.
   void notify_progress();
 
-  /// Returns the archive positions that watches newly wait for. The caller must resolve each with
-  /// `on_chunk_found` or `on_chunk_missing`.
+  /// Returns the history positions whose archive chunks were requested since the last call. The
+  /// caller must resolve each position with `on_chunk_found` or `on_chunk_missing`.
   std::vector<history_position> take_chunk_requests();
   void on_chunk_found(const std::shared_ptr<const chunk>& found);
   void on_chunk_missing(const history_position& position, const store& at);
@@ -110,20 +117,23 @@ private:
     watch_begin spec;
     watcher* owner = nullptr;
     std::size_t index_slot = 0; ///< Maintained by `watch_index`.
-    bool awaits_ack = false;    ///< A batch is in flight.
-    bool is_lagging = false;    ///< Must catch up from `next`.
+    bool awaits_ack = false;    ///< True while a sent batch is unacknowledged.
+    bool is_lagging = false;    ///< True if the watch must catch up from `resume_position`.
     bool awaits_archive_chunk = false;
     history_position resume_position;
-    std::shared_ptr<const chunk> loaded_archive_chunk; ///< Read in the next catch-up round.
-    std::vector<watch_event> batch;                    ///< The batch being filled.
-    std::size_t batch_bytes = 0;         ///< Size of the batch being filled or in flight.
-    revision last_batched_revision{};    ///< Revision of the last batched event.
-    revision progress_target_revision{}; ///< Zero if no progress was requested.
+    /// The archive chunk to read in the next catch-up round.
+    std::shared_ptr<const chunk> loaded_archive_chunk;
+    std::vector<watch_event> batch;   ///< The batch being filled.
+    std::size_t batch_bytes = 0;      ///< Size of the batch being filled or in flight.
+    revision last_batched_revision{}; ///< Revision of the last batched event.
+    /// The revision at which the client wants a progress report; zero if none was requested.
+    revision progress_target_revision{};
   };
   struct pending_request {
     watch_begin spec;
     std::uint64_t request_serial = 0;
-    revision progress_target_revision{}; ///< Zero if no progress was requested.
+    /// The revision at which the client wants a progress report; zero if none was requested.
+    revision progress_target_revision{};
   };
   struct watcher {
     watcher_id id{};
@@ -177,10 +187,11 @@ private:
   std::uint64_t last_request_serial_ = 0;
   revision scanned_revision_{};  ///< Up-to-date watches have all events through this revision.
   event_number scan_cursor_ = 0; ///< The next event of an unfinished scan, or 0.
-  std::vector<watch*> watches_with_unsent_batch_;             ///< Watches with an unsent batch.
-  std::list<std::pair<watcher_id, watch_id>> catch_up_queue_; ///< Ready for their next batch.
-  std::vector<std::pair<watcher_id, watch_id>> watches_awaiting_progress_; ///< Await future
-                                                                           ///< revisions.
+  std::vector<watch*> watches_with_unsent_batch_; ///< Watches with an unsent batch.
+  /// Lagging watches that are ready for their next batch.
+  std::list<std::pair<watcher_id, watch_id>> catch_up_queue_;
+  /// Watches that requested a progress report for a revision not yet reached.
+  std::vector<std::pair<watcher_id, watch_id>> watches_awaiting_progress_;
   std::multimap<history_position, std::pair<watcher_id, watch_id>> watches_awaiting_chunk_;
   std::vector<history_position> chunk_requests_;
   std::vector<watcher_update> outgoing_updates_;

@@ -19,9 +19,10 @@ namespace {
 
 /// The base snapshot format: log time, store, sessions and nodes table.
 constexpr std::uint16_t base_snapshot_format = 1;
-/// Appends the auth state. Used after the first auth change.
+/// The snapshot format that adds the auth state. Used after the first auth change.
 constexpr std::uint16_t snapshot_format_with_auth = 2;
-/// Appends the owners of presence entries after the auth state. Used while any entry has an owner.
+/// The snapshot format that also records which user owns each process's presence key. Used while
+/// any such key has an owner.
 constexpr std::uint16_t format_with_process_owners = 3;
 
 /// The snapshot sections that only some formats contain.
@@ -277,8 +278,8 @@ apply_outcome machine::continue_apply(std::size_t erase_batch_size) {
   return std::move(*done);
 }
 
-/// Also invalidates procedure runs in flight, whose reads were authorized under the old
-/// permissions.
+/// Applies an auth change. Invalidates the procedure runs in flight, because their reads were
+/// authorized under the old permissions.
 kv::change_result machine::apply_auth_change(const auth::change& change, log_index index) {
   const auto before = auth_registry_.revision();
   kv::change_result out;

@@ -1,8 +1,8 @@
 // The replicated state machine: store, sessions, auth state and nodes config. Only committed
 // entries change it, so replicas that applied the same entries have the same state and hash.
 //
-// Thread safety: not thread-safe. Complexity: `apply` depends on the command; `image` and `load`
-// are O(state).
+// Thread safety: not thread-safe. Complexity: `apply` depends on the command; `encode_snapshot` and
+// `load` are O(state).
 #pragma once
 
 #include "quorate/result.hpp"
@@ -38,10 +38,11 @@ struct config_changed {
   transition applied_transition;
 };
 
-/// The entry of a procedure did nothing, and its call has to run again.
+/// A procedure's log entry had no effect because it was computed from outdated state. The procedure
+/// must run again.
 struct procedure_outdated {};
 
-/// The entry deletes more keys than fit into one step; `machine::resume` continues it.
+/// The entry deletes too many keys for one step; call `machine::continue_apply` to finish it.
 struct apply_in_progress {};
 
 /// The result of applying one entry. A leader's initial no-op yields `std::monostate`.
@@ -55,8 +56,8 @@ inline constexpr std::uint16_t history_feature_level = 3;
 /// The feature level that enables on-disk history and deletions of unlimited size.
 inline constexpr std::uint16_t archive_feature_level = 4;
 
-/// The revision jump when writes that clients have seen may be lost. Exceeds the number of such
-/// writes.
+/// How far the revision jumps after a recovery or restore that may have lost writes. The jump
+/// exceeds the number of lost writes, so no revision that a client has seen is reused.
 inline constexpr std::uint64_t recovery_revision_jump = 1'000'000'000;
 
 /// A view of the user data in a snapshot image, which must outlive the view.
@@ -71,7 +72,7 @@ class machine {
 public:
   /// The state before the first entry.
   machine() = default;
-  /// Creates a machine from imported data. Call `begin_cluster` next.
+  /// Creates a state machine from imported data. Call `reset_for_new_cluster` next.
   machine(kv::store keys, auth::registry users)
     : store_(std::move(keys)),
       auth_registry_(std::move(users)) {
@@ -102,7 +103,7 @@ public:
   std::size_t estimated_snapshot_bytes() const noexcept {
     return store_.estimated_snapshot_bytes();
   }
-  /// Starts an incremental snapshot of the current state. O(sessions + rows).
+  /// Starts an incremental snapshot of the current state. O(sessions + nodes).
   void begin_snapshot();
   bool is_snapshotting() const noexcept {
     return snapshot_in_progress_.has_value();
@@ -118,8 +119,8 @@ public:
   std::optional<std::pair<log_index, std::string>> continue_snapshot(std::size_t bytes_max);
 
   /// Replaces the nodes config without consensus, as if by an entry at `position`, which must be
-  /// the next index. Only for recovery from quorum loss (runtime/recover). Keeps store, sessions
-  /// and log time; history restarts `revisions_skipped` revisions higher.
+  /// the next index. Only for recovery from quorum loss (runtime/recover). Keeps the store, the
+  /// sessions and the log time. The history restarts `recovery_revision_jump` revisions higher.
   void force_nodes_config(membership::nodes_config nodes, raft::log_position position);
 
   /// Turns this state into the initial state of a new cluster, at an index above `applied()`. Only

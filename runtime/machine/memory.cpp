@@ -48,7 +48,8 @@ std::optional<kv::txn> writes_as_transaction(kv::command&& command) {
   return txn != nullptr ? std::optional{std::move(*txn)} : std::nullopt;
 }
 
-/// Estimates the memory of `keys` keys with `content` bytes in total, which a snapshot duplicates.
+/// Estimates the memory for `keys` keys whose keys and values total `content` bytes. The bytes
+/// count twice, because a snapshot copies them.
 constexpr std::uint64_t estimate_memory(std::uint64_t keys, std::uint64_t content) noexcept {
   return 2 * content + keys * kv::store::key_overhead_bytes;
 }
@@ -76,7 +77,8 @@ bool deletions_free_enough(const kv::store& store, std::vector<const kv::key_ran
     rest.keys = {std::max(range->from, next), range->to};
     if (kv::is_empty(rest.keys))
       continue;
-    // A key frees more than its record's size, so a page of this size is sufficient.
+    // Deleting a key frees more memory than its record takes in a reply, so reading `enough -
+    // freed` bytes of records suffices.
     const auto found = store.range(rest, enough - freed);
     if (!found)
       return false;
@@ -125,7 +127,8 @@ bool is_allowed_over_memory_limit(std::uint64_t limit, std::uint64_t excess, con
   return excess < limits::memory_overshoot_bytes_max && !increases_memory(store, transaction);
 }
 
-/// An empty node needs a third of this, and retains 32 MiB or more of log for lagging followers.
+/// Memory set aside for the program and its log. An empty node needs a third of this amount, and a
+/// node retains 32 MiB or more of log for lagging followers.
 constexpr std::uint64_t process_overhead_bytes = std::uint64_t{96} << 20;
 
 /// History gets at most 1/8 of the memory limit, or 1/4 including its copy in a snapshot.

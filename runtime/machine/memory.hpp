@@ -22,8 +22,9 @@ std::uint64_t memory_bytes(const kv::store& state) noexcept;
 /// - commands without puts, since clients need deletions and sessions to free memory;
 /// - puts that don't enlarge any key;
 /// - writes whose currently selected branches free at least as much as they add, up to
-///   `limits::memory_excess_bytes_max` above the limit;
-/// - puts of only internal keys (runtime/kv/internal_keys.hpp), up to `internal_keys_reserve` above
+///   `limits::memory_overshoot_bytes_max` above the limit;
+/// - puts of only internal keys (runtime/kv/internal_keys.hpp), up to `internal_keys_reserve_bytes`
+/// above
 ///   the limit.
 ///
 /// O(1) below the limit, else O(size of the command + keys compared); deleted keys are scanned only
@@ -33,17 +34,19 @@ error check_memory_limit(const machine& state, const shared_bytes& command, std:
 /// Returns the number of bytes by which internal keys may exceed `limit`.
 std::uint64_t internal_keys_reserve_bytes(std::uint64_t limit) noexcept;
 
-/// Returns how much history to retain: at most an eighth of `limit`, and none when memory is
-/// scarce. Without watches or an explicit history limit, retains a quarter of the data size or a
-/// small minimum, because history enlarges snapshots and the log. O(1).
+/// Returns how many bytes of history to retain: at most an eighth of the memory limit, and none
+/// when memory is scarce. If there are no watches and no explicit history limit, the result is also
+/// capped at a quarter of the data size (with a small minimum), because history enlarges snapshots
+/// and the log. O(1).
 std::uint64_t history_bytes_to_retain(const machine& state, std::uint64_t limit,
                                       bool watched) noexcept;
 
 /// Caps `wanted` at the share of the memory limit that history may use.
 std::uint64_t cap_history_bytes(std::uint64_t limit, std::uint64_t wanted) noexcept;
 
-/// Returns three quarters of the process memory left after program and log, but at least a quarter
-/// of the total and at most `limits::memory_limit_bytes_max`. Returns 0 (unlimited) if the process
+/// Returns the default memory limit: three quarters of the process memory that remains after a
+/// fixed allowance for the program and the log. The result is at least a quarter of the process
+/// memory, and at most `limits::memory_limit_bytes_max`. Returns 0 (unlimited) if the process
 /// memory is unknown.
 std::uint64_t default_memory_limit(std::optional<std::uint64_t> process_memory) noexcept;
 

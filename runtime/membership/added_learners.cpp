@@ -8,7 +8,8 @@ namespace quorate::membership {
 
 namespace {
 
-/// Any client may overwrite the key, so this bounds the leader's work. Valid values are shorter.
+/// Maximum size of the member list that the leader parses, because any client may overwrite the
+/// key. Valid lists are shorter.
 constexpr std::size_t added_members_bytes_max = std::size_t{256} << 10;
 
 /// Removes the first token and its separator from `text`, and returns the token.
@@ -39,11 +40,11 @@ std::set<node_id> manually_added_learners(const nodes_config& config, std::strin
     return found;
   while (!value.empty()) {
     auto line = take_token(value, '\n');
-    take_token(line, ' '); // The member id that `member add` returned.
+    take_token(line, ' '); // Skip the member id that `member add` returned.
     const auto node = take_token(line, ' ');
     if (take_token(line, ' ') != "learner")
       continue;
-    take_token(line, ' '); // The address before a `member update`.
+    take_token(line, ' '); // Skip the address that the member had before a `member update`.
     for (const auto id : config.learners())
       if (node == "0" ? urls_contain_address(line, config.find(id)->address)
                       : node == std::to_string(id.value))

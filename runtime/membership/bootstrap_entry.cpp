@@ -38,8 +38,8 @@ raft::entry bootstrap_entry::to_raft_entry() const {
   return out;
 }
 
-/// To be safe to apply, the entry must be byte-identical to the entry that this build would create
-/// for the same nodes.
+/// For safety, accepts the entry only if it is byte-identical to the entry that this build would
+/// create for the same nodes.
 result<bootstrap_entry> decode_bootstrap_entry(quorate::term attempt, shared_bytes change) {
   auto content = base::decode<delta>(change.view());
   if (!content)

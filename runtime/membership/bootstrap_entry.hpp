@@ -10,7 +10,7 @@
 
 namespace quorate::membership {
 
-/// A decoded and validated first entry.
+/// The first log entry of a cluster, decoded and validated.
 ///
 /// Thread safety: plain values.
 struct bootstrap_entry {
@@ -28,7 +28,7 @@ struct bootstrap_entry {
   const node_record& proposer() const noexcept {
     return content.changed.front();
   }
-  /// An operator has declared the other initial nodes lost.
+  /// Returns whether an operator forced the bootstrap by declaring the other initial nodes lost.
   bool is_forced() const noexcept {
     return content.op.forced;
   }

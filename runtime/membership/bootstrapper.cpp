@@ -20,10 +20,11 @@ constexpr std::uint64_t query_backoff_ms_min = 50;
 constexpr std::uint64_t query_backoff_ms_max = 1'000;
 /// A node that hasn't responded for this long counts as missing.
 constexpr std::uint64_t contact_timeout_ms = 3 * query_backoff_ms_max;
-/// Responsive members that haven't accepted an entry after this long never will, because they are
-/// bound to another entry.
+/// How long the proposer waits for responsive members to accept its first log entry. After this
+/// time, the proposer assumes that they have accepted a competing entry.
 constexpr std::uint64_t accept_timeout_ms = 5 * query_backoff_ms_max;
-/// Maximum number of tracked nodes: enough for two different lists.
+/// Maximum number of peers whose status is tracked: enough even if the nodes were configured with
+/// two different lists of initial nodes.
 constexpr std::size_t tracked_peers_max = std::size_t{2} * limits::members_max;
 
 } // namespace
@@ -81,8 +82,8 @@ void bootstrapper::on(const std::string& from, first_entry& m) {
   const bool is_new = !accepted_entry_ || (next && accepted_entry_->cluster() != next->cluster());
   const bool is_named = local_row != nullptr && local_row->name == self_.name;
   if (is_named && m.is_decided) {
-    // A different accepted entry that includes the sender can never be decided, because the sender
-    // already has another log.
+    // Adopt the decided entry. It may replace a different accepted entry only if the sender is a
+    // member of that entry, which then can never be decided.
     if (!accepted_entry_ || !is_new
         || accepted_entry_->find_by_storage_id(m.sender.self.storage) != nullptr)
       schedule_write(bootstrap_write::kind::decide, std::move(*next));
@@ -108,7 +109,8 @@ void bootstrapper::on_write_durable() {
     entry_accepted_at_ms_ = now_ms_;
     last_accepted_attempt_ = std::max(last_accepted_attempt_, accepted_entry_->attempt_term);
     highest_seen_attempt_ = std::max(highest_seen_attempt_, last_accepted_attempt_);
-    // The proposer waits until all members have reported their acceptance.
+    // The proposer sends the entry to all members. Other nodes report their acceptance, for which
+    // the proposer waits.
     for (const auto& member : accepted_entry_->members())
       if (member.storage != self_.storage)
         is_proposer() ? send_first_entry(address_of(member), false)
@@ -117,7 +119,7 @@ void bootstrapper::on_write_durable() {
   }
   cluster_ = accepted_entry_->cluster();
   if (!is_proposer())
-    // The proposer waits for a majority to start.
+    // Notify the proposer, which waits until a majority of the members have started their logs.
     return send(address_of(accepted_entry_->proposer()), local_status(false));
   for (const auto& member : accepted_entry_->members())
     if (member.storage != self_.storage)
@@ -269,13 +271,12 @@ void bootstrapper::advance_bootstrap() {
   if (has_initial_node_list() && (config_.nodes.front().name == self_.name || is_bootstrap_forced_))
     propose_first_entry();
   if (!pending_write_ && is_proposer() && should_abandon_entry())
-    schedule_write(bootstrap_write::kind::abandon, *accepted_entry_); // Nodes that have accepted
-                                                                      // the entry may then accept
-                                                                      // another one.
+    // Frees the other nodes to accept another entry.
+    schedule_write(bootstrap_write::kind::abandon, *accepted_entry_);
 }
 
-/// Decides or abandons the accepted entry if another node's cluster shows its outcome. Returns
-/// whether a write was started.
+/// Infers the fate of the accepted entry from peers that already belong to a cluster, and decides
+/// or abandons the entry accordingly. Returns whether a write was started.
 bool bootstrapper::resolve_entry_from_peers() {
   if (!accepted_entry_)
     return false;
@@ -311,8 +312,8 @@ bool bootstrapper::resolve_entry_from_peers() {
   return left_behind;
 }
 
-/// On the proposer, decides the entry once all members have stored it. No node starts its log
-/// earlier.
+/// If this node is the proposer and all members have stored its entry, makes the entry final and
+/// returns true. No node starts its log before this decision.
 bool bootstrapper::decide_if_all_accepted() {
   if (!is_proposer())
     return false;

@@ -7,7 +7,8 @@
 // - When all have accepted the entry, the proposer decides it by storing its node id, and notifies
 //   the other nodes, which do the same. The log is then an ordinary Raft log, and serves clients
 //   once a majority has elected a leader.
-// - An accepted entry is replaced only if it can no longer be decided (`may_supersede`). A forced
+// - An accepted entry is replaced only if it can no longer be decided
+// (`may_replace_accepted_entry`). A forced
 //   entry has fewer members than the list, so a majority of the list may not know about it; its
 //   members keep it as long as its proposer could decide it.
 //
@@ -35,7 +36,9 @@ struct bootstrap_write {
   enum class kind : std::uint8_t {
     accept,  ///< Accept the entry, replacing any earlier entry.
     abandon, ///< Discard the accepted entry.
-    decide,  ///< The entry is decided: the node takes `id`, and the entry starts its log.
+    /// The entry is final: the node stores `id` as its node id, and uses the entry as entry 1 of
+    /// its log.
+    decide,
   };
 
   kind action = kind::accept;
@@ -59,23 +62,24 @@ public:
   void tick(std::uint64_t now_ms);
   void on(const std::string& from, const founder_word& m);
   void on(const std::string& from, first_entry& m);
-  /// Reports that the write returned by `take_write` is durable.
+  /// Reports that the write returned by `take_pending_write` is durable.
   void on_write_durable();
-  /// The node has got an id from an existing cluster.
+  /// Reports that an existing cluster has assigned this node an id, which ends the bootstrap.
   void on_joined_cluster(const fingerprint& cluster);
   /// Bootstraps without the unresponsive nodes, which an operator has declared to hold no data.
   /// Errors: `initial_nodes_missing` if no majority responds, `initial_nodes_differ`,
   /// `peer_has_cluster`.
   result<void> force_bootstrap();
 
-  /// Returns whether this node proposed the cluster and a majority of the members has started its
-  /// log, so that an election can succeed.
+  /// Returns whether this node proposed the first entry and a majority of the members have started
+  /// their logs with it, so that an election can succeed.
   bool may_start_first_election() const;
 
   // -- outputs ------------------------------------------------------------------------------------
 
   std::vector<outgoing_message> take_messages();
-  /// Returns the next write, or null. Returns no further write until `written` is called.
+  /// Returns the state to persist next, or null. Returns no further write until `on_write_durable`
+  /// is called.
   const bootstrap_write* take_pending_write();
 
   // -- observers ----------------------------------------------------------------------------------
@@ -88,13 +92,14 @@ public:
   bool has_undecided_entry() const noexcept {
     return !cluster_ && (accepted_entry_ || pending_write_);
   }
-  /// The entry that the node has accepted, or has begun its log with.
+  /// Returns the first log entry that this node has accepted, whether or not it is decided yet.
   const std::optional<bootstrap_entry>& accepted_entry() const noexcept {
     return accepted_entry_;
   }
   /// Returns when `tick` is next needed; the maximum value means never.
   std::uint64_t next_tick_ms() const noexcept;
-  /// Returns why the cluster doesn't exist yet; `errc::none` if it exists or the node has no list.
+  /// Returns why the cluster hasn't been bootstrapped yet. Returns `errc::none` if the cluster
+  /// exists or no initial nodes are configured.
   error wait_reason() const;
   /// Returns the other initial nodes that don't respond.
   std::vector<initial_node> unresponsive_nodes() const;
@@ -141,12 +146,13 @@ private:
   initial_member self_;
   base::random rng_;
   fingerprint cluster_; ///< This node's cluster; unset until a cluster exists.
-  std::optional<bootstrap_entry> accepted_entry_; ///< The entry that is on this node's disk.
-  quorate::term last_accepted_attempt_{}; ///< The number of the latest entry that was ever accepted
-                                          ///< on this disk.
+  /// The proposed first log entry that this node has accepted and persisted.
+  std::optional<bootstrap_entry> accepted_entry_;
+  /// The highest bootstrap attempt whose entry this node has ever accepted.
+  quorate::term last_accepted_attempt_{};
   quorate::term highest_seen_attempt_{}; ///< The highest attempt number that any node has reported.
   std::optional<bootstrap_write> pending_write_;
-  bool write_in_flight_ = false;     ///< `write_` is being written to disk.
+  bool write_in_flight_ = false;     ///< True while `pending_write_` is being written to disk.
   bool is_bootstrap_forced_ = false; ///< An operator has forced the bootstrap since this node
                                      ///< started.
   std::map<std::string, peer_state> peers_; ///< The other nodes, by name.

@@ -34,7 +34,7 @@ bool bootstrapper::is_initial_node(const std::string& name) const noexcept {
                      [&](const initial_node& node) { return node.name == name; });
 }
 
-/// Returns whether the entry matches this node's list, cluster name and policy.
+/// Returns whether the entry matches this node's configured initial nodes, cluster name and policy.
 bool bootstrapper::entry_matches_config(const bootstrap_entry& next) const {
   const auto& members = next.members();
   const bool all_named = std::all_of(members.begin(), members.end(), [this](const auto& member) {
@@ -73,13 +73,14 @@ bool bootstrapper::proposer_abandoned_entry() const {
 bool bootstrapper::may_replace_accepted_entry(const bootstrap_entry& next) const {
   if (!accepted_entry_)
     return true;
-  // Only its proposer can decide an entry, so the entry is obsolete once the proposer has moved on.
+  // Only its proposer can decide an entry, so the accepted entry is obsolete once its proposer has
+  // abandoned it or proposes another.
   const auto& last = accepted_entry_->proposer();
   if (last.storage == self_.storage || last.storage == next.proposer().storage
       || proposer_abandoned_entry())
     return true;
-  // The entry is also obsolete if its proposer's disk is lost. No member of the new entry has a
-  // log.
+  // The accepted entry is also obsolete if all its members take part in the new entry, because none
+  // of them has then started a log. For a forced entry, the proposer must also have lost its disk.
   std::size_t same_name = 0;
   std::size_t same_disk = 0;
   for (const auto& member : accepted_entry_->members()) {
@@ -92,7 +93,8 @@ bool bootstrapper::may_replace_accepted_entry(const bootstrap_entry& next) const
     return true;
   if (accepted_entry_->is_forced())
     return mutated(mutant::forced_founding_given_up);
-  // Too few members remain to have decided the entry, or an operator has declared them lost.
+  // Otherwise a majority of the accepted entry's members must take part in the new entry. They must
+  // still have the same disks, unless an operator has forced the new entry.
   return 2 * (next.is_forced() ? same_name : same_disk) > member_count;
 }
 

@@ -13,8 +13,8 @@ namespace quorate::membership {
 
 namespace {
 
-/// Searching for a node to admit scans all rows, and repeats every tick until one is found. Large
-/// clusters therefore evaluate the policy less often: every 100 ms with 10,000 nodes.
+/// Throttles the policy, which may scan all node rows on every tick: after an evaluation that finds
+/// nothing to do, the controller waits 1 ms per this many rows (100 ms with 10,000 nodes).
 constexpr std::uint64_t policy_scan_rows_per_ms = 100;
 
 /// Returns whether the same change may succeed on a later retry. Other refusals are final.
@@ -116,7 +116,7 @@ void controller::on(const change_proposed& event, outputs& out) {
   const auto& op = returned.change.op;
   const auto node = op.named.empty() ? node_id{} : op.named.front();
   record_refusal({op.event, event.refusal, op.by, op.op, node, {}, 0}, out);
-  // The updates were part of the refused change, or were queued after it.
+  // Evaluate pending node updates again; they may have been part of the refused change.
   has_new_updates_ = !node_updates_.empty();
   if (!is_transient_refusal(event.refusal.code)) {
     if (op.event == lifecycle_event::update)
@@ -168,8 +168,8 @@ void controller::on(const controller_tick& event, outputs& out) {
 // -- one transition at a time ---------------------------------------------------------------------
 
 void controller::start_next_change(outputs& out) {
-  // The driver completes a joint change inherited from another leader; no other change starts until
-  // then.
+  // No change starts during a joint configuration. The driver completes a joint change that this
+  // leader has inherited.
   while (active_ && !change_in_flight_ && !leader_transfer_deadline_ms_ && !config_.is_joint())
     if (!process_next_intent(out) && !try_propose_registrations(out)
         && !try_propose_node_updates(out) && !try_propose_automatic_change(out))
@@ -184,7 +184,7 @@ bool controller::process_next_intent(outputs& out) {
     return false;
   if (!decision.reply && !leader_transfer_timed_out_
       && transfer_leadership_if_needed(decision.change, out))
-    return true; // Resumes when leadership is lost or the transfer times out.
+    return true; // The intent stays queued until leadership is lost or the transfer times out.
   auto waiting = std::move(operator_requests_.front());
   operator_requests_.pop_front();
   leader_transfer_timed_out_ = false;
@@ -228,8 +228,8 @@ bool controller::try_propose_automatic_change(outputs& out) {
 bool controller::transfer_leadership_if_needed(const delta& change, outputs& out) {
   const auto next_leader = pick_next_leader(config_, observations_, change);
   if (!next_leader)
-    // The leader stays, or no current voter can take over and the leader removes itself (Raft
-    // thesis, 4.2.2).
+    // No transfer is made: either the leader remains a voter, or no voter can take over and the
+    // leader removes itself (Raft thesis, 4.2.2).
     return false;
   leader_transfer_deadline_ms_ = observations_.now_ms() + options_.leader_transfer_timeout_ms;
   out.push_back(hand_over{next_leader, term_});
@@ -247,8 +247,8 @@ void controller::complete_change_in_flight(outputs& out) {
     return;
   const auto done = std::move(*change_in_flight_);
   change_in_flight_.reset();
-  // During one leadership, only this controller's changes and their leave-joint entries are
-  // applied.
+  // The config version is predictable: while this node leads, the only changes are this
+  // controller's own, plus one entry to leave each joint configuration.
   const auto expected = done.change.version().value + (done.change.outgoing.empty() ? 0 : 1);
   QUORATE_CHECK(config_.version().value == expected, "version", config_.version().value, "expected",
                 expected);

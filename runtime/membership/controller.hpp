@@ -1,5 +1,5 @@
-// The controller's logic: a queue of intents and registrations, a policy, and one transition at a
-// time.
+// The membership controller. It queues operator requests (intents) and node registrations, runs the
+// automation policy, and proposes one membership change at a time.
 //
 // Every learner and voter has a controller, but only the leader's is active: from when the leader
 // applies an entry of its own term until it steps down. The controller proposes a change, waits
@@ -34,8 +34,8 @@ namespace quorate::membership {
 struct controller_settings {
   /// A node is live if its last contact is within this window, which spans a few heartbeats.
   std::uint64_t liveness_window_ms = 3'000;
-  /// How long a leader waits for a leadership transfer before it proceeds anyway: one election
-  /// timeout.
+  /// How long a leader that is to be removed waits for its leadership transfer before it proposes
+  /// the change anyway. The default is one election timeout.
   std::uint64_t leader_transfer_timeout_ms = 2'000;
 };
 
@@ -70,7 +70,8 @@ private:
   struct pending_change {
     delta change;
     std::optional<request_token> intent_token;
-    /// The request of `intent`, which is evaluated again if the proposal is refused.
+    /// The operator's original request, kept so that it can be evaluated again if the proposal is
+    /// refused.
     reconfigure_request request;
     std::vector<waiting_registration> registrations;
   };
@@ -118,13 +119,17 @@ private:
   observations observations_;
   std::deque<queued_operator_request> operator_requests_;
   registration_queue registrations_;
-  std::map<node_id, node_news> node_updates_; ///< Nodes' self-reports that differ from their rows.
-  bool has_new_updates_ = false; ///< Some updates haven't been considered by a plan yet.
+  /// Pending reports from nodes whose address, version or labels no longer match their row in the
+  /// nodes config.
+  std::map<node_id, node_news> node_updates_;
+  bool has_new_updates_ = false; ///< True if `node_updates_` must be evaluated again.
   std::optional<pending_change> change_in_flight_;
-  std::optional<std::uint64_t> leader_transfer_deadline_ms_; ///< Set while a successor is awaited.
-  std::uint64_t next_policy_run_ms_ = 0;                     ///< When the policy is next evaluated.
-  recent_refusals refusals_; ///< Refusals during the current leadership.
-  /// The leadership transfer timed out, so the first intent proceeds without it.
+  /// The deadline of the leadership transfer in progress, if any.
+  std::optional<std::uint64_t> leader_transfer_deadline_ms_;
+  std::uint64_t next_policy_run_ms_ = 0; ///< When the policy is next evaluated.
+  recent_refusals refusals_;             ///< Refusals during the current leadership.
+  /// True if the leadership transfer timed out. The operator request that needed the transfer then
+  /// proceeds without it.
   bool leader_transfer_timed_out_ = false;
 };
 

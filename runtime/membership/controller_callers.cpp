@@ -29,7 +29,8 @@ void controller::on(const registration_received& event, outputs& out) {
     refuse_registration(event.reply_to, make_error(errc::transition_in_flight), out);
 }
 
-/// A node repeats its update until its row matches, so a leader change loses no update.
+/// Queues a node's report of a changed address, version or labels. The node repeats the report
+/// until the nodes config matches, so no update is lost when the leader changes.
 void controller::on(const node_news& update, outputs& out) {
   if (!active_ || !row_updated_from_report(config_, update))
     return;
@@ -123,8 +124,9 @@ bool controller::try_propose_reregistration(outputs& out) {
   return true;
 }
 
-/// Batches the pending node updates into one entry. Members and learners come first, because the
-/// `update` transition is enabled once all of them report a build that supports it.
+/// Proposes the pending node updates as one log entry. Members and learners go first, because the
+/// cluster allows `update` entries only after all of them have reported a build that supports such
+/// entries.
 bool controller::try_propose_node_updates(outputs& out) {
   if (!has_new_updates_)
     return false;
@@ -248,8 +250,8 @@ ops::question_reply controller::reply_to_query(const ops::dry_run_request& query
   return ops::dry_run_reply{{}, std::move(preview)};
 }
 
-/// Checks the change in flight first, because a joint change appears in the history before it is
-/// complete.
+/// Returns the status of an operation. Checks the change in flight before the history, because a
+/// joint change appears in the history before it is complete.
 ops::question_reply controller::reply_to_query(const ops::op_request& query) const {
   op_report out;
   out.op = query.op;

@@ -6,8 +6,8 @@ namespace quorate::membership {
 
 namespace {
 
-/// The level of release 0.1.0. Up to this level, a row records its node's level regardless of the
-/// cluster's.
+/// The feature level of release 0.1.0. Levels up to this one are recorded in a node's row as
+/// reported, even if the cluster's level is lower.
 constexpr std::uint16_t first_release_feature_level = 2;
 
 const node_record* find_row_by_id(const std::vector<node_record>& rows, node_id id) {

@@ -1,11 +1,11 @@
 // Raises a cluster's feature level so that an older build never has to apply an entry it doesn't
 // understand.
 //
-// No row records a level above the cluster's, so a membership change can't raise the level, neither
-// while an older voter is leaving in a joint change nor under an older leader. Instead, each row's
-// `format` records the level that the node's build supports. When all members and learners support
-// a newer level and no joint change is in progress, one `update` writes that level into all their
-// rows.
+// A node's row never records a feature level above the cluster's. An ordinary membership change
+// therefore can't raise the cluster's level, which would be unsafe while an older voter is still
+// leaving or an older node leads. The level that a node's build supports is recorded in the row's
+// `format` field instead. When all members and learners support a newer level and no joint change
+// is in progress, one `update` writes that level into all their rows.
 //
 // Leaders of release 0.1.0 record reported versions unchanged. A node therefore reports at most
 // that release's level as `feature_level`, and newer leaders read its real level from `format`.
@@ -23,8 +23,9 @@
 
 namespace quorate::membership {
 
-/// From this level on, the policy removes outsiders that have been absent for a long time. A build
-/// of this level rejoins automatically when it receives `node_forgotten`.
+/// The feature level from which the policy removes long-absent outsiders (nodes that are neither
+/// voters nor learners). Builds of this level rejoin automatically when they receive
+/// `node_forgotten`.
 inline constexpr std::uint16_t outsider_expiry_feature_level = 4;
 
 /// Returns the versions that a node of this build reports to the leader.
@@ -41,8 +42,8 @@ node_versions versions_to_record(node_versions reported, std::uint16_t level);
 std::uint16_t highest_common_feature_level(const nodes_config& config,
                                            const std::vector<node_record>& changed);
 
-/// Sets the level in the rows of an `update`. If the level rises, adds the rows of all members and
-/// learners. O(changed + members + learners).
+/// Sets the feature level in the rows that an `update` changes. If the cluster's level rises, also
+/// adds the rows of all members and learners to `changed`. O(changed + members + learners).
 void set_row_feature_levels(const nodes_config& config, std::vector<node_record>& changed);
 
 /// Returns the error for a node whose highest level, `local_level`, is below the cluster's.

@@ -26,7 +26,8 @@ const node_record* find_changed_row(const guard_context& context, node_id id) {
   return nullptr;
 }
 
-/// Names and storages must be free in the config and among the rows that register together.
+/// Returns whether no other row of the same change has this row's name, ignoring nodes whose disk
+/// is lost.
 bool name_is_unique_in_change(const guard_context& context, const node_record& row) {
   const auto is_free = [&](const node_record& x) {
     return x.id == row.id || x.name != row.name || x.lost;
@@ -85,7 +86,7 @@ bool is_protocol_compatible(const guard_context& context, const node_record& row
          && std::all_of(learners.begin(), learners.end(), understands);
 }
 
-/// Returns whether this change takes the name away from `holder`.
+/// Returns whether this change re-registers a node, which takes over the name of the node `holder`.
 bool change_reassigns_name(const guard_context& context, node_id holder) {
   const auto& moves = *context.moves;
   const auto* row = find_changed_row(context, holder);
@@ -111,8 +112,8 @@ std::uint16_t feature_level_after_change(const guard_context& context) {
 }
 
 bool is_pause_valid(const automation_pause& pause) {
-  const auto for_ms = pause.until_ms - pause.since_ms; // Unsigned: a pause that ends before it
-                                                       // begins has a huge length, and is refused.
+  // Wraps around if the pause ends before it starts; refused below.
+  const auto for_ms = pause.until_ms - pause.since_ms;
   return for_ms >= 1 && for_ms <= limits::automation_pause_ms_max && pause.until_ms > pause.since_ms
          && pause.by.size() <= limits::name_bytes_max;
 }
@@ -186,7 +187,8 @@ bool structural_guard_holds(guard g, const move& subject, const guard_context& c
   }
 }
 
-/// `subject` is a learner that is promoted, or a member that is replaced.
+/// Returns whether the move avoids giving a durable node's vote to an in-memory node. `subject` is
+/// a learner being promoted or a member being replaced.
 bool preserves_durable_votes(const move& subject, const guard_context& context) {
   const auto& config = *context.config;
   if (subject.to == position::member_voter)

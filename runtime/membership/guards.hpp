@@ -1,4 +1,4 @@
-// The guards of the transition table as code: one predicate each.
+// Evaluates the guards (preconditions) of the membership transition table.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -14,8 +14,8 @@
 
 namespace quorate::membership {
 
-/// Indexes the rows of a change, because thousands may register together and each is checked
-/// against all others.
+/// Indexes the node rows of one change by id, name and storage id. Thousands of nodes may register
+/// in one change, and each is checked for conflicts with all others.
 struct node_row_index {
   explicit node_row_index(const std::vector<node_record>& all);
 
@@ -31,17 +31,19 @@ struct guard_context {
   const operation* op = nullptr;
   std::set<node_id> members_after;
   std::set<node_id> learners_after;
-  /// The rows that the change writes, if it changes more than positions.
+  /// The node rows that the change writes. May be null if the change only moves nodes between
+  /// lifecycle positions.
   const std::vector<node_record>* new_rows = nullptr;
   /// The proposed policy; set for `set_target`, `set_policy` and `provision`.
   const membership_policy* new_policy = nullptr;
   /// The proposed pause; set for `pause` and `resume`.
   const automation_pause* new_pause = nullptr;
-  const observations* leader_observations = nullptr; ///< If null, only structural guards are
-                                                     ///< evaluated.
-  const register_request* request = nullptr;         ///< The node's registration request, if any.
+  /// The leader's liveness observations. If null, guards that need them are skipped.
+  const observations* leader_observations = nullptr;
+  const register_request* request = nullptr; ///< The node's registration request, if any.
   transition_table_view table = active_transition_table(); ///< Tests substitute other tables.
-  const node_row_index* new_rows_index = nullptr; ///< An index of `new_rows`, if they are many.
+  /// An index of `new_rows`; null if there are only a few rows.
+  const node_row_index* new_rows_index = nullptr;
 };
 
 /// Builds a context with the members and learners that result from `moves`. The arguments must
@@ -49,14 +51,15 @@ struct guard_context {
 guard_context make_guard_context(const nodes_config& config, const std::vector<move>& moves,
                                  const operation& op);
 
-/// The transition rule for a move, or the refusal if no enabled rule matches.
+/// The transition rule that permits a node's state change, or the error code if no enabled rule
+/// permits it.
 struct rule_match {
   const transition_rule* rule = nullptr;
   errc refusal = errc::none;
 };
 rule_match find_transition_rule(const move& subject, const guard_context& context);
 
-/// Whether the guard holds for this move.
+/// Returns whether the precondition `g` holds for the node state change `subject`.
 bool guard_holds(guard g, const move& subject, const guard_context& context);
 
 bool contains(const std::vector<node_id>& ids, node_id id);

@@ -13,7 +13,8 @@ namespace quorate::membership {
 
 namespace {
 
-/// Returns the policy's first candidate, if that learner can replace the member immediately.
+/// Returns the learner that the policy would promote in place of `for_member`, or nothing if no
+/// learner can replace that member immediately.
 std::vector<node_id> pick_replacement(const nodes_config& config, const observations& observed,
                                       node_id for_member) {
   if (config.position_of(for_member) != position::member_voter)
@@ -158,8 +159,9 @@ struct intent_event_visitor {
 /// Returns whether a new leader might give this refusal only because it has had no contact with
 /// some node yet.
 bool refusal_may_be_premature(errc refusal) {
+  // A learner that hasn't responded yet might be able to replace the member.
   return refusal == errc::no_live_quorum || refusal == errc::not_caught_up
-         || refusal == errc::below_min_members; // An unseen learner might be a replacement.
+         || refusal == errc::below_min_members;
 }
 
 } // namespace

@@ -13,20 +13,21 @@
 
 namespace quorate::membership {
 
-/// From this level on, no leader admits a worker.
+/// From this feature level on, the leader never admits a node with the role `worker` as a learner.
 inline constexpr std::uint16_t worker_role_feature_level = 5;
 
-/// False for a node without a row.
+/// Returns whether the node stores its log on disk. Returns false for an unknown node.
 bool is_durable(const nodes_config& config, node_id node);
 
-/// Whether `learner` may take the place of `member`.
+/// Returns whether `learner` may replace `member`: an in-memory learner must not replace a durable
+/// member.
 bool may_replace_member(const nodes_config& config, node_id member, node_id learner);
 
 /// Returns whether `learner` may fill a voter vacancy. Once durable voters are a majority of the
 /// target, the remaining vacancies are reserved for durable nodes. O(members).
 bool may_fill_voter_vacancy(const nodes_config& config, node_id learner);
 
-/// O(members).
+/// Returns whether any member stores its log on disk. O(members).
 bool has_durable_member(const nodes_config& config);
 
 } // namespace quorate::membership

@@ -189,7 +189,7 @@ std::uint64_t nodes_config::metadata_digest() const {
   return hash_config_metadata(version_, next_id_, identity_, policy_, outgoing_voters_, pause_);
 }
 
-/// At most one voter may differ in a simple change; any other is joint (Ongaro's thesis, 4.3).
+/// A change of at most one voter needs no joint configuration (Ongaro's thesis, 4.3).
 std::vector<raft::replica> nodes_config::outgoing_voters_for_change(
   const std::set<node_id>& members_after) const {
   std::vector<node_id> differing;
@@ -369,7 +369,7 @@ result<void> nodes_config::check_disk_lost_flags(const delta& change) const {
   return {};
 }
 
-/// An expired outsider may rejoin, so it gets no tombstone.
+/// Removes a node's row and records a tombstone, except for an expired outsider, which may rejoin.
 void nodes_config::drop_row(node_id id, const operation& op) {
   auto found = rows_.find(id);
   QUORATE_CHECK(found != rows_.end(), "node", id.value);

@@ -1,14 +1,14 @@
 // The nodes config: the replicated, versioned list of nodes and their states. The voters, the
 // learners and the Raft configuration are derived from it.
 //
-// Invariants (checked after every change in O(rows changed); in full by `check_all`):
-// - a node is an incoming voter exactly if its row says `member`, and a learner exactly if its row
-//   has the flag;
-// - a change moves only nodes that it names, or members that a reconfiguration drops;
-// - `standby` comes only from an operator who names the node, or from the row whose name a node
-//   takes over; removal likewise, from the loss of a disk, and from the long silence of an
-//   outsider;
-// - versions rise by one an entry; there is always at least one member; ids are never used twice.
+// Invariants (checked after every change in O(rows changed); in full by `check_invariants`):
+// - A node is an incoming voter if and only if its state is `member`, and a learner if and only if
+//   its `learner` flag is set.
+// - A change affects only the nodes that it names, and members that a reconfiguration drops.
+// - A node becomes `standby` only if an operator names it, or if it takes over the name of a
+//   standby node.
+// - A node is removed only by an operator, after losing its disk, or as a long-absent outsider.
+// - Each entry increments the version. There is always at least one member. Ids are never reused.
 //
 // Thread safety: none; each owner has its own copy.
 #pragma once
@@ -27,7 +27,7 @@
 
 namespace quorate::membership {
 
-/// One node's change of position within a transition.
+/// One node's change of lifecycle position, for example from learner to voter.
 struct move {
   node_id id{};
   position from = position::unknown;
@@ -40,14 +40,14 @@ struct move {
 
 class nodes_config {
 public:
-  /// No cluster yet: version 0, no rows.
+  /// Creates an empty config for a node without a cluster: version 0, no rows.
   nodes_config() = default;
 
-  /// Refuses a table that breaks an invariant, as `malformed`.
+  /// Builds a config from a saved table. Returns `malformed` if the table breaks an invariant.
   static result<nodes_config> load(const nodes_table& from);
   nodes_table to_table() const;
 
-  // -- observers: O(log rows) unless said otherwise -----------------------------------------------
+  // -- accessors: O(log rows) unless noted --------------------------------------------------------
 
   config_version version() const noexcept {
     return version_;
@@ -73,7 +73,7 @@ public:
   const std::set<node_id>& learners() const noexcept {
     return learners_;
   }
-  /// How many rows are `standby`.
+  /// Returns the number of parked nodes (state `standby`).
   std::size_t parked_count() const noexcept {
     return parked_count_;
   }
@@ -86,8 +86,9 @@ public:
   digest current_digest() const noexcept {
     return digest{rows_digest_ + metadata_digest()};
   }
-  /// Returns the last version that changed the member set or a member's row. Later views differ
-  /// only in the receiving node's row. Not replicated: loading a table resets it.
+  /// Returns the last config version that changed the member set or a member's row, so a node that
+  /// knows this version has a current member list. Not replicated: `load` sets it to the loaded
+  /// version.
   config_version last_member_change() const noexcept {
     return last_member_change_;
   }
@@ -100,18 +101,19 @@ public:
   const std::deque<tombstone>& tombstones() const noexcept {
     return tombstones_;
   }
-  /// Log times of the policy's replacements that still count against its budget.
+  /// Returns the log times of the automatic member replacements that still count against the
+  /// eviction budget.
   const std::deque<std::uint64_t>& eviction_times_ms() const noexcept {
     return eviction_times_ms_;
   }
 
-  /// Returns the latest automation pause, even if it has expired; `paused_ms` gives the remaining
-  /// time.
+  /// Returns the latest pause of membership automation, even if it has expired. See
+  /// `remaining_pause_ms` for the time left.
   const automation_pause& pause() const noexcept {
     return pause_;
   }
 
-  /// The labels of the nodes that have any.
+  /// Returns the labels by node id. Nodes without labels are omitted.
   const std::map<node_id, node_labels>& labels() const noexcept {
     return labels_;
   }
@@ -120,12 +122,13 @@ public:
 
   /// Returns null if the node has no row.
   const node_record* find(node_id id) const;
-  /// Ignores rows whose disk is lost, because their name belongs to the re-registered node.
+  /// Returns the row with this name, or null. Ignores rows whose disk is lost, because their name
+  /// has passed to the re-registered node.
   const node_record* find_by_name(std::string_view name) const;
   const node_record* find_by_storage_id(const storage_id& storage) const;
   const transition* find_transition_by_op(const op_id& op) const;
-  /// Returns null if the node has a row, never registered, was expired by the policy, or was
-  /// removed long ago. O(removed).
+  /// Returns the tombstone of a removed node, or null. Only recent removals have tombstones, and
+  /// outsiders that expired have none. O(tombstones).
   const tombstone* find_tombstone(node_id id) const;
 
   position position_of(node_id id) const;
@@ -151,7 +154,7 @@ public:
   /// Fills in a draft's derived fields: base, digests and configuration. O(rows changed + members).
   delta finalize_delta(delta draft) const;
 
-  /// The moves that a delta stands for. O(rows changed).
+  /// Returns the changes of lifecycle position that the delta causes. O(rows changed).
   std::vector<move> moves_of(const delta& change) const;
 
   /// Applies a delta atomically. Errors: `base_differs`, or the refusal of a structural guard.
@@ -179,7 +182,8 @@ private:
   node_id next_id_{1};
   std::uint64_t log_time_ms_ = 0;
   std::map<node_id, node_record> rows_;
-  std::map<node_id, node_labels> labels_; // Included in `rows_digest_`.
+  // The labels of each node. They contribute to `rows_digest_`.
+  std::map<node_id, node_labels> labels_;
   std::map<std::string, node_id, std::less<>> ids_by_name_;
   std::map<storage_id, node_id> ids_by_storage_;
   std::set<node_id> members_;
@@ -196,7 +200,8 @@ private:
   automation_pause pause_;
 };
 
-/// Returns the row's position, ignoring any joint change.
+/// Returns the node's lifecycle position (such as voter or learner) according to its row alone,
+/// ignoring any joint configuration.
 position position_of(const node_record& row) noexcept;
 
 } // namespace quorate::membership

@@ -9,7 +9,8 @@ namespace quorate::membership {
 
 namespace {
 
-/// Allows for one lost heartbeat and 25 % jitter on each.
+/// The number of heartbeat intervals after which an outsider counts as unresponsive. Allows for one
+/// lost heartbeat and 25 % jitter per interval.
 constexpr std::uint64_t heartbeats_missed_max = 3;
 
 } // namespace

@@ -19,16 +19,20 @@ struct node_observation {
   std::uint64_t last_contact_ms = 0;
   std::uint64_t liveness_window_ms = 0; ///< The node counts as live for this long after its last
                                         ///< contact.
-  /// Start of the current period without a contact gap longer than the window.
+  /// The time since which the node has been continuously live, with no gap in contact longer than
+  /// `liveness_window_ms`.
   std::uint64_t healthy_since_ms = 0;
   bool caught_up = false;
   std::uint64_t caught_up_since_ms = 0;
   log_index match_index{};
-  /// The most snapshot bytes that the node has acknowledged since `match` rose.
+  /// The highest number of snapshot bytes that the node has acknowledged since its match index last
+  /// advanced.
   std::uint64_t acknowledged_snapshot_bytes = 0;
-  /// When `match` or `snapshot_bytes` last rose, or the time of first contact.
+  /// When the match index or `acknowledged_snapshot_bytes` last increased; initially the time of
+  /// first contact.
   std::uint64_t last_progress_ms = 0;
-  config_version known_config_version{}; ///< The version of an outsider's view.
+  /// The latest config version that the node knows. Reported only by outsiders.
+  config_version known_config_version{};
   /// Whether the node wants to join, according to its own view. Informational only.
   bool wants_join = true;
   bool needs_manual_promotion = false;
@@ -56,7 +60,7 @@ public:
   node_id leader() const noexcept {
     return leader_;
   }
-  /// Log time as this leader would stamp it now.
+  /// Returns the timestamp that this leader would put in a log entry now.
   std::uint64_t log_time_ms() const noexcept {
     return log_time_at_start_ms_ + leadership_age_ms() + log_time_offset_ms_;
   }
@@ -92,7 +96,8 @@ public:
   /// Returns whether the node is live and its log has caught up with the leader's.
   bool is_caught_up(node_id id) const;
   std::uint64_t caught_up_for_ms(node_id id) const;
-  /// Whether the node was added as a learner, so that only an operator may promote it.
+  /// Returns whether the node was added manually as a learner, so that only an operator may promote
+  /// it.
   bool needs_manual_promotion(node_id id) const;
   /// Returns how many entries the node is missing; all of them if it hasn't reported.
   std::uint64_t entries_behind(node_id id) const;
@@ -105,7 +110,8 @@ private:
   node_id leader_{};
   std::uint64_t leadership_start_ms_ = 0;
   std::uint64_t log_time_at_start_ms_ = 0;
-  /// How far log time has run ahead of the local clock because the process was paused.
+  /// How far the log's timestamps are ahead of the local clock, as a result of pauses of this
+  /// process.
   std::uint64_t log_time_offset_ms_ = 0;
   std::uint64_t now_ms_ = 0;
   std::uint64_t liveness_window_ms_ = 0;
@@ -113,7 +119,7 @@ private:
   std::uint64_t outsider_heartbeat_ms_ = 0;
   log_index last_index_{}; ///< The last index of the leader's own log.
   std::map<node_id, node_observation> nodes_;
-  /// Registration times of the nodes that have sent nothing since.
+  /// Registration times of the nodes that have sent no message since they registered.
   std::map<node_id, std::uint64_t> registration_times_ms_;
 };
 

@@ -26,7 +26,8 @@ position position_after_replacement(replaced_fate fate) {
   return position::standby_outsider;
 }
 
-/// Returns the position that the event moves its subject to, whether or not that is legal.
+/// Returns the lifecycle position to which the proposal moves its target nodes, without checking
+/// that the move is legal.
 position target_position_of(const proposal& proposed) {
   switch (proposed.event) {
   case lifecycle_event::admit:
@@ -45,7 +46,8 @@ position target_position_of(const proposal& proposed) {
   }
 }
 
-/// A member whose disk is lost is removed instead of becoming an outsider.
+/// Returns `to`, except that a member whose disk is lost is removed instead of becoming an
+/// outsider.
 position adjust_for_lost_disk(const nodes_config& config, node_id id, position to) {
   const auto* row = config.find(id);
   const bool waits = to == position::auto_join_outsider || to == position::standby_outsider;
@@ -142,8 +144,8 @@ result<plan> plan_automation_pause(const nodes_config& config, const proposal& p
   return plan{false, config.finalize_delta(std::move(draft))};
 }
 
-/// Returns the reason that the first log entry records. The text warns operators, because an
-/// unmounted volume looks like an empty disk.
+/// Returns the reason text for the first log entry. The text warns that the disks were empty, in
+/// case an unmounted volume caused an unintended bootstrap.
 std::string bootstrap_reason(const std::vector<initial_member>& all, bool forced) {
   if (all.size() == 1 && !forced)
     return "founds the cluster";
@@ -168,8 +170,7 @@ result<std::vector<move>> moves_of(const nodes_config& config, const proposal& p
     if (from == position::removed && target != position::removed)
       return make_error(errc::node_removed,
                         to_string(id) + " was removed; an id is never used again.");
-    // A node that isn't parked counts as activated, whatever its position, so that a retry
-    // succeeds.
+    // Activating a node that isn't parked is a no-op, so that a retried request succeeds.
     const bool already_active = proposed.event == lifecycle_event::activate
                                 && from != position::standby_outsider;
     if (from != target && !already_active)

@@ -1,5 +1,5 @@
-// Turns a proposal into a delta. The delta is checked against the transition table, and computed
-// only from the nodes that the proposal names.
+// Turns a proposed membership change into a delta for the log. The delta is checked against the
+// transition table, and computed only from the nodes that the proposal names.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -24,16 +24,18 @@ struct proposal {
   bool force = false;
   /// The nodes that the event applies to. For `reconfigure`: the complete new member set.
   std::vector<node_id> target_nodes;
-  /// Learners that become members in the same change, in place of the subjects.
+  /// The learners that become members in the same change, replacing `target_nodes`.
   std::vector<node_id> replacement_learners;
   replaced_fate replaced_member_state = replaced_fate::standby; ///< The state that a replaced
                                                                 ///< member moves to.
   std::vector<register_request> registrations; ///< The nodes that register; with `re_register`,
                                                ///< exactly one.
-  /// The nodes' self-reports, from which an `update` builds its rows.
+  /// For an `update` event: the addresses, versions and labels that the nodes have reported.
   std::vector<node_news> updates;
-  std::optional<membership_policy> policy; ///< The new policy of `set_target` and `set_policy`.
-  std::optional<automation_pause> pause;   ///< The new pause of `pause` and `resume`.
+  /// The new policy, for the events `set_target` and `set_policy`.
+  std::optional<membership_policy> policy;
+  /// The new automation pause, for the events `pause` and `resume`.
+  std::optional<automation_pause> pause;
 };
 
 struct plan {
@@ -41,18 +43,19 @@ struct plan {
   delta change;
 };
 
-/// Returns the moves for a proposal about registered nodes, or an error if a node is unknown,
-/// removed or leaving. O(moved + members).
+/// Returns the node state changes that the proposal would cause. Fails if a node is unknown,
+/// removed or leaving. O(changed nodes + members).
 result<std::vector<move>> moves_of(const nodes_config& config, const proposal& proposed);
 
 /// Returns the operation that the log records for the proposal.
 operation operation_of(const proposal& proposed);
 
-/// The delta for a proposal, or the refusal of the first guard that fails. O(moved + members).
+/// Returns the delta for a proposal, or the error of the first guard that fails. O(moved +
+/// members).
 result<plan> make_plan(const nodes_config& config, const proposal& proposed,
                        const observations& observed);
 
-/// The delta that leaves a joint change.
+/// Returns the delta that leaves the joint configuration.
 delta make_leave_joint_delta(const nodes_config& config);
 
 /// Returns the delta that bootstraps a cluster with one or several initial members. `forced` means

@@ -26,8 +26,8 @@ proposal make_policy_proposal(lifecycle_event event, std::vector<node_id> subjec
   return proposed;
 }
 
-/// Releases dead members first, then those of the fullest zone with the highest ids, and never the
-/// leader.
+/// Proposes to demote members beyond the target count. Picks unresponsive members first, then
+/// members of the zone with the most voters, highest id first. Never picks the leader.
 std::optional<proposal> propose_demoting_surplus(const nodes_config& config,
                                                  const observations& observed) {
   const auto members = config.members().size();
@@ -38,11 +38,13 @@ std::optional<proposal> propose_demoting_surplus(const nodes_config& config,
   if (!mutated(mutant::leader_released))
     order.erase(std::remove(order.begin(), order.end(), observed.leader()), order.end());
   order = sort_for_demotion(config, observed, std::move(order));
-  // Release two surplus members together, to skip the even count in between.
+  // Demote two surplus members in one change, so that the member count doesn't become even in
+  // between.
   const auto count = std::min<std::size_t>({members - target, 2, order.size()});
   if (count == 0)
     return std::nullopt;
-  // Release in-memory voters before durable voters that may return, if a live quorum remains.
+  // Prefer to demote in-memory voters, provided that a live quorum remains. A durable voter is
+  // worth keeping even while it is down, because it may return with its data.
   auto keeping_disks = order;
   std::stable_partition(keeping_disks.begin(), keeping_disks.end(), [&](node_id id) {
     return config.find(id)->lost || !is_durable(config, id);
@@ -72,7 +74,7 @@ std::optional<proposal> propose_member_replacement(const nodes_config& config,
     const bool lost = config.find(id)->lost;
     const bool waited = observed.ms_since_last_contact(id) >= policy.replace_after_ms
                         || mutated(mutant::silence_not_waited_for);
-    // `ready` starts with the durable learners.
+    // Checking the first learner suffices, because `ready` lists durable learners first.
     if ((!lost && (!observed.is_unresponsive(id) || !waited))
         || !may_replace_member(config, id, ready.front()))
       continue;
@@ -95,7 +97,7 @@ std::optional<proposal> propose_member_replacement(const nodes_config& config,
   return std::nullopt;
 }
 
-/// Returns whether one more member would make the count odd or reach the target.
+/// Returns whether adding one member would make the member count odd or equal to the target.
 bool may_promote_single_learner(const nodes_config& config) {
   const auto members = config.members().size() + 1;
   return members % 2 == 1 || members == config.policy().target_members;
@@ -139,8 +141,8 @@ std::optional<proposal> propose_dropping_learner(const nodes_config& config,
   return std::nullopt;
 }
 
-/// Decides by the node's row, never by its self-report; otherwise a parked node with a stale view
-/// would rejoin.
+/// Returns whether the node is waiting to become a learner. Relies on the node's row, not on the
+/// node's own report; otherwise a parked node with a stale view would rejoin.
 bool awaits_admission(const node_record& row, const node_observation& node) {
   if (row.state == node_state::standby)
     return node.wants_join && mutated(mutant::trust_the_joiner);
@@ -148,16 +150,18 @@ bool awaits_admission(const node_record& row, const node_observation& node) {
          && node.known_config_version >= row.since;
 }
 
-/// Whether the outsider could take a vote from a crowded zone. A node that keeps failing to catch
-/// up loses this priority, so that it can't block the place of a spare.
+/// Returns whether the outsider could replace a voter of a zone that has too many voters. Returns
+/// false for a node that has repeatedly failed to catch up, so that it doesn't keep occupying a
+/// learner slot.
 bool would_improve_zone_balance(const nodes_config& config, const observations& observed,
                                 const node_record& row) {
   constexpr std::uint32_t give_ups_max = 3;
   return row.give_ups < give_ups_max && voter_in_overfull_zone(config, observed, row.id);
 }
 
-/// Returns the best stable outsider, or null. The criteria, in order: durable, needed for its zone,
-/// given up least often, fewest replicas in its zone, lowest id.
+/// Returns the stable outsider to admit as the next learner, or null. Prefers, in this order:
+/// durable nodes, nodes that improve the zone balance, the fewest failed attempts to catch up, the
+/// fewest replicas in the node's zone, and the lowest id.
 const node_record* pick_next_learner(const nodes_config& config, const observations& observed) {
   const auto level = config.feature_level();
   const auto rank = [&](const node_record& row) {
@@ -209,7 +213,7 @@ node_id learner_blocking_zone_balance(const nodes_config& config, const observat
     if (observed.needs_manual_promotion(id))
       continue;
     if (voter_in_overfull_zone(config, observed, id))
-      return {}; // This learner will improve the spread.
+      return {}; // An existing learner can already improve the zone balance.
     spare = id;
   }
   const auto* next = spare ? pick_next_learner(config, observed) : nullptr;
@@ -232,7 +236,8 @@ std::optional<proposal> propose_admitting_learner(const nodes_config& config,
 /// return. Parked nodes stay, because an operator parked them.
 std::optional<proposal> propose_outsider_expiry(const nodes_config& config,
                                                 const observations& observed) {
-  const auto after_ms = worker_expiry_ms(config.policy()); // The earliest for any node.
+  // Workers have the shortest expiry timeout.
+  const auto after_ms = worker_expiry_ms(config.policy());
   const auto level = config.feature_level();
   if (level < outsider_expiry_feature_level || observed.leadership_age_ms() < after_ms)
     return std::nullopt;

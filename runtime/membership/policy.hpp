@@ -17,12 +17,12 @@ namespace quorate::membership {
 /// O(members + learners); O(rows) if a node can be admitted or outsiders may have expired.
 std::optional<proposal> next_transition(const nodes_config& config, const observations& observed);
 
-/// Returns the caught-up learners that automation may promote, in `promotion_order`. Among equals,
-/// the one that has waited longest is first.
+/// Returns the caught-up learners that automation may promote, in `sort_for_promotion`. Among
+/// equals, the one that has waited longest is first.
 std::vector<node_id> promotion_candidates(const nodes_config& config, const observations& observed);
 
-/// Returns whether a single candidate should wait for a second, because promoting it alone would
-/// make the member count even.
+/// Returns whether the only caught-up learner should wait for a second one, because promoting it
+/// alone would make the member count even.
 bool waits_for_second_learner(const nodes_config& config, const observations& observed,
                               const std::vector<node_id>& ready);
 
@@ -31,7 +31,7 @@ bool waits_for_second_learner(const nodes_config& config, const observations& ob
 node_id learner_to_evict(const nodes_config& config, const observations& observed);
 std::string learner_eviction_reason(const nodes_config& config, const observations& observed);
 
-/// How long a worker is unresponsive before its row is removed.
+/// Returns how long a worker node may be unresponsive before it is removed from the nodes config.
 std::uint64_t worker_expiry_ms(const membership_policy& policy);
 /// Returns the expiry timeout for the outsider's node kind. `row` may be null.
 std::uint64_t outsider_expiry_ms(const membership_policy& policy, const node_record* row);

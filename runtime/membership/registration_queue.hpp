@@ -68,7 +68,8 @@ private:
   }
 
   std::deque<waiting_registration> queue_;
-  std::map<storage_id, requester> requesters_; ///< The newest registration of each storage.
+  /// The requester of the latest queued registration for each storage id.
+  std::map<storage_id, requester> requesters_;
 };
 
 } // namespace quorate::membership

@@ -41,8 +41,9 @@ result<void> check_register_request(const register_request& request) {
   return {};
 }
 
-/// Checks the guards for the last new row; the earlier rows have passed. The guards see the earlier
-/// rows only if there is a conflict, which avoids quadratic cost.
+/// Checks the guards for the last row in `rows`; the earlier rows have already passed. To avoid
+/// quadratic cost, the guards see the earlier rows only if the new row's name or storage id
+/// conflicts with one of them.
 result<void> check_newest_batch_row(const nodes_config& config, const operation& op,
                                     const register_request& request,
                                     const std::vector<node_record>& rows, bool is_unique_in_batch) {
@@ -59,8 +60,8 @@ result<void> check_newest_batch_row(const nodes_config& config, const operation&
   context.request = &request;
   if (auto legal = check_moves(context); !legal)
     return legal;
-  // Non-empty storage without a row belongs to a removed node, and must never vote again under any
-  // id.
+  // A node that already knows the cluster but has no row was removed. Its storage must never vote
+  // again, even under a new id.
   if (request.cluster)
     return make_error(errc::node_removed,
                       "the storage of " + request.name

@@ -19,8 +19,8 @@ result<plan> plan_registrations(const nodes_config& config, const proposal& prop
 struct registration_batch {
   std::vector<node_record> rows;
   std::set<std::string> names;
-  std::map<storage_id, std::string> names_by_storage; ///< The names under which these storages
-                                                      ///< register.
+  /// Maps each storage id in the batch to its node's name.
+  std::map<storage_id, std::string> names_by_storage;
 };
 
 /// Adds the node's row to a batch of registrations, or returns why the node can't register in that
@@ -28,12 +28,13 @@ struct registration_batch {
 result<void> add_registration(const nodes_config& config, const register_request& request,
                               registration_batch& batch);
 
-/// Plans the re-registration of a known name with new storage. The old row is removed, or marked
-/// lost if it is a member's. The new id inherits the name and the parked state.
+/// Plans the re-registration of a known node that returns with an empty disk. The old row is
+/// removed or, for a member, marked as lost. The node gets a new id, and keeps its name and whether
+/// it is parked.
 result<plan> plan_re_registration(const nodes_config& config, const proposal& proposed,
                                   const observations& observed);
 
-/// Plans one entry for all nodes that have moved or run another build.
+/// Plans one log entry that updates all nodes whose address, build version or labels have changed.
 result<plan> plan_node_updates(const nodes_config& config, const proposal& proposed);
 
 /// Returns whether the requested name has a row with different storage, and the cluster's feature

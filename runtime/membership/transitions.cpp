@@ -123,7 +123,8 @@ void remove_guard(rules& from, guard g) {
     std::replace(row.guards.begin(), row.guards.end(), g, guard::none);
 }
 
-/// A mutant that corrupts the table, and the function that applies it.
+/// An injected bug for mutation testing, and the function that introduces it into the transition
+/// table.
 struct table_mutant {
   mutant bug = mutant::none;
   void (*mutate)(rules&) = nullptr;
@@ -147,7 +148,8 @@ constexpr table_mutant table_mutants[] = {
   {mutant::last_member_unguarded,
    [](rules& x) {
      remove_guard(x, guard::member_remains);
-     remove_guard(x, guard::live_quorum); // An empty set has no quorum.
+     // This guard would also reject an empty member set, and so hide the injected bug.
+     remove_guard(x, guard::live_quorum);
    }},
   {mutant::policy_applied_unvalidated,
    [](rules& x) {

@@ -31,7 +31,7 @@ enum class position : std::uint8_t {
   auto_join_leaving = 7,
   standby_leaving = 8,
   removed_leaving = 9,
-  whole_cluster = 10, ///< The event isn't about a node.
+  whole_cluster = 10, ///< A placeholder for cluster-wide events, such as a policy change.
 };
 
 inline constexpr std::array<position, 11> all_positions{
@@ -43,7 +43,7 @@ inline constexpr std::array<position, 11> all_positions{
 /// Returns a name such as `auto_join/learner` or `removed`.
 std::string_view to_string(position x) noexcept;
 
-/// Whether the node takes part in the outgoing half of a joint change only.
+/// Returns whether the node votes only in the outgoing half of a joint configuration.
 constexpr bool is_leaving_position(position x) noexcept {
   return x == position::auto_join_leaving || x == position::standby_leaving
          || x == position::removed_leaving;
@@ -56,47 +56,49 @@ enum class guard : std::uint8_t {
   protocol_overlaps, ///< The node shares a protocol version with the cluster.
   node_name_unused,
   storage_id_unused,
-  named_by_operator,        ///< An operator requested the change and named this node.
-  member_count_unchanged,   ///< The number of members is unchanged.
-  room_for_learner,         ///< members + learners <= target + warm spares
-  feature_level,            ///< The node understands the cluster's feature level.
-  at_most_target_size,      ///< members <= target
-  at_least_target_size,     ///< members >= target after the release
-  member_remains,           ///< At least one member remains.
-  min_members,              ///< The member count doesn't drop below `min_members`, unless forced.
-  target_in_range,          ///< The target is 1 to 9.
-  target_odd,               ///< The target is odd, or even targets are allowed.
-  disk_lost,                ///< The row is marked lost, or this change marks it.
-  policy_in_range,          ///< Every setting is in range.
+  named_by_operator,      ///< An operator requested the change and named this node.
+  member_count_unchanged, ///< The number of members is unchanged.
+  /// After the change, members plus learners don't exceed the target plus the warm spares.
+  room_for_learner,
+  feature_level,        ///< The node understands the cluster's feature level.
+  at_most_target_size,  ///< After the change, the member count doesn't exceed the target.
+  at_least_target_size, ///< After the change, the member count is still at least the target.
+  member_remains,       ///< At least one member remains.
+  min_members,          ///< The member count doesn't drop below `min_members`, unless forced.
+  target_in_range,      ///< The target member count is between 1 and 9.
+  target_odd,           ///< The target is odd, or even targets are allowed.
+  disk_lost,            ///< The node's disk is marked as lost, either already or by this change.
+  policy_in_range,      ///< Every setting is in range.
   lease_duration_unchanged, ///< `lease_ms` is unchanged.
   pause_in_range,           ///< The pause lasts 1 ms to 24 h.
   // -- observed -----------------------------------------------------------------------------------
   storage_empty,    ///< The node that is provisioned has nothing on its disk.
   no_cluster_known, ///< No reachable seed has a cluster.
   cluster_name_same,
-  fingerprint_same,         ///< The fingerprints match, or the storage is empty.
-  node_stable,              ///< Healthy for `stabilization`.
-  node_knows_latest_record, ///< The node's view of its own record isn't older than the record.
+  fingerprint_same, ///< The node's cluster fingerprint matches, or the node's storage is empty.
+  node_stable,      ///< The node has been healthy for at least `stabilization_ms`.
+  node_knows_latest_record, ///< The node has seen the latest version of its own record.
   caught_up,                ///< The learner is live and has caught up with the leader's log.
   live_quorum,              ///< A majority of the resulting voters is live.
   live_quorum_before,       ///< A majority of the current voters is live.
   /// The learner is unreachable or lags without progress for `transition_timeout`, or a better
-  /// candidate needs its slot (`displaced_learner`).
+  /// candidate needs its slot (`learner_to_evict`).
   learner_stuck,
-  ///< or a learner whose place a better candidate needs (`displaced_learner`).
-  member_replaceable,   ///< The member is unresponsive for `replace_after`, lost, or in a crowded
-                        ///< zone (zones.hpp).
-  replacement_on,       ///< `replace_after` isn't off.
-  leader_settled,       ///< The leader has observed for `leader_settle`.
-  eviction_budget_left, ///< Fewer than `eviction_budget` replacements by the policy within the
-                        ///< window.
+  /// The member has been unresponsive for `replace_after_ms`, has lost its disk, or is in a zone
+  /// with too many voters (zones.hpp).
+  member_replaceable,
+  replacement_on, ///< Automatic replacement is enabled (`replace_after_ms` is not zero).
+  leader_settled, ///< The leader has been leading for at least `leader_settle_ms`.
+  /// There were fewer than `eviction_budget` automatic replacements within the eviction window.
+  eviction_budget_left,
   not_the_leader,
-  old_identity_dead, ///< The old id has been unresponsive for longer than any live node could be.
-  not_paused,        ///< Automation isn't paused.
-  outsider_expired,  ///< The outsider has been absent for `outsider_expiry_ms`.
-  not_a_worker,      ///< The node doesn't have the role `worker`.
-  durable_voters_preserved, ///< No in-memory node gets a vote that belongs to a durable one
-                            ///< (node_kinds.hpp).
+  /// The node that previously had this name has been unresponsive long enough to be presumed dead.
+  old_identity_dead,
+  not_paused,       ///< Automation isn't paused.
+  outsider_expired, ///< The outsider has been absent for `outsider_expiry_ms`.
+  not_a_worker,     ///< The node doesn't have the role `worker`.
+  /// No in-memory node takes a voter position that is reserved for a durable node (node_kinds.hpp).
+  durable_voters_preserved,
 };
 
 /// Returns the error code for a failure of the guard.
@@ -126,7 +128,8 @@ struct transition_rule {
   position from = position::unknown;
   position to = position::unknown;
   initiator_set allowed_initiators;
-  /// The rule applies only if the cluster has this level before or after the change.
+  /// The rule applies only if the cluster has at least this feature level before or after the
+  /// change.
   std::uint16_t feature_level = 1;
   std::array<guard, 8> guards{}; ///< In evaluation order, padded with `none`.
 };
@@ -224,7 +227,8 @@ struct transition_table_view {
   }
 };
 
-/// Returns `lifecycle_table`, or a faulty variant if a table mutant is active in a checked build.
+/// Returns `lifecycle_table`, or a deliberately faulty variant during mutation testing in a checked
+/// build.
 transition_table_view active_transition_table();
 
 } // namespace quorate::membership

@@ -1,5 +1,5 @@
-// How automation spreads voters over zones. Zones are a preference: they rank candidates, and never
-// leave a place vacant. In a ranking, all nodes without a zone count as one zone.
+// Spreads voters over availability zones. Zones affect only the order of candidates, and never
+// prevent a voter vacancy from being filled. Nodes without a zone are treated as one zone.
 //
 // Thread safety: pure functions.
 #pragma once
@@ -17,13 +17,14 @@ namespace quorate::membership {
 std::size_t count_in_same_zone(const nodes_config& config, const std::set<node_id>& nodes,
                                node_id node);
 
-/// Orders learners by preference for a vote: durable ones first, and each from the zone with the
-/// fewest voters once the learners before it vote. `leaving` doesn't count. Ties keep their order.
+/// Sorts learners in the order in which they should be promoted: durable learners first, then
+/// learners from the zone with the fewest voters. The counts include the learners sorted earlier,
+/// and exclude the voter `leaving`. The sort is stable.
 std::vector<node_id> sort_for_promotion(const nodes_config& config, std::vector<node_id> learners,
                                         node_id leaving = {});
 
-/// Orders voters by preference for release: unresponsive ones first, then each from the zone with
-/// the most remaining voters. Ties keep their order.
+/// Sorts voters in the order in which they should be demoted: unresponsive voters first, then
+/// voters from the zone with the most remaining voters. The sort is stable.
 std::vector<node_id> sort_for_demotion(const nodes_config& config, const observations& observed,
                                        std::vector<node_id> voters);
 

@@ -45,8 +45,9 @@ std::vector<membership::initial_node> initial_nodes_of(const node_options& x) {
   return out;
 }
 
-/// All initial nodes become members, so the target is raised to their count, and rounded up to an
-/// odd number unless `allow_even` is set.
+/// Returns the policy of the bootstrapped cluster. All initial nodes become members, so a lower
+/// `target_members` is raised to their count, rounded up to an odd number unless `allow_even` is
+/// set.
 membership_policy initial_policy_of(const node_options& config) {
   policy_change change;
   for (const auto& text : config.initial_policy)
@@ -79,7 +80,8 @@ result<void> check_bootstrap(const node_options& options, const option_name_form
                               + quote_for_message(i->name == other->name ? i->name : i->address)
                               + " twice.");
   const bool is_listed = is_initial_node(options);
-  for (const auto& node : nodes) // Probably a misspelled name, which would block the bootstrap.
+  // This node's address under another name is probably a typo, which would block the bootstrap.
+  for (const auto& node : nodes)
     if (!is_listed && node.address == options.advertised_address())
       return conflict_error(list + " doesn't contain " + quote_for_message(options.name)
                             + ", the name of this node, but has its address under the name "

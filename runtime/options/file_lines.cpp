@@ -22,7 +22,7 @@ std::string_view without_comment(std::string_view line) {
   return line;
 }
 
-/// UTF-16 is recognised by its byte order mark, or by the zero byte within the first letter.
+/// Detects UTF-16 by its byte order mark, or by a zero byte in the first character.
 bool is_utf16(std::string_view text) {
   const auto first = text.substr(0, 2);
   return first == "\xFF\xFE" || first == "\xFE\xFF" || first.find('\0') != first.npos;

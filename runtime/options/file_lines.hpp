@@ -25,8 +25,8 @@ public:
   /// Lines end with a line feed, a carriage return, or both.
   explicit file_lines(std::string_view text);
 
-  /// Returns the next line, or nullopt at the end. Errors: `invalid_argument` if line `number()` is
-  /// malformed.
+  /// Returns the next line, or nullopt at the end. Returns `invalid_argument` for a malformed line;
+  /// `line_number()` then identifies that line.
   result<std::optional<option_line>> next();
 
   /// The number of the line that was read last.

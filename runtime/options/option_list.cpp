@@ -1,4 +1,5 @@
-// Parses options from text. Values from every source are validated by the same table row.
+// Parses options from text. An option is validated by the same rule whether it comes from a file,
+// the environment or the command line.
 #include "quorate/option_list.hpp"
 
 #include "runtime/options/file_lines.hpp"
@@ -22,7 +23,8 @@ using options::table;
 /// An unparsed option value and its origin.
 struct raw_value {
   std::string text;
-  std::string origin; ///< `QUORATE_TICK`, `--tick` or `quorate.conf:3: tick`.
+  /// Where the value came from, such as `QUORATE_TICK`, `--tick` or `quorate.conf:3: tick`.
+  std::string origin;
 };
 
 constexpr auto not_found = static_cast<std::size_t>(-1);
@@ -90,7 +92,8 @@ void append_option_names(std::vector<std::string>& to) {
         to.emplace_back(known);
 }
 
-/// Prefixes the message with `location`, which is empty or ends with a colon.
+/// Returns the error for an unknown option, suggesting a similar name if there is one. The message
+/// starts with `location`, which is empty or has the form `file:line: `.
 template <class Options>
 error unknown_option_error(std::string_view name, const std::string& location) {
   std::vector<std::string> names;
@@ -205,7 +208,7 @@ std::string duration_text(std::chrono::milliseconds x) {
 
 namespace {
 
-/// The values of one source, by the option's position in the table.
+/// The raw values from one source, such as a file, keyed by the option's index in the table.
 using raw_values_by_option = std::map<std::size_t, std::vector<raw_value>>;
 
 template <class Options>
@@ -219,7 +222,7 @@ result<void> apply_source_values(const raw_values_by_option& from, option_source
     if (!value)
       return value.error();
     if (source < next_sources[position])
-      continue; // An overridden value is checked, too.
+      continue; // A higher-priority source has set the option, so this value is only validated.
     r.write(next, std::move(*value));
     next_sources[position] = source;
   }

@@ -22,8 +22,8 @@ std::string format_bound(const value_rule& x, std::uint64_t number) {
   return format_for_message(option_kind::count, number);
 }
 
-/// Returns the number that a rule's range limits: bytes, elements, or the value itself; none if it
-/// is negative.
+/// Returns the quantity to compare with a rule's bounds: a string's length, a list's size, or the
+/// numeric value. Returns nullopt for a negative duration.
 std::optional<std::uint64_t> length_or_value_of(const option_value& value) {
   if (const auto* text = std::get_if<std::string>(&value))
     return text->size();

@@ -22,22 +22,25 @@ enum class text_syntax : std::uint8_t {
   listen_address,        ///< A listen address; may use a wildcard host or port.
   advertised_address,    ///< An address with a specific host, or empty.
   seed_address,          ///< An address with a specific host and port.
-  listen_address_or_off, ///< Like `listen`, but also accepts `off`.
+  listen_address_or_off, ///< Like `listen_address`, but also accepts `off`.
   log_format,            ///< `text` or `json`.
   initial_node,          ///< `name=host:port`.
   policy_setting,        ///< A policy setting, such as `target_members=5`.
   tls_mode,              ///< `mutual`, `server` or `off`.
-  jwt_method,            ///< `RS256` and the like.
+  jwt_method,            ///< A JWT signing method, such as `RS256`.
   node_role,             ///< `server` or `worker`.
   log_level,             ///< `info`, `warning` or `error`.
 };
 
 struct value_rule {
   option_kind kind = option_kind::text;
-  std::uint64_t min = 0; ///< Bounds in ms, bytes, list elements or a plain count.
+  /// The unit of `min` and `max` depends on `kind`: milliseconds, bytes, list elements or a plain
+  /// count.
+  std::uint64_t min = 0;
   std::uint64_t max = 0;
   text_syntax syntax = text_syntax::any;
-  std::string_view range_description = {}; ///< If set, replaces the range in help texts and errors.
+  /// If set, help texts and errors show this text instead of the numeric range.
+  std::string_view range_description = {};
 };
 
 value_rule text_length_rule(std::uint64_t bytes_min, std::uint64_t bytes_max);

@@ -16,7 +16,8 @@ namespace quorate::options {
 
 // -- consensus and data: `node_options` and `local_cluster_options` -------------------------------
 
-/// Validates procedures, which have no table row because they can't be given as text.
+/// Validates the registered procedures. They aren't in the option table, because they can't be
+/// given as text.
 inline result<void> check_procedures(const procedure_table& all) {
   if (all.size() > limits::procedures_max)
     return conflict_error("procedures: " + std::to_string(limits::procedures_max) + " at most.");
@@ -127,7 +128,7 @@ option_spec<Options> work_lease_option() {
     duration_range_rule(std::chrono::seconds{1}, std::chrono::hours{1}));
 }
 
-/// `certificate_help` is the help text of `tls-cert`.
+/// Returns the definitions of the TLS options. `certificate_help` is the help text of `tls-cert`.
 template <class Options>
 std::vector<option_spec<Options>> tls_option_specs(std::string_view certificate_help) {
   return {

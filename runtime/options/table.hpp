@@ -21,7 +21,7 @@
 namespace quorate::options {
 
 struct option_labels {
-  std::string_view name;        ///< Same as `option_info::name`.
+  std::string_view name;        ///< The option's name, such as `tls-ca`.
   std::string_view member_path; ///< The C++ member path, such as `tls.ca_file`.
   std::string_view help;
   std::string_view alias = {};
@@ -36,7 +36,7 @@ struct option_spec {
   std::string_view help_group = {};
 };
 
-/// The table of `Options`.
+/// Returns the definitions of all options in the struct `Options`.
 template <class Options>
 const std::vector<option_spec<Options>>& table();
 template <>
@@ -61,7 +61,7 @@ inline constexpr std::string_view environment_prefix<membership_policy> = "QUORA
 /// Formats an option's name for error messages, such as `--tls-ca` or `tls.ca_file`.
 using option_name_formatter = std::function<std::string(std::string_view name)>;
 
-/// Checks options against each other, once each is in its range.
+/// Checks for options that contradict each other. Call after validating each option individually.
 result<void> check_consistency(const node_options& options, const option_name_formatter& name_of);
 result<void> check_consistency(const process_options& options,
                                const option_name_formatter& name_of);
@@ -82,7 +82,8 @@ result<void> check_bootstrap(const node_options& options, const option_name_form
 /// Return the initial nodes and the initial policy, skipping invalid elements.
 std::vector<membership::initial_node> initial_nodes_of(const node_options& x);
 membership_policy initial_policy_of(const node_options& config);
-/// Returns whether the node is listed in its initial nodes. Other nodes use the list as seeds.
+/// Returns true if this node appears in `initial_nodes`. A node that doesn't appear there uses the
+/// list as seed addresses.
 bool is_initial_node(const node_options& options);
 
 /// Checks shared by node and client options.
@@ -95,7 +96,7 @@ result<void> check_link_timeout(std::chrono::milliseconds link_heartbeat,
 /// Returns the error for options that contradict each other.
 error conflict_error(const std::string& message);
 
-/// Returns the first error of the options, in the table's order.
+/// Validates each option in table order, then their consistency. Returns the first error.
 template <class Options>
 result<void> validate_options(const Options& x, const option_name_formatter& name_of) {
   for (const auto& r : table<Options>())
@@ -141,7 +142,7 @@ inline constexpr bool is_number = std::is_integral_v<Member> && !std::is_same_v<
 
 } // namespace detail
 
-/// Creates the row for a member or a nested member.
+/// Creates the option definition for the struct member `First`, or for its nested member `Second`.
 template <auto First, auto... Second>
 option_spec<detail::class_of_member<First>> option(const option_labels& labels,
                                                    const value_rule& allowed) {
@@ -157,7 +158,7 @@ option_spec<detail::class_of_member<First>> option(const option_labels& labels,
     }};
 }
 
-/// Creates the row for a duration that is stored as an integer in milliseconds.
+/// Creates the option definition for a duration that is stored as an integer in milliseconds.
 template <auto Member>
 option_spec<detail::class_of_member<Member>> milliseconds_option(const option_labels& labels,
                                                                  const value_rule& allowed) {

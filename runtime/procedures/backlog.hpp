@@ -22,14 +22,15 @@
 
 namespace quorate::procedures {
 
-/// The progress of the start record of a procedure that is not retried after a failover. The record
-/// stores a provisional failure in the session, which a later leader returns.
+/// Tracks the log entry that is committed before a non-retryable procedure runs. That entry stores
+/// a provisional failure in the client's session, so that after a failover the new leader returns
+/// the failure instead of running the procedure again.
 enum class start_record_status : std::uint8_t { none, proposed, committed };
 
 struct waiting_call {
   membership::request_token token{};
   kv::procedure_request request;
-  key_set read_set;                ///< The keys that the call's last run read.
+  key_set read_set;                ///< The read set of the call's most recent run.
   log_index awaited_index{};       ///< The call runs once this index is applied.
   std::uint64_t arrival_order = 0; ///< Arrival order in the backlog; 0 if not yet queued.
   principal caller{};
@@ -47,7 +48,8 @@ struct deferred_write {
 
 class backlog {
 public:
-  /// Writes are queued only while a call is, so checking the calls is enough.
+  /// Returns whether the backlog is empty. Writes are queued only behind waiting calls, so checking
+  /// the calls is enough.
   bool empty() const noexcept {
     return calls_.empty();
   }
@@ -57,7 +59,8 @@ public:
     return !calls_.empty() && lowest_awaited_index_ <= applied;
   }
 
-  /// Returns the highest index awaited by a call that has read any of the keys, or 0.
+  /// Returns the log index until which `keys` are blocked: the highest `awaited_index` of the
+  /// waiting calls that have read any of these keys. Returns 0 if there is no such call.
   log_index blocked_until(const key_set& keys) const {
     return read_keys_.in_use_until_index(keys);
   }

@@ -11,13 +11,14 @@ namespace quorate::procedures {
 
 namespace {
 
-/// Time budget per procedure and event-loop iteration: hundreds of typical runs, and about the
-/// latency of a write.
+/// The time that one procedure may run per event-loop iteration. This allows hundreds of typical
+/// runs, and is about the latency of one write.
 constexpr std::uint64_t iteration_budget_us = 2'000;
-/// Runs above this duration count as slow. Scheduling delays on a busy machine are shorter.
+/// A run that takes longer than this counts as slow. The threshold exceeds the scheduling delays of
+/// a busy machine.
 constexpr std::uint64_t slow_run_threshold_us = 50'000;
-/// A small limit suffices: each fatal call takes an election timeout, and clients retry only for
-/// seconds.
+/// Maximum number of remembered calls that crashed or blocked a leader. A small limit suffices:
+/// each such call costs an election timeout, and clients retry only for seconds.
 constexpr std::size_t quarantined_calls_max = 64;
 
 kv::procedure_output to_procedure_reply(result<std::string> returned,

@@ -24,8 +24,8 @@ namespace quorate::procedures {
 
 class execution_context;
 
-/// A procedure's result and duration. The wrapper of the user's function measures it, because the
-/// runtime has no clock.
+/// A procedure's result and run time. The wrapper around the user's function measures the time,
+/// because the runtime has no clock.
 struct timed_result {
   result<std::string> output;
   std::uint64_t run_time_us = 0;
@@ -53,10 +53,11 @@ public:
   /// Returns whether the procedure has time budget left in this event-loop iteration.
   bool has_time_budget(const std::string& name) const;
 
-  /// Runs a registered procedure. A call that has already cost a node its leadership fails without
-  /// running, because the client's retry would do so again.
+  /// Runs a registered procedure. A call that previously crashed or blocked a leader fails without
+  /// running, so that the client's retry can't take down the next leader.
   kv::procedure_output run(const kv::procedure_request& call, execution_context& context);
-  /// Another node has reported that this call crashed or blocked it: `run` fails the call.
+  /// Makes `run` fail the reported call from now on, because the call crashed or blocked the node
+  /// named `node`.
   void quarantine(const faulty_call& report, const std::string& node);
   /// Counts a run that was discarded because it read keys with unapplied writes.
   void count_conflict_wait(const std::string& name);
@@ -73,8 +74,9 @@ private:
     std::uint64_t slow_runs = 0;
     std::uint64_t total_us = 0;
     std::uint64_t longest_us = 0;
-    std::uint64_t last_run_iteration = 0;   ///< The last iteration in which the procedure ran.
-    std::uint64_t time_in_iteration_us = 0; ///< Its total run time in that iteration.
+    std::uint64_t last_run_iteration = 0; ///< The last iteration in which the procedure ran.
+    /// The procedure's total run time in its last event-loop iteration.
+    std::uint64_t time_in_iteration_us = 0;
   };
 
   struct quarantined_call {

@@ -146,8 +146,8 @@ void execution_context::erase(std::string key) {
   write(std::move(key), {});
 }
 
-/// Checks the lease early. The store would reject the write too, but then all later calls would
-/// have to run again.
+/// Checks that a key can be attached to the lease. The store would also reject the write when
+/// applying it, but then all later calls would have to run again.
 bool execution_context::can_attach_to_lease(lease_id lease) {
   raise_awaited_index(unapplied_writes_.possible_writes().in_use_until_index(lease));
   const auto* found = applied_store_.leases().find(lease);
@@ -173,7 +173,8 @@ void execution_context::write(std::string key, buffered_write update) {
     fail(limit_error(errc::value_too_large, "writes", limits::procedure_write_bytes_max, "bytes"));
 }
 
-/// A deletion encodes its key twice, as both ends of a range.
+/// Returns the size that the write adds to the log entry. A deletion counts its key twice, because
+/// the key is encoded as both ends of a range.
 std::size_t execution_context::write_size_bytes(const std::string& key,
                                                 const buffered_write& update) {
   return key.size() + (update.value ? update.value->size() : key.size());

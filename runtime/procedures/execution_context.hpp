@@ -1,9 +1,9 @@
 // The context of one procedure run: its view of the store, and its buffered writes.
 //
 // The view has three layers: the applied store, the unapplied writes of other procedures, and the
-// run's own writes. If the run reads a key that another kind of unapplied entry may change, it
-// continues without that entry, so it always sees a consistent state, but the run is then discarded
-// (`awaited_index`).
+// run's own writes. Unapplied entries of other kinds are invisible. If the run reads a key that
+// such an entry may change, it still sees a consistent state, but its result is discarded and the
+// call runs again later (see `awaited_index`).
 //
 // Errors: an operation that exceeds a limit or the caller's permissions fails the run, and later
 // operations read and write nothing. Thread safety: not thread-safe. Complexity: O(log keys) per
@@ -72,7 +72,7 @@ public:
 
 private:
   struct buffered_write {
-    std::optional<shared_bytes> value; ///< None: the key is erased.
+    std::optional<shared_bytes> value; ///< The new value, or nullopt if the write erases the key.
     lease_id lease{};
   };
 

@@ -33,14 +33,15 @@ key_set write_set_of(const kv::txn& transaction);
 /// Returns all keys and leases that the command of a log entry may write.
 key_set write_set_of(const shared_bytes& command);
 
-/// Marks keys, ranges and leases until a log index is applied. A lookup returns the highest index
-/// among the overlapping marks, or 0 if there is none.
+/// Records until which log index each key, range and lease is in use. A lookup returns the highest
+/// index among the overlapping records, or 0 if there is none.
 ///
 /// Complexity: O(log keys + ranges), plus the keys within a queried range. Range writes are rare.
 class keys_in_use {
 public:
   void mark_in_use(const key_set& accessed, log_index until);
-  /// Removes the marks up to `applied`. Requires that marks were added in ascending index order.
+  /// Removes the in-use records with an index up to `applied`. Requires that `mark_in_use` was
+  /// called in ascending index order.
   void remove_up_to(log_index applied);
 
   log_index in_use_until_index(std::string_view key) const;

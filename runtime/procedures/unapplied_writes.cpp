@@ -14,7 +14,7 @@ void unapplied_writes::on_applied(log_index up_to, log_index last_refused_proced
   }
   for (; !writes_in_log_order_.empty() && writes_in_log_order_.front().first <= up_to;
        writes_in_log_order_.pop_front())
-    // Unless overwritten later.
+    // Erase the key unless a later unapplied entry has overwritten it.
     if (const auto [at, key] = writes_in_log_order_.front(); key->second.index == at)
       procedure_writes_.erase(key);
   possible_writes_.remove_up_to(up_to);

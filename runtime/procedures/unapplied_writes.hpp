@@ -23,8 +23,8 @@ namespace quorate::procedures {
 
 class unapplied_writes {
 public:
-  /// A key's future content. Its revisions and version assume that the log has only procedure
-  /// entries.
+  /// The content that a key will have once its entry is applied. The revisions and the version are
+  /// predictions, which hold only if all unapplied entries come from procedures.
   struct write {
     kv::key_version content;
     log_index index{};
@@ -34,7 +34,8 @@ public:
   /// Discards the applied writes. If a procedure's entry was refused, discards all known writes,
   /// because the later entries will be refused too.
   void on_applied(log_index up_to, log_index last_refused_procedure);
-  /// Add the next log entry: `add_known` for a procedure's entry, `add_uncertain` for any other.
+  /// Record the next log entry. Use `add_procedure_writes` for a procedure's entry, and
+  /// `add_possible_writes` for any other entry.
   void add_procedure_writes(log_index index, const kv::txn& writes, const kv::store& applied);
   void add_possible_writes(log_index index, const key_set& writes);
 
@@ -58,7 +59,7 @@ private:
   log_index applied_index_{};
   log_index last_tracked_index_{};
   log_index last_refused_index_{};
-  revision newest_revision_{}; ///< The highest revision in `known_`.
+  revision newest_revision_{}; ///< The highest revision in `procedure_writes_`.
 };
 
 } // namespace quorate::procedures

@@ -16,7 +16,7 @@ namespace quorate::queues {
 class agenda {
 public:
   agenda() = default;
-  // `by_time_` points into `due_ms_`.
+  // Not copyable, because `names_by_due_time_` points into the keys of `due_ms_by_name_`.
   agenda(const agenda&) = delete;
   agenda& operator=(const agenda&) = delete;
   agenda(agenda&&) = default;
@@ -50,7 +50,7 @@ public:
   bool has_due_entry(std::uint64_t now_ms) const noexcept {
     return !names_by_due_time_.empty() && names_by_due_time_.begin()->first <= now_ms;
   }
-  /// The name with the earliest time. The agenda must not be empty.
+  /// Returns the name with the earliest due time. The agenda must not be empty.
   std::string earliest_name() const {
     return std::string{names_by_due_time_.begin()->second};
   }

@@ -19,8 +19,10 @@ struct cron_field_spec {
   std::string_view name;
   int value_min = 0;
   int value_max = 0;
-  int wrap_period = 0;          ///< After this many values, a range wraps around.
-  std::string_view value_names; ///< Three letters for each value from `lowest` on.
+  int wrap_period = 0; ///< After this many values, a range wraps around.
+  /// The concatenated three-letter names of the values, starting at `value_min`; empty if they have
+  /// no names.
+  std::string_view value_names;
 };
 
 enum cron_field_index : std::size_t {
@@ -98,7 +100,7 @@ std::optional<int> parse_cron_value(const cron_field_spec& field, std::string_vi
 
 struct value_range {
   std::vector<int> values;
-  bool wraps_around = false; ///< Like `22-2` or `sat-sun`.
+  bool wraps_around = false; ///< True if the range wraps around, like `22-2` or `sat-sun`.
 };
 
 /// Parses `5`, `1-5` or `*`, each with an optional step. A range of days may end with `l`.
@@ -170,7 +172,8 @@ error invalid_field_error(std::size_t number, const std::string& text) {
                             + ", *, ranges, steps and lists.");
 }
 
-/// Replaces `?`, ranges that wrap around and ranges up to `L`, which 0.3.0 can't parse.
+/// Rewrites a cron field so that release 0.3.0 can parse it: `?` becomes `*`, and ranges that wrap
+/// around or end in `L` become lists.
 std::string to_legacy_cron_field(const cron_field_spec& field, const std::string& text) {
   if (text == "?")
     return "*";
@@ -188,7 +191,8 @@ std::string to_legacy_cron_field(const cron_field_spec& field, const std::string
   return join_with_separator(parts, ',');
 }
 
-/// `every 1m30s` becomes `every 90s`, because 0.3.0 reads one number and one unit.
+/// Normalizes an interval, for example `1m30s` to `every 90s`, because release 0.3.0 parses only
+/// one number and one unit.
 result<std::string> normalize_interval(const std::string& typed) {
   const auto interval = parse_duration(typed);
   if (!interval)
@@ -229,7 +233,8 @@ result<void> expand_cron_macro(std::vector<std::string>& tokens) {
       "@every.");
 }
 
-/// Whether the sixth word is a field, as in Quartz and Spring, instead of a time zone.
+/// Returns whether the sixth token is a cron field instead of a time zone. That indicates a rule
+/// with a seconds field, as in Quartz and Spring.
 bool has_seconds_field(const std::vector<std::string>& tokens) {
   cron_fields ignored;
   const auto first_part = lower_case(tokens[5].substr(0, tokens[5].find(',')));

@@ -16,9 +16,11 @@ struct cron_fields {
   std::bitset<64> hours;
   std::bitset<64> days;
   std::bitset<64> months;
-  std::bitset<64> weekdays;               ///< 0 is Sunday.
-  std::bitset<64> nth_weekdays;           ///< `D#N` sets bit 7 * (N - 1) + D.
-  std::bitset<64> last_weekdays;          ///< `DL`: the month's last such weekday.
+  std::bitset<64> weekdays; ///< 0 is Sunday.
+  /// The cron term `D#N`, the Nth weekday D of the month, sets bit 7 * (N - 1) + D.
+  std::bitset<64> nth_weekdays;
+  /// The cron term `DL`, the last weekday D of the month, sets bit D.
+  std::bitset<64> last_weekdays;
   bool matches_last_day_of_month = false; ///< The day field contains `L`, the month's last day.
   /// Whether the respective field starts with `*`.
   bool is_hour_wildcard = false;

@@ -19,16 +19,17 @@ namespace quorate::queues {
 struct leader_state {
   const kv::store& store;
   log_index applied_index{};
-  std::uint64_t now_ms = 0;  ///< Monotonic.
+  std::uint64_t now_ms = 0;  ///< The current time on the monotonic clock.
   std::uint64_t wall_ms = 0; ///< Unix time.
   bool is_store_full = false;
-  /// The memory that results may still add. It includes a reserve above the store's limit.
+  /// How much memory job results may still use. Includes a reserve above the store's limit, so that
+  /// jobs can complete in a full store.
   std::uint64_t job_result_budget_bytes = std::numeric_limits<std::uint64_t>::max();
 };
 
 class dispatch_entry {
 public:
-  /// `done_lease` is the lease for the names of completed jobs.
+  /// `done_lease` is the lease to which the records of completed jobs are attached.
   dispatch_entry(const leader_state& leader, lease_id done_lease)
     : result_lease_(done_lease),
       job_result_budget_bytes_(leader.job_result_budget_bytes) {}
@@ -39,18 +40,20 @@ public:
     bytes_ += batch.estimated_bytes();
     transactions_.push_back(std::move(batch).build());
   }
-  /// Returns whether another block fits, given `pending_bytes` in unfinished batches.
+  /// Returns whether the entry has room for another transaction block, counting `pending_bytes` of
+  /// batches that are not added yet.
   bool has_capacity(std::size_t pending_bytes = 0) const noexcept {
     return bytes_ + pending_bytes < limits::job_batch_bytes;
   }
-  /// Returns the lease for one more completed job.
+  /// Counts one more completed job, and returns the lease to attach its record to.
   lease_id lease_for_completed_job() noexcept {
     ++completed_job_count_;
     return result_lease_;
   }
   /// Reserves memory for `bytes` of job results. Returns false if the budget is exhausted.
   bool reserve_job_result_bytes(std::uint64_t bytes) noexcept {
-    const auto memory_bytes = 2 * bytes; // A value is in the store and in its snapshot.
+    // Each value is held twice: in the store and in its snapshot.
+    const auto memory_bytes = 2 * bytes;
     if (memory_bytes > job_result_budget_bytes_)
       return false;
     job_result_budget_bytes_ -= memory_bytes;

@@ -9,13 +9,15 @@ namespace quorate::queues {
 
 namespace {
 
-/// The expiry of a lease erases all its keys in one entry.
+/// Maximum number of job results per lease. It is limited because a lease's expiry erases all its
+/// keys in one log entry.
 constexpr std::size_t keys_per_result_lease_max = 10'000;
-/// A lease accepts keys for the retention divided by this number, and its TTL is extended by the
-/// same time.
+/// A result lease accepts new keys for the retention time divided by this number. Its TTL exceeds
+/// the retention by that same window, so the last key is also kept for the full retention.
 constexpr std::uint64_t result_lease_window_divisor = 10;
 constexpr std::uint64_t worker_sweep_interval_ms = 1'000;
-/// A larger step of the wall clock into the past is a correction, not jitter.
+/// If the wall clock moves back by more than this, it counts as a clock correction instead of
+/// jitter.
 constexpr std::uint64_t clock_jitter_tolerance_ms = 1'000;
 
 } // namespace
@@ -38,8 +40,8 @@ queue_dispatcher& dispatcher::get_queue_and_mark_changed(const std::string& name
 void dispatcher::handle_poll(membership::request_token token, kv::poll_request request,
                              const leader_state& leader) {
   const auto refuse = [&](error reason) { replies_.push_back({token, std::move(reason)}); };
-  if (leader.store.current_revision() < request.last_received_token) // A newer leader has answered
-                                                                     // this worker.
+  // The worker has seen a later revision, so there must be a newer leader.
+  if (leader.store.current_revision() < request.last_received_token)
     return refuse(make_error(errc::no_leader));
   if (leader.store.leases().find(request.lease) == nullptr)
     return refuse(make_error(errc::lease_unknown));
@@ -68,7 +70,8 @@ key_feed::key_receiver dispatcher::make_index_updater(const leader_state& leader
 }
 
 void dispatcher::update_index(const leader_state& leader) {
-  // An entry of the dispatcher changes up to four keys of each job.
+  // A dispatcher entry changes up to four keys per job, so allow four events for each key of the
+  // step limit.
   constexpr std::size_t events_per_key = 4;
   if (key_feed_.feed_events(leader.store, events_per_key * options_.indexed_keys_per_step,
                             make_index_updater(leader)))
@@ -167,7 +170,8 @@ void dispatcher::step_queue(const std::string& name, const leader_state& leader,
   }
   stepped.on_proposed(index, leader.wall_ms);
   stepped.send_replies(leader);
-  if (index && stepped.has_pending_work(leader)) // After a refusal, the next tick tries again.
+  // If the proposal was refused, the next tick retries instead.
+  if (index && stepped.has_pending_work(leader))
     changed_queues_.insert(name);
 }
 

@@ -19,7 +19,7 @@ namespace quorate::queues {
 
 struct dispatcher_options {
   time_zone_lookup time_zones;
-  /// How long the names and results of completed jobs are kept, at least.
+  /// The minimum time for which the names and results of completed jobs are kept.
   std::uint64_t result_retention_ms = 600'000;
   /// Keys indexed per step, chosen so that a step takes a few milliseconds.
   std::size_t indexed_keys_per_step = 2'500;
@@ -51,7 +51,8 @@ public:
     return std::exchange(replies_, {});
   }
 
-  /// Errors: `no_leader` while the index is being built.
+  /// Returns one page of queue summaries, starting at the name `from`. Fails with `no_leader` while
+  /// the index is being built.
   result<kv::queue_list_reply> list_queues(
     const std::string& from, const leader_state& leader,
     const std::function<bool(const queue_keys&)>& may_read) const;
@@ -65,7 +66,8 @@ private:
   /// A lease that is never renewed; the records of completed jobs expire with it.
   struct result_lease {
     lease_id id{};
-    log_index grant_index{}; ///< Zero: the grant hasn't been proposed yet.
+    /// The log index of the lease's grant; zero if the grant hasn't been proposed yet.
+    log_index grant_index{};
     std::size_t attached_key_count = 0;
     std::uint64_t usable_until_ms = 0;
   };
@@ -85,8 +87,8 @@ private:
   std::vector<completed_poll> replies_;
   std::map<std::string, queue_dispatcher> queues_;
   std::set<std::string> changed_queues_; ///< The queues that the next step visits.
-  std::deque<std::pair<log_index, std::string>> unapplied_entries_; ///< Unapplied entries, by
-                                                                    ///< queue.
+  /// The log index and queue name of each proposed entry that is not applied yet.
+  std::deque<std::pair<log_index, std::string>> unapplied_entries_;
   result_lease result_lease_;
   std::size_t worker_count_ = 0;
   std::uint64_t last_tick_ms_ = 0;

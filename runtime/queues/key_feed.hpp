@@ -19,7 +19,8 @@ namespace quorate::queues {
 
 class key_feed {
 public:
-  /// `before` is null during the scan.
+  /// Receives a key with its current and previous content. `before` is null during the initial
+  /// scan.
   using key_receiver = std::function<void(const parsed_key& key, const kv::key_version& now,
                                           const kv::key_version* before)>;
 
@@ -28,13 +29,13 @@ public:
   /// Feeds up to `count_max` events. Returns false if the store has dropped an event that wasn't
   /// fed: the receiver must then start again with a new feed.
   bool feed_events(const kv::store& store, std::size_t count_max, const key_receiver& receive);
-  /// Feeds up to `count_max` keys of the scan.
+  /// Continues the initial scan of the store, passing up to `count_max` keys to `receive`.
   void scan(const kv::store& store, std::size_t count_max, const key_receiver& receive);
 
   bool is_scan_complete() const noexcept {
     return !next_scan_key_;
   }
-  /// Whether the receiver knows the present state of the store.
+  /// Returns whether the scan is complete and all events have been passed to the receiver.
   bool is_caught_up(const kv::store& store) const {
     return is_scan_complete() && !store.is_erase_in_progress()
            && next_event_ == store.events_end_number();

@@ -41,7 +41,8 @@ bool remove_prefix(std::string_view& text, std::string_view prefix) {
   return true;
 }
 
-/// `folders` is the part of a key between the queue and the name.
+/// Determines a key's kind from `folders`, the path segments between the queue name and the job
+/// name.
 std::optional<key_kind> key_kind_from_path(std::string_view folders, std::string_view name,
                                            bool is_under_claims) {
   if (remove_prefix(folders, shard_folder_of(name))) {
@@ -96,7 +97,8 @@ std::string queue_keys::paused_key() const {
   return claims_prefix_ + "paused";
 }
 
-/// Shard numbers sort before the other folders.
+/// The range from '0' to ':' covers exactly the folders that start with a digit, which are the
+/// shard folders.
 kv::key_range queue_keys::jobs_and_schedules_range() const {
   return {jobs_prefix_ + '0', jobs_prefix_ + ':'};
 }

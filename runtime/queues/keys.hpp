@@ -8,8 +8,9 @@
 //   _quorate/1/claims/QUEUE/SHARD/NAME        the worker's name; attached to the worker's lease
 //   _quorate/1/claims/QUEUE/paused            exists while the queue is paused
 //
-// SHARD is a hash of NAME. Workers of 0.3.0 divide a queue by it, and ignore `details` and
-// `paused`. Keys under `claims` may be written when the store is full.
+// SHARD is a hash of NAME. Workers of release 0.3.0 divide a queue among themselves by shard, and
+// ignore `details` and `paused`. Keys under `claims_range` can be written even when the store is
+// full.
 //
 // Thread safety: values, and functions without shared state. Complexity: O(length).
 #pragma once
@@ -43,7 +44,7 @@ public:
   kv::key_range claims_range() const;
   kv::key_range done_jobs_range() const;
   kv::key_range failed_jobs_range() const;
-  /// All keys of the queue.
+  /// Returns the two key ranges, for jobs and for claims, that together cover the queue.
   std::array<kv::key_range, 2> all_key_ranges() const;
 
 private:
@@ -56,13 +57,13 @@ enum class key_kind : std::uint8_t { waiting, schedule, claim, done, failed, det
 struct parsed_key {
   key_kind kind{};
   std::string queue;
-  std::string name; ///< Empty for `paused`.
+  std::string name; ///< The name of the job or schedule; empty if `kind` is `paused`.
 };
 
-/// Returns nothing for a key that `queue_keys` doesn't produce.
+/// Parses a queue key. Returns `nullopt` for a key that `queue_keys` doesn't produce.
 std::optional<parsed_key> parse_key(std::string_view key);
 
-/// The name of the shard set that the workers of 0.3.0 join.
+/// Returns the name of the shard set that workers of release 0.3.0 join for this queue.
 std::string legacy_shard_set_name(std::string_view queue);
 
 } // namespace quorate::queues

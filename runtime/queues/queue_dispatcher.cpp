@@ -15,7 +15,7 @@ namespace {
 /// A worker counts as present for this long after its last poll.
 constexpr std::uint64_t worker_timeout_ms = 3'000;
 
-/// The number of claims that the worker hasn't acknowledged.
+/// Returns the number of claims that the worker hasn't acknowledged.
 std::size_t count_unacknowledged_claims(const queue_index::claim_set& claims, revision received) {
   std::size_t out = 0;
   for (auto next = claims.rbegin(); next != claims.rend() && next->first > received; ++next)
@@ -45,7 +45,8 @@ void queue_dispatcher::add_poll(membership::request_token token, kv::poll_reques
   if (added.request.sequence < sender.last_poll_sequence)
     return send_empty_reply(added);
   if (const auto old = open_polls_.find(lease); old != open_polls_.end()) {
-    // The client may be waiting for either attempt of a repeated poll.
+    // A retry of the same poll replaces the first attempt. The client may be waiting for either
+    // attempt, so the first gets a retryable error instead of an empty reply.
     if (added.request.sequence == sender.last_poll_sequence)
       replies_.push_back(
         {old->second.token, make_error(errc::no_leader, "The poll was repeated.")});
@@ -157,12 +158,14 @@ void queue_dispatcher::record_job_results(const leader_state& leader, base::rand
   entry.add(std::move(batch));
 }
 
-/// A worker with free slots, and the claims that the planned entry has for it.
+/// A worker with free slots, and the jobs assigned to it in the log entry that is being assembled.
 struct queue_dispatcher::available_worker {
   const kv::poll_request* request = nullptr;
   std::size_t free_slots = 0;
   std::size_t assigned_job_count = 0;
-  std::size_t value_bytes = 0; ///< All claims of one entry are delivered in one reply.
+  /// The total size of the assigned jobs' values. It is limited because they are all delivered in
+  /// one reply.
+  std::size_t value_bytes = 0;
   txn_builder batch;
 };
 
@@ -208,7 +211,7 @@ void queue_dispatcher::assign_ready_jobs(const leader_state& leader, base::rando
     index.set_job_reserved(name, true, leader.wall_ms);
     const auto job = state_.find_job(leader.store, name);
     QUORATE_CHECK(job.has_value(), "job", name);
-    // A retry goes to another worker if another worker has a free slot.
+    // Prefer a different worker than the worker on which the job last failed.
     if (order.size() > 1 && order.front()->request->worker == job->details.worker)
       std::swap(order[0], order[1]);
     auto& chosen = *order.front();
@@ -306,8 +309,8 @@ std::optional<kv::poll_reply> queue_dispatcher::try_make_reply(const open_poll& 
       ++held;
     }
   reply.has_claim_list = claims.size() - unacknowledged != held;
-  // A timed-out poll still waits for its unapplied claims, because an HTTP worker doesn't poll
-  // again.
+  // Even a timed-out poll waits until its proposed claims are applied, because an HTTP worker
+  // doesn't poll again and would never receive those jobs.
   const bool has_waited = leader.now_ms >= poll.deadline_ms
                           && workers_.at(request.lease).unapplied_claims == 0;
   if (unacknowledged == 0 && reply.results.empty() && !reply.has_claim_list && !has_waited)
@@ -321,7 +324,8 @@ std::optional<kv::poll_reply> queue_dispatcher::try_make_reply(const open_poll& 
   return reply;
 }
 
-/// Claims with the same token stay together, because the worker acknowledges by token.
+/// Adds the worker's unacknowledged jobs to the reply, up to a size limit. Claims with the same
+/// fencing token are never split across replies, because the worker acknowledges by token.
 void queue_dispatcher::add_new_claims_to_reply(const kv::poll_request& request,
                                                const kv::store& store,
                                                kv::poll_reply& reply) const {
@@ -334,7 +338,8 @@ void queue_dispatcher::add_new_claims_to_reply(const kv::poll_request& request,
     reply.last_received_token = next->first;
     std::string name{next->second};
     const auto job = state_.find_job(store, name);
-    if (!job) // The next reply lists the claim, and the worker releases it.
+    // The job was deleted. The next reply lists its orphaned claim, which the worker then releases.
+    if (!job)
       continue;
     bytes += name.size() + job->record.value.size();
     reply.jobs.push_back({{std::move(name), next->first},

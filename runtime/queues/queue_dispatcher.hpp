@@ -43,14 +43,15 @@ public:
   /// Fails overdue polls with `no_leader`. Used while the index is being rebuilt.
   void expire_polls(std::uint64_t now_ms);
 
-  // -- one step, on a current index: `plan`, `on_proposed`, `send_replies` ------------------------
+  // -- the phases of one dispatch step, in call order; the index must be up to date ---------------
 
   void build_log_entry(const leader_state& leader, base::random& rng, dispatch_entry& entry);
   /// Reports the planned entry's log index (zero if it was empty), or the proposal's error.
   void on_proposed(const result<log_index>& index, std::uint64_t wall_ms);
   void send_replies(const leader_state& leader);
 
-  /// Whether the last step has left work that needs no further event.
+  /// Returns whether another step could make progress right away, without a new poll or store
+  /// change.
   bool has_pending_work(const leader_state& leader) const;
   /// Returns whether a poll has timed out or other work is pending.
   bool needs_step(const leader_state& leader) const;
@@ -66,24 +67,29 @@ public:
   kv::queue_summary summary(const leader_state& leader) const;
 
 private:
-  /// Kept as long as the lease lives, so that a delayed poll can't supersede a newer poll.
+  /// The state of a worker. It is kept until the worker's lease expires, so that a delayed poll
+  /// can't supersede a newer poll.
   struct worker_state {
     std::uint64_t last_poll_sequence = 0;
     std::uint64_t active_until_ms = 0;
     std::size_t unapplied_claims = 0;
-    log_index last_entry_index{}; ///< The newest entry with claims or results of the worker.
+    /// The index of the newest log entry that contains claims or results of this worker.
+    log_index last_entry_index{};
   };
   struct open_poll {
     membership::request_token token{};
     kv::poll_request request;
     std::uint64_t deadline_ms = 0;
-    bool are_results_processed = false; ///< The poll's results have been processed.
-    bool has_results_in_entry = false;  ///< The entry that is being planned contains its results.
-    /// The poll isn't answered before this entry is applied. Empty until the first step.
+    /// True once the job results that the poll carries have been processed.
+    bool are_results_processed = false;
+    /// True if the log entry that is being assembled contains this poll's job results.
+    bool has_results_in_entry = false;
+    /// The reply waits until the log entry with this index is applied. Empty until the poll's
+    /// results have been processed.
     std::optional<log_index> reply_after_index;
     std::vector<kv::job_result_status> job_result_statuses;
   };
-  /// The reservations of an unapplied entry.
+  /// The jobs and worker slots that stay reserved until a proposed log entry is applied.
   struct entry_reservation {
     log_index index{};
     std::vector<std::string> job_names;
@@ -111,7 +117,8 @@ private:
   std::map<lease_id, worker_state> workers_;
   std::map<lease_id, open_poll> open_polls_;
   std::uint64_t workers_active_until_ms_ = 0; ///< The maximum `active_until_ms` of all workers.
-  lease_id last_assigned_worker_{};           ///< Workers get jobs in round-robin order.
+  /// The lease of the worker that got the last job, for round-robin assignment.
+  lease_id last_assigned_worker_{};
   entry_reservation current_reservation_;
   std::deque<entry_reservation> unapplied_reservations_;
 };

@@ -141,7 +141,7 @@ bool queue_index::has_claim(const kv::job_claim& reported_claim, lease_id lease)
 }
 
 bool queue_index::has_job_from_schedule(const std::string& schedule) const {
-  // Digits sort between these bounds.
+  // A schedule's jobs are named `NAME@TIME`, and all digits sort from '0' to just before ':'.
   const auto first = jobs_.lower_bound(schedule + "@0");
   return first != jobs_.end() && first->first < schedule + "@:";
 }
@@ -159,7 +159,8 @@ void queue_index::summarize(kv::queue_summary& summary, std::uint64_t wall_ms) c
 }
 
 std::uint64_t queue_index::memory_bytes() const noexcept {
-  constexpr std::uint64_t job_bytes = 144; // A node in the map, and a node in one of the sets.
+  // Two tree nodes per job: one in `jobs_`, and one in the ready or delayed set.
+  constexpr std::uint64_t job_bytes = 144;
   constexpr std::uint64_t claim_bytes = 160;
   constexpr std::uint64_t failed_bytes = 80;
   return jobs_.size() * job_bytes + claims_.size() * claim_bytes

@@ -20,11 +20,12 @@ namespace quorate::queues {
 
 class queue_index {
 public:
-  /// A lease's claims in the order of their tokens. The names point into the index.
+  /// The (fencing token, job name) pairs of one lease's claims, ordered by token. The names are
+  /// views into the index.
   using claim_set = std::set<std::pair<revision, std::string_view>>;
 
   queue_index() = default;
-  // The sets point into the maps.
+  // Not copyable, because the ordered sets hold pointers into the maps.
   queue_index(const queue_index&) = delete;
   queue_index& operator=(const queue_index&) = delete;
   queue_index(queue_index&&) = default;
@@ -39,14 +40,16 @@ public:
 
   // -- dispatching --------------------------------------------------------------------------------
 
-  /// Makes up to `count_max` delayed jobs ready whose time has come.
+  /// Moves up to `count_max` delayed jobs that are now due to the ready set.
   void make_due_jobs_ready(std::uint64_t wall_ms, std::size_t count_max);
   bool is_delayed_job_due(std::uint64_t wall_ms) const noexcept;
 
-  /// The ready job with the highest priority, and among those the oldest. Null: no job is ready.
+  /// Returns the name of the oldest ready job with the highest priority, or null if no job is
+  /// ready.
   const std::string* next_ready_job() const noexcept;
 
-  /// A reserved job isn't ready, because an unapplied entry changes it. Unknown names are ignored.
+  /// Reserves a job while an unapplied log entry changes it, or lifts the reservation. A reserved
+  /// job is not dispatched. Unknown names are ignored.
   void set_job_reserved(const std::string& name, bool is_reserved, std::uint64_t wall_ms);
 
   // -- observers ----------------------------------------------------------------------------------
@@ -67,11 +70,13 @@ private:
   enum class job_state : std::uint8_t { not_queued, ready, delayed };
   struct job {
     revision create_revision{};
-    /// The earliest start, or else when this leader first saw the job.
+    /// The job's earliest start time or, for a job without a delay, the time when this leader first
+    /// saw it.
     std::uint64_t due_ms = 0;
     std::int32_t priority = 0;
     job_state state = job_state::not_queued;
-    bool has_delay = false; ///< `due_ms` is the earliest start.
+    /// True if the job has an earliest start time, which `due_ms` then holds.
+    bool has_delay = false;
     bool is_reserved = false;
   };
   using job_map = std::map<std::string, job, std::less<>>;
@@ -93,12 +98,14 @@ private:
   job_map jobs_;
   std::set<entry*, by_priority> ready_jobs_;
   std::set<entry*, by_due_time> delayed_jobs_;
-  /// Ready jobs per second of due time; yields the oldest age.
+  /// The number of ready jobs for each due time in seconds. The first entry gives the age of the
+  /// oldest ready job.
   std::map<std::uint64_t, std::size_t> ready_count_by_second_;
   std::map<std::string, claim, std::less<>> claims_;
   std::map<lease_id, claim_set> claims_by_lease_;
   std::set<std::string> failed_job_names_;
-  std::uint64_t total_name_bytes_ = 0; ///< The size of the names in `jobs_` and `failed_`.
+  /// The total size of the names in `jobs_` and `failed_job_names_`.
+  std::uint64_t total_name_bytes_ = 0;
 };
 
 } // namespace quorate::queues

@@ -7,14 +7,14 @@ namespace quorate::queues {
 
 namespace {
 
-/// Limits per call of `maintain`; each amounts to a few milliseconds at most.
+/// Work limits for one call of `run_maintenance`; each amounts to a few milliseconds at most.
 constexpr std::size_t delayed_jobs_per_step_max = 2'000;
 constexpr std::size_t schedule_checks_per_step_max = 50;
 constexpr std::size_t details_checks_per_step_max = 1'000;
 
 /// After this time, a removal whose write was lost is proposed again.
 constexpr std::uint64_t removal_retry_ms = 1'000;
-/// A full store keeps only the beginning of a failure's cause.
+/// While the store is full, a failed job's error text is truncated to this size.
 constexpr std::size_t full_store_error_bytes_max = 200;
 
 } // namespace
@@ -110,7 +110,8 @@ void queue_state::fire_schedule(const leader_state& leader, txn_builder& batch) 
     name, schedule_firing_.fire_if_due(keys_, schedule, leader.wall_ms, batch));
 }
 
-/// Removes details without a job, and a failed job whose retention is over.
+/// Checks the next due job details record. Deletes it if its job no longer exists, or together with
+/// its failed job once the retention time is over.
 void queue_state::clean_up_job_details(const leader_state& leader, txn_builder& batch) {
   const auto name = details_check_times_.earliest_name();
   const auto key = keys_.details_key(name);

@@ -20,18 +20,21 @@ class queue_state {
 public:
   queue_state(const std::string& name, time_zone_lookup zones);
 
-  /// A key of the queue has changed; see `key_feed::receiver`.
+  /// Updates the state after one of the queue's keys has changed. `before` is null during the
+  /// initial scan.
   void on_key_changed(const parsed_key& key, const kv::key_version& now,
                       const kv::key_version* before, const leader_state& leader);
-  /// The wall clock was set back, so the schedules' due times need another plausibility check.
+  /// Marks all schedules for another check of their due times. Call when the wall clock was set
+  /// back.
   void recheck_schedules() {
     schedule_check_times_.make_all_due();
   }
 
-  /// Schedules fire only while the queue has a worker.
+  /// Returns whether maintenance is due. Due schedules count only if the queue has a worker,
+  /// because they don't fire otherwise.
   bool is_maintenance_due(std::uint64_t wall_ms, bool has_worker) const noexcept;
-  /// Adds a bounded part of the due maintenance to `entry`, and appends the jobs that stay reserved
-  /// until the entry is applied to `reserved`.
+  /// Adds a bounded amount of due maintenance writes to `entry`. Appends to `reserved` the names of
+  /// the jobs that must not be dispatched until the entry is applied.
   void run_maintenance(const leader_state& leader, base::random& rng, bool has_worker,
                        dispatch_entry& entry, std::vector<std::string>& reserved);
 
@@ -69,8 +72,8 @@ private:
   agenda schedule_check_times_;
   schedule_firing schedule_firing_;
   agenda details_check_times_; ///< When to check whether a job's details are orphaned or expired.
-  std::map<std::string, std::string> unrecorded_crashes_; ///< Jobs with an uncounted crash, and
-                                                          ///< their worker.
+  /// Maps each job whose crash is not yet recorded in the store to the worker that crashed.
+  std::map<std::string, std::string> unrecorded_crashes_;
   bool is_paused_ = false;
 };
 

@@ -1,5 +1,6 @@
-// The values of a queue's keys (keys.hpp). All but `job_details` are released formats. Times are
-// Unix milliseconds. The views in a record point into the text that it was read from.
+// The value formats of a queue's keys (keys.hpp). All formats except `job_details` have been
+// released and must stay compatible. Times are Unix milliseconds. The string views in a record
+// point into the text that it was parsed from.
 //
 // Thread safety: values, and functions without shared state. Complexity: O(1) to read a job, else
 // O(length).
@@ -12,18 +13,19 @@
 
 namespace quorate::queues {
 
-/// `PRIORITY ATTEMPTS DUE VALUE`
+/// A waiting job, encoded as `PRIORITY ATTEMPTS DUE VALUE`.
 struct job_record {
   std::int32_t priority = 0;
   std::uint32_t failed_attempts = 0; ///< The number of failed attempts.
-  std::uint64_t due_ms = 0;          ///< The earliest start.
+  std::uint64_t due_ms = 0;          ///< The earliest time at which the job may start.
   std::string_view value;
 };
 
 std::string to_text(const job_record& job);
 std::optional<job_record> parse_job_record(std::string_view text);
 
-/// The first line of the cause, a newline, and the job.
+/// A dead-lettered job, encoded as the first line of its error text, a newline, and its
+/// `job_record`.
 struct failed_job_record {
   std::string_view error_summary;
   job_record job;
@@ -32,7 +34,8 @@ struct failed_job_record {
 std::string to_text(const failed_job_record& failed);
 failed_job_record parse_failed_job_record(std::string_view text);
 
-/// `TIMEOUT CRASHES FAILED EXPIRES WORKER_BYTES WORKER CAUSE`, without a space after WORKER.
+/// A job's timeout and failure information, encoded as `TIMEOUT CRASHES FAILED EXPIRES WORKER_BYTES
+/// WORKER CAUSE`, without a space after WORKER.
 ///
 /// Clients of release 0.3.0 leave the details behind when they delete a job. Details older than the
 /// job's key are therefore ignored, and the leader deletes them.
@@ -46,11 +49,11 @@ struct job_details {
 };
 
 std::string to_text(const job_details& details);
-/// Malformed text counts as empty details.
+/// Parses job details. Returns default values if the text is malformed.
 job_details parse_job_details(std::string_view text);
 
-/// `DUE [all ][skip ]RULE`, a newline, and `PRIORITY VALUE`. Workers of 0.3.0 can't parse `skip`,
-/// and leave such a schedule to the leader.
+/// A schedule, encoded as `DUE [all ][skip ]RULE`, a newline, and `PRIORITY VALUE`. Workers of
+/// release 0.3.0 can't parse `skip`, so only the leader fires such a schedule.
 struct schedule_record {
   std::uint64_t due_ms = 0; ///< The next occurrence.
   std::string_view rule;
@@ -63,7 +66,7 @@ struct schedule_record {
 std::string to_text(const schedule_record& schedule);
 std::optional<schedule_record> parse_schedule_record(std::string_view text);
 
-/// The name of an occurrence's job: `NAME@DUE`.
+/// Returns the name of the job that a schedule adds for one occurrence: `NAME@DUE`.
 std::string scheduled_job_name(std::string_view schedule, std::uint64_t due_ms);
 
 } // namespace quorate::queues

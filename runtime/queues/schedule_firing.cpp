@@ -11,10 +11,12 @@ namespace {
 
 /// After this time, an occurrence whose write was lost or refused is proposed again.
 constexpr std::uint64_t occurrence_retry_ms = 1'000;
-/// Unparsable rules are retried, because an operator may install a missing time zone.
+/// Interval for retrying a rule that can't be parsed, because an operator may install a missing
+/// time zone.
 constexpr std::uint64_t invalid_schedule_retry_ms = 10'000;
-/// Clock skew up to these bounds only delays a schedule. Beyond them, an occurrence of a cron rule
-/// may run a second time, so its bound exceeds the error of a clock that is set to local time.
+/// Tolerated clock skew: a due time up to this much too far ahead only delays the schedule. A later
+/// due time is overridden, which may run a cron occurrence twice. The cron bound is therefore large
+/// enough to cover a clock that is set to local time instead of UTC.
 constexpr std::uint64_t interval_skew_ms_max = 60'000;
 constexpr std::uint64_t cron_skew_ms_max = 24 * 3'600'000;
 
@@ -76,7 +78,7 @@ std::uint64_t schedule_firing::effective_due_ms(const std::string& name, const s
     "has a due time far in the future, so some clock is or was wrong. It fires by the present "
     "clock. If that clock is right, remove the schedule and add it again.",
     0);
-  // Multiples of the interval, so that the next leader computes the same times.
+  // Align to a multiple of the interval, so that the next leader computes the same times.
   const auto next_ms = interval_ms != 0 ? (wall_ms / interval_ms + 1) * interval_ms : expected_ms;
   auto& substitute_ms = due_time_overrides_ms_.try_emplace(name, next_ms).first->second;
   substitute_ms = std::min(substitute_ms, next_ms);

@@ -21,12 +21,13 @@
 
 namespace quorate::queues {
 
-/// A schedule as it was read, and the state of its queue.
+/// The inputs for deciding whether a schedule fires: its stored value, and the state of its queue.
 struct schedule_state {
   const std::string& name;
   std::string_view stored_value; ///< The value of the schedule's key.
   revision mod_revision{};
-  /// Whether a job of an earlier occurrence is waiting or running. Empty: the caller can't tell.
+  /// Whether a job of an earlier occurrence is waiting or running; `nullopt` if the caller doesn't
+  /// know.
   std::optional<bool> has_unfinished_job;
   bool is_store_full = false;
 };
@@ -35,8 +36,8 @@ class schedule_firing {
 public:
   explicit schedule_firing(time_zone_lookup zones) : time_zones_(std::move(zones)) {}
 
-  /// Adds a due occurrence to `batch`. Returns the wall time at which to call again, unless the
-  /// schedule's key changes before.
+  /// If the schedule is due, adds its job to `batch`. Returns the wall time of the next check. Call
+  /// earlier if the schedule's key changes.
   std::uint64_t fire_if_due(const queue_keys& keys, const schedule_state& schedule,
                             std::uint64_t wall_ms, txn_builder& batch);
   /// Discards the state of a removed schedule.

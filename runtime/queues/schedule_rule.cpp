@@ -9,9 +9,10 @@ namespace quorate::queues {
 
 namespace {
 
-/// February 29 falls on any given weekday within 40 years.
+/// How far ahead to search for an occurrence. The rarest rule, February 29 on a given weekday,
+/// matches within 40 years.
 constexpr int search_days_max = 366 * 41;
-/// A shorter interval would amount to a busy loop.
+/// The shortest interval of a schedule. A shorter interval would amount to a busy loop.
 constexpr std::chrono::milliseconds interval_min{1'000};
 
 } // namespace

@@ -20,26 +20,27 @@
 
 namespace quorate::queues {
 
-/// Returns the zone of that name, or null.
+/// Looks up a time zone by name. Returns null if the name is unknown.
 using time_zone_lookup = std::function<std::shared_ptr<const time_zone>(const std::string& name)>;
 
 class schedule_rule {
 public:
-  /// Errors: `invalid_argument`, with the cause.
+  /// Parses an interval or cron rule. Fails with `invalid_argument`, whose message gives the cause.
   static result<schedule_rule> parse(std::string_view text, const time_zone_lookup& zones);
 
-  /// The canonical text, which is stored.
+  /// Returns the normalized rule text, as it is saved in the store.
   const std::string& text() const noexcept {
     return text_;
   }
-  /// Zero for a cron rule.
+  /// Returns the interval of an `every` rule, or zero for a cron rule.
   std::uint64_t interval_ms() const noexcept {
     return interval_ms_;
   }
 
-  /// The first occurrence after that time, in Unix milliseconds, if there is any.
+  /// Returns the first occurrence after `ms`, if any. Both times are Unix milliseconds.
   std::optional<std::uint64_t> next_occurrence_after(std::uint64_t ms) const;
-  /// The last occurrence at or before `now_ms`, counted from the occurrence `due_ms`.
+  /// Returns the last occurrence at or before `now_ms`, in the series that starts with the
+  /// occurrence at `due_ms`.
   std::uint64_t last_missed_occurrence(std::uint64_t due_ms, std::uint64_t now_ms) const;
 
 private:

@@ -1,4 +1,4 @@
-// Calendar arithmetic and time zones for schedules, in whole seconds, by cctz.
+// Calendar arithmetic and time zones for schedules, in whole seconds, using the cctz library.
 //
 // Thread safety: immutable. Complexity: O(log transitions).
 #pragma once
@@ -11,7 +11,8 @@ namespace quorate::queues {
 
 inline constexpr std::int64_t seconds_per_day = 86'400;
 
-/// Converts seconds since 1970-01-01 00:00 to a date and time, and back. Neither has a zone.
+/// These functions convert between seconds since 1970-01-01 00:00 and a calendar date and time,
+/// without applying a time zone.
 inline cctz::civil_second to_civil_time(std::int64_t seconds) noexcept {
   return cctz::civil_second{1970} + seconds;
 }
@@ -19,12 +20,12 @@ inline std::int64_t to_epoch_seconds(const cctz::civil_second& time) noexcept {
   return time - cctz::civil_second{1970};
 }
 
-/// 0 is Sunday, as in cron.
+/// Returns the day of the week, where 0 is Sunday, as in cron.
 int weekday_of(const cctz::civil_second& time) noexcept;
 
 class time_zone {
 public:
-  /// UTC.
+  /// Creates the UTC time zone.
   time_zone() = default;
   explicit time_zone(cctz::time_zone zone) : zone_(zone) {}
 

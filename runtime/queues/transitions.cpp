@@ -12,7 +12,8 @@ namespace quorate::queues {
 
 namespace {
 
-/// The first line of a cause is stored with the failed job itself.
+/// Maximum size of the error summary, the first line of the error text, which is stored in a failed
+/// job's record.
 constexpr std::size_t error_summary_bytes_max = 1'100;
 
 /// Exponential backoff with equal jitter. `failures` is at least 1.
@@ -101,8 +102,9 @@ kv::txn_block fail_job(const job_write_context& context, const stored_job& job,
                        const kv::retry_policy& policy) {
   auto out = release_job(context.keys, result.claim);
   auto failed = job;
+  // `max` keeps the counter from wrapping around.
   failed.record.failed_attempts = std::max(job.record.failed_attempts,
-                                           job.record.failed_attempts + 1); // Saturates.
+                                           job.record.failed_attempts + 1);
   failed.details.worker = worker;
   failed.details.failure_cause = result.output_or_error.view();
   if (result.outcome == kv::attempt_outcome::rejected

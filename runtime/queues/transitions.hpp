@@ -5,8 +5,8 @@
 //      ^          |-----> failed (dead-lettered)
 //      '----------'       after a failed attempt, a crash or a release
 //
-// Every block compares the keys that it was computed from. So a block that is outdated, repeated,
-// or races with a worker of 0.3.0 changes nothing.
+// Every block is conditional on the keys that it was computed from. A block therefore has no effect
+// if it is outdated, is repeated, or loses a race with a worker of release 0.3.0.
 //
 // Thread safety: values, and functions without shared state. Complexity: O(bytes written).
 #pragma once
@@ -35,7 +35,7 @@ using txns::txn_builder;
 /// Starts a transaction whose blocks don't run while the queue is paused.
 txn_builder make_txn_unless_paused(const queue_keys& keys);
 
-/// A waiting job as it was read. The views point into the values that were read.
+/// A waiting job as read from the store. Its string views point into the stored values.
 struct stored_job {
   std::string_view name;
   job_record record;
@@ -43,12 +43,13 @@ struct stored_job {
   job_details details;
 };
 
-/// The inputs that the blocks of a batch share.
+/// The inputs that all job state changes in one batch share.
 struct job_write_context {
   const queue_keys& keys;
   base::random& rng; ///< For the jitter of backoffs.
   std::uint64_t wall_ms = 0;
-  /// The bytes that are stored of a failure's cause. Zero: no details are written at all.
+  /// Maximum stored size of a failed job's error text. If zero, no job details are written for
+  /// failures.
   std::size_t error_text_bytes_max = 0;
 };
 
@@ -67,8 +68,8 @@ kv::txn_block fail_job(const job_write_context& context, const stored_job& job,
                        const kv::attempt_result& result, const std::string& worker,
                        const kv::retry_policy& policy);
 
-/// Records a crash: the lease of the job's worker has ended. From the second crash on, a random
-/// backoff separates a poison job from the jobs that ran with it.
+/// Records that a job's worker lost its lease while running the job. From the second crash on, the
+/// job gets a random backoff, so that a poison job does not keep crashing the same other jobs.
 kv::txn_block record_worker_crash(const job_write_context& context, const stored_job& job,
                                   const std::string& worker);
 
@@ -80,7 +81,7 @@ kv::txn_block dead_letter_poison_job(const job_write_context& context, const sto
 kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_record& record,
                       std::uint64_t timeout_ms);
 
-/// At most `bytes_max` bytes of `text`, without a partial UTF-8 character at the end.
+/// Returns at most the first `bytes_max` bytes of `text`, without splitting a UTF-8 character.
 std::string_view truncate_utf8(std::string_view text, std::size_t bytes_max);
 
 } // namespace quorate::queues

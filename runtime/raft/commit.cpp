@@ -54,7 +54,7 @@ log_index core::last_applicable_index() const noexcept {
 }
 
 std::vector<entry> core::take_committed() {
-  // A restart can leave a hundred times this many entries to apply.
+  // Limit the batch size, because a restart can leave hundreds of thousands of entries to apply.
   constexpr std::uint64_t batch_entries_max = 4'096;
   const auto to = std::min(last_applicable_index(), log_index{applied_.value + batch_entries_max});
   if (to <= applied_)

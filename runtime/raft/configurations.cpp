@@ -15,7 +15,7 @@ bool is_strictly_sorted(const std::vector<replica>& list) noexcept {
          == list.end();
 }
 
-/// Whether an id that both lists have means the same storage in both.
+/// Returns whether every node id that appears in both lists has the same storage id in both.
 bool storage_ids_match(const std::vector<replica>& a, const std::vector<replica>& b) noexcept {
   return std::all_of(a.begin(), a.end(), [&](const replica& x) {
     auto found = std::lower_bound(b.begin(), b.end(), x);
@@ -76,9 +76,10 @@ bool well_formed(const configuration& config) noexcept {
 bool is_safe_config_change(const configuration& active, const configuration& next) {
   if (!well_formed(next) || !storage_ids_match(active, next))
     return false;
-  if (active.joint()) // Leaving: exactly the incoming half remains.
+  if (active.joint()) // Leaving a joint configuration must keep exactly the incoming voters.
     return !next.joint() && next.voters == active.voters;
-  if (next.joint()) // Entering: all old voters must be outgoing voters.
+  // Entering a joint configuration: the current voters become the outgoing voters.
+  if (next.joint())
     return next.outgoing == active.voters;
   return count_differing_replicas(active.voters, next.voters) <= 1;
 }
@@ -103,7 +104,7 @@ void configurations::activate(const entry& x) {
 bool configurations::truncate_from(log_index from) {
   bool changed = false;
   while (config_entries_.back().start_index >= from) {
-    // The front is in effect at a snapshot, which is committed: no truncation reaches it.
+    // The first configuration comes from a snapshot, so it is committed and can't be truncated.
     QUORATE_CHECK(config_entries_.size() > 1, "from", from.value, "since",
                   config_entries_.back().start_index.value);
     config_entries_.pop_back();

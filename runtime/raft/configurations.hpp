@@ -1,5 +1,6 @@
-// The log's history of configurations, from the newest snapshot's to the active configuration,
-// which is the last membership entry, committed or not (thesis, 4.1).
+// Tracks the Raft configurations in the log, from the newest snapshot's configuration to the active
+// one. The active configuration is that of the last membership entry, committed or not (thesis,
+// 4.1).
 //
 // The core uses this list for three purposes. Quorums use the active configuration. Replication
 // targets the members of all configurations since the last applied, so that a removed node learns
@@ -22,7 +23,8 @@ namespace quorate::raft {
 
 // -- one configuration ----------------------------------------------------------------------------
 
-/// Whether `list` (sorted by id) has exactly this replica: id and storage.
+/// Returns whether `list`, which is sorted by id, contains a replica with the same node id and
+/// storage id.
 bool contains_replica(const std::vector<replica>& list, const replica& node) noexcept;
 /// Returns whether `node` is an incoming or outgoing voter.
 bool has_voter(const configuration& config, const replica& node) noexcept;
@@ -88,10 +90,11 @@ private:
     std::shared_ptr<const configuration> config;
   };
 
-  /// Returns the offset in `list_` of the configuration in effect at `index`.
+  /// Returns the offset in `config_entries_` of the configuration in effect at `index`.
   std::ptrdiff_t list_offset_for(log_index index) const;
 
-  std::deque<config_entry> config_entries_; ///< Never empty; `since` rises strictly.
+  /// Never empty; sorted by strictly increasing `start_index`.
+  std::deque<config_entry> config_entries_;
 };
 
 } // namespace quorate::raft

@@ -24,7 +24,8 @@ log recover_log(boot_state& from) {
   if (first.value == image_end.index.value + 1) {
     before = image_end;
   } else if (first.value > 1) {
-    // The term before a compacted prefix's end isn't on disk: the first entry serves as the anchor.
+    // The term of the last compacted entry isn't stored, so treat the first stored entry as the
+    // position before the log.
     before = {first, from.entries.front().entry_term};
     begin = 1;
   }
@@ -89,8 +90,8 @@ core::core(settings options, boot_state from, base::random rng)
     applied_ = snapshot_->last.index;
   compacted_index_ = log_.position_before_first().index;
   assume_leader_lease_at_boot();
-  // The stored commit index is only a hint: it may exceed a dropped log, or lag the real commit
-  // index.
+  // The stored commit index is only a hint: it may lag the real commit index, or point past the end
+  // of a log that was discarded.
   commit_ = std::max(applied_, std::min(hard_state_.commit, log_.last().index));
   hard_state_.commit = commit_;
   reset_election_timer();
@@ -136,7 +137,8 @@ bool core::handle_newer_term(const envelope& m) {
 
 bool core::handle_older_term(const envelope& m) {
   if (std::holds_alternative<pre_vote>(m.content))
-    // Reject it with our term, which the sender wouldn't otherwise learn (canonical/raft #279).
+    // Let the handler reject the pre-vote, so that the sender learns the newer term (canonical/raft
+    // #279).
     return true;
   if (std::holds_alternative<pre_vote_reply>(m.content))
     return true; // A voter in an older term may still grant a pre-vote for our next term.
@@ -182,8 +184,8 @@ void core::tick_non_leader() {
   bool alone = std::holds_alternative<follower>(role_) && is_sole_voter() && !leader_.id;
   if (is_within_leader_lease() || (election_elapsed_ < election_timeout_ && !alone))
     return;
-  // The vote requests still wait for the disk. Starting another term now would keep a node with a
-  // slow disk from ever finishing an election.
+  // Don't start another term while this term's vote requests still wait for the disk; otherwise a
+  // node with a slow disk would never finish an election.
   if (const auto* self = std::get_if<candidate>(&role_);
       self && !persistence_.is_durable(self->own_vote_write))
     return;

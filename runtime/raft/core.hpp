@@ -74,10 +74,10 @@ public:
   result<log_position> propose_noop();
 
   /// Appends one membership entry. `next.version` must be the active version plus one. If `next`
-  /// isn't joint, it must differ by at most one voter from the active configuration, or leave a
-  /// joint one. Refused: `not_leader`, `transfer_in_progress`, `transition_in_flight` (a change is
-  /// uncommitted, no entry of this term is committed yet, or joint and `next` doesn't leave),
-  /// `illegal_transition` (the sets), `version_differs`.
+  /// isn't joint, it must differ from the active configuration by at most one voter, or leave a
+  /// joint configuration. Errors: `not_leader`; `transfer_in_progress`; `transition_in_flight` if
+  /// the previous change is incomplete or no entry of this term is committed yet;
+  /// `illegal_transition` if the voter sets violate these rules; `version_differs`.
   result<log_position> propose_membership(configuration next, shared_bytes payload);
 
   /// Requests a linearizable read; the result appears in `ready::reads` or `ready::failed_reads`. A
@@ -85,16 +85,17 @@ public:
   /// `not_leader` if no leader is known, `overloaded`.
   result<void> read_index(read_token token);
 
-  /// Hands leadership to a voter: brings it up to date, tells it to campaign, gives up after an
-  /// election timeout. Refused: `not_leader`, `unknown_node`, `transfer_in_progress`.
+  /// Transfers leadership to a voter: brings its log up to date and then tells it to campaign. The
+  /// transfer is aborted after an election timeout. Errors: `not_leader`, `unknown_node`,
+  /// `transfer_in_progress`.
   result<void> transfer_leadership(node_id target);
 
-  /// All writes up to `sequence` are durable. Acknowledgements may come late and merged, never
-  /// early.
+  /// Reports that all writes up to `sequence` are durable. One call may cover several writes, and
+  /// may be late but never early.
   void persisted(storage::write_sequence sequence);
 
-  /// Writes the commit index now instead of with the next entry, so that a restart without a leader
-  /// applies at least as much as is committed now.
+  /// Persists the commit index now instead of with the next entry, so that after a restart the node
+  /// can apply all entries committed so far without waiting for a leader.
   void persist_commit() noexcept {
     persistence_.mark_commit_changed();
   }
@@ -116,17 +117,18 @@ public:
   /// sent. Call periodically, but not between capturing a snapshot's state and its `compact`.
   void release_catch_up_data(log_index up_to);
 
-  /// Sets whether the local disk has space for new entries and snapshots; initially true. If not,
-  /// their payload is dropped, but the messages still count as leader contact.
+  /// Sets whether the local disk has space for new entries and snapshots; initially true. If false,
+  /// incoming entries and snapshots are discarded, but their messages still reset the election
+  /// timer.
   void set_accepts_entries(bool enabled) noexcept {
     accepts_entries_ = enabled;
   }
 
   // -- effects ------------------------------------------------------------------------------------
 
-  /// Returns the tick at which the leader's read lease started: by the voters' clocks, no other
-  /// leader can be elected within `lease_ms` of it, so reads at `current().commit` may be served
-  /// locally. Returns `nullopt` if a ReadIndex round is needed.
+  /// Returns the tick at which the leader's read lease started. By the voters' clocks, no other
+  /// leader can be elected within `lease_ms` of that tick, so reads at the commit index may be
+  /// served locally. Returns `nullopt` if a ReadIndex round is needed.
   std::optional<std::uint64_t> lease_start_tick() const;
 
   bool has_ready() const noexcept;
@@ -142,7 +144,8 @@ public:
   const configuration& active_config() const noexcept;
   /// The newest configuration known to be committed.
   const configuration& committed_config() const noexcept;
-  /// The configuration in effect at `index`, which is applied and not compacted away.
+  /// Returns the configuration in effect at `index`. The index must be applied and not yet
+  /// compacted.
   const configuration& config_at(log_index index) const;
   const log& entries() const noexcept;
   const counters& counts() const noexcept;
@@ -158,7 +161,7 @@ public:
 private:
   friend class invariants;
 
-  /// Checks the invariants when a public call ends.
+  /// A scope guard that checks the core's invariants when a public method returns.
   struct invariant_check_guard {
     core& self;
     ~invariant_check_guard() {
@@ -327,26 +330,31 @@ private:
   configurations configs_;
   persistence persistence_;
   std::shared_ptr<const snapshot> snapshot_; ///< The newest snapshot, or null.
-  bool snapshot_data_freed_ = false;         ///< `free_memory` has dropped the snapshot's data.
-  bool snapshot_needed_ = false; ///< A peer needs a snapshot that connects to the in-memory log.
+  /// True if `release_catch_up_data` has freed the data of `snapshot_`.
+  bool snapshot_data_freed_ = false;
+  /// True if a lagging peer needs a snapshot, and no sufficiently recent snapshot is in memory.
+  bool snapshot_needed_ = false;
   /// The tick at which a snapshot was last taken for or sent to a peer; 0: never.
   std::uint64_t snapshot_last_used_tick_ = 0;
   std::unique_ptr<snapshot_receiver> snapshot_receiver_; ///< A partially received snapshot, or
                                                          ///< null.
-  std::shared_ptr<const snapshot> installing_snapshot_;  ///< Received, not durable yet.
-  std::shared_ptr<const snapshot> snapshot_to_apply_; ///< Received and durable, for the next ready.
-  log_index compacted_index_{};                       ///< The log on disk starts after this index.
+  /// A received snapshot that is being written to disk, or null.
+  std::shared_ptr<const snapshot> installing_snapshot_;
+  /// A received snapshot that is durable and goes into the next `ready`, or null.
+  std::shared_ptr<const snapshot> snapshot_to_apply_;
+  log_index compacted_index_{}; ///< The log on disk starts after this index.
   log_index commit_{};
   log_index applied_{};
 
   role role_;
-  replica leader_; ///< Empty if the leader is unknown.
+  replica leader_; ///< The current leader, or an empty replica if the leader is unknown.
   bool campaign_suppressed_ = false;
   bool accepts_entries_ = true;
-  std::uint64_t now_tick_ = 0; ///< In ticks since boot.
+  std::uint64_t now_tick_ = 0; ///< The current time, in ticks since boot.
   /// Measures the ticks for which pending writes have made no progress.
   base::stall_timer disk_stall_timer_;
-  /// Read lease promise: this node helps elect no other leader before this tick.
+  /// Until this tick, the node neither campaigns nor grants votes, which protects the leader's read
+  /// lease.
   std::uint64_t leader_lease_end_tick_ = 0;
   /// Read requests sent to leaders since boot; also the source of their ids.
   std::uint64_t read_requests_sent_ = 0;

@@ -25,13 +25,14 @@ void record_ballot(std::map<node_id, bool>& ballots, node_id from, bool granted)
 
 // -- eligibility ----------------------------------------------------------------------------------
 
-/// Returns whether this node is a voter in any configuration that isn't known to be superseded. A
-/// leader that removed itself and crashed may be the only node with the newest log (thesis, 4.2.2).
+/// Returns whether this node may campaign: it must be a voter in the committed configuration or a
+/// later one. The active configuration alone isn't enough, because a leader that appended its own
+/// removal and crashed may be the only node with the newest log (thesis, 4.2.2).
 bool core::may_campaign() const {
   if (installing_snapshot_ || campaign_suppressed_)
     return false;
-  // A node that was removed and readmitted first receives an old log prefix in which it was still a
-  // voter.
+  // Ignore configurations up to this node's last removal: a readmitted node first receives an old
+  // log prefix in which it was still a voter.
   bool by_floor = removal_config_floor_ && !mutated(mutant::floor_campaigns);
   auto lowest = by_floor ? removal_config_floor_.version : config_version{};
   if (by_floor && configs_.active().version <= lowest)
@@ -94,9 +95,9 @@ pre_vote core::make_pre_vote() const {
   return {term{hard_state_.current_term.value + 1}, log_.last()};
 }
 
-/// Repeats the pre-vote to a voter that rejected it but is now campaigning, and so has since lost
-/// its leader. Call only if this node has priority over `voter`, or the two would retry each other
-/// forever.
+/// Resends the pre-vote request to a voter that rejected it but has since started campaigning,
+/// which shows that the voter no longer has a leader. Call only if this node has priority over
+/// `voter`; otherwise the two nodes would resend to each other forever.
 void core::retry_refused_pre_vote(const replica& voter) {
   const auto* self = std::get_if<pre_candidate>(&role_);
   if (self == nullptr)
@@ -168,10 +169,10 @@ void core::on(const envelope& m, const pre_vote& request) {
 }
 
 void core::on(const envelope& m, const vote& request) {
-  // The first reply may have been lost (nebula #2419).
+  // Grant a repeated request again, because the first reply may have been lost (nebula #2419).
   bool repeated = hard_state_.voted_for == m.from;
   bool can_vote = repeated || (!hard_state_.voted_for.id && !leader_.id);
-  // A read lease promise applies in any term.
+  // While the leader's read lease may be valid, refuse to vote regardless of the request's term.
   bool bound = is_within_leader_lease() && !request.transfer && !repeated;
   if (!can_vote || !is_log_up_to_date(request.last) || bound || predates_own_removal(m))
     return reply(m, vote_reply{false});

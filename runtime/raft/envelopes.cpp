@@ -1,5 +1,5 @@
-// Filters incoming messages by storage id, boot number, membership and floor, and addresses
-// outgoing messages.
+// Addresses outgoing Raft messages, and filters incoming ones: messages from another disk, an
+// earlier incarnation or a removed node, and messages that predate this node's own removal.
 
 #include "runtime/base/mutants.hpp"
 #include "runtime/raft/core.hpp"
@@ -24,7 +24,8 @@ bool is_reply(const body& content) {
                    install_snapshot_reply, read_reply, not_member>(content);
 }
 
-/// Whether `config` knows this id with another storage: a disk that was lost, or a copy.
+/// Returns whether `config` lists the node's id with a different storage id, which indicates a
+/// replaced or copied disk.
 bool has_different_storage(const configuration& config, const replica& node) {
   for (const auto* part : {&config.voters, &config.outgoing, &config.learners}) {
     auto found = std::lower_bound(part->begin(), part->end(), node);
@@ -72,7 +73,7 @@ bool core::check_sender_incarnation(const envelope& m) {
   return true;
 }
 
-/// Bounds `boots_` to the members plus `non_members_max`.
+/// Forgets the boot number of one non-member if too many boot numbers are tracked.
 void core::prune_peer_boot_numbers() {
   auto members = configs_.replicas_since(applied_);
   if (peer_boot_numbers_.size() <= members.size() + tracked_non_members_max)
@@ -92,8 +93,8 @@ bool core::reject_non_member(const envelope& m) {
   const auto since = mutated(mutant::uncommitted_removal_silences) ? log_.last().index : applied_;
   bool campaigns = std::holds_alternative<pre_vote>(m.content)
                    || (vote_request && !vote_request->transfer);
-  // Only a node with a live leader may send this, and only for an applied removal. Otherwise a lone
-  // survivor with an uncommitted removal could suppress the only viable candidate.
+  // Send `not_member` only if this node has a live leader and has applied the removal. Otherwise an
+  // uncommitted removal could stop the only viable candidate from campaigning.
   if (!campaigns || !has_live_leader() || m.config >= configs_.active().version
       || configs_.any_config_since(since,
                                    [&](const configuration& x) { return has_replica(x, m.from); }))
@@ -110,8 +111,8 @@ void core::on(const envelope&, const not_member& x) {
     become_follower(hard_state_.current_term, replica{});
 }
 
-/// Whether this node has dropped its log and `m` was sent under a configuration that may still
-/// count on it.
+/// Returns whether the sender's configuration is no newer than the one that removed this node. This
+/// node discarded its log on removal, so such a sender may rely on entries that are gone.
 bool core::predates_own_removal(const envelope& m) {
   if (!removal_config_floor_ || m.config > removal_config_floor_.version
       || mutated(mutant::floor_grants))
@@ -120,7 +121,8 @@ bool core::predates_own_removal(const envelope& m) {
   return true;
 }
 
-/// Returns whether `m` is a leader's message below the floor, which is ignored along with its term.
+/// Returns whether `m` comes from a leader whose configuration is no newer than this node's
+/// removal. Such a message is ignored, including its term.
 bool core::ignores_pre_removal_leader(const envelope& m) {
   return is_one_of<append, heartbeat, install_snapshot>(m.content) && predates_own_removal(m);
 }
@@ -133,7 +135,7 @@ envelope core::make_envelope(const replica& to, body content) const {
     std::move(content)};
 }
 
-/// No message leaves before the term that it carries is durable.
+/// Sends a message as soon as the term that it carries is durable.
 void core::send(const replica& to, body content) {
   send_when_durable(persistence_.sequence_for_hard_state(), to, std::move(content));
 }

@@ -43,7 +43,8 @@ void invariants::run_expensive_checks(const core& self) {
   save_state(self);
 }
 
-/// Checks the changes since the previous call (invariants 7, 8, 9 and 26).
+/// Checks that the term, the commit index and the other positions haven't decreased since the
+/// previous call, and that the vote hasn't changed within a term (invariants 7, 8, 9 and 26).
 void invariants::check_against_previous_state(const core& self) const {
   const auto& now = self.hard_state_;
   QUORATE_CHECK(now.current_term >= previous_hard_state_.current_term, self.describe());
@@ -144,8 +145,8 @@ void invariants::check_peers(const core& self) const {
   }
 }
 
-/// Checks that the configurations are sorted and that each may follow its predecessor (invariants
-/// 13 and 14).
+/// Checks that the configurations are sorted and that each is a safe change from its predecessor
+/// (invariants 13 and 14).
 void invariants::check_configurations(const core& self) const {
   const auto& list = self.configs_.config_entries_;
   QUORATE_CHECK(!list.empty());

@@ -1,6 +1,6 @@
-// The invariants that hold between calls of a core. Cheap checks run in every build. Expensive
-// checks, including comparisons with the previous call, run if QUORATE_CHECKED is defined: in all
-// tests and the simulator.
+// Checks the invariants that must hold between calls to a Raft core. Cheap checks run in every
+// build. Expensive checks, including comparisons with the state after the previous call, run if
+// QUORATE_CHECKED is defined, as in all tests and the simulator.
 //
 // The simulator checks the cluster-wide invariants.
 //
@@ -46,7 +46,7 @@ private:
     std::uint64_t first_round = 0;
     log_index match{};
   };
-  /// The peers' match indexes, if this node led in `state_.current_term`.
+  /// The peers' match indexes after the previous call. Empty unless this node was the leader.
   std::map<node_id, saved_peer_match> previous_peer_matches_;
   std::uint64_t check_count_ = 0;
 };

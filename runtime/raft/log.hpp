@@ -22,7 +22,7 @@ class log {
 public:
   log() = default;
 
-  /// An empty log that continues after `before`.
+  /// Creates an empty log whose first entry will follow the position `before`.
   explicit log(log_position before);
 
   // -- accessors ----------------------------------------------------------------------------------
@@ -34,7 +34,7 @@ public:
   log_index first_index() const noexcept {
     return log_index{position_before_first_.index.value + 1};
   }
-  /// The last entry's position, or `before()` of an empty log.
+  /// Returns the last entry's position, or `before_first()` if the log is empty.
   log_position last() const noexcept;
   bool empty() const noexcept {
     return size() == 0;
@@ -42,9 +42,11 @@ public:
   std::size_t size() const noexcept {
     return entries_.size() - unfreed_entry_count_;
   }
-  /// Returns the term of an index from `before().index` to `last().index`, and otherwise `nullopt`.
+  /// Returns the term at `index`, or `nullopt` unless the index is in the log or directly before
+  /// it.
   std::optional<term> term_at(log_index index) const noexcept;
-  /// Whether this log has `position` in it (or ends its compacted prefix there).
+  /// Returns whether the log has an entry with this index and term. The last compacted entry counts
+  /// too.
   bool contains(log_position position) const noexcept;
   const entry& entry_at(log_index index) const;
 

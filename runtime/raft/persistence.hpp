@@ -1,12 +1,12 @@
 // Tracks which state is durable, and holds back messages until the state they depend on is durable.
 //
-// All changes since the last `take` form one *open* write with the next sequence number. A vote
-// waits for the write of {term, vote}, an acknowledgement for the write of its entries, and every
-// message for the write of its term.
+// All changes since the last `take_write` form the *open* write, which has the next sequence
+// number. A vote is sent only after {term, vote} is durable, an acknowledgement only after its
+// entries are, and any message only after its term is.
 //
-// `durable` refers to the current log: an index that was overwritten in memory isn't durable, even
-// if the old entry's write completes later. Sequence numbers, not indexes, prevent this ABA problem
-// (etcd #1690).
+// `durable_index` refers to the current log: an index that was overwritten in memory isn't durable,
+// even if the old entry's write completes later. Writes are identified by sequence number instead
+// of log index to prevent this ABA problem (etcd #1690).
 //
 // Thread safety: none; owned by the core.
 #pragma once
@@ -25,7 +25,8 @@ namespace quorate::raft {
 
 class persistence {
 public:
-  /// Starts with the log on disk through `durable`; `last` is the last completed write.
+  /// Starts from a log that is on disk up to index `durable`. `last` is the sequence number of the
+  /// last completed write.
   persistence(storage::write_sequence last, log_index durable, std::size_t writes_in_flight_max);
 
   // -- changes ------------------------------------------------------------------------------------
@@ -38,7 +39,7 @@ public:
   void on_entries_appended() noexcept {
     log_changed_ = true;
   }
-  /// Records a truncation, and drops held acknowledgements of the truncated entries.
+  /// Records a log truncation, and discards queued acknowledgements of the truncated entries.
   void on_log_truncated(log_index from);
   void on_snapshot_taken(std::shared_ptr<const snapshot> image);
   /// Schedules a received snapshot to replace the log on disk. The in-memory log must not change
@@ -60,7 +61,7 @@ public:
 
   persisted_snapshots persisted(storage::write_sequence sequence);
 
-  /// The log in memory is durable up to here.
+  /// Returns the index up to which the current log is durable.
   log_index durable_index() const noexcept {
     return durable_index_;
   }
@@ -71,34 +72,35 @@ public:
     return durable_sequence_ >= sequence;
   }
 
-  /// The write that covers everything done so far.
+  /// Returns the sequence number of the write that makes all changes so far durable.
   storage::write_sequence sequence_for_all_changes() const noexcept;
-  /// The write that covers term and vote.
+  /// Returns the sequence number of the write that makes the current term and vote durable.
   storage::write_sequence sequence_for_hard_state() const noexcept {
     return hard_state_sequence_;
   }
-  /// A write that covers term and vote and the log up to `index`.
+  /// Returns the sequence number of a write that makes the term, the vote and the log up to `index`
+  /// durable.
   storage::write_sequence sequence_for_log_index(log_index index) const noexcept;
 
   // -- messages -----------------------------------------------------------------------------------
 
-  /// Sends `message` once write `after` is durable. Returns false and drops the message if too many
-  /// are held.
+  /// Sends `message` once the write numbered `after` is durable. Returns false and drops the
+  /// message if too many messages are already waiting.
   bool send_when_durable(storage::write_sequence after, envelope message);
   bool has_messages() const noexcept {
     return !outbox_.empty();
   }
   std::vector<envelope> take_messages();
 
-  /// Whether `take` would return something.
+  /// Returns whether `take_write` would return a write.
   bool can_start_write() const noexcept {
     return has_unsubmitted_changes() && writes_in_flight_.size() < writes_in_flight_max_;
   }
-  /// Returns whether the open write contains only new entries.
+  /// Returns whether the next write contains nothing but new entries.
   bool next_write_has_only_entries() const noexcept {
     return !hard_state_changed_ && !truncate_from_ && !snapshot_ && !compact_to_;
   }
-  /// Storage has been given the entries up to here.
+  /// Returns the last log index that has been submitted to storage.
   log_index last_submitted_index() const noexcept {
     return last_submitted_index_;
   }
@@ -135,11 +137,11 @@ private:
 
   std::size_t writes_in_flight_max_;
 
-  // The open write.
+  // The changes that go into the next write.
   bool hard_state_changed_ = false;
   bool log_changed_ = false;
   log_index truncate_from_{};
-  log_index last_submitted_index_{}; ///< Entries up to here have been given to storage.
+  log_index last_submitted_index_{}; ///< The last log index that has been submitted to storage.
   std::shared_ptr<const snapshot> snapshot_;
   bool snapshot_received_ = false;
   log_index compact_to_{};

@@ -158,7 +158,8 @@ bool progress::caught_up(log_index last, std::uint64_t now, std::uint64_t electi
     return false;
   if (last.value - match_.value <= lag_max)
     return true;
-  // The last complete round was fast, and the current round isn't slow so far.
+  // The peer counts as caught up if the last catch-up round took less than an election timeout and
+  // the current round hasn't taken that long yet.
   return last_catch_up_round_ticks_ < election_ticks && now - catch_up_start_tick_ < election_ticks;
 }
 

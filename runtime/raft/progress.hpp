@@ -15,8 +15,8 @@
 //   is acknowledged.
 //
 // `match` describes the peer's disk and never decreases. A peer that restarts or is readmitted gets
-// a new record, because it may have dropped its log (`storage::floor`). Replies to rounds before
-// the record's `first_round` are ignored.
+// a new `progress` object, because it may have dropped its log (`storage::floor`). Replies to
+// heartbeat rounds before that object's `first_valid_round` are ignored.
 //
 // Thread safety: not thread-safe.
 #pragma once
@@ -73,7 +73,7 @@ private:
 
   bounds capacity_;
   std::deque<sent_append> sent_appends_;
-  std::size_t bytes_ = 0; ///< Total size of `sent_`.
+  std::size_t bytes_ = 0; ///< Total size of `sent_appends_`.
 };
 
 class progress {
@@ -82,8 +82,8 @@ public:
     log_index next{};                    ///< The first index to probe.
     log_index leader_last_index{};       ///< The leader's last index, which ends the first catch-up
                                          ///< round.
-    std::uint64_t now_tick = 0;          ///< In ticks.
-    std::uint64_t first_valid_round = 0; ///< The oldest round whose replies are accepted.
+    std::uint64_t now_tick = 0;          ///< The current time, in ticks.
+    std::uint64_t first_valid_round = 0; ///< The oldest heartbeat round whose replies are accepted.
     inflight_window::bounds inflight;
   };
 
@@ -112,8 +112,8 @@ public:
   std::uint64_t acked_round() const noexcept {
     return acked_round_;
   }
-  /// Returns the newest round that the peer acknowledged under the leader's configuration, which
-  /// implies its read lease promise.
+  /// Returns the newest heartbeat round that the peer acknowledged under the leader's
+  /// configuration. Only such acknowledgements count towards the read lease.
   std::uint64_t lease_acked_round() const noexcept {
     return lease_acked_round_;
   }
@@ -152,20 +152,21 @@ public:
 
   // -- replies ------------------------------------------------------------------------------------
 
-  /// Records a reply of any type to `round`.
+  /// Records that the peer has replied to a message of heartbeat round `round`.
   void record_reply(std::uint64_t now, std::uint64_t round) noexcept;
-  /// Records that the reply to `round` carried a read lease promise under the current
-  /// configuration.
+  /// Records that the peer acknowledged `round` under the current configuration, and so honors the
+  /// leader's read lease.
   void record_lease_ack(std::uint64_t round) noexcept {
     lease_acked_round_ = std::max(lease_acked_round_, round);
   }
-  /// The peer's durable log agrees up to `match`. `first` is the oldest entry that the leader still
-  /// has.
+  /// Records that the peer's durable log matches the leader's up to `match`. `first` is the oldest
+  /// index in the leader's log.
   void on_append_accepted(log_index match, log_index first);
-  /// Handles the rejection of an append after `previous`; the logs can't match beyond `agreement`.
-  /// Returns false if the rejection is stale.
+  /// Handles the peer's rejection of the append that followed index `previous`. `agreement` is the
+  /// highest index at which the logs can still match. Returns false if the rejection is stale.
   bool on_append_rejected(log_index previous, log_index agreement);
-  /// Permits the next probe, and one append that detects lost messages.
+  /// Records a heartbeat reply, which allows the leader to send the next probe or an empty append
+  /// that detects lost messages.
   void on_heartbeat_reply() noexcept;
   /// Falls back to probing, because the messages in flight are probably lost.
   void mark_unreachable() noexcept;
@@ -204,7 +205,8 @@ private:
   bool probe_sent_ = false;
   bool heartbeat_acked_ = false;
   inflight_window inflight_appends_;
-  std::optional<snapshot_sender> snapshot_transfer_; ///< Set exactly in the state `snapshot`.
+  /// Set if and only if the state is `snapshot`.
+  std::optional<snapshot_sender> snapshot_transfer_;
   log_index catch_up_target_index_{};
   std::uint64_t catch_up_start_tick_ = 0;
   base::stall_timer stall_timer_;

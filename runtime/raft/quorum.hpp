@@ -35,7 +35,8 @@ ballot_result majority_vote_result(std::size_t voters, std::size_t yes, std::siz
 /// Combines the outcomes of the two halves of a joint configuration.
 ballot_result joint_vote_result(ballot_result a, ballot_result b) noexcept;
 
-/// The largest value that a quorum has reached; `reached` maps a replica to its value.
+/// Returns the largest value, such as a match index, that a quorum has reached. `reached` maps a
+/// replica to its value.
 template <class Reached>
 std::uint64_t value_reached_by_quorum(const configuration& config, Reached reached) {
   auto tally = [&](const std::vector<replica>& half) {

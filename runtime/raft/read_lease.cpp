@@ -5,8 +5,8 @@
 // *sent* the round. The leader uses three quarters of the duration, which tolerates a drift below
 // 14 % on each clock.
 //
-// A `timeout_now` overrides these promises and may be delayed arbitrarily, so its sender first
-// gives up the lease for the rest of its term (tikv #4680).
+// A `timeout_now` message overrides the voters' promises and may be delayed arbitrarily, so a
+// leader that sends one gives up its lease for the rest of its term (tikv #4680).
 
 #include "runtime/base/mutants.hpp"
 #include "runtime/raft/core.hpp"
@@ -20,14 +20,15 @@ std::uint64_t core::lease_duration_ticks(std::uint64_t lease_ms) const noexcept 
   return lease_ms == 0 ? 0 : (lease_ms + options_.tick_ms - 1) / options_.tick_ms + 1;
 }
 
-/// Called on each message from the leader.
+/// Extends the period in which this node honors the leader's read lease. Called on each message
+/// from the leader.
 void core::extend_leader_lease() {
   leader_lease_end_tick_ = std::max(leader_lease_end_tick_,
                                     now_tick_ + lease_duration_ticks(configs_.active().lease_ms));
 }
 
-/// Assumes a full promise at boot: the previous incarnation's promises aren't stored, but may still
-/// be in effect (braft #365).
+/// Blocks voting for one full lease duration after boot, because a lease that this node
+/// acknowledged before the restart may still be valid (braft #365).
 void core::assume_leader_lease_at_boot() {
   if (mutated(mutant::promise_ends_with_a_restart))
     return;
@@ -46,7 +47,7 @@ void core::advance_heartbeat_round(leader& self) {
     return;
   }
   self.recent_rounds.push_back({self.heartbeat_round, now_tick_});
-  // Older rounds can't be the basis of a lease any more.
+  // Discard heartbeat rounds that are older than the lease duration.
   while (self.recent_rounds.front().tick + lease_duration_ticks(configs_.active().lease_ms)
          < now_tick_)
     self.recent_rounds.pop_front();
@@ -69,7 +70,7 @@ std::optional<std::uint64_t> core::lease_start_tick() const {
       [](std::uint64_t round, const heartbeat_round_start& x) { return round < x.round; });
     return after == self->recent_rounds.begin() ? 0 : std::prev(after)->tick + 1;
   };
-  // Ticks are offset by one; zero means no reply.
+  // The values are the send tick plus one, so that zero can mean no reply.
   auto basis = value_reached_by_quorum(active, acked_send_tick);
   if (basis == 0)
     return std::nullopt;

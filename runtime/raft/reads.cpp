@@ -36,8 +36,9 @@ result<void> core::read_index(read_token token) {
 
 // -- the leader's side ----------------------------------------------------------------------------
 
-/// Reads wait for a commit in the leader's term, because a new leader doesn't know the commit index
-/// before that (etcd #7331).
+/// Returns whether a ReadIndex round can start for the waiting reads. A new leader must first
+/// commit an entry of its own term, because it doesn't know the commit index before that (etcd
+/// #7331).
 bool core::may_start_read_index_round(const leader& self) const noexcept {
   return !self.reads_waiting.empty()
          && (has_committed_in_term(self) || mutated(mutant::read_before_own_term));

@@ -14,18 +14,19 @@ namespace quorate::raft {
 /// An id that the driver chooses for a read, returned with the result.
 using read_token = strong<struct read_token_tag, std::uint64_t>;
 
-/// The read may be served as soon as the machine has applied `index`.
+/// A confirmed read, which may be served as soon as the state machine has applied `index`.
 struct read_state {
   read_token token{};
   log_index index{};
 };
 
-/// Process in this order: install, apply, start the write, send messages, serve reads. No step has
-/// to wait: the core holds back messages until `persisted` reports their write, and hands out only
-/// entries that are committed *and* locally durable.
+/// The driver processes the fields in this order: install the snapshot, apply the entries, start
+/// the write, send the messages, serve the reads. No step has to wait for the disk: the core holds
+/// back messages until their write is durable, and hands out only entries that are committed *and*
+/// locally durable.
 struct ready {
-  /// A snapshot that was received and is durable: replaces the machine's whole state before
-  /// `committed`.
+  /// A received snapshot that is durable, or null. It must replace the state machine's state before
+  /// `committed` is applied.
   std::shared_ptr<const snapshot> snapshot_to_install;
   /// Entries to apply in order, before the next call to the core.
   std::vector<entry> committed;
@@ -41,7 +42,7 @@ struct ready {
   /// The driver must take a snapshot: a follower lags behind the log, and no usable snapshot is in
   /// memory. Stays set until `core::compact`.
   bool snapshot_needed = false;
-  /// Role, term or known leader changed: look at `core::current`.
+  /// True if the role, the term or the known leader has changed; see `core::current_status`.
   bool leadership_changed = false;
 
   bool empty() const noexcept {

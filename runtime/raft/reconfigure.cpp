@@ -50,8 +50,8 @@ quorate::error core::check_config_change(const leader& self, const configuration
 
 /// Checks that the previous change is applied, and that `next` has the following version.
 quorate::error core::check_no_pending_config_change(const configuration& next) const {
-  // Committed isn't enough: a removed peer is a replication target until the change is applied, and
-  // a readmitted id must start with fresh progress.
+  // The previous change must be applied, not just committed: a removed peer's progress is kept
+  // until then, and must not be reused if the peer is readmitted.
   if (configs_.active_config_index() > applied_)
     return make_error(errc::transition_in_flight, "the last change isn't applied yet");
   if (next.version.value != configs_.active().version.value + 1)
@@ -68,7 +68,8 @@ void core::on_config_appended(leader& self) {
     self.active_transfer.reset();
 }
 
-/// Makes the peers equal to the members of all configurations since the last applied index.
+/// Adds and removes peers, so that the leader replicates to exactly the replicas of all
+/// configurations since the last applied index.
 void core::sync_peers_with_config(leader& self) {
   auto targets = configs_.replicas_since(applied_);
   for (auto i = self.peers.begin(); i != self.peers.end();) {

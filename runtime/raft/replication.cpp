@@ -78,7 +78,7 @@ void core::accept_entries(const envelope& m, append& request) {
   store_entries(std::move(request.entries));
   if (mutated(mutant::truncate_without_conflict))
     truncate_from(log_index{std::max(verified, commit_).value + 1});
-  extend_leader_lease(); // Use the now-active configuration, whose version the reply carries.
+  extend_leader_lease(); // The new entries may have changed the configured lease duration.
   // Commit only through `verified`, because later local entries may differ from the leader's.
   auto limit = mutated(mutant::commit_beyond_verified) ? log_.last().index : verified;
   if (auto commit = std::min(request.commit, limit); commit > commit_)
@@ -168,7 +168,8 @@ result<log_position> core::propose_noop() {
   return log_position{append_as_leader(**self, std::move(x)), hard_state_.current_term};
 }
 
-/// An entry that no frame can carry would block all entries after it.
+/// Rejects an entry that is too large for a network frame, because it would block the replication
+/// of all later entries.
 result<void> core::check_entry_size(const shared_bytes& payload) {
   if (payload.size() <= limits::entry_bytes_max || mutated(mutant::oversized_entry_appended))
     return {};
@@ -278,8 +279,8 @@ void core::replicate(leader& self) {
     self.highest_sent_index = log_index{std::numeric_limits<std::uint64_t>::max()};
 }
 
-/// A leader delays writing entries until it sends them. They can't commit before another voter has
-/// them, and the delay lets more entries share one sync.
+/// Returns whether the leader should delay writing new entries until it has sent them. They can't
+/// commit before another voter has them anyway, and the delay lets more entries share one fsync.
 bool core::should_defer_log_write() const noexcept {
   const auto* self = std::get_if<leader>(&role_);
   return self != nullptr && persistence_.next_write_has_only_entries()
@@ -310,8 +311,8 @@ void core::replicate_to(leader& self, progress& peer) {
     send_append(self, peer, {});
 }
 
-/// Batches small entries while an append is in flight. Each append costs a sync and two wake-ups,
-/// which dominate the cost of a small write.
+/// Returns false if small entries should accumulate because an append is still in flight. Each
+/// append costs an fsync and two thread wake-ups, which dominate the cost of a small write.
 bool core::should_send_append(const progress& to) const {
   const auto last = log_.last().index;
   return to.inflight().size() == 0

@@ -22,14 +22,15 @@ namespace quorate::raft {
 /// A read that awaits confirmation by a quorum, and its requester.
 struct waiting_read {
   read_token token{};
-  replica requester; ///< Empty for a local read.
+  /// The follower that forwarded the read, or an empty replica for a local read.
+  replica requester;
   boot_number requester_boot;
 };
 
 /// A batch of reads that a follower has forwarded to its leader in one request.
 struct forwarded_reads {
   std::uint64_t id = 0;
-  std::uint64_t sent_at_tick = 0; ///< In ticks.
+  std::uint64_t sent_at_tick = 0;
   std::vector<read_token> tokens;
 };
 
@@ -39,7 +40,8 @@ struct follower {
   std::size_t pending_read_count = 0; ///< Total number of waiting and in-flight reads.
 };
 
-/// Checks whether the node could win an election before it increments its term (thesis, 9.6).
+/// The role of a node that checks whether it could win an election before it increments its term
+/// (thesis, 9.6).
 struct pre_candidate {
   std::map<node_id, bool> ballots;
 };
@@ -68,7 +70,7 @@ struct heartbeat_round_start {
 /// A leadership transfer in progress (thesis, 3.10).
 struct leadership_transfer {
   replica target;
-  std::uint64_t started_at_tick = 0; ///< In ticks.
+  std::uint64_t started_at_tick = 0;
 };
 
 struct leader {
@@ -80,15 +82,17 @@ struct leader {
   std::uint32_t heartbeat_elapsed = 0;
   std::size_t uncommitted_bytes = 0;
   std::optional<leadership_transfer> active_transfer;
-  /// Disables the read lease for the rest of the term. Set after sending `timeout_now`, whose
-  /// receiver may be elected at any later time despite lease promises.
+  /// True if the read lease is disabled for the rest of the term. Set after sending `timeout_now`,
+  /// because its receiver may be elected at any later time regardless of the lease.
   bool read_lease_disabled = false;
-  std::deque<heartbeat_round_start> recent_rounds; ///< Recent rounds; tracked only if read leases
-                                                   ///< are enabled.
-  log_index highest_sent_index{};                  ///< The highest index sent to any voter.
-  std::vector<waiting_read> reads_waiting;         ///< Reads whose round hasn't started.
-  std::deque<read_batch> reads_in_flight;          ///< Reads that await replies to their round.
-  std::size_t pending_read_count = 0;              ///< Total number of waiting and in-flight reads.
+  /// The start times of recent heartbeat rounds. Tracked only if read leases are enabled.
+  std::deque<heartbeat_round_start> recent_rounds;
+  log_index highest_sent_index{}; ///< The highest index sent to any voter.
+  /// Reads for which no ReadIndex heartbeat round has started yet.
+  std::vector<waiting_read> reads_waiting;
+  /// Reads that wait for a quorum to acknowledge their heartbeat round.
+  std::deque<read_batch> reads_in_flight;
+  std::size_t pending_read_count = 0; ///< Total number of waiting and in-flight reads.
 };
 
 using role = std::variant<follower, pre_candidate, candidate, leader>;

@@ -15,11 +15,12 @@ namespace quorate::raft {
 inline constexpr std::uint64_t disk_stuck_election_timeouts = 2;
 
 struct settings {
-  /// The election timeout E. A follower campaigns after E to E+J-1 ticks without leader contact; a
-  /// leader steps down after E ticks without quorum contact. At least 3, so that one lost heartbeat
-  /// doesn't cause an election.
+  /// The minimum election timeout. A follower campaigns after this many ticks plus a random jitter
+  /// without leader contact; a leader steps down after this many ticks without quorum contact. At
+  /// least 3, so that one lost heartbeat doesn't cause an election.
   std::uint32_t election_ticks = 10;
-  /// The jitter J. A larger value means fewer split votes, but later elections. 0: equal to E.
+  /// The exclusive upper bound of the random jitter added to the election timeout. A larger value
+  /// means fewer split votes, but later elections. Zero means `election_ticks`.
   std::uint32_t election_jitter_ticks = 0;
   /// The leader's heartbeat interval.
   std::uint32_t heartbeat_ticks = 1;
@@ -42,8 +43,8 @@ struct settings {
   /// How long a snapshot and the log after it stay in memory after it was taken for or sent to a
   /// follower, so that a transfer can resume after a reconnect.
   std::uint64_t snapshot_retention_ticks = 600;
-  /// A learner counts as caught up if one round of catching up took less than E ticks, or it lacks
-  /// at most this many entries.
+  /// A learner counts as caught up if it lags by at most this many entries, or if a catch-up round
+  /// took less than `election_ticks`.
   std::uint64_t catch_up_lag_max = 64;
 };
 
@@ -56,13 +57,14 @@ struct boot_state {
   storage::floor config_floor;
   std::shared_ptr<const snapshot> latest_snapshot; ///< Null if there is no snapshot.
   std::vector<entry> entries; ///< The stored log, which may start before the snapshot's last index.
-  /// The last write made before the core started, such as its identity or boot number.
+  /// The sequence number of the last storage write before the core started, such as the write of
+  /// the node's identity.
   storage::write_sequence last_write_sequence{};
-  /// If no leader is expected, the maximum ticks before the first campaign. Zero: a full election
-  /// timeout.
+  /// If nonzero, the first campaign starts within this many ticks instead of after a full election
+  /// timeout. Used when no leader is expected to exist.
   std::uint64_t campaign_within_ticks = 0;
-  /// `core::read_requests` of the previous core in this boot, so that a late reply to that core
-  /// can't match a new request.
+  /// The last read request id that an earlier core used since this node started. Ids continue from
+  /// here, so that a late reply to that core can't match a new request.
   std::uint64_t last_read_request_id = 0;
 };
 

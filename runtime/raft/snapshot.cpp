@@ -23,8 +23,8 @@ void core::compact(log_index index, shared_bytes image) {
   snapshot_data_freed_ = false;
   if (std::exchange(snapshot_needed_, false) && is_leader()) {
     replication_due_ = true;
-    snapshot_last_used_tick_ = now_tick_; // The peer that needs the snapshot may be briefly
-                                          // unreachable.
+    // Retain the snapshot even if the peer that needs it is briefly unreachable.
+    snapshot_last_used_tick_ = now_tick_;
   }
   if (index == before) { // This snapshot is already on disk.
     snapshot_ = std::make_shared<const snapshot>(
@@ -129,7 +129,7 @@ void core::on(const envelope& m, const install_snapshot& part) {
   if (installing_snapshot_) // A snapshot is being written; the leader retransmits if necessary.
     return;
   if (part.last.index <= commit_) { // A stale snapshot must not replace newer state (NuRaft #407).
-    snapshot_receiver_.reset();     // (NuRaft #407).
+    snapshot_receiver_.reset();
     return reply_when_durable(persistence_.sequence_for_log_index(commit_), m,
                               append_accepted{commit_, part.round});
   }

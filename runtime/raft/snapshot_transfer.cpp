@@ -59,7 +59,7 @@ void snapshot_sender::on_chunk_reply(std::uint64_t offset, bool gap, std::uint64
     return; // A delayed reply; the peer may have started over since.
   const bool newer = std::exchange(acked_round_, round) < round;
   offset = std::min(offset, total_bytes());
-  // The higher offset came from a stale reply.
+  // If a reply from a newer round confirms fewer bytes, the earlier acknowledgement is obsolete.
   const bool has_less = newer && offset < acked_bytes_;
   // The peer may be ahead, if another leader started the transfer.
   sent_bytes_ = std::max(sent_bytes_, offset);

@@ -40,14 +40,14 @@ public:
   std::uint64_t acked_bytes() const noexcept {
     return acked_bytes_;
   }
-  /// Whether something is left to send and the window is open.
+  /// Returns whether unsent chunks remain and the flow-control window allows another one.
   bool may_send_chunk() const noexcept;
   install_snapshot next_chunk(std::uint64_t round);
 
-  /// Handles a reply: the peer has all bytes before `offset`. `gap` means that it has discarded the
-  /// later chunks, or everything if `offset` is 0 because the data was corrupt. A peer that started
-  /// over may report less than before; `round`, echoed from the chunk, distinguishes that from a
-  /// delayed reply.
+  /// Handles a reply in which the peer confirms all bytes before `offset`. `gap` means that the
+  /// peer discarded the later chunks; with `offset` 0 it discarded everything, for example because
+  /// the data was corrupt. A peer that started over may confirm fewer bytes than before. The
+  /// heartbeat round echoed in `round` distinguishes that case from a delayed reply.
   void on_chunk_reply(std::uint64_t offset, bool gap, std::uint64_t round,
                       std::uint64_t now) noexcept;
   /// Retransmits the chunks in flight after an election timeout without progress. The timeout
@@ -69,15 +69,17 @@ private:
   std::uint64_t sent_bytes_ = 0;
   std::uint64_t acked_bytes_ = 0;
   std::uint64_t acked_round_ = 0; ///< The newest round that the peer has replied to.
-  bool all_chunks_sent_ = false;  ///< A separate flag, because even an empty snapshot needs one
-                                  ///< chunk.
+  /// True once the last chunk is sent. Not derived from `sent_bytes_`, because even an empty
+  /// snapshot needs one chunk.
+  bool all_chunks_sent_ = false;
   std::uint64_t last_progress_tick_ = 0;
   std::uint64_t last_rewind_offset_ = 0; ///< The offset of the last reported gap.
   std::uint64_t last_rewind_tick_ = 0;
   std::uint32_t retries_since_progress_ = 0; ///< Retries since the last progress.
 };
 
-/// Assembles one snapshot, possibly from several leaders.
+/// Assembles a snapshot from its chunks. If the leader changes, the new leader may continue the
+/// same snapshot.
 class snapshot_receiver {
 public:
   enum class result : std::uint8_t {
@@ -88,7 +90,8 @@ public:
     checksum_mismatch = 5, ///< The snapshot is complete, but its checksum is wrong.
   };
 
-  /// Takes the snapshot's metadata from `first`, but not its data.
+  /// Initializes the receiver with the snapshot metadata of the chunk `first`. The chunk's data
+  /// must still be passed to `add_chunk`.
   explicit snapshot_receiver(const install_snapshot& first);
 
   /// Returns whether `part` belongs to this snapshot.
@@ -114,7 +117,7 @@ private:
   shared_bytes single_chunk_; ///< The data of a snapshot that arrived in a single chunk.
 };
 
-/// Returns whether a correct leader could have sent `part`.
+/// Returns whether the snapshot chunk's fields are consistent and within the limits.
 bool well_formed(const install_snapshot& part, term sender_term) noexcept;
 
 } // namespace quorate::raft

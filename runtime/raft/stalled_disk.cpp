@@ -1,11 +1,11 @@
 // Handles a leader whose disk is stuck while its process and network are healthy (hashicorp/raft
 // #503).
 //
-// No other node would notice: heartbeats arrive, and the followers' disks commit the proposals. But
-// the leader can't apply entries it hasn't stored, so no client gets a reply. An entry that is
-// committed but not locally durable proves that a quorum works without this disk. The leader then
-// transfers leadership, and steps down if that fails. If every quorum needs its disk (a sole voter,
-// or two of three remaining), no such entry exists and it keeps leading.
+// Other nodes can't detect a leader's stuck disk: heartbeats still arrive, and the followers alone
+// can commit proposals. But the leader can't apply entries it hasn't stored, so no client gets a
+// reply. An entry that is committed but not locally durable proves that a quorum works without this
+// disk. The leader then transfers leadership, and steps down if that fails. If every quorum needs
+// the leader's disk, as with a sole voter, no such entry exists and the node keeps leading.
 //
 // A node with a stuck disk can't store a vote either, so it neither campaigns nor grants pre-votes
 // until the disk recovers.
@@ -25,11 +25,12 @@ bool core::stuck_disk_blocks_apply() const noexcept {
   return is_disk_stuck() && commit_ > persistence_.durable_index();
 }
 
-/// Returns false if the leader has stepped down.
+/// Transfers leadership if the stuck disk blocks committed entries, and steps down if the transfer
+/// fails. Returns false if the leader has stepped down.
 bool core::step_down_if_disk_stalls(leader& self) {
   if (!stuck_disk_blocks_apply())
     return true;
-  // The leadership transfer has had a full election timeout to succeed.
+  // Step down if the leadership transfer hasn't succeeded within an election timeout.
   if (disk_stall_timer_.time_without_progress(now_tick_)
       > (disk_stuck_election_timeouts + 1) * options_.election_ticks) {
     become_follower(hard_state_.current_term, replica{});

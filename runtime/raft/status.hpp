@@ -21,13 +21,15 @@ struct status {
   log_index applied{};
   log_index durable_index{};
   log_position last_log_position;
-  log_index first_index{};            ///< The oldest entry that is still in the log.
-  log_index snapshot_index{};         ///< The index of the newest snapshot, or 0.
-  bool has_committed_in_term = false; ///< Leader only: membership changes and reads are possible.
+  log_index first_index{};    ///< The oldest entry that is still in the log.
+  log_index snapshot_index{}; ///< The index of the newest snapshot, or 0.
+  /// True if this node leads and has committed an entry of its term, which membership changes and
+  /// reads require.
+  bool has_committed_in_term = false;
   bool is_transferring_leadership = false;
   config_version active_config{};
   bool joint = false;
-  std::uint64_t now_tick = 0; ///< In ticks since boot.
+  std::uint64_t now_tick = 0; ///< The current time, in ticks since boot.
   /// The node received `not_member`, and doesn't campaign until a leader contacts it.
   bool campaign_suppressed = false;
   /// Ticks without leader contact. A non-leader campaigns when this reaches `election_timeout`.
@@ -52,11 +54,12 @@ struct peer_status {
 
 /// Monotonic counters, which higher layers export as metrics.
 struct counters {
-  std::uint64_t elections = 0; ///< Excludes pre-votes.
+  std::uint64_t elections = 0; ///< Elections started, excluding pre-votes.
   std::uint64_t elections_won = 0;
   std::uint64_t proposals = 0;
   std::uint64_t proposals_refused = 0;
-  /// For example, messages for a different cluster, storage or boot.
+  /// Messages discarded, for example because they were meant for a different cluster, disk or
+  /// incarnation.
   std::uint64_t messages_dropped = 0;
   std::uint64_t pre_removal_messages_refused = 0;
   /// Snapshots requested from the driver because none was in memory.

@@ -1,4 +1,4 @@
-// Handing leadership over (thesis, 3.10).
+// Leadership transfer (thesis, 3.10).
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
@@ -21,7 +21,8 @@ result<void> core::transfer_leadership(node_id target) {
   return {};
 }
 
-/// Returns whether the peer is a voter, in both halves of a joint configuration.
+/// Returns whether the peer is a voter. In a joint configuration, it must be a voter in both
+/// halves.
 bool core::is_transfer_candidate(const progress& peer) const {
   const auto& active = configs_.active();
   return contains_replica(active.voters, peer.peer())

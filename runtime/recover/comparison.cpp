@@ -18,7 +18,8 @@ bool is_usable(const survivor& x) noexcept {
   return x.unusable.code == errc::none;
 }
 
-/// Returns false for a disk without a cluster id in its marker, which can't be compared.
+/// Returns true if the disk records a cluster id. A disk without a cluster id can't be compared
+/// with other disks.
 bool has_cluster_id(const survivor& x) noexcept {
   return static_cast<bool>(x.cluster);
 }

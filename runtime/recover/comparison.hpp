@@ -15,8 +15,8 @@ bool has_newer_log(const survivor& a, const survivor& b) noexcept;
 
 report compare_survivors(std::vector<survivor> survivors);
 
-/// Returns true if the usable survivors form a majority of the newest survivor's voters (of both
-/// halves in a joint change). Such a cluster needs only a restart.
+/// Returns true if the usable disks form a majority of the voters in the newest disk's
+/// configuration (of both voter sets during joint consensus). Such a cluster needs only a restart.
 bool has_surviving_majority(const report& findings);
 
 } // namespace quorate::recover

@@ -38,18 +38,19 @@ op_id recovery_op_id(const examined_disk& from) {
 }
 
 std::string format_confirmation_phrase(const std::string& cluster_name, const op_id& op) {
-  constexpr std::size_t digits_before = 16; // The digits of `op_mark`.
+  constexpr std::size_t digits_before = 16; // Skips the hex digits of `recovery_op_id_tag`.
   return cluster_name + '-' + to_string(op).substr(digits_before, confirmation_hex_digits);
 }
 
-/// Keeps the survivor and all parked nodes, so that an operator's decision to park survives the
-/// recovery.
+/// Returns true if the node stays registered after the recovery. Besides the survivor, parked nodes
+/// stay, so that they remain parked as the operator intended.
 bool is_node_kept_in_recovery(const node_record& row, node_id survivor_id) {
   return row.id == survivor_id || row.state == node_state::standby;
 }
 
-/// The new version must exceed the floor, or the node would refuse to participate under its own
-/// config (docs/adr/0003).
+/// Returns the config version after the recovery. A node rejects configs from before it last
+/// dropped its log, so the result also exceeds the version recorded at that time in `log_floor`
+/// (docs/adr/0003).
 config_version version_after_recovery(const examined_disk& from) {
   return config_version{
     std::max(from.replayed_state->nodes().version(), from.log_floor.version).value + 1};
@@ -85,7 +86,8 @@ transition recovery_transition(const examined_disk& from, config_version version
   for (const auto& each : removed)
     out.nodes.push_back(each.id);
   const bool moved = nodes.find(from.summary.id)->state != node_state::member;
-  if (moved || removed.empty()) // Without removals, the recovery completes a joint change.
+  // If no node is removed, the recovery only ends joint consensus, so name the survivor.
+  if (moved || removed.empty())
     out.nodes.insert(out.nodes.begin(), from.summary.id);
   out.node = out.nodes.front();
   out.from = to_string(nodes.position_of(out.node));

@@ -16,8 +16,8 @@
 
 namespace quorate::recover {
 
-/// Returns the cluster name plus eight hex digits of a hash of the storage. Any node restart or new
-/// entry changes the phrase.
+/// Returns the phrase that the operator must enter to confirm the recovery: the cluster name plus
+/// eight hex digits of a hash of the storage. Any node restart or new entry changes the phrase.
 std::string confirmation_phrase(const examined_disk& from);
 
 /// Describes the effect of `make_recovery_batch`. The disk must be usable.
@@ -28,9 +28,9 @@ plan make_recovery_plan(const examined_disk& from);
 std::optional<config_version> find_earlier_recovery(const examined_disk& from,
                                                     const std::string& phrase);
 
-/// Returns the recovery as one atomic batch, to be written first after opening the storage. The
-/// disk must be usable, and `fresh` newly generated. Errors: `malformed` if the result violates an
-/// invariant.
+/// Returns the recovery as one atomic batch, which must be the first write after opening the
+/// storage. The disk must be usable, and `fresh` must be a newly generated fingerprint. Errors:
+/// `malformed` if the result violates an invariant.
 result<storage::write_batch> make_recovery_batch(examined_disk from, const fingerprint& fresh);
 
 } // namespace quorate::recover

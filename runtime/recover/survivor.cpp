@@ -135,9 +135,9 @@ error check_usable_for_recovery(const survivor& disk, const membership::nodes_co
   return {};
 }
 
-/// Returns an error if the storage's retirement reason rules it out. A disk that was rolled back,
-/// or whose cluster was recovered without it, may still be the best survivor; its name shows the
-/// reason.
+/// Returns an error if a storage retired for this reason must not be used for recovery. A disk that
+/// was rolled back, or left out of an earlier recovery, stays eligible because it may be the best
+/// survivor. The operator sees the retirement reason in the reported node name.
 error check_usable_for_recovery(errc retirement_reason) {
   const bool is_eligible = retirement_reason == errc::none
                            || retirement_reason == errc::storage_in_use

@@ -19,7 +19,8 @@ struct examined_disk {
   storage::marker identity;
   storage::hard_state raft_hard_state;
   storage::floor log_floor;
-  std::optional<machine::machine> replayed_state; ///< Empty exactly if `summary.unusable` is set.
+  /// The state after replaying the log. Empty if and only if `summary.unusable` is set.
+  std::optional<machine::machine> replayed_state;
 };
 
 /// Replays and summarizes `disk`, the storage loaded from `directory`.

@@ -3,7 +3,7 @@
 namespace quorate::storage {
 
 disk_room disk_space_gauge::update_level(std::uint64_t free_bytes, std::uint64_t wanted_bytes) {
-  // Returning to a better level takes an extra quarter of the reserve.
+  // The level improves only when free space exceeds the threshold by a quarter of the reserve.
   const auto hysteresis = [this](disk_room below) {
     return level_ >= below && reserve_bytes_ != 0 ? reserve_bytes_ / 4 : 0;
   };

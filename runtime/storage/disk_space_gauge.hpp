@@ -18,7 +18,8 @@ public:
     // nop
   }
 
-  /// Updates and returns the level. `wanted_bytes` is a future peak demand on top of the reserve.
+  /// Updates and returns the free-space level. `wanted_bytes` is space that the node will need
+  /// later, in addition to the reserve.
   disk_room update_level(std::uint64_t free_bytes, std::uint64_t wanted_bytes);
 
   disk_room level() const noexcept {

@@ -34,8 +34,9 @@ void image::apply(const write_batch& batch) {
   drop_some();
 }
 
-/// Frees compacted entries incrementally, because freeing 500,000 would delay the next write by
-/// tens of milliseconds. The remainder acts like log retained for lagging followers.
+/// Frees a batch of compacted entries. Freeing 500,000 entries together would delay the next write
+/// by tens of milliseconds. Entries not yet freed are harmless: they look like log retained for
+/// lagging followers.
 void image::drop_some() {
   constexpr std::size_t free_batch_size = 1'024;
   for (std::size_t i = 0; i < free_batch_size && !entries_.empty(); ++i) {

@@ -79,7 +79,8 @@ void memory_store::drop_unsynced() {
 void memory_store::replace_disk(image other) {
   QUORATE_CHECK(!loaded_ && unsynced_writes_.empty(), "unsynced", unsynced_writes_.size());
   durable_state_ = std::move(other);
-  last_durable_index_ = durable_state_.last().index; // The mark is part of the replaced disk.
+  // The last durable index is stored on the disk, so it is replaced too.
+  last_durable_index_ = durable_state_.last().index;
   corrupt_entries_.clear();
   is_hard_state_corrupt_ = false;
 }
@@ -99,7 +100,8 @@ void memory_store::make_durable(std::size_t count) {
                 unsynced_writes_.size());
   for (; count > 0; --count) {
     const auto& batch = unsynced_writes_.front();
-    // Lower the mark, so that a deliberate truncation isn't mistaken for data loss.
+    // Lower the last durable index, so that recovery doesn't mistake a deliberate truncation for
+    // data loss.
     if (batch.drop_log)
       last_durable_index_ = {};
     if (batch.image_replaces_log)

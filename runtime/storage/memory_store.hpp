@@ -24,7 +24,8 @@ public:
   void abandon() override {
     drop_unsynced();
   }
-  /// Returns nullopt unless a test has called `set_room`.
+  /// Returns the simulated level of free disk space, or nullopt unless a test has called
+  /// `set_free_space_level`.
   std::optional<disk_room> room() override {
     return free_space_;
   }

@@ -25,12 +25,15 @@ inline constexpr std::uint8_t record_format = 2;
 
 // -- keys: one letter; entry keys append the first entry's big-endian index -----------------------
 
-inline constexpr std::string_view identity_key = "i";   ///< A `marker`.
-inline constexpr std::string_view hard_state_key = "s"; ///< A `hard_state`.
-inline constexpr std::string_view log_floor_key = "f";  ///< A `floor`.
-inline constexpr std::string_view log_start_key = "b";  ///< The first index that isn't compacted.
-inline constexpr std::string_view snapshot_key = "m";   ///< An `snapshot_record`.
-inline constexpr std::string_view last_write_key = "n"; ///< A `last_write`.
+/// The key of the storage's identity (`marker`).
+inline constexpr std::string_view identity_key = "i";
+inline constexpr std::string_view hard_state_key = "s"; ///< The key of Raft's `hard_state`.
+/// The key of the `log_floor` record, written when the node drops its log.
+inline constexpr std::string_view log_floor_key = "f";
+/// The key of the first log index that isn't compacted.
+inline constexpr std::string_view log_start_key = "b";
+inline constexpr std::string_view snapshot_key = "m";   ///< The key of the `snapshot_record`.
+inline constexpr std::string_view last_write_key = "n"; ///< The key of the `last_write_record`.
 inline constexpr std::string_view entry_keys_upper_bound = "f"; ///< Sorts after all entry keys.
 
 std::string entry_key(log_index index);
@@ -53,12 +56,13 @@ inspected<Inspector, snapshot_record> inspect(Inspector& f, snapshot_record& x) 
                             f.field("checksum", x.checksum));
 }
 
-/// Summarizes the database after its last write, to detect missing or stale records: the engine
-/// doesn't report the loss of its own files.
+/// Summarizes the database after its last write, so that loading can detect missing or stale
+/// records. The storage engine doesn't itself report that it has lost files.
 struct last_write_record {
-  std::uint64_t write_number = 0; ///< Counts from 1, across restarts.
+  /// The sequence number of the write. It starts at 1 and continues across restarts.
+  std::uint64_t write_number = 0;
   log_index log_end{};
-  std::uint64_t metadata_digest = 0; ///< `digest` of the `metadata_checksums`.
+  std::uint64_t metadata_digest = 0; ///< The combined hash of all `metadata_checksums`.
 };
 
 template <class Inspector>
@@ -67,7 +71,7 @@ inspected<Inspector, last_write_record> inspect(Inspector& f, last_write_record&
                             f.field("small", x.metadata_digest));
 }
 
-/// The XXH3 of each stored record other than entries and `last_write`; 0 if the record is absent.
+/// The XXH3 checksum of each metadata record, or 0 if the record is absent.
 struct metadata_checksums {
   std::uint64_t identity = 0;
   std::uint64_t raft_hard_state = 0;
@@ -121,13 +125,15 @@ result<T> verify_and_decode(std::string_view key, std::string_view record) {
 
 // -- runs: entries that are written together share one record -------------------------------------
 //
-// The engine's cost is mostly per record, so entries are batched. A run's entries count as
-// truncated from the start of the next run on, and past the log end of the last write.
+// The storage engine's cost is mostly per record, so consecutive entries are stored together as a
+// *run*. When loading, a run's entries are treated as truncated if they overlap the next run, or
+// lie beyond the log end recorded by the last write.
 
-/// Entries per run. Also bounds how far back loading searches for the run with the log's first
-/// entry.
+/// Maximum number of log entries stored in one record (a run). Also bounds how far back loading
+/// must search for the record that contains the log's first entry.
 inline constexpr std::size_t entries_per_record_max = 256;
-/// Bounds the memory for building a run. A run always has at least one entry.
+/// A record of log entries is closed at this size, which bounds the memory to build it. A record
+/// always has at least one entry.
 inline constexpr std::size_t entry_record_bytes_max = std::size_t{256} << 10;
 
 struct encoded_entry_run {
@@ -138,8 +144,8 @@ struct encoded_entry_run {
 /// Encodes consecutive entries, starting at `from[first]`, as a record for that entry's key.
 encoded_entry_run encode_entry_run(const std::vector<raft::entry>& from, std::size_t first);
 
-/// Errors: as for `verified_content`; also `storage_corrupt` unless the indexes are consecutive
-/// from the key's index.
+/// Decodes a record of log entries. Errors: as for `verified_content`; also `storage_corrupt`
+/// unless the entries' indexes are consecutive and start at the index in `key`.
 result<std::vector<raft::entry>> decode_entry_run(std::string_view key, std::string_view record);
 
 } // namespace quorate::storage

@@ -27,7 +27,7 @@ std::string describe_entry(log_index index) {
 struct intact_log_prefix {
   std::vector<raft::entry> entries;
   std::string inconsistency_message;
-  bool is_truncated = false; ///< An unreadable record follows the prefix.
+  bool is_truncated = false; ///< True if an unreadable record follows the prefix.
 };
 
 intact_log_prefix read_intact_prefix(std::deque<raw_entry> log) {
@@ -39,7 +39,8 @@ intact_log_prefix read_intact_prefix(std::deque<raw_entry> log) {
       continue;
     }
     auto& entry = record.content;
-    if (out.is_truncated) { // Only the last write can be torn.
+    // A crash tears only the last write, so an intact entry after a bad one means corruption.
+    if (out.is_truncated) {
       out.inconsistency_message = "an entry before " + describe_entry(entry.index)
                                   + " is unreadable.";
       return out;

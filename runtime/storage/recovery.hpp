@@ -30,17 +30,17 @@ struct raw_entry {
 
 /// The disk's content before validation.
 struct raw_disk_state {
-  bool has_data = false;          ///< The storage isn't empty.
+  bool has_data = false;          ///< True if the storage isn't empty.
   std::optional<marker> identity; ///< Empty if absent or unreadable.
   floor log_floor;
   bool is_log_floor_intact = true;
-  std::optional<hard_state> raft_hard_state;      ///< The newest intact hard state.
-  bool has_hard_state = false;                    ///< A hard state exists, even if corrupt.
+  std::optional<hard_state> raft_hard_state; ///< The newest intact hard state.
+  bool has_hard_state = false;               ///< True if a hard state exists, even a corrupt one.
   std::shared_ptr<const raft::snapshot> snapshot; ///< The newest intact snapshot.
   std::deque<raw_entry> log; ///< A deque, so that growth doesn't move the many entries.
   log_index last_durable_index{};
-  /// The last readable write and the last write known to be acknowledged, if the engine numbers
-  /// writes.
+  /// The sequence numbers of the last readable write and of the last write known to be
+  /// acknowledged. Zero if the engine doesn't number its writes.
   std::uint64_t last_readable_write_number = 0;
   std::uint64_t last_acked_write_number = 0;
   bool is_metadata_current = true; ///< False if some records are stale.

@@ -64,7 +64,8 @@ write_rules::write_rules(const recovered& from)
     return;
   const auto first = from.entries.front().index;
   if (first.value != log_.before().index.value + 1) {
-    // The preceding entry's term is unknown, but no higher than the first entry's.
+    // The term of the entry before the log is unknown. Use zero, which is no higher than any
+    // entry's term.
     log_ = log_terms{{log_index{first.value - 1}, term{}}};
   }
   for (const auto& each : from.entries)

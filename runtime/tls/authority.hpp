@@ -19,7 +19,7 @@ namespace quorate::tls {
 /// A certificate with its key.
 struct key_pair_pem {
   std::string certificate;
-  std::string key; ///< PKCS #8.
+  std::string key; ///< The private key, in PKCS #8 format.
 };
 
 /// Certificates are backdated by this much, to tolerate clock skew.
@@ -35,17 +35,17 @@ result<key_pair_pem> make_ca(std::string_view cluster_name, std::int64_t now_s, 
 /// whichever is earlier. `hosts` are additional DNS names or IP addresses for other tools; quorate
 /// doesn't use them.
 ///
-/// Errors: `invalid_argument`, also if the CA belongs to another cluster; `tls_unusable` if the CA
-/// is unreadable or expired, or doesn't match its key.
+/// Errors: `invalid_argument` for a bad argument or a CA of another cluster; `tls_unusable` if the
+/// CA is unreadable or expired, or doesn't match its key.
 result<key_pair_pem> issue(std::string_view ca_pem, std::string_view ca_key_pem,
                            const identity& owner, std::int64_t now_s, int days,
                            const std::vector<std::string>& hosts = {});
 
-/// A CA with the given key, for any cluster. It is valid from 1970 to 2200, so clocks don't matter.
-/// Errors: `tls_unusable`.
+/// Creates a CA from the given key. The CA isn't tied to a cluster, and is valid from 1970 to 2200,
+/// so that wrong clocks don't matter. Errors: `tls_unusable`.
 result<key_pair_pem> make_non_expiring_ca(evp_pkey_st& key);
 
-/// Issues a certificate with the validity period of a permanent CA. Errors: as for `issue`.
+/// Issues a certificate that is valid from 1970 to 2200. Errors: as for `issue`.
 result<key_pair_pem> issue_non_expiring_certificate(const key_pair_pem& authority,
                                                     const identity& owner);
 

@@ -17,8 +17,8 @@ public:
   bytes_pipe(const bytes_pipe&) = delete;
   bytes_pipe& operator=(const bytes_pipe&) = delete;
 
-  /// Returns a BIO that reads the fed input, signals a retry when the input is empty, and writes to
-  /// `output`.
+  /// Returns a BIO that reads the bytes passed to `feed`, signals a retry when there are none, and
+  /// writes to `output`.
   bio_ptr bio();
 
   void feed(std::string_view bytes);

@@ -14,8 +14,11 @@ namespace quorate::tls {
 
 struct certificate_info {
   std::optional<identity> owner; ///< Empty for a CA certificate.
-  std::string cluster_name;      ///< The owner's or CA's cluster; empty if a CA names none.
-  std::string subject;           ///< RFC 2253: printable characters only.
+  /// The name of the cluster that the certificate belongs to. Empty for a CA certificate that isn't
+  /// tied to a cluster.
+  std::string cluster_name;
+  /// The subject name in RFC 2253 format, which has only printable characters.
+  std::string subject;
   std::string issuer;            ///< Same format as `subject`.
   std::string serial;            ///< Hexadecimal.
   std::int64_t not_before_s = 0; ///< Unix time.
@@ -25,9 +28,9 @@ struct certificate_info {
 
 /// Parses the first certificate in `pem`.
 ///
-/// Errors: `malformed` if there is no certificate, one doesn't decode, or the owner is ambiguous.
-/// The subject alternative name must have exactly one `quorate:` URI, which is the owner's
-/// identity. A CA has no identity, but may name its cluster.
+/// Errors: `malformed` if `pem` has no certificate, a certificate can't be decoded, or the owner is
+/// ambiguous. The subject alternative name must have exactly one `quorate:` URI, which is the
+/// owner's identity. A CA has no identity, but may name its cluster.
 ///
 /// Thread safety: pure. Complexity: linear.
 result<certificate_info> parse_certificate(std::string_view pem);

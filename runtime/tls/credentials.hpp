@@ -15,7 +15,7 @@ struct ssl_ctx_st; // OpenSSL's SSL_CTX.
 
 namespace quorate::tls {
 
-/// Contents of the files, not their names.
+/// The contents (not the paths) of the PEM files.
 struct pem_files {
   std::string ca;          ///< The cluster's CA certificates; more than one during a rotation.
   std::string certificate; ///< The leaf certificate, followed by any intermediates.
@@ -29,15 +29,17 @@ struct protocol_options {
   /// Accept peers that negotiate no protocol. Off by default, because such a peer could be an
   /// unrelated server that trusts the same CA.
   bool alpn_optional = false;
-  /// A server also accepts peers without a certificate, as unnamed clients.
+  /// If true, a server also accepts peers without a certificate, and treats them as anonymous
+  /// clients.
   bool allow_anonymous_clients = false;
-  /// For a server only: certificates have no quorate identity, and TLS 1.2 is accepted. A peer is
-  /// a client that is named by its common name.
+  /// If true, the certificates come from an external CA and carry no quorate identity. Each peer is
+  /// then a client named by its certificate's common name, and TLS 1.2 is accepted too. Only for
+  /// servers.
   bool uses_external_ca = false;
 };
 
-/// By default: TLS 1.3 only, mutual authentication, only the given CAs are trusted, and sessions
-/// are never resumed.
+/// The TLS configuration that sessions share. By default it allows only TLS 1.3 with mutual
+/// authentication, trusts only the given CAs, and never resumes sessions.
 ///
 /// Thread safety: immutable; any threads may share one.
 class credentials {

@@ -20,7 +20,7 @@ error certificate_rejected_error(const char* because) {
                               + because + '.');
 }
 
-/// RFC 8446, section 6.2.
+/// Converts a TLS alert from the peer (RFC 8446, section 6.2) to an error.
 error translate_tls_alert(int alert) {
   switch (alert) {
   case SSL_AD_BAD_CERTIFICATE:

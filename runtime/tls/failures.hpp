@@ -11,8 +11,8 @@ struct peer_check;
 
 error malformed_error(std::string message);
 
-/// `code` is the first error in OpenSSL's queue. Returns `untrusted_peer` for a problem with either
-/// side's certificate, and otherwise `malformed`.
+/// Converts `code`, the first error in OpenSSL's queue, to a quorate error: `untrusted_peer` for a
+/// problem with either side's certificate, and otherwise `malformed_error`.
 error translate_openssl_error(unsigned long code, const peer_check& found);
 
 } // namespace quorate::tls

@@ -16,7 +16,7 @@ constexpr std::string_view uri_scheme = "quorate://";
 constexpr std::string_view hex_digits = "0123456789ABCDEF";
 constexpr std::array all_peer_roles{wire::peer_role::node, wire::peer_role::client,
                                     wire::peer_role::operator_};
-/// Two fully escaped names, plus the scheme and role.
+/// Maximum length of an identity URI: two fully percent-encoded names, plus the scheme and role.
 constexpr std::size_t uri_bytes_max = 6 * limits::name_bytes_max + 32;
 
 /// Returns whether `c` needs no escaping (RFC 3986, section 2.3).

@@ -39,20 +39,20 @@ std::string_view to_string(wire::peer_role role) noexcept;
 
 std::string to_uri(const identity& owner);
 
-/// Errors: `malformed`, with a description of the problem.
+/// Parses an identity URI. Errors: `malformed`, with a description of the problem.
 result<identity> parse_identity(std::string_view uri);
 
 /// Returns the URI for a CA certificate.
 std::string cluster_uri(std::string_view cluster_name);
 
-/// Errors: `malformed`.
+/// Returns the cluster name in a CA certificate's URI. Errors: `malformed`.
 result<std::string> parse_cluster_uri(std::string_view uri);
 
 /// Escapes `bytes` for use in a URI.
 std::string percent_encoded(std::string_view bytes);
 
-/// Errors: `invalid_argument` if the cluster name or name is empty or too long, or the role is
-/// invalid.
+/// Validates an identity. Returns `invalid_argument` if the cluster name or the owner's name is
+/// empty or too long, or the role is invalid.
 result<void> validate(const identity& owner);
 
 } // namespace quorate::tls

@@ -49,8 +49,8 @@ std::string last_openssl_error();
 /// Returns all certificates in `pem`; there must be at least one. Errors: `malformed`.
 result<std::vector<certificate_ptr>> read_certificates(std::string_view pem);
 
-/// Errors: `malformed`, also for an encrypted key, because there is no way to prompt for a
-/// password.
+/// Parses the private key in `pem`. Errors: `malformed` if the key is invalid or encrypted; there
+/// is no way to prompt for a password.
 result<key_ptr> read_key(std::string_view pem);
 
 /// Overload for an already decoded certificate.

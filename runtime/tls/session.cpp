@@ -62,7 +62,7 @@ void session::create_ssl_state() {
   if (!state.ssl || !in || SSL_set_app_data(state.ssl.get(), &state.verification) != 1)
     return fail(errc::tls_unusable,
                 "A TLS connection can't be made: " + last_openssl_error() + '.');
-  auto* bio = in.release(); // Belongs to the connection, which reads from it and writes to it.
+  auto* bio = in.release(); // The SSL object takes ownership of the BIO.
   SSL_set_bio(state.ssl.get(), bio, bio);
   if (side_ == side::dialer)
     SSL_set_connect_state(state.ssl.get());
@@ -199,7 +199,8 @@ result<void> session::write(std::string_view plain) {
   if (plain.empty())
     return {};
   auto& records = state_->records_under_current_key;
-  // Request a key update from the peer too, which may send far more and need not count its records.
+  // Ask the peer to update its key too, because the peer may send far more records without counting
+  // them.
   if (records >= records_per_key_ && SSL_version(state_->ssl.get()) == TLS1_3_VERSION
       && SSL_key_update(state_->ssl.get(), SSL_KEY_UPDATE_REQUESTED) == 1)
     records = 0;

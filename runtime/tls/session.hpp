@@ -6,9 +6,9 @@
 // - `established()` reports that `peer()` is known.
 // - `read(plain, n)` and `write(plain)` transfer application data.
 //
-// The two sides aren't established simultaneously. In TLS 1.3 the dialer is established before its
-// certificate has been verified, so a rejection arrives later as an error from `received`.
-// Application data from the peer proves acceptance.
+// The handshake doesn't complete on both sides at the same time. In TLS 1.3 the client completes it
+// before the server has verified the client's certificate, so a rejection arrives later as an error
+// from `received`. Only application data from the server proves that the certificate was accepted.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -29,12 +29,12 @@ enum class side {
   acceptor ///< The TLS server.
 };
 
-/// Maximum records written and read under one key. AES-GCM is safe for three times as many
-/// full-size records (RFC 8446, section 5.5).
+/// Maximum number of TLS records written and read before the session keys are updated. AES-GCM is
+/// safe for about three times as many full-size records (RFC 8446, section 5.5).
 inline constexpr std::uint64_t records_per_key_max = std::uint64_t{1} << 23;
 
-/// Memory: negligible before the first byte; at most 128 KiB of peer data during the handshake;
-/// afterwards, the unread input and the untaken output.
+/// Memory use is negligible before the handshake, and at most 128 KiB of peer data during it.
+/// Afterwards the session holds only the input and output that the caller hasn't collected yet.
 ///
 /// Thread safety: not thread-safe. Sessions that share credentials are independent of each other.
 class session {
@@ -60,8 +60,8 @@ public:
   /// if none are available. Errors: as for `received`.
   result<std::size_t> read(std::string& plain, std::size_t bytes_max);
 
-  /// Errors: `invalid_argument` before the handshake completes or after `close`; or the session's
-  /// earlier failure.
+  /// Encrypts `plain` and queues it as output. Returns `invalid_argument` before the handshake
+  /// completes or after `close`, and the original error if the session has failed.
   result<void> write(std::string_view plain);
 
   /// Returns the bytes to send to the peer.

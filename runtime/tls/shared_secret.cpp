@@ -23,7 +23,8 @@ error invalid_secret_error(const std::string& cause) {
   return make_error(errc::tls_unusable, cause + "; create a secret with 'openssl rand -hex 32'.");
 }
 
-/// Ignores what editors add: a byte order mark, line ends and surrounding blanks.
+/// Returns the secrets in a secret file, one per line. Ignores a byte order mark, empty lines and
+/// surrounding whitespace.
 result<std::vector<std::string_view>> split_secrets(std::string_view text) {
   if (text.substr(0, 3) == "\xEF\xBB\xBF")
     text.remove_prefix(3);
@@ -49,7 +50,8 @@ result<std::vector<std::string_view>> split_secrets(std::string_view text) {
   return secrets;
 }
 
-/// HKDF-SHA256 (RFC 5869) yields an Ed25519 key. All releases must derive the same key.
+/// Derives the CA's Ed25519 key from the secret with HKDF-SHA256 (RFC 5869). All releases must
+/// derive the same key.
 key_ptr derive_ca_key(std::string_view secret) {
   std::string digest = "SHA256";
   std::string label = "quorate shared secret CA v1";

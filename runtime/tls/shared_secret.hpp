@@ -10,7 +10,8 @@
 namespace quorate::tls {
 
 /// Derives a CA from each line of a secret file, and issues a certificate for `owner` with the
-/// first. A second line is trusted too, which allows rotation.
+/// first CA. The CA of an optional second line is trusted too, which allows the secret to be
+/// rotated.
 ///
 /// Errors: `tls_unusable`. The message never contains the secret.
 result<pem_files> derive_pem_files_from_secret(std::string_view file_content,

@@ -1,5 +1,5 @@
-// Verifies the local certificate before use, and a peer's certificate during the handshake, so that
-// a rejected peer gets an alert. Internal to this module.
+// Verifies the local certificate before use, and a peer's certificate during the handshake, while a
+// TLS alert can still tell the peer about a rejection. Internal to this module.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -22,7 +22,7 @@ struct peer_check {
 /// The OpenSSL callback that verifies a peer's chain. `local` points to the local `identity`.
 int verify_peer(X509_STORE_CTX* chain, void* local);
 
-/// Like `verify_peer`, for `protocols::external_ca`.
+/// Like `verify_peer`, for `protocol_options::uses_external_ca`.
 int verify_external_client(X509_STORE_CTX* chain, void*);
 
 /// Verifies the local certificate for both client and server use at `now_s`. Returns the earliest

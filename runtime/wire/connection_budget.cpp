@@ -14,7 +14,8 @@ constexpr std::size_t cluster_port_slots = limits::node_connection_slots
                                            + limits::handshake_slots
                                            + limits::client_connection_slots;
 
-/// A port reserves 1/`divisor` of all slots, but at most `limit`.
+/// A port reserves the total number of slots divided by `total_slots_divisor`, but at most
+/// `reserved_slots_max`.
 struct slot_reservation {
   std::size_t reserved_slots_max = 0;
   std::size_t total_slots_divisor = 0;
@@ -29,7 +30,8 @@ slot_reservation reservation_for(port_use use) noexcept {
 
 std::size_t inbound_descriptor_budget(std::size_t limit, std::size_t open_otherwise) noexcept {
   const auto kept = std::min(limits::reserved_descriptors, limit / 2);
-  // Leave headroom, because other usage is sampled only once a second.
+  // Leave headroom, because the number of descriptors open for other purposes is sampled only once
+  // a second.
   const auto used = open_otherwise + std::min(limits::reserved_descriptors, limit / 4) / 2;
   return limit - std::min(limit, std::max(kept, used));
 }

@@ -14,11 +14,13 @@ namespace quorate::wire {
 
 /// The maximum number of inbound connections of each kind.
 struct connection_limits {
-  std::size_t client_slots = 0;    ///< The `connections_max` option.
-  std::size_t node_slots = 0;      ///< Reserved for nodes; further nodes use client slots.
-  std::size_t operator_slots = 0;  ///< Reserved for operators, who may also use client slots.
-  std::size_t handshake_slots = 0; ///< For peers that haven't identified themselves yet.
-  /// Clients that fit in the port's reserved slots; further clients need slots shared by all ports.
+  /// Maximum number of client connections (the `connections_max` option).
+  std::size_t client_slots = 0;
+  std::size_t node_slots = 0;      ///< Slots reserved for nodes; further nodes use client slots.
+  std::size_t operator_slots = 0;  ///< Slots reserved for operators, who may also use client slots.
+  std::size_t handshake_slots = 0; ///< Slots for peers that haven't completed the handshake yet.
+  /// The number of client connections that fit in the port's reserved slots. Further clients need
+  /// slots from the pool that all ports share.
   std::size_t reserved_client_slots = client_slots;
 };
 
@@ -45,9 +47,10 @@ public:
 
   /// Assigns a slot to the connection. Errors: `overloaded`.
   error admit(connection_id id, peer_role role);
-  /// To be called before the first request to the store. Errors: as `admit`.
+  /// Moves a connection from an operator slot to a client slot, if necessary. Call before the
+  /// connection's first store request. Errors: `overloaded`.
   error admit_as_store_client(connection_id id);
-  /// The connection has closed. Unknown ids are ignored.
+  /// Frees the slot of a closed connection. Unknown ids are ignored.
   void release(connection_id id);
 
   std::size_t size() const noexcept {

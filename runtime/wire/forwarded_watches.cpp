@@ -58,7 +58,8 @@ void forwarded_watches::exclude_from(kv::watch_mark& mark) const {
     mark.lagging_watches.push_back(entry.first);
 }
 
-/// Drops progress marks, which apply to a whole connection and are optional.
+/// Progress notifications are dropped: they are optional, and refer to a whole connection instead
+/// of one watch.
 bool forwarded_watches::translate_to_client_id(kv::watch_notification& update) {
   return std::visit(
     [&](auto& content) {

@@ -13,7 +13,8 @@
 
 namespace quorate::wire {
 
-/// Forwarded watches use ids from this value on, which local clients never reach.
+/// Ids of forwarded watches start at this value, so that they never collide with the ids of local
+/// clients' watches.
 inline constexpr kv::watch_id first_forwarded_watch_id{std::uint64_t{1} << 63};
 
 constexpr bool is_forwarded(kv::watch_id id) noexcept {
@@ -59,7 +60,8 @@ private:
 
   /// Watch requests that await the local node's reply.
   std::map<kv::watch_id, kv::watch_begin> awaiting_local_reply_;
-  std::map<kv::watch_id, remote_watch> remote_watches_;   ///< Keyed by the client's watch id.
+  /// The watches that other nodes serve, keyed by the client's watch id.
+  std::map<kv::watch_id, remote_watch> remote_watches_;
   std::map<kv::watch_id, kv::watch_id> client_watch_ids_; ///< Maps remote ids to the client's ids.
 };
 

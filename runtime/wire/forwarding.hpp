@@ -17,8 +17,8 @@
 
 namespace quorate::wire {
 
-/// Encodes a forwardable request as a frame payload. Includes the late fields, which every build
-/// that accepts forwarded requests can read. O(bytes).
+/// Encodes a request for forwarding through another node. Always includes the extension fields of
+/// late_fields.hpp, which every build that accepts forwarded requests can read. O(bytes).
 enclosed_request encode_for_forwarding(const message& request);
 
 template <class Content>
@@ -26,17 +26,17 @@ enclosed_request encode_for_forwarding(const Content& content, const principal& 
   return encode_for_forwarding(message{call<Content>{call_id{}, content, caller}});
 }
 
-/// Checks whether the peer `from` may have this request forwarded. Returns `not_authorised`,
-/// `invalid_argument` or `none`.
+/// Checks whether the peer `from` is allowed to ask for this request to be forwarded. Returns
+/// `not_authorised`, `invalid_argument` or `none`.
 error check_permission(const forward_request& x, const hello& from);
 
-/// Checks the restrictions on a caller's role that depend on the request's content rather than its
-/// kind. Returns `not_authorised` or `none`.
+/// Checks whether a caller with this role may make this specific request; for example, clients may
+/// not download a backup. The frame kind is checked separately. Returns `not_authorised` or `none`.
 error check_permission(const message& request, peer_role role, const std::string& name);
 
-/// Decodes and authorizes a forwarded request as if its caller had sent it directly. Errors:
-/// `not_authorised`, `invalid_argument` and `malformed`, none of which is the forwarding node's
-/// fault.
+/// Decodes and authorizes a forwarded request as if its original caller had sent it directly.
+/// Errors: `not_authorised`, `invalid_argument` and `malformed`. All are attributed to the original
+/// caller, not to the forwarding node.
 result<message> unwrap_request(const call<forwarded_request>& forwarded, bool over_tls);
 
 } // namespace quorate::wire

@@ -9,15 +9,15 @@ namespace quorate::wire {
 
 namespace {
 
-// The offsets in a header.
+// The size of the length field, and the byte offsets of the other fields in a frame header.
 constexpr std::size_t length_field_bytes = 4;
 constexpr std::size_t major_version_offset = 4;
 constexpr std::size_t minor_version_offset = 5;
 constexpr std::size_t kind_offset = 6;
 constexpr std::size_t flags_offset = 7;
 
-/// Payloads up to this size are copied, which is cheaper than giving up the buffer and allocating a
-/// new buffer.
+/// Payloads up to this size are copied out of the read buffer, which is cheaper than handing the
+/// buffer over and allocating a new one.
 constexpr std::size_t copied_payload_bytes_max = 4'096;
 
 static_assert(limits::frame_payload_bytes_max <= UINT32_MAX, "a length has 32 bits");
@@ -102,8 +102,8 @@ error frame_reader::start_payload() {
   return {};
 }
 
-/// Checks the length before the version, because text and TLS records decode to an impossible
-/// length.
+/// Validates a frame header. Checks the length before the version, so that plain text or TLS data,
+/// which decodes to an impossible length, isn't reported as a version mismatch.
 error frame_reader::check_header(std::uint64_t length) const {
   constexpr std::string_view http_reply = "HTTP";
   if (std::equal(http_reply.begin(), http_reply.end(), header_.begin()))

@@ -73,8 +73,9 @@ private:
   std::optional<std::size_t> frame_start_; ///< The offset of the unfinished frame.
 };
 
-/// Reassembles frames from arbitrarily split input. Holds at most one incomplete frame. A payload
-/// is copied once, or twice if it is short.
+/// Reassembles frames from arbitrarily split input. Holds at most one incomplete frame. Each
+/// payload is copied into a buffer once; a small payload is copied out again so that the buffer can
+/// be reused.
 ///
 /// Memory for a payload, at most `payload_max`, is reserved when its header arrives. Before the
 /// handshake, the limit is just enough for a `hello`.

@@ -19,16 +19,16 @@ namespace quorate::wire {
 enum class frame_purpose : std::uint8_t {
   handshake,      ///< Each side's first frame.
   control,        ///< Connection management, from either side.
-  message,        ///< From the dialing side; has no reply.
-  direct_request, ///< From the dialing side; can't be forwarded.
-  routed_request, ///< From the dialing side; may be forwarded to another node.
-  reply,          ///< From the accepting side.
+  message,        ///< A one-way message from the side that opened the connection.
+  direct_request, ///< A request for the receiving node itself, which can't be forwarded.
+  routed_request, ///< A request that may be forwarded to another node.
+  reply,          ///< A reply from the side that accepted the connection.
 };
 
 /// The version that introduced a frame kind.
 struct version_introduced {
-  std::uint8_t minor; ///< Minor version of the wire, which the header names.
-  /// The minimum level in the `hello` of a build that supports the kind.
+  std::uint8_t minor; ///< The minor version of the wire protocol, as written in the frame header.
+  /// The minimum feature level that a peer must announce to receive frames of this kind.
   std::uint16_t feature_level;
 };
 
@@ -89,10 +89,10 @@ struct frame_kind_info {
   version_introduced introduced_in = since_v1_0;
 };
 
-/// O(1).
+/// Returns the properties of a frame kind. O(1).
 const frame_kind_info& info_of(kind x) noexcept;
 
-/// Empty for a number that this build doesn't know.
+/// Returns the name of a frame kind, or an empty string if this build doesn't know the kind.
 std::string_view to_string(kind x) noexcept;
 
 /// Returns whether a frame of this kind expects a reply.
@@ -104,12 +104,14 @@ bool is_forwardable(kind x) noexcept;
 
 /// Returns whether a dialing peer with this role may send a frame of this kind.
 ///
-/// A node may send every request, because the service in its process shares its connections. Any
-/// peer may request forwarding; the enclosed request is then checked separately.
+/// A node may send every kind of request, because an application that embeds the node uses the
+/// node's connections. Any peer may request forwarding; the enclosed request is then checked
+/// separately.
 bool may_send(peer_role role, kind x) noexcept;
 
-/// Returns whether the accepting node may send this kind: replies and connection management only.
-/// Its `node_mail` uses a connection that it dials itself.
+/// Returns whether the node that accepted a connection may send this kind of frame on it: only
+/// replies and connection management. For its own `node_mail`, that node opens a separate
+/// connection.
 bool acceptor_may_send(kind x) noexcept;
 
 } // namespace quorate::wire

@@ -50,9 +50,10 @@ inline constexpr bool
   has_late_fields<T, std::void_t<decltype(late_fields(std::declval<noop_field_visitor&>(),
                                                       std::declval<T&>()))>> = true;
 
-/// Calls `visit` for each part of a message that has late fields, innermost first, descending into
-/// calls, envelopes and the active alternative of variants. All parts share one tail, so wrappers
-/// use higher numbers (200 and up) than their contents.
+/// Calls `visit` for each nested part of a message that has late fields (fields added after the
+/// message's release), innermost first. Descends into calls, envelopes and the active alternative
+/// of variants. The late fields of all parts share one numbering, so wrappers use higher numbers
+/// (200 and up) than their contents.
 template <class Visit>
 class late_field_traverser {
 public:
@@ -103,7 +104,8 @@ struct late_field {
   std::string bytes;
 };
 
-/// Encodes all late fields of `x` itself, including those with default values.
+/// Encodes the late fields (fields added after release) of `x`, including those with default
+/// values, but not those of nested messages.
 template <class T>
 std::vector<late_field> encode_late_fields(T& x) {
   std::vector<late_field> out;
@@ -114,14 +116,15 @@ std::vector<late_field> encode_late_fields(T& x) {
   return out;
 }
 
-/// Returns true if all late fields are known to have default values. Frequent messages overload
-/// this, to avoid encoding their fields twice.
+/// Returns true if all fields that were added to the message after its release are known to have
+/// default values. Frequent messages overload this function to avoid encoding those fields twice.
 template <class T>
 bool has_usual_late_fields(const T&) noexcept {
   return false;
 }
 
-/// Appends a message's tail, omitting late fields that have their default value.
+/// Appends a message's late fields (fields added after its release), omitting those that have their
+/// default value.
 template <class T>
 void write_late_fields(std::string& to, const T& x) {
   base::encoder f{to};
@@ -148,10 +151,11 @@ void write_late_fields(std::string& to, const T& x) {
 
 // -- reading --------------------------------------------------------------------------------------
 
-/// Parses the tail of a frame, after the fields that `inspect` lists.
+/// Parses the late fields at the end of a frame: the fields added to the message after its release.
 class late_field_reader {
 public:
-  /// Parses untrusted bytes. Errors: `malformed`, with the location in the message.
+  /// Splits the remaining untrusted bytes of `from` into numbered fields. Errors: `malformed`, with
+  /// the position of the problem.
   static result<late_field_reader> parse(base::decoder& from);
 
   /// Fills the late fields of a message. Errors: `malformed`.

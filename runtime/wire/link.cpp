@@ -326,7 +326,8 @@ result<void> link::send(const T& outgoing) {
     return too_much();
   if (auto done = write(out, outgoing); !done)
     return done;
-  // An oversized entry of an earlier release may be larger than the whole window.
+  // Earlier releases allowed log entries that exceed the whole send window, so exempt oversized
+  // messages from the window check.
   const bool is_oversized = output_.size() - before
                             > frame_header_bytes + limits::frame_payload_bytes_max;
   if (unwritten_bytes() > window && !is_oversized) {

@@ -38,7 +38,7 @@ struct link_options {
   std::uint64_t handshake_timeout_ms = 5'000; ///< Timeout for the whole handshake.
   std::uint64_t heartbeat_ms = 500; ///< A heartbeat is sent after this long without output.
   std::uint64_t timeout_ms = 3'000; ///< The link closes after this long without input.
-  /// The TLS credentials, whose identity `self` must match. Null: no TLS.
+  /// The TLS credentials, or null if TLS is disabled. `own_hello` must match their identity.
   std::shared_ptr<const tls::credentials> credentials;
   /// Called with the peer's `hello`. Returns `errc::none` to admit the peer, or the reason for
   /// refusing it. Null admits every peer.
@@ -84,8 +84,8 @@ public:
   template <class T>
   result<void> send(const T& outgoing);
 
-  /// Sends `reason` to the peer and closes the link. `errc::none` means that it is no longer
-  /// needed.
+  /// Sends `reason` to the peer and closes the link. Pass `errc::none` to close a link that is no
+  /// longer needed.
   void close(error reason);
 
   // -- effects ------------------------------------------------------------------------------------
@@ -95,8 +95,8 @@ public:
   bool has_output() const noexcept {
     return !ciphertext_.empty() || (!output_.empty() && (!tls_ || tls_->established()));
   }
-  /// Returns bytes for the socket, which count as unwritten until `written` is called. With TLS,
-  /// one call encrypts at most `encrypt_max` bytes.
+  /// Returns bytes for the socket, which count as unwritten until `on_bytes_written` is called.
+  /// With TLS, one call encrypts at most `encrypt_max` bytes.
   std::string take_output(std::size_t encrypt_max = std::string::npos);
 
   // -- observers ----------------------------------------------------------------------------------
@@ -119,7 +119,7 @@ public:
   close_cause cause_of_close() const noexcept {
     return close_cause_;
   }
-  /// Returns why the link closed; `errc::none` if it is still open or was no longer needed.
+  /// Returns why the link closed; `errc::none` if it is still open or was closed normally.
   const error& close_reason() const noexcept {
     return close_reason_;
   }
@@ -159,7 +159,8 @@ private:
   close_cause close_cause_ = close_cause::none;
   error close_reason_;
   hello peer_;
-  std::shared_ptr<const std::string> peer_name_; ///< Shared by all received `node_mail`.
+  /// The peer's name, attached to every received `node_mail` without copying.
+  std::shared_ptr<const std::string> peer_name_;
   frame_reader reader_{limits::hello_payload_bytes_max};
   std::vector<message> messages_;
   std::optional<tls::session> tls_; ///< Empty without TLS.

@@ -20,8 +20,8 @@ static_assert(membership::this_build.protocol_max == version_major,
 template <class T>
 constexpr bool is_handshake_message = std::is_same_v<T, hello> || std::is_same_v<T, hello_ack>;
 
-/// Allows trailing bytes from a newer minor version, because a handshake is sent before the sides
-/// know each other's version.
+/// Decodes a handshake message. Tolerates trailing bytes from a newer minor version, because the
+/// handshake is sent before the two sides know each other's version.
 template <class T>
 result<message> decode_handshake(const frame& from) {
   T content{};

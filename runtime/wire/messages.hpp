@@ -34,7 +34,7 @@ struct variant_without_first {
 using message = variant_without_first<void QUORATE_WIRE_KINDS(QUORATE_ALTERNATIVE)>::type;
 #undef QUORATE_ALTERNATIVE
 
-/// The kind of a message's type.
+/// The frame kind that carries messages of type `T`.
 template <class T>
 constexpr kind kind_for = T::has_no_kind;
 
@@ -54,7 +54,7 @@ template <class T>
 result<void> write(frame_writer& writer, const T& content);
 result<void> write(frame_writer& to, const message& x);
 
-/// Decodes an untrusted frame. Errors: `malformed`, with the location in the message.
+/// Decodes an untrusted frame. Errors: `malformed`, with the position of the problem.
 ///
 /// Checks only the encoding; the receiver validates the content. The exception is `hello`, which is
 /// validated here (`check`) because all later checks rely on it.

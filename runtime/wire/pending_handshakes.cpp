@@ -24,8 +24,8 @@ connection_id pending_handshakes::add(connection_id id, const std::string& host,
   return dropped;
 }
 
-/// Falls back to the oldest connection if none has timed out, which can't happen if the owner
-/// respects `accepts_at_ms`.
+/// Picks the connection to evict. Falls back to the oldest connection if none has timed out, which
+/// happens only if the caller ignores `next_accept_time_ms`.
 connection_id pending_handshakes::pick_connection_to_evict(std::uint64_t now_ms) const {
   if (handshakes_.empty())
     return {};

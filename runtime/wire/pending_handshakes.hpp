@@ -13,11 +13,12 @@ namespace quorate::wire {
 
 using connection_id = strong<struct connection_id_tag, std::uint64_t>;
 
-/// Any peer may be a node, so a started handshake is allowed to finish. When the table is full, the
-/// next connection is accepted only after another completes or times out: `first_byte_timeout_ms`
-/// if the peer has sent nothing, `handshake_timeout_ms` during a handshake, and `linger_ms` after a
-/// refusal. Meanwhile new connections wait in the listen backlog. A thousand reconnecting clients
-/// are thus served in order without evicting each other, and idle peers cause only a short delay.
+/// Tracks the connections that haven't completed their handshake. A handshake is never evicted
+/// before it times out, because the peer might be a cluster node. The timeout is
+/// `first_byte_timeout_ms` if the peer has sent nothing, `handshake_timeout_ms` once it has, and
+/// `linger_ms` after a refusal. While the table is full, new connections wait in the listen
+/// backlog. A thousand reconnecting clients are thus served in order without evicting each other,
+/// and idle peers cause only a short delay.
 ///
 /// Thread safety: not thread-safe. Complexity: O(handshakes) when the table is full, otherwise
 /// O(log handshakes).
@@ -27,11 +28,13 @@ public:
     // nop
   }
 
-  /// A good peer sends its first bytes as soon as it is connected.
+  /// How long a new connection may stay silent before it can be evicted. A well-behaved peer sends
+  /// its first bytes immediately.
   static constexpr std::uint64_t first_byte_timeout_ms = 250;
-  /// Three round trips to the other side of the world, with a slow processor there.
+  /// How long a handshake may take before it can be evicted: enough for three intercontinental
+  /// round trips with a slow peer.
   static constexpr std::uint64_t handshake_timeout_ms = 2'000;
-  /// Enough to read the refusal; good peers then close by themselves.
+  /// How long a refused peer gets to read the refusal and disconnect before it can be evicted.
   static constexpr std::uint64_t linger_ms = 100;
 
   /// Changes the limit without closing existing handshakes.
@@ -39,17 +42,18 @@ public:
     handshakes_max_ = handshakes_max;
   }
 
-  /// When the next connection may be accepted; 0: at any time.
+  /// Returns the earliest time at which another connection may be accepted, or 0 if a slot is free.
   std::uint64_t next_accept_time_ms() const;
 
   /// Adds a connection; ids must increase. If the table is full, returns the connection to close:
-  /// the oldest timed-out connection of the host with the most. Otherwise returns zero.
+  /// the oldest timed-out connection of the host with the most pending handshakes. Otherwise
+  /// returns zero.
   connection_id add(connection_id id, const std::string& host, std::uint64_t now_ms);
-  /// The peer has sent something.
+  /// Records that the peer has sent its first bytes, which extends its deadline.
   void mark_handshake_started(connection_id id);
-  /// The peer was sent a refusal.
+  /// Records that the peer was refused, so that it can be evicted after `linger_ms`.
   void mark_refused(connection_id id, std::uint64_t now_ms);
-  /// The handshake is complete, or the connection closed. Unknown ids are ignored.
+  /// Removes a connection that has completed its handshake or closed. Unknown ids are ignored.
   void remove(connection_id id);
 
   std::size_t size() const noexcept {

@@ -24,12 +24,13 @@ struct request_sender {
   bool over_tls = false;
 };
 
-/// Whether the sender's requests have no user, whatever principal they name. That includes nodes of
-/// older builds, which would serve clients of etcd without authenticating them.
+/// Returns whether the sender's requests are treated as unauthenticated, regardless of the user
+/// that they claim. This also applies to nodes with older builds, because those builds don't
+/// authenticate their etcd clients.
 bool is_anonymous(const request_sender& sender) noexcept;
 
-/// Replaces the principals that a request or a batch of watches claims with the effective
-/// principals.
+/// Replaces the principals claimed in a request or a batch of watches with the principals that the
+/// sender is actually allowed to act as.
 void resolve_principals(message& request, const request_sender& sender);
 
 } // namespace quorate::wire

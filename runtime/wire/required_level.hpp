@@ -23,8 +23,8 @@ inline bool reads_late_fields(const hello& peer) noexcept {
   return peer.versions.feature_level >= late_fields_feature_level;
 }
 
-/// True if messages/ declares `feature_level_of` for the type, because some of its alternatives are
-/// newer than its frame kind.
+/// True if `feature_level_of` is overloaded for `T`, which is the case if the required feature
+/// level depends on the message's content.
 template <class T, class = void>
 inline constexpr bool has_feature_level_overload = false;
 
@@ -56,7 +56,7 @@ std::uint16_t required_feature_level(const T& x) noexcept {
   return std::max(kind.introduced_in.feature_level, content_feature_level(x));
 }
 
-/// Returns `feature_level_too_low` with the peer's release and a remedy.
+/// Returns a `feature_level_too_low` error that names the peer's release and the required level.
 error peer_too_old_error(const hello& peer, std::uint16_t required);
 error peer_cannot_forward_error(const hello& peer);
 error peer_rejects_forwarded_error(const hello& peer);

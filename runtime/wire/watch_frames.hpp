@@ -1,4 +1,4 @@
-// Keeps the watch requests that a process sends together within the size of a frame.
+// Splits a batch of watch requests so that each part fits in one frame.
 #pragma once
 
 #include "messages/watch.hpp"

@@ -12,7 +12,8 @@ namespace {
 constexpr std::size_t transitions_shown_max = 30;
 /// The maximum number of nodes whose state the dashboard explains.
 constexpr std::size_t explained_nodes_max = 24;
-/// A member that doesn't persist the probe within this time is shown as unresponsive.
+/// A member that doesn't persist the leader's health check entry within this time is shown as
+/// unresponsive.
 constexpr std::chrono::milliseconds health_probe_timeout{400};
 
 result<std::uint64_t> measure_read_latency(client& store) {
@@ -25,7 +26,7 @@ result<std::uint64_t> measure_read_latency(client& store) {
     std::chrono::duration_cast<std::chrono::microseconds>(took).count());
 }
 
-/// Sends all requests before waiting for the first reply.
+/// Asks the leader why each node is in its current membership state. The requests run concurrently.
 std::map<node_id, explanation> fetch_node_explanations(membership_client& members,
                                                        const std::vector<node_row>& rows) {
   std::vector<std::future<result<explanation>>> replies;

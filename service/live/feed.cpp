@@ -17,12 +17,13 @@ constexpr std::chrono::milliseconds update_interval{500};
 constexpr std::chrono::milliseconds overview_age_max{250};
 /// How long to wait for the leader before showing its previous reply.
 constexpr std::chrono::milliseconds cluster_overview_timeout{450};
-/// How long snapshots keep being prepared after a request, so that the next poll is served
-/// immediately.
+/// After a dashboard has polled, the feed keeps refreshing the JSON snapshot for this time, so that
+/// the next poll is served immediately.
 constexpr std::chrono::seconds state_json_prefetch_duration{15};
-/// The maximum age of a snapshot that is served.
+/// The cached JSON state is served to a polling dashboard only if it is at most this old.
 constexpr std::chrono::milliseconds state_json_age_max{1'500};
-/// The timeout of a snapshot request that has to query the node and its leader first.
+/// How long a polling dashboard waits for fresh JSON state, which requires querying the node and
+/// the leader.
 constexpr std::chrono::milliseconds dashboard_poll_timeout{2'000};
 
 std::string format_sse_event(const char* name, const json& data) {
@@ -143,8 +144,8 @@ std::chrono::milliseconds live_feed::time_since_leader_change(node_id leader) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(now - leader_since_);
 }
 
-/// Returns null if the node doesn't report its status. The dashboard then notices the missing
-/// updates.
+/// Returns the dashboard's state as JSON, or null if the node doesn't report its status. In that
+/// case no update is sent, which the dashboard detects.
 json live_feed::current_state() {
   const auto status = sources_.status();
   if (!status || !*status)

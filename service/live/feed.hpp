@@ -37,27 +37,28 @@ struct dashboard_data_sources {
   std::string version;
 };
 
-/// Queries its sources only while a dashboard is open.
+/// Feeds cluster state to connected dashboards. The data sources are queried only while a dashboard
+/// is open.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor.
 class live_feed {
 public:
-  /// The maximum number of concurrent event streams; more than one node has viewers in practice.
+  /// The maximum number of concurrent event streams. A node is not expected to reach this limit.
   static constexpr std::size_t viewers_max = 32;
 
   explicit live_feed(dashboard_data_sources from);
   live_feed(const live_feed&) = delete;
   live_feed& operator=(const live_feed&) = delete;
-  /// Waits for a running call of a source to return.
+  /// Stops the feed, and waits until any running `dashboard_data_sources` callback has returned.
   ~live_feed();
 
-  /// Stops sending events and calling `feed_sources::status`. Idempotent.
+  /// Stops sending events and calling `dashboard_data_sources::status`. Idempotent.
   void stop();
 
   /// Streams events until the client disconnects. Responds with status 503 beyond `viewers_max`.
   void open_event_stream(const web::exchange_ptr& exchange);
-  /// Returns the current state with all samples, for dashboards that poll because the stream limit
-  /// is reached or a proxy buffers responses. Blocks briefly on the first request. Returns an empty
+  /// Returns the dashboard's current state and all metric samples as JSON. Dashboards poll this
+  /// when they can't use the event stream. The first request blocks briefly. Returns an empty
   /// string if the node doesn't report its status.
   std::string poll_state_json();
   /// Records a sample. Call at least once per second, even without viewers, because a newly opened
@@ -82,16 +83,17 @@ private:
   const dashboard_data_sources sources_;
   sample_history samples_;
   std::optional<sampler<cluster_overview>> overview_sampler_;
-  dashboard_address_cache dashboard_addresses_; ///< This member and the next three belong to
-                                                ///< `thread_`.
-  sampler<cluster_overview>::sample overview_;  ///< The last successful response, or null.
+  /// This member and the next three are accessed only by `thread_`.
+  dashboard_address_cache dashboard_addresses_;
+  sampler<cluster_overview>::sample overview_; ///< The last successful response, or null.
   node_id leader_;
   std::chrono::steady_clock::time_point leader_since_;
 
   std::mutex mutex_; ///< Guards the following members.
   std::condition_variable viewers_changed_;
   std::vector<std::shared_ptr<viewer>> viewers_;
-  std::string unsent_sample_event_; ///< The newest sample; empty once it is sent.
+  /// The server-sent event for the newest metrics sample. Cleared once the event is sent.
+  std::string unsent_sample_event_;
   std::optional<std::chrono::steady_clock::time_point> last_dashboard_poll_at_;
   std::optional<std::chrono::steady_clock::time_point> state_json_built_at_;
   std::string cached_state_json_;

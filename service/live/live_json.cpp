@@ -14,13 +14,14 @@ namespace quorate::service {
 
 namespace {
 
-/// The maximum number of waiting nodes shown, and of parked nodes. The rest are only counted.
+/// The dashboard lists at most this many nodes that wait to join, and as many standby nodes.
+/// Further nodes are only counted.
 constexpr std::size_t idle_nodes_shown_max = 24;
 constexpr std::size_t next_transitions_shown_max = 2;
 /// The maximum number of shard sets shown. `quorate shards` lists all of them.
 constexpr std::size_t shard_sets_shown_max = 16;
 constexpr std::size_t processes_shown_max = 64;
-/// `quorate queue ls` shows all queues.
+/// The maximum number of queues shown on the dashboard. `quorate queue ls` lists all of them.
 constexpr std::size_t queues_shown_max = 64;
 /// The age at which the leader's report is stale. It is normally refreshed twice a second.
 constexpr std::chrono::seconds overview_stale_age{3};
@@ -218,7 +219,8 @@ json queues_json(const std::vector<queue_info>& all) {
   return out;
 }
 
-/// The entity and call counters of this process, by shard set.
+/// Returns this process's counters for sharded entities and their calls as JSON, grouped by shard
+/// set.
 json entities_json(const node_status& status) {
   static const std::map<std::string, std::string> fields{
     {"entities_active", "active"},

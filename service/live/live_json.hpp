@@ -28,15 +28,17 @@ struct dashboard_inputs {
   std::map<node_id, std::string> dashboard_addresses; ///< The known dashboard addresses of other
                                                       ///< nodes.
   std::chrono::milliseconds overview_age{0};
-  std::vector<member_contact> members; ///< The node's local view, which needs no leader.
+  /// The members as this node sees them. Available even without a leader.
+  std::vector<member_contact> members;
   std::string version;
 };
 
-/// Returns whether the leader's report is missing or outdated. Its health data is then replaced by
-/// the node's local view.
+/// Returns whether the cluster overview from the leader is missing or outdated. If so, the
+/// dashboard shows member health as this node sees it.
 bool is_overview_stale(const dashboard_inputs& inputs);
 
-/// Node names aren't HTML-escaped, because the dashboard inserts them as text.
+/// Returns the dashboard's state as JSON. Node names aren't HTML-escaped, because the dashboard
+/// inserts them as text.
 json dashboard_state_json(const dashboard_inputs& inputs);
 
 } // namespace quorate::service

@@ -11,7 +11,8 @@ namespace {
 
 /// The refresh interval is long, because addresses rarely change.
 constexpr std::chrono::seconds address_refresh_interval{30};
-/// Bounds the number of request threads, one per node. Clusters have fewer members than this.
+/// The maximum number of cached nodes, which also bounds the lookup threads (one per node). Real
+/// clusters have fewer members.
 constexpr std::size_t cached_addresses_max = 32;
 
 } // namespace

@@ -1,4 +1,4 @@
-// Caches the dashboard addresses of other nodes, for links.
+// Caches the dashboard addresses of other nodes, so that this node's dashboard can link to them.
 #pragma once
 
 #include <quorate/membership.hpp>

@@ -7,7 +7,7 @@
 namespace quorate::service {
 
 struct page_file {
-  std::string_view name; ///< Such as `page.js`.
+  std::string_view name; ///< The file name, such as `page.js`.
   std::string_view text;
 };
 

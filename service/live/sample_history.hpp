@@ -15,7 +15,7 @@
 
 namespace quorate::service {
 
-/// Values that aren't known are empty, and leave a gap in the plot.
+/// One second's metrics for the dashboard's charts. Unknown values are unset, and appear as gaps.
 struct live_sample {
   std::optional<double> writes_per_second;       ///< Cluster-wide writes per second.
   std::optional<double> reads_per_second;        ///< Reads per second that this node served.
@@ -33,11 +33,13 @@ class sample_history {
 public:
   static constexpr std::size_t samples_max = 600;
 
-  /// Sets the next sample's values that are only measured while a dashboard is open.
+  /// Sets the read latency and replication lag for the next sample. Both are measured only while a
+  /// dashboard is open.
   void set_read_latency_and_lag(std::optional<std::uint64_t> read_us, std::uint64_t lag);
   /// Returns whether the current second has no sample yet.
   bool is_sample_due(std::chrono::steady_clock::time_point now) const;
-  /// Returns the new sample. Seconds without a sample become a gap.
+  /// Computes a sample from `status`, stores it and returns it. Seconds that were skipped since the
+  /// previous sample are filled with empty samples.
   live_sample add(const node_status& status, std::chrono::steady_clock::time_point now);
 
   /// Returns all samples as one array per metric, oldest first.

@@ -22,15 +22,17 @@ namespace {
 
 constexpr std::int64_t day_ms = 86'400'000;
 constexpr std::int64_t duration_ms_max = 36'600 * day_ms;
-/// Limits a claim's long poll, because proxies close requests that stay idle for longer.
+/// The maximum time that a claim request waits for a job. Proxies may close requests that stay idle
+/// for longer.
 constexpr std::int64_t claim_wait_ms_max = 60'000;
 
-/// Reads the fields of a request, and keeps the first error. Fields that are never read are errors,
-/// too.
+/// Reads the fields of a JSON request, and remembers the first error. `finish` also rejects unknown
+/// fields, meaning fields that were never read.
 class field_reader {
 public:
   explicit field_reader(const std::string& body) {
-    // Requests are small flat objects. The parser stops at other input, which bounds its work.
+    // Abort parsing on nested or oversized JSON, to bound the work. Valid requests are small flat
+    // objects.
     constexpr int events_max = 100;
     int events = 0;
     const auto check = [&events](int depth, nlohmann::json::parse_event_t, nlohmann::json&) {
@@ -121,13 +123,15 @@ private:
 
 void set_utf8_or_base64_field(json& object, const std::string& name, const std::string& bytes) {
   const json text(bytes);
-  // The two error handlers differ exactly for invalid UTF-8.
+  // Detect invalid UTF-8 by serializing twice: replacing and ignoring bad bytes give the same text
+  // only if there are none.
   const bool is_utf8 = written(text) == text.dump(-1, ' ', false, json::error_handler_t::ignore);
   object[name] = is_utf8 ? text : json(web::to_base64(bytes));
   object[name + "_encoding"] = is_utf8 ? "utf-8" : "base64";
 }
 
-/// The complete state of a claim, so that a worker may send later requests to any node.
+/// Identifies a worker's claim on a job. The worker sends all of this back with each request, so
+/// any node can handle the request.
 struct queue_claim {
   std::string queue;
   claim_handle handle;

@@ -12,8 +12,8 @@
 
 namespace quorate::service {
 
-/// Executes one request with the client's permissions. A claim waits for a job only while
-/// `is_awaited` returns true.
+/// Executes one queue request with the permissions of the client `store`. A request to claim a job
+/// waits for a job only while `is_client_waiting` returns true.
 web::response handle_queue_request(const client& store, const std::string& path,
                                    const std::string& body,
                                    const std::function<bool()>& is_client_waiting);

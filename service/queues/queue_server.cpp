@@ -17,11 +17,12 @@ namespace quorate::service {
 
 namespace {
 
-/// Each request has a thread. Waiting claims have a lower limit, so that they can't block the
-/// heartbeats and results of running jobs.
+/// The maximum number of concurrent requests, each of which has a thread. Long-polling claim
+/// requests have a lower limit, so that they can't crowd out the heartbeats and results of running
+/// jobs.
 constexpr std::size_t queue_requests_max = 1'024;
 constexpr std::size_t waiting_job_claims_max = 768;
-/// Large enough for a value of 1 MiB in which JSON escapes every byte.
+/// The maximum request body size. It fits a 1 MiB job value even if JSON escapes every byte.
 constexpr std::size_t queue_body_bytes_max = std::size_t{7} << 20;
 
 web::response json_error_response(int status, const std::string& message) {
@@ -72,7 +73,8 @@ private:
       refusal.fields.emplace_back("Allow", "POST");
       return exchange->respond(std::move(refusal));
     }
-    // A web page of another origin can't send this content type.
+    // Requiring JSON prevents cross-site request forgery, because a web page of another origin
+    // can't send this content type.
     constexpr std::string_view json_type = "application/json";
     if (request.field("Content-Type").substr(0, json_type.size()) != json_type)
       return exchange->respond(json_error_response(415, "Send Content-Type: application/json."));

@@ -1,5 +1,5 @@
-// The HTTP port for producers and workers in other languages. It is separate from the monitoring
-// port, which operators expose as read-only.
+// The HTTP port for job producers and workers written in other programming languages. It is
+// separate from the monitoring port, so that the monitoring port stays read-only.
 #pragma once
 
 #include <quorate/client.hpp>
@@ -14,14 +14,16 @@ namespace quorate::service {
 /// Thread safety: `address` may be called from any thread.
 class queue_server {
 public:
-  /// `store` must be a node's client. With `tls`, callers show a certificate of the cluster, or a
-  /// password if auth is enabled. Errors: `invalid_argument`, `address_unusable`, `tls_unusable`.
+  /// Starts the server. `store` must be a client obtained from a node. With `tls`, callers must
+  /// present a certificate of the cluster, or a password if auth is enabled. Errors:
+  /// `invalid_argument`, `address_unusable`, `tls_unusable`.
   static result<queue_server> start(const std::string& address, const tls_options& tls,
                                     client store);
 
   queue_server(queue_server&&) noexcept;
   queue_server& operator=(queue_server&&) noexcept;
-  /// Cancels the waiting claims, and waits for the requests in progress.
+  /// Cancels the requests that are waiting for a job, and waits for all requests in progress to
+  /// finish.
   ~queue_server();
 
   /// Returns the numeric `host:port` of the listening socket.

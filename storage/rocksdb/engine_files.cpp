@@ -1,4 +1,5 @@
-// The engine's files outside of RocksDB: snapshots and the durable mark.
+// The engine's files outside of RocksDB: snapshots, and the durable mark file, which records the
+// last acknowledged write.
 #include "runtime/base/check.hpp"
 #include "runtime/base/large_pages.hpp"
 #include "storage/rocksdb/engine_parts.hpp"
@@ -72,9 +73,9 @@ result<void> rocksdb_engine::parts::open_durable_mark_file() {
     return {};
   if (auto s = durable_mark_file->Fsync(default_io_options, nullptr); !s.ok())
     return make_write_error("syncing the durable mark", s);
-  // Files are durable only if their directory entries are, so create the database directory now,
-  // and sync both the data directory and its parent. If the parent is inaccessible, this process
-  // didn't create the data directory.
+  // A file is durable only once its directory entry is. Create the database directory now, then
+  // sync the data directory and its parent. Ignore a failure for the parent: if the parent is
+  // inaccessible, this process can't have created the data directory in it.
   if (auto s = file_system->CreateDirIfMissing(path(database_directory), default_io_options,
                                                nullptr);
       !s.ok())
@@ -179,7 +180,7 @@ void rocksdb_engine::remove_file(const std::string& name) {
 // -- the durable mark -----------------------------------------------------------------------------
 
 result<std::string> rocksdb_engine::read_mark() const {
-  constexpr std::size_t bytes_max = 8'192; // The file holds only two slots.
+  constexpr std::size_t bytes_max = 8'192; // The durable mark file holds only two small records.
   std::string out(bytes_max, '\0');
   rocksdb::Slice found;
   if (auto s = parts_->durable_mark_file->Read(0, out.size(), default_io_options, &found,

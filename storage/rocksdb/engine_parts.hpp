@@ -119,7 +119,7 @@ public:
     return directory + '/' + name;
   }
 
-  /// Errors: `storage_unreadable`.
+  /// Returns true if the file exists in the data directory. Errors: `storage_unreadable`.
   result<bool> exists(const std::string& name) const;
   /// Creates the data directory if it is missing, and locks it.
   result<void> lock_directory();
@@ -130,9 +130,9 @@ public:
   }
 
   result<void> sync_directory_at(const std::string& directory_path);
-  /// Opens the durable mark; call before `open_database`. The mark is created first, so a database
-  /// without a mark indicates data loss, whereas a mark without a database indicates an interrupted
-  /// first start.
+  /// Opens the durable mark file, which records the last acknowledged write. Call before
+  /// `open_database`. Because this file is created first, a database without it indicates data
+  /// loss, whereas the file without a database only indicates an interrupted first start.
   result<void> open_durable_mark_file();
   rocksdb::Status open_database();
 

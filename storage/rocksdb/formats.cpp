@@ -10,10 +10,12 @@ namespace quorate::storage {
 
 namespace {
 
-/// No checksum covers the version in a table's footer, so an implausible number is damage.
+/// No checksum covers the format version in an SST file's footer, so a version above this is
+/// treated as corruption.
 constexpr std::uint32_t plausible_format_version_max = 31;
 
-/// RocksDB reports these after the record's checksum has matched.
+/// Error messages that indicate a newer format rather than corruption: RocksDB reports them only
+/// for records with a valid checksum.
 constexpr std::array<std::string_view, 4> unknown_record_messages{
   "unknown tag", "custom field not supported", "unknown WriteBatch tag", "unknown record type"};
 

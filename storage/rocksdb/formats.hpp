@@ -6,8 +6,9 @@
 
 namespace quorate::storage {
 
-/// Pinned, because the default rises with RocksDB's version, and a data directory must stay
-/// readable after a downgrade. RocksDB 7.8 reads no newer format.
+/// The SST format version to write. It is pinned because RocksDB's default rises with new releases,
+/// and a data directory must stay readable after a downgrade. Version 5 is the newest that RocksDB
+/// 7.8 reads.
 inline constexpr std::uint32_t table_format_version = 5;
 
 /// Whether a failure to read means that a newer RocksDB wrote the file. RocksDB reports most of

@@ -93,9 +93,9 @@ std::string parent_directory(const std::string& directory) {
   return parent.empty() ? "." : parent;
 }
 
-/// Returns the data's owner, if that is another user. Prefers the owner of the durable mark, which
-/// a node creates first and never replaces, because the directory may belong to the user who
-/// mounted it.
+/// Returns the owner of the data if that isn't the current user. Prefers the owner of the durable
+/// mark file, which a node creates first and never replaces. The directory's owner is less
+/// reliable, because it may be the user who mounted the volume.
 std::optional<file_ownership> data_owner_if_other_user(const std::string& directory) {
   struct stat top {};
   struct stat mark {};
@@ -110,7 +110,7 @@ std::optional<file_ownership> data_owner_if_other_user(const std::string& direct
                                             mode_without_world_access(top.st_mode)}}
              : std::nullopt;
   if (self != 0 || top.st_uid == self)
-    return std::nullopt; // A new node keeps the files that it creates.
+    return std::nullopt; // There is no data yet, so the current user becomes its owner.
   return file_ownership{top.st_uid, top.st_gid, S_IRUSR | S_IWUSR, S_IRWXU};
 }
 
@@ -183,7 +183,8 @@ public:
       return errno_status(path, errno);
     return target()->NewWritableFile(path, options, out, debug);
   }
-  /// Replaces `old` instead of reusing it if it isn't writable, because another user created it.
+  /// If `old` isn't writable because another user created it, deletes `old` and creates a new file
+  /// instead.
   IOStatus ReuseWritableFile(const std::string& path, const std::string& old,
                              const rocksdb::FileOptions& options,
                              std::unique_ptr<rocksdb::FSWritableFile>* out,

@@ -50,7 +50,7 @@ public:
     return Status::OK();
   }
 
-  std::uint64_t first_write_number = 0; ///< Zero if the batch has no number.
+  std::uint64_t first_write_number = 0; ///< Zero if the batch contains no write number.
   std::uint64_t last_write_number = 0;
 };
 

@@ -1,9 +1,10 @@
 // Detects missing WAL files. RocksDB silently replays the remaining files, and the result can look
 // complete although it contains entries that were later overwritten.
 //
-// Each write stores its sequence number under `last_write_key`. Replayed numbers must continue
-// consecutively from the highest number in the SST files. Replay stops at the first gap, and the
-// durable mark then reveals the loss.
+// Each write stores its sequence number under `last_write_key`. The numbers replayed from the WAL
+// must continue consecutively from the highest number in the SST files. Replay stops at the first
+// gap. Recovery then detects the loss by comparing with the durable mark, which records the last
+// acknowledged write.
 //
 // RocksDB's own `track_and_verify_wals_in_manifest` has false positives: before version 7.10 it can
 // record a WAL that it has just deleted.
@@ -17,7 +18,8 @@
 
 namespace quorate::storage {
 
-/// Serves one `DB::Open`. Thread safety: none; RocksDB calls it on the opening thread.
+/// Stops WAL replay at a gap in the write numbers. Use one object per `DB::Open` call. Thread
+/// safety: not thread-safe; RocksDB calls the filter on the opening thread.
 class rocksdb_log_check final : public rocksdb::WalFilter {
 public:
   /// Finds the last write number in the SST files of `directory`. Complexity: O(files).

@@ -22,7 +22,7 @@ TEST(a_requested_snapshot, completes_without_a_tick) {
   handle->submit(kv::store_request{kv::image_request{kv::image_id{7}, {}, 0}},
                  [](const client_side::client_reply&) {});
   ASSERT_TRUE(c.run_to([&] { return node->state_machine()->is_snapshotting(); }));
-  c.settle(); // No time passes.
+  c.settle(); // Process all pending messages without advancing the clock.
   EXPECT_FALSE(node->state_machine()->is_snapshotting());
 }
 

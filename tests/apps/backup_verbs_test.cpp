@@ -1,4 +1,4 @@
-// `backup save`, `verify`, `show` and `restore`.
+// Tests the subcommands `backup save`, `verify`, `show` and `restore`.
 #include "tests/apps/command_cluster.hpp"
 #include "tests/storage/temporary_directory.hpp"
 

@@ -1,4 +1,4 @@
-// `kv watch` and `kv status`.
+// Tests the subcommands `kv watch` and `kv status`.
 #include "tests/apps/command_cluster.hpp"
 
 #include <gmock/gmock.h>

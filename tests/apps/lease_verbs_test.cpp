@@ -51,7 +51,7 @@ TEST(kv_lock, passes_the_token_and_returns_the_commands_exit_code) {
   EXPECT_THAT(none.err, HasSubstr("can't be started"));
 }
 
-/// Runs a command that waits for `name` while another client holds it.
+/// Runs a CLI command while another client holds the lock `name`.
 outcome run_while_lock_is_held(const std::string& name, const std::vector<std::string>& command) {
   command_cluster quorate{1};
   auto store = quorate.nodes().client();

@@ -16,11 +16,13 @@
 
 namespace quorate::auth {
 
-/// Has the users `root` and `ann`, who has the role `shop`, which allows nothing yet.
+/// A state machine with the users `root` and `ann`. Ann has the role `shop`, which starts without
+/// permissions.
 class auth_store {
 public:
   auth_store() {
-    auto release_0_3 = membership::this_build; // formats.txt has the image that 0.3.0 wrote.
+    // Use the feature level of release 0.3.0, which wrote the golden snapshot in formats.txt.
+    auto release_0_3 = membership::this_build;
     release_0_3.feature_level = 4;
     const membership::initial_member self{
       "n1", "h1", storage_id{7, 1}, {}, membership::versions_to_report(release_0_3)};

@@ -48,7 +48,8 @@ public:
     execute(single_step_txn(make_put_step(random_key(), random_lease())));
   }
 
-  /// Sends a random request of the given kind, and sets `permitted` to the model's decision.
+  /// Sends a random request of the given kind, and sets `is_permitted_by_model` to the reference
+  /// model's decision.
   errc send_random_request(std::size_t kind) {
     is_permitted_by_model = true;
     const auto id = random_lease();

@@ -105,7 +105,7 @@ TEST_F(client_certificate_test, sees_status_and_members_but_no_more) {
   EXPECT_EQ(outside.membership().history().error().code, errc::not_authorised);
 }
 
-/// `billing` and `shop` have a queue each.
+/// The users `billing` and `shop` each have the permissions for one job queue.
 class two_restricted_users_test : public client_certificate_test {
 protected:
   two_restricted_users_test() {
@@ -164,7 +164,8 @@ TEST_F(two_restricted_users_test, repair_entries_that_a_wider_role_has_damaged) 
   auto billing = connect_process("billing", "b1");
   const auto announced = presence::announce(billing.client(), "10.0.0.1:80", {}).value();
   ASSERT_FALSE(may_change_other_processes(access.permissions_of("shop").value()));
-  ASSERT_TRUE(access.revoke("shop", only("_quorate/1/own-processes-only"))); // As 0.3.0 granted it.
+  // Without this permission, the role is as broad as release 0.3.0 made it.
+  ASSERT_TRUE(access.revoke("shop", only("_quorate/1/own-processes-only")));
   EXPECT_TRUE(may_change_other_processes(access.permissions_of("shop").value()));
   auto outside = connect_process("shop", "s1");
   auto shop = outside.client();

@@ -90,8 +90,10 @@ TEST(a_bolt_database, is_refused_if_its_branches_form_a_cycle) {
 TEST(a_bolt_database, uses_the_first_meta_page_if_the_second_is_torn) {
   const auto records = make_numbered_records(20, 10);
   auto file = encode_bolt_file(records, small_page_bytes);
-  file[small_page_bytes + bolt::page_header_bytes + 48] = 9; // A later transaction.
-  file[small_page_bytes + bolt::page_header_bytes + 16] = 3; // Another root.
+  // Give the second meta page a newer transaction id.
+  file[small_page_bytes + bolt::page_header_bytes + 48] = 9;
+  // Change its root page too, without updating its checksum.
+  file[small_page_bytes + bolt::page_header_bytes + 16] = 3;
   EXPECT_TRUE(read_all_records(file).value() == records);
 }
 

@@ -23,7 +23,7 @@ public:
     options_.engine.files = files_on(disk);
   }
 
-  /// Runs the whole restore. Returns an error if the disk stops.
+  /// Runs the whole restore. Returns an error if the simulated disk reaches its crash point.
   result<void> restore() {
     storage::rocksdb_store store{options_};
     const auto found = store.load();

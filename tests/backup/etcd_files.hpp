@@ -44,7 +44,7 @@ inline std::string export_to_etcd(const machine::machine& from, std::size_t page
   return encode_bolt_file(etcd::buckets_of(*outline, log_index{9}, 0), page_bytes);
 }
 
-/// `file` must outlive the reader.
+/// Opens a bbolt reader on the bytes of `file`, which must outlive the reader.
 inline result<bolt::reader> open_bolt_reader(std::string_view file) {
   const bolt::byte_source from = [file](std::uint64_t offset, std::size_t count, std::string& to) {
     QUORATE_CHECK(offset <= file.size() && count <= file.size() - offset, "offset", offset);

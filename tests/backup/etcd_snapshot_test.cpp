@@ -37,7 +37,7 @@ kv::change random_change(base::random& rng, const kv::store& store) {
     return kv::compaction{revision{rng.between(1, store.current_revision().value)}};
   kv::txn out;
   auto& steps = out.blocks.emplace_back().then;
-  for (char key = 'h'; key >= 'a'; --key) // Not in the order of keys.
+  for (char key = 'h'; key >= 'a'; --key) // Descending, so that event order differs from key order.
     if (rng.chance(15))
       steps.emplace_back(kv::put_step{std::string(1, key), std::string(rng.below(300), key),
                                       rng.chance(30) ? lease : lease_id{}, false, false, false});
@@ -234,8 +234,8 @@ TEST(an_etcd_snapshot, starts_at_a_higher_revision_when_restored_later) {
   EXPECT_EQ(restore_revision_jump(about, in_2027_ms + 1'000)
               - restore_revision_jump(about, in_2027_ms),
             1'000'000U);
-  EXPECT_LT(restore_revision_jump(about, in_2027_ms), std::uint64_t{1} << 48); // Exact in
-                                                                               // JavaScript, too.
+  // JavaScript numbers represent this exactly.
+  EXPECT_LT(restore_revision_jump(about, in_2027_ms), std::uint64_t{1} << 48);
 }
 
 } // namespace

@@ -69,7 +69,7 @@ TEST_F(a_backed_up_cluster, is_restored_after_losing_all_disks) {
     auto client = cluster.client();
     for (int i = 0; i < 300; ++i)
       ASSERT_TRUE(client.put("key " + std::to_string(i % 200), std::to_string(i)));
-    // Large enough for several parts.
+    // Write enough data for the backup file to have several parts.
     for (int i = 0; i < 5; ++i)
       ASSERT_TRUE(client.put("large " + std::to_string(i), std::string(std::size_t{1} << 20, 'x')));
     before = read_all_keys(cluster);
@@ -161,7 +161,8 @@ TEST_F(a_backed_up_cluster, can_be_restored_over_an_unprovisioned_node) {
     waits.bootstrap = false;
     auto cluster = start_cluster(waits);
     ASSERT_TRUE(cluster.status("n1"));
-    std::this_thread::sleep_for(std::chrono::milliseconds{300}); // Let the node write its marker.
+    // Let the node write its identity to disk.
+    std::this_thread::sleep_for(std::chrono::milliseconds{300});
   }
   const auto made = backup::restore(backup_path, temp_dir / "data/n1", {"n1", "n1", "", true});
   ASSERT_TRUE(made) << to_string(made.error());

@@ -13,8 +13,8 @@ namespace quorate::backup {
 inline constexpr fingerprint restored_cluster_fingerprint{21, 22};
 inline constexpr std::uint64_t backup_created_ms = 1'700'000'000'000;
 
-/// Three members and a parked node. Key `a` was written twice and `b` once, `gone` was deleted, and
-/// `held` is attached to lease 7.
+/// A sample cluster state to back up, with three members and a parked node. Key "a" was written
+/// twice, "b" was written once, "gone" was deleted, and "held" is attached to lease 7.
 class sample_backup {
 public:
   sample_backup();

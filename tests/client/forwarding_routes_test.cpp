@@ -185,7 +185,7 @@ TEST_F(caller_with_two_reachable_nodes, switches_forwarder_when_the_first_dies) 
   EXPECT_EQ(third.address, "port");
   caller_under_test_.on_disconnect("port", now_ms_);
   auto next = next_request();
-  while (next.address != "other") { // The leader itself, or the port again.
+  while (next.address != "other") { // Fail the attempts at "db1" and "port".
     reply(next, connection_refused_error);
     next = next_request();
   }

@@ -1,4 +1,4 @@
-// When leases are kept alive, and when they count as lost.
+// Tests when keep-alives are scheduled, and when a lease is considered expired.
 #include "runtime/client/renewals.hpp"
 
 #include "runtime/base/random.hpp"

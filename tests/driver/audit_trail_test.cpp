@@ -1,4 +1,4 @@
-// The bounds of the audit trail.
+// Tests the rate, size and age limits of the audit trail.
 #include "runtime/driver/health/audit_trail.hpp"
 
 #include "runtime/kv/commands.hpp"

@@ -20,7 +20,7 @@ class leader_authorization_test : public testing::Test {
 protected:
   using reply_slot = std::optional<reply_body>;
 
-  /// `ann` may write the key `k`, and auth is still disabled.
+  /// Sets up a cluster in which the user `ann` may write the key `k`. Auth is still disabled.
   leader_authorization_test() {
     cluster_.found(3);
     cluster_.world.watch_no_more(); // The invariant checks don't model auth.
@@ -37,7 +37,7 @@ protected:
     wait_for_reply(send_auth_change({operation::grant_role, "ann", "writers"}));
   }
 
-  /// `change` and `put_as_ann` send a request without waiting for the reply.
+  /// `send_auth_change` and `put_as_ann` send a request without waiting for the reply.
   const reply_slot& send_auth_change(auth::change request) {
     return send(kv::store_request{auth::session_change{session_, ++last_write_sequence_, 1,
                                                        std::move(request)}},

@@ -1,4 +1,5 @@
-// Tests that halt reasons that retire the storage survive restarts, and transient reasons don't.
+// Tests that a node stays halted across restarts if its storage is permanently unusable, and
+// recovers if the reason was transient.
 #include "runtime/base/retirement.hpp"
 #include "tests/driver/cluster.hpp"
 

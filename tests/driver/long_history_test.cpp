@@ -106,7 +106,8 @@ TEST_F(archived_history, is_fetched_from_peers_after_a_snapshot_install) {
   const auto late = cluster_.follower();
   cluster_.world.crash(late, false);
   const auto at = write_and_evict_from_memory();
-  write_and_evict_from_memory(); // Push the first revisions out of every snapshot.
+  // Write more, so that no snapshot contains the first revisions anymore.
+  write_and_evict_from_memory();
   cluster_.world.start(late);
   ASSERT_TRUE(cluster_.settles());
   expect_history_on_all_nodes(at, "1", "2");

@@ -182,8 +182,8 @@ TEST_F(a_leader_running_procedures, refuses_calls_when_the_backlog_is_full) {
 
 TEST_F(a_leader_running_procedures, lets_other_calls_overtake_a_slow_procedure) {
   bootstrap();
-  auto& node = *cluster_.world.at(leader_index_).node; // Direct calls all arrive within one
-                                                       // iteration.
+  // Call the driver directly, so that all requests arrive in one event-loop iteration.
+  auto& node = *cluster_.world.at(leader_index_).node;
   for (std::uint64_t token = 1; token <= 10; ++token)
     node.request(request_token{~token}, make_call_request("dawdle", "slow"));
   node.request(request_token{~std::uint64_t{0}}, make_call_request("append", "fast"));
@@ -199,7 +199,8 @@ TEST_F(a_leader_running_procedures, lets_other_calls_overtake_a_slow_procedure) 
 TEST_F(a_leader_running_procedures, does_not_rerun_a_call_that_exceeded_the_election_timeout) {
   slow_procedure_duration_us_ = 5'000'000;
   bootstrap();
-  put("k", "x"); // This unapplied write discards the first run.
+  // The call's first run is discarded, because it conflicts with this unapplied write.
+  put("k", "x");
   EXPECT_THAT(await_reply(call_procedure("dawdle", "k")),
               HasSubstr("procedure_failed: This call blocked its node"));
   EXPECT_EQ(procedure_run_count_, 1U);

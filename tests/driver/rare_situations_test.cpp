@@ -1,5 +1,5 @@
-// Scenarios that random simulations rarely reach. Each one detects a mutant that no other test
-// does.
+// Scenarios that random simulations rarely reach. Each scenario detects a mutant (a deliberately
+// injected bug) that no other test detects.
 #include "runtime/kv/commands.hpp"
 #include "runtime/membership/answers/replies.hpp"
 #include "tests/driver/cluster.hpp"
@@ -38,7 +38,8 @@ membership::join_request heartbeat_of(const cluster& c, std::size_t node) {
 
 // -- a dismissal reply that arrives after re-admission --------------------------------------------
 
-/// Parks a member and re-admits it, then delivers the old reply that confirmed its dismissal.
+/// Demotes a member to standby and re-admits it, then delivers the outdated reply that confirmed
+/// the demotion.
 void deliver_stale_demotion_reply() {
   cluster c;
   c.policy.warm_spares = 0;
@@ -195,7 +196,7 @@ TEST(a_removed_node_id, is_not_reused) {
 
 TEST(a_removed_node_id, detects_the_mutant_that_reuses_it) {
   planted bug{base::mutant::id_used_again};
-  // No node can apply it.
+  // The process aborts, because no node can apply a registration that reuses an id.
   EXPECT_DEATH(register_after_the_newest_was_removed(), "broken invariant");
 }
 

@@ -82,8 +82,8 @@ TEST(upgrade, admits_an_old_build_only_after_it_is_upgraded) {
   ASSERT_TRUE(c.comes_true([&] { return c.position(c.id(old)) == "auto_join/learner"; }));
 }
 
-// Release 0.1.0 halts when it applies a higher feature level than its own, even while it is
-// leaving.
+// A node of release 0.1.0 halts when it applies a feature level higher than its own, even while
+// that node is being replaced.
 TEST(upgrade, by_replacement_completes_while_another_member_is_down) {
   for (const bool old_one_leads : {false, true}) {
     cluster c;

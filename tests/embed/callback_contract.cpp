@@ -92,7 +92,8 @@ std::vector<std::function<void()>> make_all_async_requests(client& c, mutex_hold
   };
 }
 
-/// Returns watch calls. Without writes, their callbacks only run if the node has stopped.
+/// Returns functions that each start a watch with a callback. Nothing is written in this test, so
+/// the callbacks run only if the node has stopped.
 std::vector<std::function<void()>> make_watch_requests(client& c, mutex_holding_requester& s,
                                                        retained_handles& kept) {
   const auto keys = prefix("");
@@ -105,7 +106,8 @@ std::vector<std::function<void()>> make_watch_requests(client& c, mutex_holding_
           },
           [&c, &s, &kept, keys] {
             kept.watches.push_back(c.watch(keys, {}, on_watch_update{[](const auto&) {}}));
-            kept.watches.back().next(s.callback()); // Refused.
+            // This call fails, because the watch already has an update callback.
+            kept.watches.back().next(s.callback());
           }};
 }
 
@@ -170,7 +172,7 @@ void callbacks_run_once_on_shutdown() {
   }
 }
 
-/// The callback keeps retrying while the node is destroyed.
+/// Checks that a callback can keep retrying its request while the node is being destroyed.
 void callbacks_retry_during_shutdown() {
   auto n = std::make_unique<node>(start_single_node());
   auto c = n->client();
@@ -191,7 +193,8 @@ void callbacks_retry_during_shutdown() {
   last.get_future().wait();
 }
 
-/// A callback holds the last reference to a node, or to the last client of a destroyed node.
+/// Checks that a callback may hold the last reference to a node, or to the last client of a
+/// destroyed node.
 void callback_holds_last_reference() {
   for (int run = 0; run < 20; ++run) {
     auto n = std::make_shared<node>(start_single_node());

@@ -13,7 +13,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The callbacks often run before `subscribe` and `run_on_leader` have returned.
+/// Checks that callbacks may create clients, even when they run before `subscribe` or
+/// `run_on_leader` has returned.
 void create_clients_in_callbacks() {
   auto n = start_single_node();
   unwrap(n.client().put("a", "b"));
@@ -90,7 +91,7 @@ void blocking_in_reply_callback_fails() {
   EXPECT(n.stop());
 }
 
-/// After a callback throws, that callback and all others are still called.
+/// Checks that callbacks are still delivered after a callback has thrown an exception.
 void throw_from_all_callbacks() {
   auto n = start_single_node();
   auto c = n.client();

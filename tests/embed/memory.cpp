@@ -17,10 +17,11 @@ std::size_t bytes_in_use() {
   return ::mallinfo2().uordblks;
 }
 
-/// The tolerated heap growth per object. A leak would cost an actor, a mailbox or about 1,000
-/// bytes; caches, threads and the log grow less, and mostly during warm-up.
+/// The tolerated heap growth per created object. A leaked actor or mailbox takes about 1,000 bytes.
+/// Caches, threads and the log grow by less, and mostly during warm-up.
 constexpr std::size_t heap_growth_per_object_max = 700;
-/// The tolerated growth for objects that write, because the log retains a few entries for each.
+/// The tolerated heap growth per object that writes to the store, such as a lease or lock. It is
+/// higher because the Raft log retains those writes.
 constexpr std::size_t heap_growth_per_writer_max = 1'500;
 
 /// Calls `use` in rounds of `count`, and fails if the heap keeps growing. Waits for memory that is
@@ -33,9 +34,11 @@ void expect_no_leak(const char* label, std::size_t count, const Use& use,
       use();
   };
   use_all();
-  std::this_thread::sleep_for(500ms); // A lower baseline only makes the test stricter.
-  // A busy machine can raise the high-water mark of threads and caches once more. A leak grows in
-  // every round.
+  // Let the warm-up's memory be freed. That lowers the baseline, which only makes the test
+  // stricter.
+  std::this_thread::sleep_for(500ms);
+  // Allow a second round, because on a busy machine threads and caches may grow once more after the
+  // warm-up. A real leak grows in every round.
   std::size_t before = 0;
   for (int round = 0; round < 2; ++round) {
     before = bytes_in_use();

@@ -148,7 +148,8 @@ void callback_destroys_own_object() {
   EXPECT(n.stop());
 }
 
-/// Both callbacks are running when the first destructor is called.
+/// Checks that two concurrently running callbacks can destroy each other's objects without a
+/// deadlock.
 void callbacks_destroy_each_other() {
   auto n = start_single_node();
   auto kinds = all_callback_owner_factories();

@@ -16,7 +16,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The service blocks SIGTERM only after all library threads have started.
+/// Checks that the service receives SIGTERM through `sigwait`, even though it blocks the signal
+/// only after all library threads have started.
 void service_receives_signals() {
   const directory dir;
   auto options = fast_node_options();

@@ -14,7 +14,8 @@
 
 namespace quorate::embed {
 
-/// Test programs by name. Each returns on success, or prints the failed check and exits with 1.
+/// Maps names to test programs. A program returns normally on success; on failure it prints the
+/// failed check and exits with code 1.
 using test_registry = std::map<std::string, std::function<void()>>;
 
 test_registry callback_tests();
@@ -57,7 +58,8 @@ std::chrono::milliseconds measure_duration(const F& f) {
                                                                - began);
 }
 
-/// Returns options with a fast tick, and a deadline that these programs never reach.
+/// Returns node options with a short tick, and a request deadline that is long enough never to
+/// expire in these tests.
 inline node_options fast_node_options(const std::string& name = "n1") {
   node_options options;
   options.name = name;

@@ -17,7 +17,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Well below the 30 s deadlines, but enough for slow machines.
+// The time limit for an operation that should finish immediately. It is well below the 30 s request
+// deadline, but leaves room for slow machines.
 constexpr auto immediate_reply_timeout = 5s;
 
 void requests_fail_after_stop() {

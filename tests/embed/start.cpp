@@ -98,7 +98,7 @@ std::array<std::string, 3> free_addresses() {
   return out;
 }
 
-/// All nodes run the same code, which bootstraps a cluster if there is none.
+/// Checks that only one cluster forms when several nodes try to bootstrap concurrently.
 void concurrent_bootstrap_forms_one_cluster() {
   for (int round = 0; round < 5; ++round) {
     const auto addresses = free_addresses();
@@ -126,7 +126,8 @@ void concurrent_bootstrap_forms_one_cluster() {
   }
 }
 
-/// Two separately bootstrapped clusters meet through a seed.
+/// Checks that two separately bootstrapped clusters both report the conflict when one lists the
+/// other as a seed.
 void nodes_report_foreign_cluster() {
   notice_recorder first;
   notice_recorder second;

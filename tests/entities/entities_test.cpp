@@ -1,4 +1,4 @@
-// Entities in several processes of one cluster.
+// Tests entities that are spread over several processes of one cluster.
 #include "tests/entities/service.hpp"
 
 #include <gtest/gtest.h>

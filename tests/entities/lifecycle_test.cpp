@@ -1,4 +1,4 @@
-// Entities whose handlers quit, throw, wait or never reply, with real CAF actors.
+// Tests entities whose handlers quit, throw, wait or never reply, using real CAF actors.
 #include "quorate/in_actor.hpp"
 #include "tests/entities/service.hpp"
 

@@ -1,4 +1,5 @@
-// Must not compile. The test checks the compiler's error message.
+// This file must fail to compile, because an actor handle can't be a field of an entity message.
+// The test checks the compiler's error message.
 #include "quorate/entities/fields.hpp"
 
 bool write_actor(quorate::fields::writer& f, caf::actor& x) {

@@ -1,4 +1,5 @@
-// A process's sets: registration, handler threads, metrics and graceful shutdown.
+// Tests the process-wide aspects of sharding: joining sets, handler threads, metrics and graceful
+// shutdown.
 #include "quorate/actor_system.hpp"
 #include "quorate/node.hpp"
 #include "quorate/presence.hpp"

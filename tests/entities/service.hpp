@@ -1,4 +1,5 @@
-// A service with entities. Each `join` counts as a process of a cluster that runs in this process.
+// A test service that hosts entities on an in-process cluster. Each `join` simulates a separate
+// process.
 #pragma once
 
 #include "quorate/entities.hpp"
@@ -33,7 +34,7 @@ struct activity_log {
   std::mutex mutex;
   std::map<std::string, int> sums_by_key;        ///< Stands in for persistent state.
   std::map<std::string, int> live_actors_by_key; ///< Live actors per key.
-  int peak_actors_per_key = 0;                   ///< The most concurrent actors of any key.
+  int peak_actors_per_key = 0;                   ///< Peak number of live actors for a single key.
   int activation_count = 0;
 
   void on_activated(const std::string& key) {

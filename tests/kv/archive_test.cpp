@@ -28,7 +28,7 @@ struct store_with_archive {
     restart_archive();
   }
 
-  /// Simulates a node restart with the current state of `compacted`.
+  /// Simulates a node restart that keeps the store's current state and the disk.
   void restart_archive(const fingerprint& cluster = test_cluster) {
     local_archive = archive{small_chunk_settings};
     local_archive.open(disk.list());
@@ -54,7 +54,8 @@ struct store_with_archive {
              : key_range{rng.chance(50) ? "" : random_key(), rng.chance(50) ? "" : random_key()};
   }
 
-  /// Some revisions have more events than a chunk.
+  /// Applies random transactions to both stores. Some transactions produce more events than fit
+  /// into one chunk.
   void write_random_revisions(int revisions) {
     for (; revisions > 0; --revisions) {
       txn_block block;

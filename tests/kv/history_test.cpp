@@ -1,4 +1,4 @@
-// Tests the store's features of level 3: history, compaction, transactions and leases.
+// Tests the store features added at feature level 3: history, compaction, transactions and leases.
 #include "runtime/base/codec.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/store.hpp"

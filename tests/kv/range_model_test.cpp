@@ -1,4 +1,5 @@
-// Ranges, transactions and history compared with a store that copies everything with each write.
+// Compares ranges, transactions and history with a reference model that copies its whole content on
+// each write.
 #include "runtime/base/codec.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/kv/store.hpp"
@@ -193,7 +194,8 @@ private:
     ASSERT_EQ(store_.oldest_revision_in_memory(), std::max(to, before));
   }
 
-  /// Saves incrementally between writes, and checks that the snapshot has the state from its start.
+  /// Saves a snapshot incrementally while writing, and checks that the snapshot holds the state
+  /// from when saving began.
   void save_and_load() {
     const auto hash = store_.state_hash();
     const auto expected = base::encode(store_);

@@ -27,8 +27,7 @@ watch_begin make_watch_request(std::uint64_t id, key_range keys, std::uint64_t f
   return out;
 }
 
-/// A received or expected event.
-/// Revision, key, value or "-".
+/// A received or expected event: its revision, key and value. The value "-" means a deletion.
 using event_tuple = std::tuple<std::uint64_t, std::string, std::string>;
 
 class store_with_watches : public testing::Test {
@@ -89,8 +88,8 @@ public:
   std::map<std::uint64_t, std::vector<event_tuple>> received_events;
   std::map<std::uint64_t, bool> has_unacked_batch;
   std::map<std::uint64_t, errc> cancel_reasons;
-  std::map<std::uint64_t, std::uint64_t> resume_revisions; ///< The highest `next` revision per
-                                                           ///< watch.
+  /// For each watch id, the highest resume revision that a batch has reported.
+  std::map<std::uint64_t, std::uint64_t> resume_revisions;
 };
 
 TEST_F(store_with_watches, delivers_writes_made_after_the_watch_started) {

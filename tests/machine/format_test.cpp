@@ -33,7 +33,7 @@ shared_bytes encode_write_command(std::uint64_t sequence, kv::write payload) {
   return kv::make_write_request({sample_session_id, sequence, 1, std::move(payload)}).command;
 }
 
-/// If "a" exists, overwrites it and puts "b" with the lease.
+/// Returns a transaction that, if "a" exists, overwrites "a" and puts "b" with the sample lease.
 kv::txn sample_txn() {
   kv::comparison is_there;
   is_there.keys = {"a", {}};
@@ -74,8 +74,8 @@ std::vector<std::pair<std::string, shared_bytes>> sample_commands(bool with_hist
   return out;
 }
 
-/// Returns three entries that follow `commands()`: one succeeds, one has an unknown session, and
-/// one depends on the refused entry.
+/// Returns three procedure entries to apply after `sample_commands()`. The first succeeds, the
+/// second is refused for its unknown session, and the third is outdated by that refusal.
 std::vector<std::pair<std::string, shared_bytes>> sample_procedure_entries() {
   const auto entry = [](kv::session_id in, std::uint64_t sequence) {
     const kv::txn writes{

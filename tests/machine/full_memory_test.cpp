@@ -45,7 +45,7 @@ kv::comparison key_exists(const std::string& key) {
   return {kv::single_key(key), kv::compare_target::version, kv::relation::greater, 0, {}};
 }
 
-/// A single-node state machine. By default, checks use a memory limit of one byte.
+/// A single-node state machine. The default memory limit is one byte, so memory is always full.
 class a_machine_at_memory_limit : public testing::Test {
 public:
   a_machine_at_memory_limit() {
@@ -92,7 +92,8 @@ public:
     return code == errc::none;
   }
 
-  /// Counts keys and values twice, plus the per-key overhead and the session.
+  /// Returns the expected memory estimate: keys and values counted twice, plus the per-key overhead
+  /// and the session.
   std::uint64_t expected_memory_bytes() const {
     return 2 * state_machine.store().key_value_bytes()
            + kv::store::key_overhead_bytes * state_machine.store().size()
@@ -150,7 +151,7 @@ TEST_F(a_machine_at_memory_limit, accepts_a_transaction_that_frees_as_much_as_it
 
 TEST_F(a_machine_at_memory_limit, counts_the_per_key_overhead) {
   put_ignoring_limit("a", 1'000);
-  // Two keys take 300 bytes more than one, and all else counts twice.
+  // The extra key costs 300 bytes of overhead, and key and value bytes count twice.
   EXPECT_TRUE(is_write_accepted(
     make_txn({make_erase_step("a"), make_put_step("b", 849), make_put_step("c", 0)})));
   EXPECT_FALSE(is_write_accepted(

@@ -50,7 +50,7 @@ public:
     }
   }
 
-  /// Runs one history, and returns the violated invariant, if any.
+  /// Runs one random fault schedule, and returns the violated invariant, if any.
   std::optional<std::string> run() {
     for (int step = 0; step < 400 && !violation_; ++step)
       random_step();
@@ -103,7 +103,8 @@ private:
     return out;
   }
 
-  /// Returns the usual list with the second node replaced by the last.
+  /// Returns a conflicting list of initial nodes: the default list with its second node replaced by
+  /// the simulation's last node.
   std::vector<std::size_t> conflicting_initial_nodes() const {
     auto out = default_initial_nodes();
     out[1] = nodes_.size() - 1;
@@ -296,7 +297,8 @@ private:
     return out;
   }
 
-  /// Once a majority has the log, it elects a leader, and clients may write.
+  /// Records that a cluster may hold client data once a majority of its members have started their
+  /// logs, and checks that no other cluster holds data.
   void on_log_started(const bootstrap_entry& first) {
     const auto started = nodes_with_log(first);
     if (2 * started.size() <= first.members().size())

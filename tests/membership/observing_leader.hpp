@@ -14,7 +14,8 @@ namespace quorate::membership::situations {
 
 constexpr std::uint64_t seconds = 1'000;
 
-/// A leader that gets a report each second, with the usual live window.
+/// A simulated leader that receives a liveness report every second and uses the default liveness
+/// window.
 class observing_leader {
 public:
   explicit observing_leader(nodes_config config, std::uint32_t leader = 1)

@@ -1,4 +1,4 @@
-// Members that are replaced or released by the policy.
+// Tests how the policy replaces failed members and demotes surplus members.
 #include "runtime/membership/policy.hpp"
 #include "tests/membership/observing_leader.hpp"
 

@@ -94,7 +94,7 @@ TEST(a_page, includes_nodes_requested_by_name_or_id) {
 }
 
 TEST(pages, have_each_row_once_and_fit_into_any_frame) {
-  const auto config = make_large_config(10'000); // Too long for a frame in one piece.
+  const auto config = make_large_config(10'000); // The whole node list doesn't fit in one frame.
   stand_in_driver driver{config};
   driver.lead(1);
   nodes_filter filter;

@@ -32,7 +32,8 @@ TEST(a_node_that_erases_very_many_keys, serves_status_requests_meanwhile) {
   auto other = remote_cluster::connect(remote_to({all[0].address()}));
   ASSERT_TRUE(other && other->status());
   bool saw_partial_state = false;
-  // On a busy machine, this thread may miss a whole erasure.
+  // Retry, because on a busy machine the deletion may finish before this thread observes it in
+  // progress.
   for (int attempt = 0; attempt < 10 && !saw_partial_state; ++attempt) {
     ASSERT_TRUE(put_keys_to_erase(store));
     auto erased = store.async_erase({prefix("k/")});

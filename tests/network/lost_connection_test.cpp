@@ -1,4 +1,4 @@
-// A connection that is lost while a request for it waits in the mailbox of its actor.
+// Tests the loss of a connection while a request is still queued in the connection actor's mailbox.
 #include "quorate/caf.hpp"
 #include "tests/network/network.hpp"
 

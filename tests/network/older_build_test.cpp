@@ -1,4 +1,4 @@
-// Clients send an older leader only the queries that it supports.
+// Tests that a client sends a leader with an older build only the queries that this build supports.
 #include "platform/sockets.hpp"
 #include "runtime/wire/messages.hpp"
 #include "tests/network/network.hpp"

@@ -46,7 +46,8 @@ protected:
 TEST_F(a_slow_network, transmits_each_write_once) {
   connect(8 * mib);
   constexpr std::size_t writes = 16;
-  ASSERT_TRUE(node_.client().limit_history(64 * mib)); // Else a compaction is in the log, too.
+  // Avoid a compaction, which would add a log entry.
+  ASSERT_TRUE(node_.client().limit_history(64 * mib));
   const auto before = node_.status()->commit;
   auto client = cluster_->client();
   std::vector<std::future<result<revision>>> all;

@@ -17,8 +17,8 @@ namespace quorate::network {
 namespace {
 
 constexpr std::chrono::milliseconds relay_interval{5};
-/// The longest scheduling delay that the relay makes up for, so that a busy machine doesn't lower
-/// the rate.
+/// After a scheduling delay, the relay sends extra bytes for up to this much lost time, so that a
+/// busy machine doesn't lower the rate.
 constexpr std::chrono::milliseconds compensated_delay_max{250};
 
 /// Limits the kernel's buffers, which would otherwise hide the low rate. They must still hold

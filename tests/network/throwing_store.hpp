@@ -13,7 +13,7 @@ namespace quorate::network {
 class throwing_store final : public storage::store {
 public:
   throwing_store() = default;
-  /// Throws only once `from` is ready.
+  /// Makes `load` wait until the future `from` is ready before it throws.
   explicit throwing_store(std::shared_future<void> from) : throw_when_ready_(std::move(from)) {
     // nop
   }

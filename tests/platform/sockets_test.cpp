@@ -68,7 +68,8 @@ TEST(listening, distinguishes_malformed_from_non_local_addresses) {
 
 TEST(listening, has_a_large_backlog) {
   const auto listener = make_listener();
-  // The backlog size can't be queried, but connects beyond it would take a second or more.
+  // The backlog size can't be queried, so open many connections before accepting any. Connects
+  // beyond the backlog would take a second or more.
   std::vector<descriptor> clients;
   for (int i = 0; i < 300; ++i)
     clients.push_back(connect_to(listener));

@@ -1,4 +1,5 @@
-// A service whose procedure `fail` misbehaves in the way that its input names.
+// A test service whose procedure `fail` aborts, overflows the stack, is killed or hangs, depending
+// on its input.
 #include "service/application.hpp"
 
 #include <quorate/quorate.hpp>

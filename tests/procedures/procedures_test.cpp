@@ -260,7 +260,7 @@ TEST(procedures, need_valid_names_functions_and_input_sizes) {
               HasSubstr("value_too_large"));
 }
 
-/// Uses the store from its destructor.
+/// A test object that writes to the store from its destructor.
 struct put_on_destruction {
   procedure_call& call;
   ~put_on_destruction() {

@@ -100,7 +100,8 @@ TEST(the_dispatcher, gives_a_retry_to_another_worker_if_that_has_a_free_slot) {
   auto broken = leader.new_worker("broken", 1);
   auto good = leader.new_worker("good", 1);
   broken.policy.first_backoff_ms = 100;
-  for (int i = 0; i < 4; ++i) { // At each position of the round-robin order.
+  // Repeat, so that the result does not depend on the round-robin position.
+  for (int i = 0; i < 4; ++i) {
     leader.enqueue_job("job" + std::to_string(i));
     add_job_result(broken, leader.poll_and_wait(broken).jobs.at(0), attempt_outcome::failed, "no");
     leader.poll_and_wait(broken);

@@ -1,4 +1,5 @@
-// A dispatcher on a store without consensus: an entry is applied in the step after its proposal.
+// A test leader that runs a job dispatcher on a store without consensus. Each proposed entry is
+// applied in the next step.
 #pragma once
 
 #include "runtime/kv/key_ranges.hpp"
@@ -71,7 +72,7 @@ public:
     return reply;
   }
 
-  /// One event-loop iteration.
+  /// Runs one event-loop iteration: applies the proposed entries, then steps the dispatcher.
   void step() {
     for (auto& entry : std::exchange(unapplied_entries_, {})) {
       store.execute(std::move(entry));

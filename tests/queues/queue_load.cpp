@@ -43,7 +43,7 @@ private:
   std::mt19937 engine_{std::random_device{}()};
 };
 
-/// Most jobs are short, and some fail.
+/// Simulates a job handler: sleeps for a random, usually short time, and fails 5 % of the attempts.
 quorate::result<std::string> do_job(const quorate::job& job) {
   thread_local random_numbers rng;
   const auto until = std::chrono::steady_clock::now()
@@ -86,7 +86,8 @@ void add_jobs(quorate::queue jobs, const std::string& producer, const po::variab
   }
 }
 
-/// Checks the queue's events, and keeps a schedule while `file` exists.
+/// Watches the queue and checks its events. Also keeps a one-second schedule registered while
+/// `file` exists.
 int run_history_checker(quorate::client store, const std::string& file,
                         const std::atomic<bool>& stopping) {
   queue_witness witness{"chaos"};

@@ -25,8 +25,8 @@ private:
   /// The changes of one write, by job name.
   struct write_changes {
     std::set<std::string> removed_jobs;
-    std::map<std::string, std::string> result_token_by_job; ///< Maps to the token in the job's
-                                                            ///< result.
+    /// Maps each completed job to the fencing token in its result.
+    std::map<std::string, std::string> result_token_by_job;
     std::map<std::string, std::string> released_claim_tokens;
   };
 
@@ -35,7 +35,8 @@ private:
 
   const std::string jobs_prefix_;
   const std::string claims_prefix_;
-  write_changes current_write_; ///< Large writes come in several updates.
+  /// Accumulates the changes of the current write, which may arrive in several updates.
+  write_changes current_write_;
   std::set<std::string> all_added_jobs_;
   std::set<std::string> all_completed_jobs_;
   std::vector<std::string> violations_;

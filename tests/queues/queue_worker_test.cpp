@@ -1,4 +1,5 @@
-// Tests the queue worker with a dispatcher, and without one, as below feature level 5.
+// Tests the queue worker with the leader's dispatcher, and with the fallback that is used below
+// feature level 5.
 #include "runtime/client/queues/queue_worker.hpp"
 
 #include "runtime/kv/validation.hpp"

@@ -13,7 +13,8 @@ std::shared_ptr<const time_zone> load_system_time_zone(const std::string& name) 
   return cctz::load_time_zone(name, &zone) ? std::make_shared<const time_zone>(zone) : nullptr;
 }
 
-/// The next three occurrences after midnight UTC of that day.
+/// Formats the rule's next three occurrences after midnight UTC of the day `after`, or returns the
+/// parse error.
 std::string next_three_occurrences(const std::string& text,
                                    cctz::civil_day after = cctz::civil_day{2027, 1, 1}) {
   const auto rule = schedule_rule::parse(text, load_system_time_zone);

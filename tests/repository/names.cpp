@@ -97,7 +97,8 @@ private:
   bool in_base_clause_ = false;
 };
 
-/// Returns whether the page is generated. Other tests keep these pages in sync with the code.
+/// Returns whether the documentation page is generated from the code. Other tests keep these pages
+/// up to date.
 bool is_generated_page(const std::string& path) {
   return path == "docs/command.md" || path == "docs/options.md" || path == "docs/metrics.md"
          || path == "docs/errors.md";

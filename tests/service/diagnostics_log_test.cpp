@@ -1,4 +1,4 @@
-// Log lines about unreachable members, the audit trail, and exceptions.
+// Tests the log lines about unreachable members, the audit trail, and exceptions.
 #include "service/diagnostics_log.hpp"
 
 #include "api/user_callbacks.hpp"

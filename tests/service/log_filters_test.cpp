@@ -1,4 +1,5 @@
-// Tests that waits and slow requests are logged completely, but with few lines.
+// Tests that the log filters report every long wait and slow request while limiting the number of
+// log lines.
 #include "service/log_filters.hpp"
 
 #include <gtest/gtest.h>

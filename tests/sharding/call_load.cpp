@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 constexpr std::size_t calls_in_flight_per_key = 4;
 
 struct numbered_call {
-  std::string name; ///< Key, caller and number.
+  std::string name; ///< Formatted as "KEY CALLER NUMBER".
   std::future<quorate::result<std::string>> reply;
 };
 

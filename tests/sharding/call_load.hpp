@@ -17,7 +17,7 @@
 
 /// Keeps several calls in flight for each of several keys.
 ///
-/// Thread safety: `handle` may be called from any thread.
+/// Thread safety: `handle_call` may be called from any thread.
 class call_load {
 public:
   /// `caller` must be unique for each process.
@@ -28,7 +28,7 @@ public:
   /// Replies immediately or after a delay, depending on the call's number.
   void handle_call(quorate::incoming_call call) const;
 
-  /// Starts the load. `set` must stay alive until it is drained.
+  /// Starts generating calls. The shard set must stay alive until it is drained.
   void start(const quorate::shards& all);
   /// Stops the load, and waits for all calls to complete.
   void stop();

@@ -15,7 +15,8 @@ namespace {
 
 class shard_set_fault_test : public ::testing::Test {
 protected:
-  /// Processes join in the order of the calls.
+  /// Starts a process and lets it join, so that processes join in the order in which they are
+  /// added.
   process& add_process(const std::string& name, std::uint32_t weight = 1) {
     auto& added = world_.start(name, weight);
     world_.run_for(1'000);

@@ -173,7 +173,7 @@ TEST_F(outbound_calls_test, distinguishes_sent_and_unsent_calls_on_timeout) {
   EXPECT_EQ(outcomes_.at(waiting_one), errc::deadline_exceeded);
 }
 
-/// After a process pause, the owner's update arrives before the next tick.
+/// Simulates a paused process, which learns the shard's owner before a tick can expire the call.
 TEST_F(outbound_calls_test, does_not_send_an_expired_call) {
   const auto call = start_call(50);
   const auto patient = start_call(500);

@@ -52,7 +52,7 @@ TEST_F(simulated_processes, take_over_released_shards_within_milliseconds) {
   EXPECT_TRUE(world_.run_until([this] { return world_.process_named("p2").is_drained(); }, 100));
 }
 
-/// One of the three is the coordinator.
+/// Drains each of the three processes in a separate run, so that one run drains the coordinator.
 TEST(three_processes, hand_off_quickly_even_from_the_coordinator) {
   for (const auto* name : {"p1", "p2", "p3"}) {
     world sim{1, {}};

@@ -285,7 +285,7 @@ std::optional<std::uint64_t> world::run_until(const std::function<bool()>& condi
   const auto until_us = now_us_ + timeout_ms * 1'000;
   auto next_check_us = now_us_;
   while (!condition()) {
-    // The leader's next lease check.
+    // The simulated leader checks for expired leases every 10 ms.
     next_check_us = std::max(next_check_us, now_us_ / 10'000 * 10'000 + 10'000);
     const auto next = scheduled_actions_.begin();
     const bool has_event = next != scheduled_actions_.end() && next->first < next_check_us;

@@ -21,10 +21,10 @@
 
 namespace quorate::sharding {
 
-/// How callbacks behave.
+/// The delays and faults injected into simulated shard callbacks.
 struct callback_faults {
   std::uint64_t callback_duration_ms_max = 5;
-  std::uint64_t hang_percent = 0; ///< Callbacks that exceed their timeout.
+  std::uint64_t hang_percent = 0; ///< Percentage of callbacks that exceed their timeout.
   std::uint64_t fail_percent = 0;
 };
 
@@ -54,7 +54,7 @@ public:
   void freeze(std::uint64_t for_ms);
   /// Partitions the process from the store for the given time.
   void partition(std::uint64_t for_ms);
-  /// Whether all of its callbacks throw.
+  /// Sets whether all shard callbacks of this process fail.
   void set_callbacks_fail(bool is_broken) noexcept {
     callbacks_fail_ = is_broken;
   }
@@ -63,7 +63,7 @@ public:
     event(participant_);
     run_effects();
   }
-  /// Fails all of its watches, as a restore does.
+  /// Fails all watches of this process with `compacted`, as happens after a restore from a backup.
   void fail_watches_as_compacted();
 
   const std::string& name() const noexcept {
@@ -133,7 +133,7 @@ public:
   /// Dumps all keys and values, for failure messages.
   std::string dump_store() const;
 
-  /// Changes the store as an operator does.
+  /// Writes directly to the store, as an operator's command would.
   void write(kv::txn_step step);
 
   void run_for(std::uint64_t ms);
@@ -185,7 +185,7 @@ private:
   std::vector<std::unique_ptr<process>> dead_processes_;
   std::multimap<std::uint64_t, std::function<void()>> scheduled_actions_;
   std::map<kv::watcher_id, process*> watchers_;
-  /// Keeps each watcher's events in order.
+  /// The delivery time of each watcher's latest event. Later events are never scheduled before it.
   std::map<kv::watcher_id, std::uint64_t> last_delivery_us_;
   std::map<std::uint32_t, revision> newest_tokens_by_shard_;
   std::uint64_t now_us_ = 1'000'000;

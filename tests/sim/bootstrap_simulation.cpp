@@ -16,8 +16,8 @@ namespace quorate::sim {
 
 namespace {
 
-/// The extra fault of a run, in addition to crashes and partitions. These are never combined: a
-/// mistaken operator together with lost disks does lose data.
+/// The kind of fault that a run injects in addition to crashes and partitions. A run uses only one
+/// kind, because a wrongly forced bootstrap combined with lost disks is expected to lose data.
 enum class bootstrap_fault : std::uint8_t {
   lost_disks,
   changed_node_lists,
@@ -175,7 +175,8 @@ private:
     return has_log(p.disk.durable_state());
   }
 
-  /// Includes lost disks, whose acknowledgements counted at the time.
+  /// Returns whether the member has ever stored a log. Includes disks that were lost later, because
+  /// their acknowledgements counted toward the majority.
   bool has_ever_stored_log(const raft::replica& member) const {
     for (std::size_t i = 0; i < world_.size(); ++i)
       for (const auto* disk : {&world_.at(i).disk.durable_state(), &world_.at(i).lost_disk})

@@ -1,8 +1,9 @@
 // Simulates a multi-node bootstrap with faults from the start: crashes, partitions, lost disks,
 // differing node lists, and forced bootstraps.
 //
-// A leader serves clients, so these invariants are checked when a cluster first has a leader:
-// - no cluster serves clients while a disk holds the log of another cluster that did;
+// A cluster serves clients once it has a leader, so these invariants are checked at that moment:
+// - no cluster serves clients while a disk holds the log of another cluster that has served
+//   clients;
 // - no node serves clients before a majority of the members has the first entry.
 #pragma once
 

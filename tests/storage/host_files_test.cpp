@@ -73,7 +73,8 @@ TEST_F(on_disk, the_directory_lock_applies_under_every_path) {
   sync();
 }
 
-/// Tries a classic POSIX lock from a child process, as any release might.
+/// Returns true if a child process can take a classic POSIX lock on the file, as another quorate
+/// release might try to.
 bool another_process_can_lock(const std::string& file) {
   const auto child = ::fork();
   if (child == 0) {
@@ -90,7 +91,8 @@ bool another_process_can_lock(const std::string& file) {
 TEST_F(on_disk, a_lock_survives_closing_another_descriptor_of_its_file) {
   open();
   EXPECT_FALSE(another_process_can_lock(path("lock")));
-  EXPECT_EQ(bytes_of(path("lock")), ""); // Opened, read and closed.
+  // Reading the file opens and closes a second descriptor for it.
+  EXPECT_EQ(bytes_of(path("lock")), "");
   EXPECT_EQ(bytes_of(path("table/LOCK")), "");
   EXPECT_FALSE(another_process_can_lock(path("lock")));
   EXPECT_FALSE(another_process_can_lock(path("table/LOCK")));
@@ -196,7 +198,7 @@ private:
   };
 };
 
-// Otherwise a power failure could lose a directory entry, and all acknowledged data under it.
+// Without these syncs, a power failure could lose a new directory and all acknowledged data in it.
 TEST_F(on_disk, new_directories_are_synced_on_open) {
   const auto recorder = std::make_shared<sync_recording_file_system>(directory);
   rocksdb_engine::settings options;

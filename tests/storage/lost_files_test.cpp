@@ -70,7 +70,7 @@ TEST_F(storage_with_snapshot, a_missing_snapshot_file_is_reported_as_data_loss) 
 
 TEST_F(storage_with_snapshot, a_table_of_a_newer_rocksdb_is_not_reported_as_corrupt) {
   expect_intact(); // Opening flushes the WAL to an SST file.
-  // A footer ends with the format version in four bytes, and a magic number in eight.
+  // An SST file ends with a 4-byte format version, followed by an 8-byte magic number.
   const auto replace_version = [this](char expected, char replacement) {
     int tables = 0;
     for (const auto& file : fs::directory_iterator{path("table")}) {

@@ -1,4 +1,5 @@
-// Bytes of handshakes and records that were changed, cut, replayed or left out.
+// Tests TLS sessions with handshakes and records that are corrupted, truncated, replayed or
+// dropped.
 #include "tests/tls/connected.hpp"
 
 #include <gtest/gtest.h>
@@ -49,8 +50,8 @@ TEST(handshakes, with_any_byte_changed_establish_nothing) {
     auto initiator = dialer();
     initiator.start();
     auto hello = initiator.take_output();
-    // Corrupt either the client hello, which perhaps only the dialer detects, or the reply, which
-    // both sides detect.
+    // Corrupt either the ClientHello or the server's reply. In both cases, neither side may
+    // complete the handshake.
     const bool early = rng.chance(50);
     auto& first = hello;
     if (early)

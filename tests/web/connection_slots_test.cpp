@@ -17,7 +17,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// `/stream` streams, `/lock` waits indefinitely, and all other paths respond immediately.
+/// A test server limited to 16 connections. `/stream` starts a streaming response, `/lock` waits
+/// indefinitely, and all other paths respond immediately.
 class server_with_connection_limit : public ::testing::Test {
 protected:
   server_with_connection_limit() : server_(start_test_server(options())) {
@@ -73,7 +74,8 @@ TEST_F(server_with_connection_limit, reserves_slots_for_short_requests_despite_s
   EXPECT_TRUE(wait_until([&] { return disconnects_ == 6; }));
   {
     const std::lock_guard guard{mutex_};
-    open_exchanges_.erase(open_exchanges_.begin()); // As a handler does after a disconnect.
+    // Release the exchange, as a real handler does after a disconnect.
+    open_exchanges_.erase(open_exchanges_.begin());
   }
   EXPECT_TRUE(wait_until([&] { return start_long_request("/stream") == "HTTP/1.1 200"; }));
 }

@@ -18,7 +18,7 @@ void expect_server_responds(const server& x) {
   EXPECT_TRUE(reply && reply->status == 200);
 }
 
-/// Larger than a connection's socket buffers.
+/// A response size that exceeds a connection's socket buffers.
 constexpr std::size_t large_response_bytes = 16U << 20;
 
 server_options large_response_options() {
@@ -130,7 +130,9 @@ TEST(slow_web_readers, get_one_pipelined_response_at_a_time) {
     non_reader.send("GET /large HTTP/1.1\r\n\r\n");
   expect_server_responds(server);
   std::this_thread::sleep_for(milliseconds{50});
-  EXPECT_EQ(request_count, 2); // One request came from `expect_served`.
+  // The server handled only the first pipelined request, plus the request from
+  // `expect_server_responds`.
+  EXPECT_EQ(request_count, 2);
 }
 
 TEST(slow_web_readers, apply_backpressure_to_streams) {

@@ -225,7 +225,7 @@ TEST(web_server, calls_nothing_once_it_has_stopped) {
   pending->on_disconnect([&] { ++gone; });
   server.stop();
   server.stop();
-  EXPECT_EQ(gone, 1); // Called during `stop`.
+  EXPECT_EQ(gone, 1); // The disconnect callback ran once, during `stop`.
   pending->on_disconnect([&] { ++gone; });
   pending->begin_stream({});
   pending->send_chunk("more", [&](bool) { ++gone; });

@@ -15,7 +15,8 @@ namespace {
 TEST(an_oversized_entry, of_an_earlier_release_reaches_a_node_that_announces_room_for_it) {
   for (const auto role : {peer_role::node, peer_role::client}) {
     auto receiver = node_named("n2");
-    // Earlier releases announce the limits that clients announce now.
+    // The client role's limits simulate a node of an earlier release, which announces the same
+    // limits.
     receiver.limits = local_link_limits(role);
     connection ends{node_named("n1"), receiver};
     ends.settle();

@@ -43,7 +43,8 @@ std::string encoded_late_fields_of(const extended_call& x) {
   return out;
 }
 
-/// Decodes a tail, and returns `whole` and `note` as text, or the error.
+/// Decodes the late fields of an `extended_message`, and returns their values as text, or the
+/// error.
 std::string decode_late_fields_as_text(std::string_view tail) {
   auto decoded = make_extended_call(true, {});
   base::decoder f{tail};

@@ -10,8 +10,8 @@ namespace quorate::api {
 
 namespace {
 
-/// A call's id starts with its set's number. The other bits last for eight years at a million calls
-/// per second.
+/// Number of low bits of a call id that hold the sequence number; the high bits identify the shard
+/// set. 48 bits last for eight years at a million calls per second.
 constexpr unsigned call_sequence_bits = 48;
 constexpr std::uint64_t shard_set_number_limit = std::uint64_t{1} << (64 - call_sequence_bits);
 

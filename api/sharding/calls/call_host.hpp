@@ -26,14 +26,14 @@ namespace quorate::api {
 /// Outcome counters and a latency histogram for a process's shard calls.
 class shard_call_metrics {
 public:
-  /// Upper bounds in microseconds; the last one has no bound.
+  /// Upper bounds of the latency buckets, in microseconds. The last bucket is unbounded.
   static constexpr std::array<std::uint64_t, 7> bucket_bounds_us{
     100, 1'000, 10'000, 100'000, 1'000'000, 10'000'000, UINT64_MAX};
 
   void add(errc outcome, std::chrono::microseconds took);
 
   std::map<errc, std::uint64_t> counts_by_outcome() const;
-  /// Returns the cumulative count for each bucket of `bounds_us`.
+  /// Returns the cumulative call count for each bucket of `bucket_bounds_us`.
   std::array<std::uint64_t, bucket_bounds_us.size()> latency_buckets() const;
   std::uint64_t total_latency_us() const noexcept {
     return total_latency_us_;
@@ -43,7 +43,7 @@ private:
   std::atomic<std::uint64_t> success_count_{0};
   std::array<std::atomic<std::uint64_t>, bucket_bounds_us.size()> buckets_{};
   std::atomic<std::uint64_t> total_latency_us_{0};
-  mutable std::mutex mutex_; ///< Guards `failed_`.
+  mutable std::mutex mutex_; ///< Guards `failure_counts_`.
   std::map<errc, std::uint64_t> failure_counts_;
 };
 
@@ -56,7 +56,7 @@ public:
     std::string address; ///< The address for incoming calls. Empty if none are accepted.
     std::shared_ptr<network::call_transport> transport;
     std::weak_ptr<platform::task_thread> timer; ///< Owned by `api::system`.
-    std::shared_ptr<call_permits> authorizer;   ///< Null: all callers are in this process.
+    std::shared_ptr<call_permits> authorizer;   ///< Null if callers need no authorization.
   };
 
   explicit call_host(settings config) noexcept : settings_(std::move(config)) {
@@ -85,7 +85,8 @@ public:
 
   std::shared_ptr<shard_set_calls> add_shard_set(shard_set_calls::settings config,
                                                  std::shared_ptr<callback_queue> callbacks);
-  /// Routes incoming calls for the set's name to `set`. Called once its join is accepted.
+  /// Routes incoming calls that name this shard set to `set`. Called once the process has joined
+  /// the set.
   void route_incoming_calls_to(const std::shared_ptr<shard_set_calls>& set);
   void remove_shard_set(const shard_set_calls& set);
   /// Fails all outgoing calls and refuses later ones. Called when the process's actors stop.
@@ -94,7 +95,7 @@ public:
     return is_closed_;
   }
   std::vector<std::shared_ptr<shard_set_calls>> joined_sets() const;
-  /// Calls `shard_set_calls::update` for each set.
+  /// Calls `shard_set_calls::update_state_machine` for each set.
   template <class Event>
   void update_all_sets(const Event& event) const {
     for (const auto& each : joined_sets())
@@ -106,7 +107,8 @@ public:
   struct caller {
     std::string name;
     std::shared_ptr<network::call_connection> connection; ///< Null after a disconnect.
-    bool is_client = false;                               ///< Its permissions are checked.
+    /// True if the caller is a client and not a node, so its calls must be authorized.
+    bool is_client = false;
   };
   caller find_caller(calls::caller_id id) const;
 
@@ -129,8 +131,8 @@ private:
   const settings settings_;
   shard_call_metrics call_metrics_;
   std::atomic<bool> is_closed_{false};
-  mutable std::mutex mutex_; ///< Guards what follows.
-  /// Keyed by the high bits of the set's call ids.
+  mutable std::mutex mutex_; ///< Guards the members below.
+  /// The joined shard sets by set number, which forms the high bits of each call id.
   std::map<std::uint64_t, std::weak_ptr<shard_set_calls>> shard_sets_by_number_;
   std::map<std::string, std::weak_ptr<shard_set_calls>> shard_sets_by_name_;
   std::map<calls::caller_id, caller> callers_;

@@ -8,7 +8,8 @@ namespace quorate::api {
 
 namespace {
 
-/// Limits a caller's requests that await authorization, which takes one round trip to the leader.
+/// Maximum total size of a caller's requests that may be queued for authorization, which takes one
+/// round trip to the leader.
 constexpr std::size_t queued_request_bytes_max = std::size_t{64} << 20;
 
 } // namespace
@@ -40,8 +41,8 @@ void call_permits::authorize(calls::caller_id caller, const std::string& user, r
            }});
 }
 
-/// Delivers the waiting requests. New requests keep queueing until none are left, to preserve
-/// order.
+/// Passes the queued requests to `done`. The permit becomes active only once the queue is empty, so
+/// that new requests can't overtake queued ones.
 void call_permits::on_watch_opened(const permit_key& key, result<watch> begun,
                                    const decision_callback& done) {
   const auto verdict = begun ? result<void>{} : begun.error();
@@ -70,14 +71,14 @@ void call_permits::revoke_on_watch_event(const permit_key& key, watch& revocatio
     const auto self = weak.lock();
     if (self == nullptr)
       return;
-    decltype(permits_)::node_type ended; // Destroyed without the lock.
+    decltype(permits_)::node_type ended; // Destroyed after the lock is released.
     const std::lock_guard guard{self->mutex_};
     ended = self->permits_.extract(key);
   });
 }
 
 void call_permits::remove_caller(calls::caller_id caller) {
-  decltype(permits_) ended; // Destroyed without the lock.
+  decltype(permits_) ended; // Destroyed after the lock is released.
   const std::lock_guard guard{mutex_};
   for (auto next = permits_.lower_bound({caller, {}});
        next != permits_.end() && next->first.first == caller;)

@@ -18,15 +18,16 @@
 
 namespace quorate::api {
 
-/// Thread safety: all methods may be called from any thread, but only one thread may call `check`
-/// for a given caller.
+/// Thread safety: all methods may be called from any thread, but only one thread may call
+/// `authorize` for a given caller.
 class call_permits : public std::enable_shared_from_this<call_permits> {
 public:
   using request_batch = std::vector<wire::call<calls::request>>;
   /// Receives the requests in order, with the authorization result.
   using decision_callback = std::function<void(request_batch, const result<void>&)>;
 
-  /// Without TLS, a caller's name proves nothing: the caller has no user.
+  /// If `has_tls` is false, callers' names can't be verified, so all callers are treated as
+  /// anonymous.
   call_permits(client store, bool has_tls) : store_(std::move(store)), has_tls_(has_tls) {
     // nop
   }

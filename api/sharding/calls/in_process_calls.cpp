@@ -15,7 +15,8 @@ public:
     // nop
   }
 
-  /// Refuses the request if the receiver stops before delivery, because the request has not run.
+  /// If the receiver stops before delivery, the sender gets a refusal, which tells it that the
+  /// request never ran.
   bool send(const wire::call<calls::request>& request) override {
     if (receiver_.listener.expired())
       return false;

@@ -34,7 +34,7 @@ public:
   }
 
 private:
-  mutable std::mutex mutex_; ///< Guards what follows.
+  mutable std::mutex mutex_; ///< Guards the members below.
   std::map<std::string, callee> callees_;
   std::uint64_t last_caller_id_ = 0;
 };
@@ -56,7 +56,7 @@ public:
 private:
   const std::string process_;
   const std::shared_ptr<in_process_callee_registry> callees_;
-  mutable std::mutex mutex_; ///< Guards `open_`.
+  mutable std::mutex mutex_; ///< Guards `open_connections_`.
   std::map<std::string, std::shared_ptr<network::call_connection>> open_connections_;
 };
 

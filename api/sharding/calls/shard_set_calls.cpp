@@ -24,7 +24,8 @@ void deliver_reply(shard_set_calls::reply_callback& done, result<shared_bytes> a
   if (!done)
     return;
   invoke_user_callback(callback_kind::must_not_block, [&] {
-    const auto once = std::exchange(done, nullptr); // Its captures are destroyed in this scope.
+    // Move the callback out, so that its captures are destroyed inside the callback scope.
+    const auto once = std::exchange(done, nullptr);
     once(answer ? result<std::string>{std::string{answer->view()}} : answer.error());
   });
 }
@@ -213,7 +214,8 @@ void shard_set_calls::activate_shard(shard owned) {
   });
 }
 
-/// The shard's handlers may wait for calls to any set of the process.
+/// Shortens the deadlines of this shard's outgoing calls in all shard sets, because its handlers
+/// may be waiting for a call to any of them.
 void shard_set_calls::drain_shard(std::uint32_t number, stop_reason reason,
                                   std::function<void(bool)> then) {
   const calls::calling_shard from{options().shard_set_name, number};
@@ -234,8 +236,8 @@ void shard_set_calls::drain_shard(std::uint32_t number, stop_reason reason,
   });
 }
 
-/// A thread that takes a call while more calls are ready requests one more thread. So short calls
-/// share a thread, and a long call delays no other key.
+/// Runs `on_call` for ready calls until none are left. Taking a call while others are ready wakes
+/// one more thread, so short calls share a thread and a slow call doesn't delay other keys.
 void shard_set_calls::run_handlers() {
   for (calls::started_call_id previous{};;) {
     std::optional<calls::started_call> next;
@@ -288,7 +290,7 @@ void shard_set_calls::unblock_key(calls::started_call_id id) {
 calls::entity_input shard_set_calls::take_entity_input() {
   calls::entity_input out;
   update_state_machine([&](auto& state, std::uint64_t now) {
-    is_wakeup_pending_ = true; // Until `apply`.
+    is_wakeup_pending_ = true; // Suppresses wakeups until `apply_entity_output`.
     out = state.inbound().take_entity_input(now);
   });
   return out;

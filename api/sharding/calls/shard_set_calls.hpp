@@ -28,8 +28,8 @@ namespace quorate::api {
 
 class call_host;
 
-/// Attributes the calls that this thread starts to the shard whose call it is handling, so that
-/// their deadlines can be shortened when that shard moves.
+/// While this scope exists, outgoing calls from this thread are tagged with the given shard as
+/// their origin. If that shard is handed off, the deadlines of those calls are shortened.
 class call_origin_scope {
 public:
   explicit call_origin_scope(const calls::calling_shard& now) noexcept;
@@ -41,7 +41,7 @@ private:
   const calls::calling_shard* const previous_origin_;
 };
 
-/// Returns a shard as the public API shows it.
+/// Builds the public `shard` struct for a shard that this process owns.
 shard make_shard(const std::string& set_name, std::uint32_t number, revision token);
 
 /// Thread safety: all methods may be called from any thread.
@@ -53,8 +53,9 @@ public:
     calls::inbound_options inbound;
     std::uint64_t lease_ttl_ms = 0;
     std::size_t handler_threads_max = 1;
-    std::function<void(incoming_call)> on_call; ///< Null: the set has entities, or handles no
-                                                ///< calls.
+    /// The user's handler for incoming calls. Null if entities handle the calls, or if this process
+    /// accepts none.
+    std::function<void(incoming_call)> on_call;
     std::function<void(calls::reachability_change)> on_reachability_change;
   };
 
@@ -78,26 +79,26 @@ public:
 
   /// Starts accepting calls for a shard, after its `on_begin` has returned.
   void activate_shard(shard owned);
-  /// Calls `then` once the shard has no running calls or entities. Its argument is true if all
-  /// stopped gracefully.
+  /// Stops a shard, and calls `then` once it has no running calls or entities. `then` receives true
+  /// if all of them stopped gracefully.
   void drain_shard(std::uint32_t number, stop_reason reason, std::function<void(bool)> then);
 
   // -- entities -------------------------------------------------------------------------------------
 
-  /// Sets the function that signals new entity input, at most once per `apply`. Must be called
-  /// before the set is joined.
+  /// Sets the function that wakes the entity host when there is new input. After a wakeup, it isn't
+  /// called again until `apply_entity_output`. Must be set before joining the shard set.
   void set_entity_wakeup(std::function<void()> wake) {
     wake_entities_ = std::move(wake);
   }
   calls::entity_input take_entity_input();
   void apply_entity_output(calls::entity_output output, const sharding::entity_table& table);
 
-  /// One-way messages that are neither handled nor reported yet.
+  /// Returns the counter of sent one-way messages that are not yet handled or reported as lost.
   wait_group& pending_one_way_messages() noexcept {
     return pending_one_way_messages_;
   }
-  /// Gives the last one-way messages, such as those of exit handlers, time to reach the next
-  /// owners.
+  /// Waits briefly until pending one-way messages, such as those sent by stopping entities, have
+  /// reached the shards' new owners.
   void await_one_way_messages();
   /// Counts a lost one-way message, and returns the new total.
   std::uint64_t count_lost_message() noexcept {
@@ -114,7 +115,7 @@ public:
   void set_counter_source(std::function<void(std::vector<counter>&)> source) {
     counter_source_ = std::move(source);
   }
-  /// Fails the outbound calls, also future calls, with `shutting_down`.
+  /// Fails all pending and future outbound calls with `shutting_down`.
   void close_outbound();
   /// Fails the outbound calls, redirects the queued inbound calls, and waits for running handlers.
   void close();
@@ -124,13 +125,13 @@ private:
     reply_callback done;
     std::chrono::steady_clock::time_point started_at;
   };
-  /// The effects that are performed without the lock.
+  /// Effects that are collected under the lock and performed after it is released.
   struct deferred_effects {
     std::vector<std::shared_ptr<network::call_connection>> connections_to_flush;
     std::vector<std::pair<pending_call, result<shared_bytes>>> completed_calls;
     std::vector<std::function<void()>> notifications;
     bool should_wake_handler = false;
-    bool should_delay_flush = false; ///< More messages are about to be written.
+    bool should_delay_flush = false; ///< True if more messages are likely to follow soon.
   };
 
   void perform_effects_and_unlock(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms);
@@ -152,13 +153,14 @@ private:
   wait_group pending_one_way_messages_;
   std::atomic<std::uint64_t> lost_message_count_{0};
 
-  std::mutex mutex_; ///< Guards what follows.
+  std::mutex mutex_; ///< Guards the members below.
   calls::shard_calls state_machine_;
   std::unordered_map<std::uint64_t, pending_call> pending_calls_; ///< By call id.
   std::map<std::uint32_t, shard> shards_;
   std::map<std::uint32_t, std::function<void(bool)>> drain_callbacks_;
   std::size_t handler_thread_count_ = 0;
-  bool is_wakeup_pending_ = false; ///< A thread, or the entities' host, is about to take calls.
+  /// True if a handler thread or the entity host has been woken and is about to take calls.
+  bool is_wakeup_pending_ = false;
   bool entities_await_replies_ = false;
   sharding::entity_counts entity_counts_;
   bool is_closed_ = false;

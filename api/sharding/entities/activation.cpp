@@ -13,7 +13,8 @@ namespace quorate::api {
 
 namespace {
 
-/// Null for a blocking actor or a proxy, whose mailbox can't be observed.
+/// Casts to `scheduled_actor`. Returns null for a blocking actor or a proxy, whose mailbox can't be
+/// observed.
 caf::scheduled_actor* as_scheduled_actor(const caf::strong_actor_ptr& actor) {
   return actor != nullptr ? dynamic_cast<caf::scheduled_actor*>(actor->get()) : nullptr;
 }
@@ -24,11 +25,13 @@ bool is_terminating(const caf::weak_actor_ptr& actor) {
   return scheduled != nullptr && actors::has_closed_mailbox(*scheduled);
 }
 
-/// While this thread enqueues a message: set if the mailbox rejects the message.
+/// While this thread delivers a message, points to a flag that is set if the mailbox rejects the
+/// message. Null otherwise.
 thread_local bool* mailbox_rejected_flag = nullptr;
 
-/// The sender of one message. One-way messages are requests too, so that a failure is reported. The
-/// reply doesn't go through the host, which may have to wait for a worker.
+/// Acts as the sender of one message to an entity, and completes the shard call with the response.
+/// One-way messages are also sent as requests, so that failures are noticed. Responses bypass the
+/// host actor, which might have to wait for a scheduler thread.
 class reply_actor final : public actors::light_actor {
 public:
   reply_actor(caf::actor_config& config, std::shared_ptr<const entity::context> context,
@@ -125,7 +128,8 @@ private:
   const calls::started_call_id call_;
 };
 
-/// Uses its destructor, because CAF 1.x calls `actor_exited` before it runs the actor's `on_exit`.
+/// Tells the host that an entity has terminated. Does so in the destructor, because CAF 1.x calls
+/// `actor_exited` before the actor's `on_exit` has run.
 class termination_notifier final : public caf::attachable {
 public:
   explicit termination_notifier(const entity::context& context)
@@ -181,7 +185,8 @@ void activation::deliver(calls::started_call_id call, std::string_view message,
                                    : *spawn_failure_;
   if (!decoded)
     return common.transport->complete_call(call, decoded.error());
-  // Outlives the scope of `is_rejected_by_mailbox`, because its destructor may run callbacks.
+  // Keep `sender` alive until `mailbox_rejected_flag` is reset, because its destructor may run
+  // callbacks.
   const auto sender = actors::make_light_actor<reply_actor>(*actor_->home_system, context_, actor_,
                                                             call, decoded->wants_reply);
   bool is_rejected = false;
@@ -197,7 +202,7 @@ void activation::probe_mailbox(calls::started_call_id call, actors::execution_co
   const auto& transport = context_->shard_state->transport;
   if (as_scheduled_actor(actor_) == nullptr)
     return transport->unblock_key(call);
-  // An actor counts its requests from one, and never reaches the highest id.
+  // Use the highest request id, which matches no real request because actors count up from one.
   const auto id = caf::make_message_id(caf::message_id::request_id_mask).response_id();
   auto sender = actors::make_light_actor<mailbox_probe_actor>(*actor_->home_system, transport,
                                                               actor_, call);
@@ -205,7 +210,8 @@ void activation::probe_mailbox(calls::started_call_id call, actors::execution_co
                   caf::make_message(true), worker);
 }
 
-/// CAF's own `send_exit` would overtake the delivered messages.
+/// Sends the exit message as an ordinary message, because `send_exit` would overtake the messages
+/// already in the mailbox.
 void activation::stop(stop_reason reason) {
   context_->reason = reason;
   if (const auto handle = caf::actor_cast<caf::actor>(actor_))

@@ -14,14 +14,14 @@
 
 namespace quorate::api {
 
-/// The error of a call whose actor has terminated, or has dropped the request.
+/// Returns the error for a call whose entity terminated or dropped the request without replying.
 error no_entity_reply_error();
 
 /// Thread safety: none; owned by `entity_host_actor`.
 class activation {
 public:
-  /// Spawns the actor. If that fails, each delivery fails with the cause. In both cases the host
-  /// eventually receives `entity_terminated`.
+  /// Spawns the entity's actor. If spawning fails, every later `deliver` fails with that error.
+  /// Either way, the host eventually receives `entity_terminated`.
   activation(const entities::spawn_function& spawn, std::string key,
              std::shared_ptr<entity::context> context);
   activation(const activation&) = delete;
@@ -44,7 +44,8 @@ private:
   const std::shared_ptr<entity::context> context_;
   caf::strong_actor_ptr actor_;
   std::unique_ptr<error> spawn_failure_;
-  /// An empty thread id means the mailbox was already closed.
+  /// Messages that a closed mailbox returned. An entry has an empty thread id if the mailbox was
+  /// already closed at delivery.
   std::vector<message_bounced> bounced_messages_;
 };
 

@@ -27,7 +27,7 @@ struct shard_context {
   caf::actor_addr host_actor;
 };
 
-/// Does nothing if the host has terminated.
+/// Sends a message to the `entity_host_actor`, unless that actor has terminated.
 template <class Message>
 void notify_host(const caf::actor_addr& host, Message message) {
   if (const auto alive = caf::actor_cast<caf::actor>(host))

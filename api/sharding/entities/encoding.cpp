@@ -20,7 +20,8 @@ entity_messages::entity_messages() : state_(std::make_shared<state>()) {
   add<std::int8_t>("int8").add<std::int16_t>("int16").add<std::int32_t>("int32");
   add<std::int64_t>("int64").add<std::uint8_t>("uint8").add<std::uint16_t>("uint16");
   add<std::uint32_t>("uint32").add<std::uint64_t>("uint64");
-  // CAF versions number these codes differently, so the name identifies the numbering.
+  // The numeric values of `caf::sec` differ between CAF versions. Including one value in the name
+  // keeps processes with different versions from misreading each other's codes.
   add_errors<caf::sec>("caf::sec/" + std::to_string(static_cast<int>(caf::sec::runtime_error)));
 }
 
@@ -69,7 +70,8 @@ caf::error to_caf_error(const error& failure) {
 
 namespace {
 
-/// Returns the error's text, or nullopt if its context is anything but empty or a single string.
+/// Returns the string in the error's context, "" if the context is empty, and nullopt for any other
+/// context.
 std::optional<std::string> error_text_of(const caf::error& x) {
   const auto& context = x.context();
   if (context.size() == 0)
@@ -102,7 +104,7 @@ using fields::reader;
 using fields::writer;
 
 constexpr std::uint64_t format_version = 1;
-/// The most values per message, more than any realistic handler has parameters.
+/// Maximum number of values in one message. No realistic handler has more parameters.
 constexpr std::uint64_t values_per_message_max = 32;
 
 enum class reply_kind : std::uint64_t { message = 0, error = 1 };

@@ -24,7 +24,7 @@ public:
   std::map<std::pair<std::string, std::uint32_t>, message> types_by_name;
   std::map<caf_type, std::pair<std::string, std::uint32_t>> names_by_type;
   std::map<std::string, errors> errors_by_name;
-  std::map<std::uint64_t, std::string> error_names; ///< By category.
+  std::map<std::uint64_t, std::string> error_names; ///< Keyed by CAF error category.
   std::string registration_error;                   ///< Describes an invalid `add`, if any.
 };
 
@@ -37,7 +37,7 @@ struct entity_envelope {
   caf::message content;
 };
 
-/// Encodes a message. Errors: `invalid_argument` for a type missing from `known`,
+/// Encodes a message. Errors: `invalid_argument` for a type missing from `types`,
 /// `value_too_large`.
 result<std::string> encode_message(const entity_messages::state& types, const mail_content& content,
                                    bool wants_reply);

@@ -86,7 +86,7 @@ void entities::state::close() {
   if (actors::process_exit::is_forked_child())
     return;
   shard_set_->close();
-  // Within a callback, the awaited work may need this thread.
+  // Don't wait inside a callback, because the shutdown may need this thread.
   const bool may_wait = !api::within_callback() && !actors::process_exit::is_exiting();
   const std::chrono::milliseconds timeout{may_wait ? transport()->options().callback_timeout_ms
                                                    : 0};
@@ -122,7 +122,8 @@ void entities::state::send(const std::string& key, caf::mailbox_element& envelop
   auto bytes = api::encode_message(*message_types_, envelope.content(), is_request);
   if (!bytes)
     return done(bytes.error());
-  // A hand-off shortens the timeouts of an entity's requests, except those of its exit handler.
+  // Tag an entity's request with its shard, so that a hand-off can shorten the request's timeout.
+  // An entity that is already stopping keeps the full timeout.
   const auto sender = is_request ? api::entity_context_of(envelope.sender) : nullptr;
   std::optional<api::call_origin_scope> scope;
   if (sender != nullptr && sender->reason == stop_reason::none)
@@ -142,7 +143,8 @@ client::callback<std::string> entities::state::track_one_way_message(const std::
   };
 }
 
-/// Without `on_lost`, writes a line at the 1st, 2nd, 4th, 8th loss and so on.
+/// Reports a lost one-way message to `on_lost`. Without that callback, logs to standard error
+/// whenever the number of losses reaches a power of two.
 void entities::state::report_lost_message(const std::string& key, const error& reason) {
   const auto total = transport()->count_lost_message();
   bool is_reported = false;

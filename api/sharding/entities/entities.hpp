@@ -15,9 +15,10 @@
 
 namespace quorate {
 
-/// Sends messages to entities, wherever they run. All handles of the set share it.
+/// Sends messages to entities in any process. Shared by all entity handles of one `entities`
+/// object.
 ///
-/// Thread safety: all methods may be called from any thread, except `start_host` and `close`.
+/// Thread safety: all methods may be called from any thread, except `start_host_actor` and `close`.
 class entities::state : public std::enable_shared_from_this<entities::state> {
 public:
   /// `callbacks` provides the threads for `on_lost`.
@@ -54,7 +55,7 @@ private:
   const std::shared_ptr<api::callback_queue> callback_queue_;
   const std::shared_ptr<shards::state> shard_set_;
   const quorate::shards public_shards_;
-  caf::actor host_actor_; ///< Null: the process only sends messages.
+  caf::actor host_actor_; ///< Null if this process hosts no entities and only sends messages.
 };
 
 } // namespace quorate

@@ -56,8 +56,9 @@ caf::behavior entity_host_actor::make_behavior() {
   };
 }
 
-/// The step queues behind the events that preceded its input. So an entity that calls `passivate`
-/// and then replies never receives the next message.
+/// Takes the input now, but processes it after the messages already in this actor's mailbox. If an
+/// entity calls `passivate` and then replies, the passivation is thus handled before its next
+/// message.
 void entity_host_actor::schedule_step() {
   if (pending_input_)
     return;

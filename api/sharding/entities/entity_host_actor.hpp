@@ -13,7 +13,8 @@
 
 namespace quorate::api {
 
-/// After `actors::dismissed`, passivates the remaining entities and terminates.
+/// Spawns, messages and stops the entities of one shard set. On `actors::dismissed`, passivates the
+/// remaining entities and terminates.
 class entity_host_actor final : public actors::event_actor {
 public:
   entity_host_actor(caf::actor_config& config, sharding::entity_options options,

@@ -13,8 +13,9 @@ struct passivate_entity {
   sharding::activation_id id{};
 };
 
-/// CAF has returned a message from a closed mailbox. That was the entity's own mailbox only if the
-/// same thread then reports `entity_terminated`; otherwise the entity has delegated the message.
+/// Reports that a closed mailbox returned a message unhandled. If the same thread then reports
+/// `entity_terminated`, the mailbox was the entity's own. Otherwise the entity had delegated the
+/// message to another actor.
 struct message_bounced {
   sharding::activation_id id{};
   calls::started_call_id call{};

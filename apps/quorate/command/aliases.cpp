@@ -16,7 +16,8 @@ struct synonym {
   std::string_view canonical;
 };
 
-/// A synonym applies only where the alias isn't a subcommand, and the canonical name is.
+/// Alternative subcommand names. An alias applies within a command group only if the group has the
+/// canonical subcommand. A real subcommand with the alias's name takes precedence.
 constexpr synonym subcommand_synonyms[] = {
   {"list", "ls"},         {"set", "put"},          {"del", "erase"},
   {"delete", "erase"},    {"delete", "rm"},        {"delete", "remove"},
@@ -37,7 +38,8 @@ bool is_subcommand_or_group(const verb_table& table, const std::string& path) {
                             [&](const verb& x) { return x.path == path; }));
 }
 
-/// Returns the path that `typed` names within `group`, or an empty string.
+/// Returns the full name of the subcommand that the user's word `typed` selects within `group`, or
+/// an empty string if there is none.
 std::string resolve_subcommand_in_group(const verb_table& table, const std::string& group,
                                         const std::string& typed) {
   const auto prefix = group.empty() ? group : group + ' ';
@@ -52,7 +54,8 @@ std::string resolve_subcommand_in_group(const verb_table& table, const std::stri
   return {};
 }
 
-/// Returns how many arguments at the front are options that all client subcommands share.
+/// Returns the number of leading arguments that belong to common client options, such as `--address
+/// HOST`.
 std::size_t count_leading_options(const verb_table& table, const argument_list& arguments) {
   const auto client = std::find_if(table.begin(), table.end(),
                                    [](const verb& x) { return x.path == "status"; });
@@ -108,7 +111,7 @@ canonical_command resolve_aliases(const verb_table& table, argument_list argumen
     return {{"--version"}, {}};
   if (arguments.size() > 1 && arguments.front() == "help") {
     arguments.erase(arguments.begin());
-    // After `--`, the option would be an operand.
+    // Insert `--help` before any `--`, after which it would be parsed as an operand.
     arguments.emplace(std::find(arguments.begin(), arguments.end(), "--"), "--help");
   }
   const auto first = arguments.begin()
@@ -126,7 +129,8 @@ canonical_command resolve_aliases(const verb_table& table, argument_list argumen
   if (path.empty())
     return {{first, arguments.end()}, {}};
   auto canonical = split_subcommand_path(path);
-  if (verbs_of(table, path).empty()) // After a group, options would be taken for its subcommand.
+  // Omit the options after a bare group name, where they would be mistaken for a subcommand.
+  if (verbs_of(table, path).empty())
     canonical.insert(canonical.end(), arguments.begin(), first);
   canonical.insert(canonical.end(), rest, arguments.end());
   return {std::move(canonical), std::move(path)};

@@ -1,4 +1,5 @@
-// Accepts the spellings that users of etcdctl and kubectl type by habit. Pure.
+// Maps etcdctl-style and kubectl-style names to quorate's subcommands and options. The functions
+// have no side effects.
 #pragma once
 
 #include "service/arguments.hpp"
@@ -9,7 +10,8 @@
 
 namespace quorate::app {
 
-/// A command line whose subcommand has its standard name and comes first.
+/// A normalized command line: the subcommand comes first, and aliases are replaced by standard
+/// names.
 struct canonical_command {
   std::vector<std::string> arguments;
   std::string subcommand_path; ///< The subcommand or group that was recognized; empty if none was.

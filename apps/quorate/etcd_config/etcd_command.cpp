@@ -83,7 +83,8 @@ void print_options(const serve_options& options) {
     std::cerr << note.name << ": " << note.message << '\n';
 }
 
-/// The node creates only the data directory itself, but etcd also creates its parents.
+/// Creates the parents of the data directory, as etcd does. The node itself creates only the last
+/// path component.
 result<void> create_parent_directories(std::string data_dir) {
   data_dir.erase(data_dir.find_last_not_of('/') + 1);
   const auto parent = std::filesystem::path{data_dir}.parent_path();

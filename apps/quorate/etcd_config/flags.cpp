@@ -8,8 +8,8 @@ namespace {
 
 struct flag_group {
   flag_handling handling;
-  /// Space-separated flag names. `name?` marks a boolean, and `name=value` a value that is
-  /// accepted.
+  /// Space-separated flag names. `name?` marks a boolean flag. `name=value` gives the one value
+  /// that is tolerated for an otherwise unsupported flag.
   std::string_view names;
   std::string_view explanation;
 };

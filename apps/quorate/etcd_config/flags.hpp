@@ -13,14 +13,16 @@ enum class flag_handling : std::uint8_t {
   mapped_to_option,
   ignored,
   refused,
-  refused_with_https,       ///< Ignored without an https client URL, as in etcd.
-  refused_without_node_tls, ///< Refused, unless quorate's own TLS replaces it.
+  refused_with_https, ///< Refused if a client URL uses https. Otherwise ignored, as in etcd.
+  /// An etcd peer TLS flag. Refused unless quorate's own TLS is configured for the peer port.
+  refused_without_node_tls,
 };
 
 struct flag {
   flag_handling handling = flag_handling::mapped_to_option;
   bool is_boolean = false;
-  std::string_view tolerated_value; ///< A value that is ignored instead of refused.
+  /// If an unsupported flag has this value, the flag is ignored instead of refused.
+  std::string_view tolerated_value;
   std::string_view explanation;
 };
 

@@ -116,7 +116,7 @@ result<settings> read_settings(const std::vector<std::string>& arguments) {
     return file;
   file->warnings.insert(file->warnings.end(), direct.warnings.begin(), direct.warnings.end());
   for (const auto& [name, given] : direct.values) {
-    // Container images apply the password in addition to the file.
+    // Keep this setting, because etcd container images honor it even with a configuration file.
     if (name.rfind("root-password", 0) == 0)
       file->values[name] = given;
     else if (name != "config-file")

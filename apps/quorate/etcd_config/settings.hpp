@@ -10,12 +10,15 @@
 namespace quorate::app::etcd_config {
 
 struct setting {
-  std::string value;  ///< Booleans are `true` or `false`, and lists are separated by commas.
-  std::string origin; ///< The flag, the variable, or the key with its file and line.
+  std::string value; ///< Booleans are `true` or `false`, and lists are separated by commas.
+  /// Where the setting came from, for messages: a flag, an environment variable, or a YAML key with
+  /// its file and line.
+  std::string origin;
 };
 
 struct settings {
-  std::map<std::string, setting> values; ///< Keyed like `all_flags`. No value is empty.
+  /// The settings by flag name, as in `all_flags`. Empty values are never stored.
+  std::map<std::string, setting> values;
   std::vector<setting_warning> warnings;
 
   /// Sets a known flag; an empty value restores its default. Errors: `invalid_argument`.
@@ -25,10 +28,12 @@ struct settings {
   error invalid_setting_error(const std::string& name, const std::string& message) const;
 };
 
-/// Returns the name in `all_flags`; empty if the flag is unknown.
+/// Returns the key of the flag in `all_flags`, which has no `experimental-` prefix. Returns an
+/// empty string if the flag is unknown.
 std::string canonical_flag_name(const std::string& name);
 
-/// Flags override variables. As in etcd, a configuration file replaces both.
+/// Reads etcd's settings. Command-line flags override environment variables. As in etcd, a
+/// configuration file replaces both.
 result<settings> read_settings(const std::vector<std::string>& arguments);
 
 result<settings> read_yaml_file(const std::string& path);

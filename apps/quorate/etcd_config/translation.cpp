@@ -36,7 +36,8 @@ result<void> set_option_if_given(const settings& given, const std::string& name,
   return set;
 }
 
-/// The YAML file has durations as numbers of nanoseconds. Zero selects the default.
+/// Sets a duration option from an etcd setting. A plain number means nanoseconds, as in etcd's YAML
+/// file. Zero selects the default.
 template <class Options>
 result<void> set_duration_if_given(const settings& given, const std::string& name, Options& target,
                                    const std::string& option) {
@@ -59,12 +60,13 @@ result<void> translate_timing_settings(const settings& given, serve_options& opt
   if (*election_ms > 50'000 || *election_ms / 5 < *heartbeat_ms)
     return given.invalid_setting_error(
       "election-timeout", "it must be at least 5 heartbeat intervals, and at most 50000 ms.");
-  // A tick has at most 1,000 ms, and the election timeout at most 1,000 ticks.
+  // quorate limits a tick to 1,000 ms and the election timeout to 1,000 ticks.
   const auto tick_ms = std::clamp<std::uint64_t>(*heartbeat_ms, (*election_ms + 999) / 1'000,
                                                  1'000);
   node.tick = std::chrono::milliseconds{static_cast<std::int64_t>(tick_ms)};
   node.election_ticks = static_cast<std::uint32_t>(*election_ms / tick_ms);
-  // A closed connection starts an election, so it must not time out earlier.
+  // A closed peer connection triggers an election, so the connection timeout must be at least the
+  // election timeout.
   node.link_timeout = std::max(node.link_timeout, node.tick * node.election_ticks);
   node.snapshot_entries = *entries;
   if (auto set = set_duration_if_given(given, "warning-unary-request-duration", node,

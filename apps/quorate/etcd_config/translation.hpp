@@ -10,13 +10,15 @@ namespace quorate::app::etcd_config {
 
 result<serve_options> translate_settings(const settings& given);
 
-/// Refuses etcd's peer TLS, unless the final options have quorate's own TLS in its place.
+/// Returns an error if the etcd settings request peer TLS and `node` doesn't enable quorate's own
+/// TLS as a replacement.
 result<void> check_peer_tls(const settings& given, const node_options& node);
 
-/// Maps the peer URLs and the initial cluster. The node's name must be set.
+/// Translates etcd's peer URLs and initial cluster into `options`. `options.node.name` must already
+/// be set.
 result<void> translate_peer_urls(const settings& given, serve_options& options);
 
-/// Maps the client and metrics URLs, and their TLS.
+/// Translates etcd's client URLs, metrics URLs and client TLS settings into `options`.
 result<void> translate_client_urls(const settings& given, serve_options& options);
 
 /// Splits at commas, and drops surrounding blanks and empty elements.

@@ -1,4 +1,4 @@
-// Maps etcd's URL settings.
+// Translates etcd's URL settings into quorate's options.
 #include "apps/quorate/etcd_config/translation.hpp"
 
 #include <quorate/endpoint.hpp>
@@ -18,14 +18,15 @@ struct url {
   std::string scheme() const {
     return https ? "https" : "http";
   }
-  /// In etcd, 0.0.0.0 includes IPv6.
+  /// Returns the address to bind. As in etcd, 0.0.0.0 means all IPv4 and IPv6 addresses.
   std::string listen_address() const {
     return to_string(is_every_address(address) ? endpoint{"", address.port} : address);
   }
   std::string listen_url() const {
     return scheme() + "://" + listen_address();
   }
-  /// Single containers often advertise 0.0.0.0, which connects to the local host.
+  /// Returns the address to advertise. Single-container setups often give 0.0.0.0, which is mapped
+  /// to localhost.
   std::string advertised_address() const {
     return to_string(is_every_address(address) ? endpoint{"localhost", address.port} : address);
   }

@@ -30,7 +30,8 @@ result<std::string> read_yaml_text(const std::string& path) {
   text.resize(static_cast<std::size_t>(file.gcount()));
   if (text.size() > yaml_bytes_max)
     return error_at_location(path, "the file is larger than 256 KiB.");
-  // YAML allows a lone CR as a line end, but yaml-cpp doesn't. UTF-16 has a NUL between CR and LF.
+  // Replace each lone CR with LF: YAML allows it as a line end, but yaml-cpp doesn't. The NUL check
+  // recognizes CRLF in UTF-16 files.
   for (std::size_t i = 0; i < text.size(); ++i)
     if (text[i] == '\r' && text[i + 1] != '\n' && text.compare(i + 1, 2, "\0\n", 2) != 0)
       text[i] = '\n';
@@ -42,7 +43,8 @@ result<std::string> yaml_value_to_string(const YAML::Node& node, const std::stri
     return error_at_location(origin, "a value or a list is expected; check the indentation.");
   auto text = node.IsScalar() ? node.Scalar() : std::string{};
   for (const auto& element : node) {
-    if (!element.IsScalar() || text.size() > yaml_bytes_max) // Aliases multiply the size.
+    // Check the size again, because YAML aliases can expand beyond the file size.
+    if (!element.IsScalar() || text.size() > yaml_bytes_max)
       return error_at_location(origin, "the list must contain plain values, up to 256 KiB in all.");
     text += (text.empty() ? "" : ",") + element.Scalar();
   }

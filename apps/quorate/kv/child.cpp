@@ -15,8 +15,8 @@ namespace quorate::app {
 
 namespace {
 
-/// Spawns the child, and returns 0 or an `errno` value. Resets SIGPIPE and the signal mask, which
-/// the library has changed.
+/// Spawns the child, and returns 0 or an `errno` value. The child gets default SIGPIPE handling and
+/// an empty signal mask, because the quorate library changes both in this process.
 int spawn_child(pid_t& child, int input, std::vector<std::string> args,
                 std::vector<std::string> environment) {
   sigset_t preset{};

@@ -29,8 +29,9 @@ public:
   ~termination_signals();
 
   struct received_signal {
-    int signal = 0;             ///< Zero if no signal arrived.
-    bool from_terminal = false; ///< If true, child processes received the signal, too.
+    int signal = 0; ///< Zero if no signal arrived.
+    /// True if the terminal sent the signal, in which case child processes received it too.
+    bool from_terminal = false;
   };
   /// Waits for a termination signal. Returns early, without a signal, if a child process exits.
   received_signal wait(std::chrono::milliseconds timeout) const;
@@ -52,7 +53,8 @@ struct command_streams {
   int stdin_fd = -1;
   int stdout_fd = -1;
   int stderr_fd = -1;
-  /// Shields the child from terminal signals, and lets `kill(-pid)` reach its descendants.
+  /// If true, the child gets its own process group. The child then receives no signals from the
+  /// terminal, and `kill(-pid)` also reaches its descendants.
   bool new_process_group = false;
 };
 

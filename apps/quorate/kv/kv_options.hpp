@@ -27,7 +27,8 @@ bool has_range_option(const invocation& given);
 /// `invalid_argument`.
 result<key_range> parse_key_range_args(const invocation& given);
 
-/// This function and the following ones fail with `invalid_argument` or `key_empty`.
+/// Parses the options of a range read. Like the request parsers below, fails with
+/// `invalid_argument` or `key_empty`.
 result<range_options> parse_range_options(const invocation& given);
 result<range_request> parse_range_request(const invocation& given);
 /// Builds a delete request. Deleting all keys requires `--all`.

@@ -15,7 +15,8 @@ constexpr std::string_view blanks = " \t";
 std::string quote_and_escape(std::string_view bytes) {
   static constexpr char digits[] = "0123456789abcdef";
   std::string quoted = "\"";
-  // Non-ASCII bytes stay unescaped only in valid UTF-8 without 0xC2, the lead byte of C1 controls.
+  // Escape non-ASCII bytes if the input is invalid UTF-8, or contains 0xC2, which may start a C1
+  // control character.
   const bool is_text = is_utf8(bytes) && bytes.find('\xc2') == std::string_view::npos;
   for (const char c : bytes) {
     const auto byte = static_cast<unsigned char>(c);

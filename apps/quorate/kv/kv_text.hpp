@@ -1,4 +1,4 @@
-// Formats and parses keys and values, which may be arbitrary bytes, as text and JSON. Pure.
+// Formats and parses keys and values, which may be arbitrary bytes, as text and JSON.
 #pragma once
 
 #include "quorate/range.hpp"
@@ -24,7 +24,8 @@ std::string format_key_value_line(const key_value& x, bool keys_only = false);
 /// Returns one line per key, or only the number of keys.
 std::string format_range_result(const range_result& x, const range_options& options);
 
-/// Sets a JSON field and its `_encoding` field. Uses base64 if `bytes` isn't valid UTF-8.
+/// Stores `bytes` in the JSON field `name`, and the encoding in `<name>_encoding`. Uses base64 if
+/// `bytes` isn't valid UTF-8.
 void set_bytes_field(json_object& into, const std::string& name, std::string_view bytes);
 /// Returns the lease id as JSON, or `null` if there is no lease.
 json_object lease_json(lease_id x);

@@ -13,7 +13,8 @@ namespace quorate::app {
 
 namespace {
 
-/// The store's limit on a value (see `client`). Reading of longer input stops early.
+/// The maximum value size that the store accepts (see `client`). Standard input is not read beyond
+/// this size.
 constexpr std::size_t value_bytes_max = std::size_t{2} << 20;
 
 result<condition> parse_cas_condition(const invocation& given) {

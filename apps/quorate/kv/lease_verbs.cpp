@@ -28,7 +28,8 @@ json_object lease_to_json(const lease_state& x) {
   return {{"lease", lease_text(x.id)}, {"ttl_ms", x.ttl.count()}};
 }
 
-/// Reports a missing or expired lease as a negative result, rather than as a cluster error.
+/// Reports that the lease doesn't exist or has expired. The exit code is `exit_failed`, because
+/// this is not a cluster error.
 int report_missing_lease(call& context, lease_id id) {
   context.around().err << "quorate " << context.given().which->path << ": there is no lease "
                        << lease_text(id) << ", or it has expired.\n";

@@ -88,7 +88,8 @@ private:
     return x.valid() && x.wait_for(milliseconds{0}) == std::future_status::ready;
   }
 
-  /// Reports contention only if the cluster responds; otherwise the lock's holder is unknown.
+  /// Determines why the wait timed out. If the cluster responds, the lock is contended. Otherwise
+  /// returns an error, because the state of the lock is unknown.
   result<lock_wait_outcome> outcome_after_timeout() {
     if (!reachability_probe_.valid()) // The first probe's reply was already consumed.
       reachability_probe_ = client_.async_status();
@@ -104,8 +105,8 @@ private:
   std::future<result<fencing_token>> token_future_;
   const clock::time_point deadline_;
   quorate::lock lock_;
-  /// Detects an unreachable cluster, which must fail the command even if the wait has no time
-  /// limit.
+  /// A status request that detects an unreachable cluster. The command must fail in that case, even
+  /// if it would otherwise wait for the lock forever.
   std::future<result<store_status>> reachability_probe_;
 };
 

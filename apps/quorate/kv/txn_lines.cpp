@@ -17,7 +17,8 @@ namespace quorate::app {
 
 namespace {
 
-/// A name of a comparable field. etcdctl's abbreviations are accepted, too.
+/// Maps a name in a transaction's comparison, such as `version`, to the compared field. The names
+/// include etcdctl's abbreviations.
 struct compared_field_name {
   std::string_view name;
   compared_field field;
@@ -104,8 +105,8 @@ result<comparison> parse_comparison(line_reader reader) {
 
 // -- steps ----------------------------------------------------------------------------------------
 
-/// Returns whether a step accepts the option. Connection options and `--local` don't apply to a
-/// single step, and comparisons replace `--cas`.
+/// Returns whether a transaction step accepts the option. Connection options and `--local` don't
+/// apply to a single step. `--cas` is rejected because transactions use comparisons instead.
 bool is_option_allowed_in_txn_step(const invocation& given, const std::string& name) {
   const auto& known = given.which->options;
   const auto found = std::find_if(known.begin(), known.end(),
@@ -138,7 +139,7 @@ result<txn_step> parse_txn_step(line_reader in, const verb_table& table) {
   }
   if (args[1] == "enqueue")
     return parse_enqueue_step(args);
-  if (args[1] == "del") // etcdctl's name.
+  if (args[1] == "del") // Accept etcdctl's name for `erase`.
     args[1] = "erase";
   if (args[1] != "put" && args[1] != "get" && args[1] != "erase")
     return txn_syntax_error("a step must be put, get, erase or enqueue, not '" + printable(args[1])

@@ -1,4 +1,4 @@
-// Parses the line-based text format of transactions. Pure.
+// Parses the line-based text format of transactions.
 #pragma once
 
 #include "quorate/result.hpp"

@@ -14,7 +14,8 @@ namespace quorate::app {
 
 namespace {
 
-/// A transaction is limited to 16 MiB, and an escaped byte takes four characters.
+/// Maximum size of a transaction's text: the 16 MiB transaction limit, times four characters per
+/// escaped byte.
 constexpr std::size_t txn_text_bytes_max = std::size_t{64} << 20;
 
 result<std::string> read_txn_text(call& context) {
@@ -63,7 +64,8 @@ struct formatted_txn_results {
   }
 };
 
-/// The only nested transactions are those of `enqueue`.
+/// Formats the results of the executed steps. A nested transaction is shown as `enqueue`, the only
+/// step that creates one.
 formatted_txn_results format_txn_results(const std::vector<txn_step>& steps,
                                          const std::vector<txn_step_result>& done) {
   formatted_txn_results out;

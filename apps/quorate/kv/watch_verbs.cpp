@@ -15,7 +15,8 @@ namespace quorate::app {
 
 namespace {
 
-/// Linux limits an environment variable to 128 KiB, including its name.
+/// Maximum size of a value that is passed in an environment variable. Linux allows 128 KiB,
+/// including the variable's name.
 constexpr std::size_t env_variable_bytes_max = std::size_t{100} << 10;
 
 const char* event_type_name(const key_event& x) {

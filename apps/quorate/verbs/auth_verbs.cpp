@@ -18,7 +18,8 @@ namespace {
 
 using name_list_result = result<std::vector<std::string>>;
 
-/// Connects to the cluster, calls `action` with its access control, and returns the exit code.
+/// Connects to the cluster, and calls `action` with an `access_control` client. Returns the exit
+/// code.
 template <class Ask>
 int with_access_control(call& context, Ask action) {
   auto cluster = context.cluster();
@@ -57,8 +58,8 @@ const std::string& operand(const call& context, std::size_t number) {
 
 // -- auth -----------------------------------------------------------------------------------------
 
-/// Returns the roles that may change other users' presence entries. Returns none if the user isn't
-/// allowed to list roles.
+/// Returns the roles that may change other users' presence entries (the keys that list running
+/// processes). Returns an empty list if the current user isn't allowed to list roles.
 result<std::vector<std::string>> overly_broad_roles(const access_control& auth) {
   const auto roles = auth.roles();
   std::vector<std::string> out;
@@ -224,7 +225,8 @@ int grant_role_permissions(call& context) {
   });
 }
 
-/// Revokes a role's permissions, except those that all shard sets and queues share.
+/// Revokes the requested permissions from a role. With `--shards` or `--queue`, keeps the
+/// permissions that other shard sets and queues also need.
 int revoke_role_permissions(call& context) {
   const auto permissions = parse_permissions(context.given());
   if (!permissions)

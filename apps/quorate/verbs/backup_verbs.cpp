@@ -78,7 +78,8 @@ bool is_standard_output(const std::string& file) {
              && named.st_dev == output.st_dev && named.st_ino == output.st_ino);
 }
 
-/// Timeout for each request of a backup. Afterwards another replica is tried, if time remains.
+/// Timeout for each request while downloading a backup. After a timeout, the download tries another
+/// replica if the overall deadline allows.
 constexpr std::chrono::seconds backup_request_timeout{10};
 
 int save_backup(call& context) {

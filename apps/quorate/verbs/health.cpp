@@ -32,8 +32,8 @@ const member_health* health_check_result_of(node_id node, const answers& replies
   return found == all.end() ? nullptr : &*found;
 }
 
-/// Returns whether the node has persisted the leader's probe. Learners always pass, because the
-/// quorum doesn't depend on them.
+/// Returns whether the node has persisted the log entry that the leader proposed as a health check.
+/// Always true for learners, because the quorum doesn't depend on them.
 bool has_persisted_health_probe(const node_row& row, const answers& replies) {
   if (!replies.proof || row.record.state != node_state::member)
     return true;
@@ -41,8 +41,8 @@ bool has_persisted_health_probe(const node_row& row, const answers& replies) {
   return proof != nullptr && proof->written;
 }
 
-/// Nodes of an older release can't be queried through a forwarding node. Such a node counts as
-/// healthy if the leader confirms that it persists entries.
+/// Returns true if the node is too old to answer a forwarded status query, but has passed the
+/// leader's health check.
 bool is_healthy_according_to_leader(const node_row& row, const answers& replies) {
   const auto& reply = replies.said.at(row.record.id);
   const auto* proof = health_check_result_of(row.record.id, replies);
@@ -187,7 +187,8 @@ std::string health_of(const node_row& row, const answers& replies) {
   const auto& status = *found->second;
   if (status.halted.code != errc::none)
     return "halted";
-  // This includes a starting node that hasn't read its id from disk yet, and so isn't available.
+  // A different id usually means that another node runs at this address. A starting node that
+  // hasn't read its id from disk yet is reported the same way.
   if (status.id != row.record.id)
     return "mistaken";
   if (disk_hangs(status))

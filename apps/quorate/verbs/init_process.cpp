@@ -14,7 +14,8 @@ namespace quorate::app {
 void fork_if_pid_1() {
   if (::getpid() != 1)
     return;
-  const termination_signals signals{true}; // Before the fork, so that no signal is missed.
+  // Block the signals before forking, so that none is missed.
+  const termination_signals signals{true};
   const pid_t child = ::fork();
   if (child <= 0) // If the fork fails, this process continues without reaping orphans.
     return;

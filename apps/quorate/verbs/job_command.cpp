@@ -28,8 +28,9 @@ using steady_clock = std::chrono::steady_clock;
 constexpr int job_poll_interval_ms = 100;
 /// The time between SIGTERM and SIGKILL.
 constexpr std::chrono::seconds job_kill_grace_period{10};
-/// After the command has exited, its children may still write its output, as `tee` does. A daemon
-/// that keeps the pipe open delays the job by this time.
+/// How long to wait for the output pipes to close after the command has exited, because its
+/// children, such as `tee`, may still be writing. A daemon that keeps a pipe open delays the job by
+/// this time.
 constexpr std::chrono::seconds output_close_timeout{3};
 /// The number of trailing bytes of standard error that are kept as the cause of a failure.
 constexpr std::size_t stderr_tail_bytes = 12'000;
@@ -131,8 +132,8 @@ public:
   }
 
 private:
-  /// Returns whether the command has exited, and its streams have closed or timed out. Doesn't reap
-  /// the command, so that its pid stays valid for signals.
+  /// Returns true once the command has exited and its output pipes have closed, or the wait for the
+  /// pipes has timed out. Doesn't reap the command, so that its pid stays valid for signals.
   bool has_finished() {
     siginfo_t exit_info{};
     if (!exited_at_

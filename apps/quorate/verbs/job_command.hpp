@@ -19,7 +19,8 @@ struct job_command {
   /// Once this returns false, the command's process group gets SIGTERM, and SIGKILL 10 s later.
   std::function<bool()> may_continue;
   std::function<void(std::string_view)> on_stderr; ///< Receives standard error incrementally.
-  /// The exit code that maps to `job_rejected`; zero disables the mapping.
+  /// If the command exits with this code, the job fails permanently with `job_rejected`. Zero means
+  /// that no exit code has this effect.
   int permanent_failure_exit_code = 0;
   /// Called if the command can't be executed, for a reason that has nothing to do with the job.
   std::function<void(const error&)> on_exec_failure{};
@@ -31,9 +32,10 @@ result<void> check_executable(const std::string& program);
 /// The maximum size of a job result that a queue stores.
 inline constexpr std::size_t job_output_bytes_max = std::size_t{1} << 20;
 
-/// Runs the command, and returns its output if it exits with code 0 and wasn't interrupted. Errors:
-/// `invalid_argument` or `job_rejected`. The first line of the message summarizes the failure; if
-/// that line doesn't show all of the command's standard error, the end of that stream follows.
+/// Runs the command, and returns its standard output if it exits with code 0 and wasn't
+/// interrupted. Errors: `invalid_argument` or `job_rejected`. The first line of the error message
+/// summarizes the failure. The tail of the command's standard error follows, unless the summary
+/// already contains all of it.
 ///
 /// Thread safety: may be called from any thread.
 result<std::string> run_job_command(const job_command& command);

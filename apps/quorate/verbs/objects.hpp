@@ -1,5 +1,5 @@
 // Converts membership reports to the JSON objects of docs/schemas/. Conversions that the HTTP
-// endpoints also use are in service/json.hpp. Pure.
+// endpoints also use are in service/json.hpp.
 #pragma once
 
 #include "quorate/explain.hpp"

@@ -14,12 +14,14 @@ namespace quorate::app {
 
 namespace {
 
-/// The library's limit on a job's value. Reading of longer input stops early.
+/// The maximum size of a job's value that the library accepts. Standard input is not read beyond
+/// this size.
 constexpr std::size_t job_value_bytes_max = std::size_t{1} << 20;
 /// The latest accepted time: in the year 2242, within the system clock's range.
 constexpr std::int64_t unix_seconds_max = std::int64_t{1} << 33;
 
-/// Returns Unix seconds, or a negative number. A fraction of a second is rounded up.
+/// Parses an RFC 3339 time into Unix seconds, rounding fractions up. Returns a negative number if
+/// the text is invalid.
 std::int64_t parse_rfc3339_seconds(std::string text) {
   constexpr std::size_t date_length = 10;
   if (text.size() > date_length && (text[date_length] == ' ' || text[date_length] == 't'))
@@ -36,7 +38,8 @@ std::int64_t parse_rfc3339_seconds(std::string text) {
   const std::string_view suffix{rest};
   rest = ::strptime(suffix == " UTC" || suffix == "z" ? "Z" : rest, "%z", &zone);
   const auto day = fields.tm_mday;
-  const auto seconds = ::timegm(&fields); // Moves the 30th of February into March.
+  // `timegm` normalizes invalid dates such as February 30, which the check below detects.
+  const auto seconds = ::timegm(&fields);
   if (rest == nullptr || *rest != '\0' || fields.tm_mday != day)
     return -1;
   return seconds - zone.tm_gmtoff + (has_fraction ? 1 : 0);

@@ -12,7 +12,7 @@ namespace quorate::app {
 
 option priority_option();
 
-/// Returns `typed`, or the content of standard input if `typed` is `-`.
+/// Returns the argument as given, or the content of standard input if the argument is `-`.
 result<std::string> read_value_argument(call& context, const std::string& typed);
 result<std::int32_t> parse_priority_option(const invocation& given);
 result<std::chrono::milliseconds> parse_duration_option(const invocation& given,

@@ -1,4 +1,4 @@
-// Formats jobs, schedules and queues as text and as JSON. Pure.
+// Formats jobs, schedules and queues as text and as JSON.
 #pragma once
 
 #include "quorate/queue.hpp"
@@ -16,7 +16,7 @@ namespace quorate::app {
 std::string_view name_of(job_state x) noexcept;
 std::optional<job_state> parse_job_state(std::string_view name) noexcept;
 
-/// Returns the fields that apply to the job's state.
+/// Converts a job to JSON, with only the fields that apply to the job's current state.
 json_object to_json_object(const job_info& job);
 /// Formats jobs, which must all be in the given state, as a table.
 std::string format_jobs_table(job_state state, const std::vector<job_info>& jobs);

@@ -27,15 +27,15 @@ namespace {
 using milliseconds = std::chrono::milliseconds;
 using monotonic_clock = std::chrono::steady_clock;
 
-/// Maximum concurrency. A starting command needs up to seven descriptors, and the usual limit is
-/// 1,024.
+/// Maximum number of job commands that run concurrently. Starting a command takes up to seven file
+/// descriptors, and a process is usually limited to 1,024.
 constexpr std::uint64_t concurrent_commands_max = 100;
 /// How often to check for termination signals and finished commands.
 constexpr milliseconds worker_poll_interval{100};
 /// How often an idle worker with `--once` checks whether the queue is empty.
 constexpr milliseconds empty_queue_check_interval{500};
-/// How long shutdown waits for the cluster to record the last results. Longer than a leader
-/// election.
+/// How long the worker waits at shutdown for the cluster to store the last job results. The timeout
+/// is long enough to outlast a leader election.
 constexpr std::chrono::seconds job_result_flush_timeout{15};
 
 /// Runs the command for each job, and reports the outcome.
@@ -71,7 +71,8 @@ public:
     command.on_exec_failure = [this](const error& reason) { stop_worker(reason); };
     const auto started = monotonic_clock::now();
     auto done = run_job_command(command);
-    // The worker's clock for the timeout has started slightly earlier.
+    // Allow one poll interval of slack, because the queue worker started the job's timeout slightly
+    // before `started`.
     const bool has_timed_out = !current_job.is_wanted() && current_job.timeout.count() != 0
                                && monotonic_clock::now() - started + worker_poll_interval
                                     >= current_job.timeout;
@@ -112,7 +113,8 @@ public:
   }
 
 private:
-  /// Keeps the job's slot occupied until the worker drains, so that no other job loses an attempt.
+  /// Records a fatal error, and blocks until the worker has stopped taking jobs. Otherwise the
+  /// worker would take the next job and waste one of its attempts on the same error.
   void stop_worker(const error& reason) {
     {
       const std::lock_guard guard{mutex_};
@@ -184,8 +186,8 @@ void wait_for_stop_condition(call& context, queue& jobs, job_runner& runner,
   }
 }
 
-/// Exits without running destructors, which would block while the cluster accepts no results. Other
-/// workers rerun the jobs after this process's lease expires.
+/// Exits immediately when the cluster doesn't accept job results. Destructors are skipped because
+/// they would block. Other workers rerun the jobs after this process's lease expires.
 [[noreturn]] void exit_without_draining(call& context) {
   const int code = context.fail(make_error(
     errc::unreachable, "The cluster accepts no results, so completed jobs may run again."));
@@ -193,7 +195,8 @@ void wait_for_stop_condition(call& context, queue& jobs, job_runner& runner,
   std::_Exit(code);
 }
 
-/// Stops taking jobs, and waits for the running jobs. Another signal terminates their commands.
+/// Stops taking jobs, and waits for the running jobs to finish. If another termination signal
+/// arrives meanwhile, terminates the running commands.
 void drain_workers(call& context, queue_workers& workers, job_runner& runner,
                    const termination_signals& signals) {
   const auto drained = std::async(std::launch::async, [&] { workers.drain(); });

@@ -29,9 +29,9 @@ bool has_lost_quorum(const node_status& node) {
                      [](const counter& x) { return x.name == "quorum_lost" && x.value != 0; });
 }
 
-/// Fetches the nodes config. Waits long enough for an election, and longer only if the quorum isn't
-/// known to be lost. An explicit timeout is always used in full, because scripts rely on it to wait
-/// for a cluster.
+/// Fetches the list of nodes. With the default timeout, gives up after three seconds if a reachable
+/// node reports that the quorum is lost. An explicit timeout is never cut short, because scripts
+/// rely on it to wait for a cluster.
 result<nodes_page> query_nodes(call& context, cluster_access& cluster,
                                membership_client& membership, const nodes_filter& filter) {
   using std::chrono::steady_clock;
@@ -60,7 +60,7 @@ result<cluster_report> fetch_cluster_report(call& command, cluster_access& clust
   auto plan = membership.plan();
   if (!plan)
     return plan.error();
-  // Last, because an unresponsive node uses up the timeout.
+  // Query the individual nodes last, because an unresponsive node uses up the whole timeout.
   const auto replies = ask_nodes(cluster, page->nodes);
   if (!replies)
     return replies.error();
@@ -153,7 +153,8 @@ json_object cluster_report_to_json(const cluster_report& report) {
   return body;
 }
 
-/// Reports a failed query of the leader, with the cause that a reachable node knows.
+/// Reports that the leader couldn't be queried, and adds the cause if a reachable node can explain
+/// it.
 int fail_with_diagnosis(call& context, cluster_access& cluster, quorate::error failure) {
   context.end_calls_in(last_answer_max);
   const auto report = cluster.status("");
@@ -199,7 +200,9 @@ int show_cluster_status(call& context) {
 int show_node_status(call& context) {
   const auto& operands = context.given().operands;
   const auto address = operands.empty() ? std::string{} : without_url_scheme(operands.front());
-  auto cluster = context.cluster(); // Another node may have to forward the query.
+  // Connect to the cluster rather than to `address`, because another node may have to forward the
+  // query.
+  auto cluster = context.cluster();
   if (!cluster)
     return context.fail(cluster.error());
   if (!operands.empty())

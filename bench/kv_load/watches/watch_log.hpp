@@ -17,7 +17,7 @@ struct key_change {
 
 /// The events that one watch received, in arrival order.
 struct watch_log {
-  std::uint32_t first_key = 0; ///< The watched keys are [from, to).
+  std::uint32_t first_key = 0; ///< The watched keys are [first_key, end_key).
   std::uint32_t end_key = 0;
   std::uint64_t start_revision = 0;  ///< The watch's start revision.
   std::uint64_t target_revision = 0; ///< The revision that the watch must reach.

@@ -14,7 +14,8 @@ namespace {
 using clock = std::chrono::steady_clock;
 using namespace std::chrono_literals;
 
-/// Attempts per final write; the cluster may still be recovering after the load.
+/// Maximum number of attempts to write the marker that ends a watch's run. Writes can fail because
+/// the cluster may still be recovering from the load.
 constexpr int marker_write_attempts_max = 50;
 
 } // namespace
@@ -40,7 +41,8 @@ void watcher::start() {
   open({});
 }
 
-/// May be called from the previous watch's callback. That watch is destroyed on return.
+/// Replaces the current watch with a watch that starts at `from`. May be called from the old
+/// watch's callback; the old watch is destroyed on return.
 void watcher::open(revision from) {
   watch_options options;
   options.from = from;

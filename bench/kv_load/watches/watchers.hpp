@@ -1,4 +1,4 @@
-// The watches of a run.
+// The watches that kv_load keeps open while its workload runs.
 #pragma once
 
 #include "quorate/client.hpp"
@@ -22,12 +22,13 @@ namespace quorate::bench {
 /// A watch that resumes automatically after a compaction.
 ///
 /// Thread safety: one thread may call `start` and the status accessors while events arrive. Call
-/// `log` and `lines` only after the cluster has stopped.
+/// `log` and `history_lines` only after the cluster has stopped.
 class watcher {
 public:
   struct setup {
     workload_shape shape;
-    const std::chrono::steady_clock::time_point& epoch; ///< Set when the load starts.
+    /// The origin of all recorded times; set when the load starts.
+    const std::chrono::steady_clock::time_point& epoch;
     bool records_history = false;
   };
 
@@ -53,7 +54,8 @@ public:
   const bench::watch_log& log() const noexcept {
     return log_;
   }
-  /// Returns the history lines. Events are included only with `keeps_lines`.
+  /// Returns this watch's lines for the history file. Events are included only if `records_history`
+  /// is set.
   std::vector<std::string> history_lines() const;
 
 private:
@@ -68,7 +70,7 @@ private:
   client cluster_;
   bench::watch_log log_;
   std::vector<std::string> history_lines_;
-  /// Events received so far of a large write that spans several updates.
+  /// Accumulates the events of a large write that arrives in several updates.
   watch_update partial_update_;
   std::chrono::steady_clock::time_point requested_at_;
   std::chrono::steady_clock::time_point started_at_;
@@ -88,8 +90,8 @@ public:
 
   /// Starts all watches and waits until they are established. Returns the first error.
   result<void> start(std::chrono::milliseconds timeout);
-  /// Writes each watch's first key once more as client `writer`, and waits for the events. A
-  /// timeout is not an error.
+  /// Writes a final marker value to each watch's first key, as client `writer`, and waits until the
+  /// watches receive these writes. A timeout is not an error.
   void finish(client cluster, std::uint32_t writer, std::chrono::milliseconds timeout);
 
   /// Checks all watches after the cluster has stopped. `acknowledged` holds the other clients'

@@ -42,7 +42,8 @@ void rpc_service::admit(const credentials& presented, access_check needed,
 
 void rpc_service::authorize(principal requester, access_check needed, bool is_operator,
                             admitted_callback on_admitted) {
-  // Refuse here: a leader of an older release would run the request with this node's privileges.
+  // Refuse unauthenticated clients here instead of in the store, because a leader of an older
+  // release would run the request with this node's privileges.
   if (requester.needs_rights && (requester.by == proof::none || requester.by == proof::invalid)) {
     rpc_service anonymous{state_, requester};
     return on_admitted(
@@ -60,8 +61,8 @@ void rpc_service::authorize(principal requester, access_check needed, bool is_op
                          : outcome{},
                        authorized);
   }
-  // While auth is disabled, the store lets no client certificate change users. A client of an
-  // external CA may, as in etcd, so it acts anonymously then.
+  // While auth is disabled, the store refuses changes of users from clients with a certificate.
+  // etcd allows them, so in that case a client of an external CA is passed on as anonymous.
   const bool is_external_change = needed == access_check::root_or_operator && is_operator
                                   && requester.by == proof::certificate;
   const bool is_for_root = needed == access_check::root || needed == access_check::root_or_operator;
@@ -100,10 +101,10 @@ void rpc_service::admit_stream(principal requester, access_check needed,
         requester = *user;
       else if (needed == access_check::token_checked_per_watch && user
                && survives_auth_changes(*user))
-        requester.by = proof::password; // New watches then need the password only, not the same
-                                        // roles.
+        // Treat the JWT like a password login, so that role changes do not invalidate new watches.
+        requester.by = proof::password;
       rpc_service authorized{std::move(shared), std::move(requester)};
-      // A watch stream reports a refusal for each watch.
+      // A watch stream is admitted anyway; it reports the refusal separately for each watch.
       on_admitted(is_refused && needed == access_check::token_checked_once
                     ? outcome_of(user.error())
                     : outcome{},
@@ -111,8 +112,9 @@ void rpc_service::admit_stream(principal requester, access_check needed,
     });
 }
 
-/// etcd 3.5.24 accepts any keep-alive, so its clients don't log in again when one is refused. Here
-/// a keep-alive still needs a user who may write the lease's keys.
+/// Authorizes a keep-alive stream, tolerating a stale token: etcd 3.5.24 accepts any keep-alive, so
+/// its clients don't log in again after a refusal. The token's user must still be allowed to write
+/// the lease's keys.
 void rpc_service::admit_keep_alive(const credentials& presented, admitted_callback on_admitted) {
   const auto admit_as = [shared = state_, token = presented.token,
                          needs_rights = web::principal_of(presented.sender).needs_rights,
@@ -134,7 +136,8 @@ void rpc_service::admit_keep_alive(const credentials& presented, admitted_callba
   tokens.fetch_principal(presented.token, admit_as);
 }
 
-/// If the port expects a certificate, a client without one is admitted only while auth is enabled.
+/// Authorizes MemberList. On a port that expects certificates, a client without a certificate is
+/// admitted only while auth is enabled.
 void rpc_service::admit_member_list_rpc(const principal& requester, admitted_callback on_admitted) {
   if (!requester.needs_rights) {
     rpc_service authorized{state_, requester};

@@ -11,8 +11,8 @@
 
 namespace quorate::etcd {
 
-/// `action` receives an `access_control`, fills the response except for its header, and returns the
-/// status.
+/// Runs an Auth RPC on the thread for blocking tasks. `action` receives an `access_control`, fills
+/// the response except for its header, and returns the status.
 template <class Response, class Ask>
 void rpc_service::handle_auth_rpc(Response& response, done_callback on_done, Ask action) {
   state_->context->blocking_tasks.run(

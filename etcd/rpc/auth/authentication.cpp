@@ -11,8 +11,9 @@ namespace {
 /// Limits queued password checks to about 15 seconds of work, after which clients have timed out.
 constexpr std::size_t queued_logins_max = 256;
 
-/// etcd's Go client logs in before it opens a stream, and gives up the stream unless a failure is
-/// `unavailable`. It loses the code of any text that etcd itself uses.
+/// Returns a login error that clients retry. etcd's Go client logs in before it opens a stream, and
+/// retries only on `unavailable`. The message must differ from etcd's own messages, for which the
+/// client discards the status code.
 outcome retryable_login_error(const std::string& reason) {
   return {status_code::unavailable, "etcdserver: login failed, try again: " + reason};
 }

@@ -6,7 +6,7 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Converts a permission to etcd's form, inverting `keys_of`.
+/// Converts a permission to etcd's form, with `key` and `range_end`.
 void fill_permission(authpb::Permission& message, const permission& from) {
   const auto& [first, end] = from.keys;
   message.set_permtype(static_cast<authpb::Permission::Type>(static_cast<int>(from.allows) - 1));
@@ -15,7 +15,8 @@ void fill_permission(authpb::Permission& message, const permission& from) {
     message.set_range_end(end.empty() ? std::string(1, '\0') : end);
 }
 
-/// Like `keys_of`, but always preserves the start key, even a zero byte.
+/// Converts the `key` and `range_end` of an etcd permission to a key range. The start key is always
+/// preserved, even if it is a zero byte.
 key_range to_permission_range(const std::string& key, const std::string& end) {
   return {key, to_key_range(key, end).to};
 }

@@ -14,7 +14,7 @@ namespace {
 
 using jwt_ptr = std::unique_ptr<jwt_t, decltype(&jwt_free)>;
 
-/// An RSA key of 16,384 bits has 13 KiB.
+/// Maximum size of a key file. Even an RSA key of 16,384 bits takes only 13 KiB.
 constexpr std::size_t jwt_key_bytes_max = std::size_t{64} << 10;
 
 error unusable_keys_error(const std::string& why) {
@@ -108,7 +108,7 @@ result<std::string> signed_tokens::sign(const principal& holder,
                                           key_bytes(signing_key_),
                                           static_cast<int>(signing_key_.size()))
                                 == 0;
-  // A name with a zero byte would be truncated to another user's name.
+  // Reject a user name with a zero byte, because libjwt would truncate it to another user's name.
   const std::unique_ptr<char, decltype(&std::free)> text{
     is_complete && holder.user.find('\0') == std::string::npos ? jwt_encode_str(made) : nullptr,
     std::free};
@@ -128,7 +128,8 @@ token_state signed_tokens::verify(const std::string& token, bool may_be_expired)
   const auto revision = jwt_get_grant_int(read, "revision");
   const auto expires_s = jwt_get_grant_int(read, "exp");
   const auto now_s = unix_seconds_after({});
-  // libjwt trusts the token's algorithm, and would use a public key as an HMAC secret.
+  // Check the algorithm here, because libjwt trusts the token's algorithm and would use a public
+  // key as an HMAC secret.
   if (jwt_get_alg(read) != jwt_algorithm_ || user == nullptr || revision < 1
       || (expires_s <= now_s && !may_be_expired))
     return {};

@@ -1,4 +1,5 @@
-// JSON Web Tokens (RFC 7519) with etcd's claims `username`, `revision` and `exp`, by libjwt.
+// Signs and verifies JSON Web Tokens (RFC 7519) with etcd's claims `username`, `revision` and
+// `exp`, using libjwt.
 #pragma once
 
 #include "etcd/front.hpp"
@@ -13,7 +14,7 @@
 
 namespace quorate::etcd {
 
-/// etcd's auth revisions start at 1.
+/// Converts quorate's auth revision, which starts at 0, to etcd's, which starts at 1.
 constexpr std::uint64_t to_etcd_auth_revision(std::uint64_t auth_revision) noexcept {
   return auth_revision + 1;
 }
@@ -25,7 +26,7 @@ public:
   /// the file and the problem.
   static result<std::shared_ptr<const signed_tokens>> open(const token_options& options);
 
-  /// Errors: `invalid_argument` if there is no key to sign with.
+  /// Returns a JWT for `holder`. Fails with `invalid_argument` if there is no signing key.
   result<std::string> sign(const principal& holder, std::chrono::milliseconds ttl) const;
   /// Verifies the signature, algorithm and expiry. On failure, the returned holder is
   /// `proof::invalid`.

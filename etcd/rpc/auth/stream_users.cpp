@@ -14,7 +14,8 @@ bool survives_auth_changes(const principal& requester) noexcept {
   return requester.by == proof::trusted || requester.by == proof::certificate;
 }
 
-/// The local replica answers without a leader, but may not know a new user or password yet.
+/// Tries the local replica first, which needs no leader. Falls back to a linearizable check,
+/// because the replica may not know a new user or password yet.
 void authenticate_stream(const access_control& access, const principal& requester,
                          std::function<void(const result<principal>&)> done) {
   const auto finish = [requester, done = std::move(done)](const result<access_status>& auth) {

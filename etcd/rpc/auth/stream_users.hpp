@@ -1,5 +1,6 @@
-// The user of a watch, lock or keep-alive stream. As in etcd, such a stream outlives its token and
-// a change of the password. Unlike in etcd, it ends when its user loses the permission.
+// Authenticates the user of a watch, lock or keep-alive stream. As in etcd, such a stream survives
+// the expiry of its token and a password change. Unlike in etcd, it is closed when its user loses
+// the required permission.
 #pragma once
 
 #include "etcd/rpc/outcome.hpp"
@@ -22,7 +23,7 @@ bool survives_auth_changes(const principal& requester) noexcept;
 void authenticate_stream(const access_control& access, const principal& requester,
                          std::function<void(const result<principal>&)> done);
 
-/// Whether the client can continue after it has logged in again.
+/// Returns whether the client can recover from `failure` by logging in again.
 bool needs_login(const error& failure) noexcept;
 
 /// Maps a failure on an admitted stream. If auth was enabled meanwhile, returns a status that makes

@@ -8,7 +8,8 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Matches the cluster's token limit. An evicted token is looked up again.
+/// Maximum size of the token cache, equal to the cluster's token limit. An evicted token is looked
+/// up again.
 constexpr std::size_t cached_tokens_max = 65'536;
 
 } // namespace
@@ -86,7 +87,8 @@ void tokens::add_to_cache(const std::string& token, const token_state& state,
                           cached_token{state.holder, requested_at + state.left, false, false});
 }
 
-/// Without a leader, the token keeps its current expiry, and its next use retries.
+/// Extends a simple token's lifetime in the cluster. If there is no leader, the token keeps its
+/// current expiry, and its next use retries the renewal.
 void tokens::renew(const std::string& token, const principal& holder) {
   auth_.prolong_token(
     token, holder, ttl_with_margin_,

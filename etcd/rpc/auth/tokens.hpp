@@ -15,8 +15,9 @@
 
 namespace quorate::etcd {
 
-/// A simple token in use is renewed to 1.1 times its TTL whenever a tenth of the TTL has passed. It
-/// thus lasts a full TTL after its last use on any endpoint, at the cost of few log entries.
+/// A simple (non-JWT) token is granted 1.1 times its TTL, and is renewed on use once less than one
+/// TTL remains. It thus lasts a full TTL after its last use on any endpoint, while renewals write
+/// few log entries.
 ///
 /// Thread safety: all methods may be called from any thread.
 class tokens : public std::enable_shared_from_this<tokens> {
@@ -26,7 +27,8 @@ public:
   /// Issues a token for `holder`. May block on the cluster.
   result<std::string> issue(const principal& holder);
 
-  /// Returns the token's user, or `nullopt` on a cache miss; then call `look_up`.
+  /// Returns the token's user, or `nullopt` on a cache miss, after which the caller should use
+  /// `fetch_principal`.
   std::optional<principal> find_cached_principal(const std::string& token);
   void fetch_principal(const std::string& token, client::callback<principal> done);
 
@@ -41,7 +43,9 @@ private:
     principal holder;
     clock::time_point expires_at;
     bool is_renewing = false;
-    bool is_revoked = false; ///< The store refuses `holder`, so only keep-alives extend it.
+    /// True if a password change revoked the token. Only lease keep-alives still extend this cache
+    /// entry.
+    bool is_revoked = false;
   };
 
   void add_to_cache(const std::string& token, const token_state& state,

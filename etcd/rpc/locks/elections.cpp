@@ -59,8 +59,8 @@ election_result pick_election_leader(range_result candidates, const std::string&
   return out;
 }
 
-/// Reads only the oldest key, and falls back to all keys if that key belongs to a nested election
-/// name.
+/// Finds an election's leader. Reads only the oldest key under `name/`, and falls back to reading
+/// all keys if that key belongs to a nested election such as `name/sub`.
 void find_leader(client store, const std::string& name,
                  const client::callback<election_result>& on_found) {
   range_options oldest;

@@ -14,7 +14,7 @@
 
 namespace quorate::etcd {
 
-/// Thread safety: as `stream`.
+/// Thread safety: same as `stream`.
 template <class Request, class Response>
 class lock_rpc : public stream<Request, Response>,
                  public closable_stream,
@@ -58,7 +58,7 @@ public:
       });
   }
   void on_half_close() override {
-    // The response is still sent.
+    // Nothing to do: a half-closed client still receives the response.
   }
 
   std::optional<Response> take() override {
@@ -101,8 +101,9 @@ private:
   const response_maker make_response_;
   response_queue<Response> responses_;
   std::mutex mutex_;     ///< Guards the members below.
-  bool started_ = false; ///< Requests after the first are ignored.
-  /// Held until the response is taken or the client disconnects.
+  bool started_ = false; ///< True after the first request; later requests are ignored.
+  /// The pending or acquired lock. This RPC owns it until the response is taken or the client
+  /// disconnects.
   std::shared_ptr<queued_lock> lock_;
 };
 

@@ -105,7 +105,7 @@ void queued_lock::detach() {
     held->detach();
 }
 
-/// The lock's destructor erases the key.
+/// Destroys the lock handle, whose destructor erases the lock's key.
 void queued_lock::release() {
   static_cast<void>(extract_lock_handle());
 }

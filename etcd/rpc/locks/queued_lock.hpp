@@ -34,7 +34,7 @@ class queued_lock : public std::enable_shared_from_this<queued_lock> {
 public:
   using granted_callback = std::function<void(const outcome&, const lock_grant&)>;
 
-  /// `on_granted` is called once, unless the lock is released before.
+  /// `on_granted` is called once, unless `release` is called first.
   queued_lock(client store, lock_request request, granted_callback on_granted);
 
   void start();

@@ -12,10 +12,10 @@
 namespace quorate::etcd {
 
 watch_create_request to_create_request(const pb::WatchCreateRequest& request);
-/// Returns `nullopt` for an empty request.
+/// Converts a protobuf watch request. Returns `nullopt` if it is empty.
 std::optional<watch_request> to_watch_request(const pb::WatchRequest& request);
 
-/// Converts a response, and records its revision in `known`.
+/// Converts a response to protobuf, and records its revision in `header_source`.
 pb::WatchResponse to_proto_response(watch_response response, headers& header_source);
 
 } // namespace quorate::etcd

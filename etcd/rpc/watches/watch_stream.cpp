@@ -124,8 +124,8 @@ private:
       std::visit([&](auto& action) { this->perform(action, each.second); }, each.first);
   }
 
-  /// The sender encodes responses on the notifying thread. Large responses move to the timer
-  /// thread, so that they cannot stall the node.
+  /// Wakes the stream's sender, which encodes responses on the calling thread. For large responses,
+  /// the timer thread does the waking, so that encoding cannot stall the node.
   void notify_sender() {
     if (responses_.queued_bytes() <= stream_settings{}.response_bytes_max)
       return responses_.notify_sender();
@@ -135,7 +135,8 @@ private:
     });
   }
 
-  /// Returns a callback that applies `event` to its arguments if the stream still exists.
+  /// Returns a callback that passes its arguments to `event` through `process_event`, if the stream
+  /// still exists.
   template <class... Args, class Event>
   auto make_event_callback(Event event) {
     return [self = weak_from_this(), event](Args... args) {
@@ -144,8 +145,8 @@ private:
     };
   }
 
-  /// Fails the whole stream if a new login is needed: clients treat a cancelled watch as final, but
-  /// resume the watches of a failed stream.
+  /// Wraps `next` so that an error that requires a new login fails the whole stream. Clients treat
+  /// a cancelled watch as final, but resume the watches of a failed stream.
   template <class T, class Callback>
   client::callback<T> close_stream_on_login_error(Callback next) {
     return [self = weak_from_this(), next](result<T> found) {
@@ -168,7 +169,8 @@ private:
     return requester_.by == proof::password;
   }
 
-  /// A new watch needs valid credentials. From then on, only its user's permissions count.
+  /// Opens a store watch. A new watch needs valid credentials; a resumed watch needs only its
+  /// user's permissions.
   void perform(open_watch& action, const store_watch_ptr&) {
     if (!is_password_authenticated() || action.is_resumed)
       return open_store_watch(name_only_client_, std::move(action));

@@ -55,7 +55,8 @@ struct is_handle<caf::typed_actor<Ts...>> : std::true_type {};
 template <class... Ts>
 struct is_handle<caf::typed_response_promise<Ts...>> : std::true_type {};
 
-/// CAF 0.17 passes annotations among the fields.
+/// Detects the annotations, such as `type_name`, that CAF 0.17's `inspect` passes along with the
+/// fields.
 template <class T, bool = std::is_class_v<T>>
 struct is_annotation : std::false_type {};
 template <class T>
@@ -113,7 +114,8 @@ struct lists_fields<Inspector, T,
                     std::void_t<decltype(inspect(std::declval<Inspector&>(), std::declval<T&>()))>>
   : std::true_type {};
 
-/// The type of a container's element before insertion: a map's key isn't const yet.
+/// The type into which a container's element is decoded. For a map, it is the pair with a non-const
+/// key.
 template <class T>
 struct element {
   using type = T;

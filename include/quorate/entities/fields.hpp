@@ -34,14 +34,15 @@
 
 namespace quorate::fields {
 
-/// The maximum nesting depth. Only recursive types reach it, and only they make the functions below
-/// recursive.
+/// The maximum nesting depth of a message, which bounds the recursion of the functions below. Only
+/// recursive types can reach it.
 inline constexpr std::size_t depth_max = 64;
 
 // -- values ---------------------------------------------------------------------------------------
 // NOLINTBEGIN(misc-no-recursion): up to `depth_max`.
 
-/// Uses a zigzag varint, so small numbers of either sign are short.
+/// Writes or reads an integer. Signed integers use a zigzag varint, so small numbers of either sign
+/// are short.
 template <class Inspector, class T>
 bool visit_integer(Inspector& f, T& integer) {
   if constexpr (sizeof(T) == 1) {
@@ -110,7 +111,8 @@ bool visit_variant(Inspector& f, std::variant<Ts...>& value, std::index_sequence
   return done;
 }
 
-/// Each element takes at least one byte, which bounds the count that a reader accepts.
+/// Writes or reads a container. Each element takes at least one byte, so a reader rejects a count
+/// above the remaining input size.
 template <class Inspector, class T>
 bool visit_container(Inspector& f, T& container) {
   std::uint64_t count = container.size();
@@ -141,7 +143,8 @@ bool visit_container(Inspector& f, T& container) {
   }
 }
 
-/// An object without fields is encoded as one byte.
+/// Writes or reads an object's fields. An object without fields is padded to one zero byte, so that
+/// no encoded value is empty.
 template <class Inspector, class Visit>
 bool visit_at_least_a_byte(Inspector& f, Visit visit_fields) {
   if (f.depth >= depth_max)
@@ -155,8 +158,8 @@ bool visit_at_least_a_byte(Inspector& f, Visit visit_fields) {
   return done;
 }
 
-/// Interprets the result of a user's `inspect`: a bool or, with CAF 0.17, an error that may be
-/// empty.
+/// Returns whether a user's `inspect` succeeded. Its result is a bool or, with CAF 0.17, an error
+/// that is empty on success.
 template <class Result>
 bool is_done(const Result& x) {
   if constexpr (std::is_same_v<Result, bool>)

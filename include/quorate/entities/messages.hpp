@@ -31,8 +31,9 @@
 
 namespace quorate {
 
-/// Contains bool, numbers and strings from the start. A process rejects a message of an unknown
-/// name or version, and the sender's error names the message.
+/// The message types that entities can exchange; bool, numbers and strings are registered by
+/// default. A process rejects a message with an unknown name or version, and the sender gets an
+/// error that names the message.
 class QUORATE_EXPORT entity_messages {
 public:
   entity_messages();

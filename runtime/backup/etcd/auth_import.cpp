@@ -56,7 +56,8 @@ result<void> apply_auth_change(auth::registry& in, const auth::change& change) {
                                + fits.error().message);
 }
 
-/// Skips empty ranges and merges duplicate ranges, both of which etcd allows.
+/// Imports an etcd role. Skips empty key ranges and merges duplicate ranges, both of which etcd
+/// allows.
 result<void> add_role(auth::registry& registry, std::string_view record) {
   const auto parsed = read_role(record);
   if (!parsed)
@@ -74,7 +75,7 @@ result<void> add_role(auth::registry& registry, std::string_view record) {
   return done;
 }
 
-/// Skips roles that don't exist, since they grant nothing.
+/// Imports an etcd user. Skips the user's roles that don't exist, since they grant nothing.
 result<void> add_user(auth::registry& registry, std::string_view record) {
   const auto parsed = read_user(record);
   if (!parsed)

@@ -10,8 +10,9 @@
 
 namespace quorate::backup::etcd {
 
-/// Enables auth if it was enabled in etcd. Sets the auth revision above etcd's, which invalidates
-/// etcd's tokens. Errors: reader errors; `malformed`; `too_many_rights`.
+/// Returns etcd's users and roles, with auth enabled if it was enabled in etcd. Sets the auth
+/// revision above etcd's, which invalidates etcd's tokens. Errors: those of `bolt::reader`;
+/// `malformed`; `too_many_rights`.
 result<auth::registry> import_auth(bolt::reader& from);
 
 } // namespace quorate::backup::etcd

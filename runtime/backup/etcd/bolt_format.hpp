@@ -20,11 +20,11 @@ enum class page_kind : std::uint16_t { branch = 1, leaf = 2, meta = 4, free_list
 
 /// A page header holds the id, the kind, the element count and the number of overflow pages.
 inline constexpr std::size_t page_header_bytes = 16;
-/// A branch element holds key offset, key length and child page. A leaf element holds flags, key
-/// offset, key length and value length.
+/// Size of one entry in a page's element table. A branch element holds key offset, key length and
+/// child page. A leaf element holds flags, key offset, key length and value length.
 inline constexpr std::size_t page_element_bytes = 16;
-/// Marks an element whose value is a bucket: a root page and a counter, followed by an inline leaf
-/// if the root is 0.
+/// Flags a leaf element whose value is a bucket. Such a value holds the bucket's root page id and a
+/// counter. If the root page id is 0, the bucket's only leaf page follows inline.
 inline constexpr std::uint32_t bucket_flag = 1;
 inline constexpr std::size_t bucket_header_bytes = 16;
 /// Size of the metadata in pages 0 and 1, between the page header and the checksum.

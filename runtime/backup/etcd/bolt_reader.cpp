@@ -11,7 +11,8 @@ constexpr std::size_t meta_page_bytes = page_header_bytes + meta_page_body_bytes
                                         + sizeof(std::uint64_t);
 /// bbolt uses the OS page size, which is 4 to 64 KiB in practice.
 constexpr std::size_t page_bytes_max = std::size_t{1} << 20;
-/// Limit for a page with its overflow, which holds a few values of up to 2 MiB each.
+/// Maximum size of a tree node: a page plus its overflow pages. A real node holds a few values of
+/// up to 2 MiB each.
 constexpr std::uint64_t tree_node_bytes_max = std::uint64_t{256} << 20;
 
 error damaged_page_error(page_id id, const char* problem) {
@@ -61,7 +62,8 @@ error not_etcd_error() {
 
 // -- layout and buckets ---------------------------------------------------------------------------
 
-/// Uses the newer meta page. The second meta page may be torn if the etcd member crashed.
+/// Reads the layout from the newer of the two meta pages. Ignores the second meta page if it is
+/// invalid, which can happen if etcd crashed while writing it.
 result<layout> reader::layout_of(const byte_source& from, std::uint64_t file_bytes) {
   std::string pages;
   if (file_bytes < meta_page_bytes)

@@ -22,7 +22,8 @@
 
 namespace quorate::backup::bolt {
 
-/// Appends exactly `count` bytes from `offset`. The range lies within the file.
+/// Reads exactly `count` bytes at `offset` of the file, and appends them to `to`. The caller
+/// guarantees that the range lies within the file.
 using byte_source = std::function<result<void>(std::uint64_t offset, std::size_t count,
                                                std::string& to)>;
 
@@ -31,12 +32,12 @@ error not_etcd_error();
 
 class reader {
 public:
-  /// Returning an error stops the iteration.
+  /// A callback for each record of a bucket. Returning an error stops the iteration.
   using visitor = std::function<result<void>(std::string_view key, std::string_view value)>;
 
-  /// Reads the first two pages only.
+  /// Returns the file's layout, reading only the two meta pages.
   static result<layout> layout_of(const byte_source& from, std::uint64_t file_bytes);
-  /// Reads the bucket names. `file_layout` must come from `layout_of`.
+  /// Opens the database and reads its bucket names. `file_layout` must come from `layout_of`.
   static result<reader> open(byte_source from, const layout& file_layout);
 
   bool has_bucket(std::string_view bucket) const {
@@ -61,13 +62,15 @@ private:
   result<void> read_page(page_id id, std::string& out);
   result<void> visit_branch(page_id id, std::string_view page, traversal& state);
   static result<void> visit_leaf(page_id id, std::string_view page, traversal& state);
-  /// Marks a page as used. Returns false if it is out of range or already used.
+  /// Marks a page as referenced. Returns false if the page is out of range or was already
+  /// referenced.
   bool mark_page_referenced(page_id id);
 
   byte_source source_;
   layout layout_;
   std::vector<bool> referenced_pages_;
-  std::map<std::string, std::string, std::less<>> buckets_; ///< Name to raw bucket value.
+  /// Maps each bucket's name to its undecoded value.
+  std::map<std::string, std::string, std::less<>> buckets_;
 };
 
 } // namespace quorate::backup::bolt

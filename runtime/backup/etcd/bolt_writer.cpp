@@ -16,7 +16,7 @@ constexpr std::size_t flush_threshold_bytes = std::size_t{256} << 10;
 /// Assigns page ids and writes the pages to the sink.
 class page_writer {
 public:
-  /// With a null sink, only counts the pages.
+  /// If `to` is null, pages are only counted, not written.
   page_writer(std::size_t page_bytes, const byte_sink* to) : page_bytes_(page_bytes), sink_(to) {
     // nop
   }
@@ -88,7 +88,7 @@ public:
     data_.append(key).append(value);
   }
 
-  /// Returns the pages of this level, at least one.
+  /// Writes the last page, and returns all pages of this tree level. The result is never empty.
   std::vector<written_page> finish() {
     finish_page();
     return std::move(written_pages_);
@@ -96,7 +96,7 @@ public:
 
 private:
   struct element {
-    std::size_t offset = 0; ///< In `data_`.
+    std::size_t offset = 0; ///< Offset of the key in `data_`.
     std::size_t key_bytes = 0;
     std::size_t value_bytes = 0;
     std::uint64_t flags_or_child_page = 0;
@@ -129,8 +129,9 @@ private:
   std::vector<written_page> written_pages_;
 };
 
-/// Returns the root page. Every branch gets two or more children, because bbolt aborts when it
-/// deletes below a branch with a single child.
+/// Writes the branch levels above the pages `below`, and returns the root page. Every branch gets
+/// at least two children, because bbolt aborts when it deletes a key under a branch with a single
+/// child.
 page_id write_branches(page_writer& out, std::vector<written_page> below) {
   while (below.size() > 1) {
     tree_level_writer branches{out, page_kind::branch};
@@ -153,7 +154,7 @@ void write_meta(page_writer& out, const layout& plan, std::uint64_t transaction)
   out.add_page(page_kind::meta, 0, meta, {});
 }
 
-/// Returns the root.
+/// Writes all pages of the database, and returns the id of the root page.
 page_id write_pages(page_writer& out, const bucket_generators& contents, const layout& plan) {
   write_meta(out, plan, 2); // bbolt's next transaction overwrites the older meta page.
   write_meta(out, plan, 1);

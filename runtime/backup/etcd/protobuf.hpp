@@ -20,7 +20,7 @@ inline void append_varint(std::string& to, std::uint64_t x) {
   to += static_cast<char>(x);
 }
 
-/// Omits the field if its value is zero.
+/// Appends a varint field, unless its value is zero.
 inline void append_varint_field(std::string& to, std::uint64_t field, std::uint64_t x) {
   if (x == 0)
     return;
@@ -35,7 +35,7 @@ inline void append_message_field(std::string& to, std::uint64_t field, std::stri
   to += x;
 }
 
-/// Omits the field if it is empty.
+/// Appends a bytes field, unless its value is empty.
 inline void append_bytes_field(std::string& to, std::uint64_t field, std::string_view x) {
   if (!x.empty())
     append_message_field(to, field, x);

@@ -11,7 +11,8 @@ namespace {
 
 constexpr std::size_t uint64_bytes = 8;
 constexpr std::size_t revision_key_size = 2 * uint64_bytes + 1;
-/// Means "unbounded" as the end of a range, and the lowest key as its start.
+/// In etcd's key ranges, a single zero byte means "unbounded" as the end key, and "the lowest key"
+/// as the start key.
 constexpr std::string_view zero_byte{"\0", 1};
 
 /// etcd encodes read as 0, write as 1, and read-write as 2.
@@ -137,7 +138,7 @@ std::string encode_record(const user& record) {
   return out;
 }
 
-/// Drops the hash that etcd 3.4 stores even for users without a password.
+/// Decodes a user record. If the user has no password, drops the hash that etcd 3.4 stores anyway.
 std::optional<user> read_user(std::string_view bytes) {
   user out;
   std::string_view options;

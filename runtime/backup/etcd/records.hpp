@@ -30,7 +30,8 @@ inline constexpr const char* consistent_index = "consistent_index";
 inline constexpr const char* finished_compaction = "finishedCompactRev";
 inline constexpr const char* scheduled_compaction = "scheduledCompactRev";
 inline constexpr const char* storage_version = "storageVersion";
-/// Only in snapshots that quorate saved: the Unix time in milliseconds. etcd ignores it.
+/// The key for the snapshot's creation time, in Unix milliseconds. Only quorate writes this key,
+/// and etcd ignores it.
 inline constexpr const char* saved_at_ms_key = "writtenByQuorateMs";
 
 } // namespace names

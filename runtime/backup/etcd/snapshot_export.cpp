@@ -18,7 +18,8 @@ void write_key_bucket(const kv::image_index& from, const bolt::record_sink& reco
   });
 }
 
-/// etcd resumes at the revision of its newest record or of its compaction, whichever is later.
+/// Writes the `meta` bucket. etcd derives its current revision from its newest record or its
+/// compaction revision, whichever is higher.
 void write_meta_bucket(const kv::image_index& from, log_index applied,
                        const bolt::record_sink& put) {
   put(names::consistent_index, encode_big_endian(applied.value));
@@ -35,7 +36,8 @@ void write_lease_bucket(const kv::image_index& from, const bolt::record_sink& pu
     put(encode_big_endian(id.value), encode_record(lease{id, (ttl_ms + 999) / 1'000}));
 }
 
-/// Increments the auth revision, which invalidates tokens signed by this cluster.
+/// Writes the `auth` bucket with an incremented auth revision, so that etcd rejects tokens signed
+/// by this cluster.
 void write_auth_bucket(const auth::registry& from, const bolt::record_sink& put) {
   put(names::auth_enabled, std::string(1, from.enabled() ? '\1' : '\0'));
   put(names::auth_revision, encode_big_endian(from.revision() + 1));

@@ -15,7 +15,8 @@ namespace quorate::backup::etcd {
 
 namespace {
 
-/// Half of etcd's int64 range, which leaves headroom for the revision jump and later writes.
+/// The highest revision accepted for import. Half of the int64 range remains for the restore's
+/// revision jump and for later writes.
 constexpr revision revision_max{std::uint64_t{1} << 62};
 
 error error_at_revision(errc code, revision at, const std::string& problem) {
@@ -23,7 +24,9 @@ error error_at_revision(errc code, revision at, const std::string& problem) {
 }
 
 struct snapshot_metadata {
-  revision compacted_revision{}; ///< Includes a compaction in progress, which etcd completes, too.
+  /// The compaction revision. An unfinished compaction counts, because etcd would finish it on
+  /// startup.
+  revision compacted_revision{};
   std::uint64_t saved_at_ms = 0;
 };
 
@@ -63,8 +66,8 @@ public:
       return error_at_revision(errc::malformed, store_.current_revision(),
                                "The next revision is damaged.");
     const auto rev = record_key->main_revision;
-    if (record.empty() && rev <= compacted_revision_) // Left by `etcdutl snapshot restore
-                                                      // --bump-revision`.
+    // `etcdutl snapshot restore --bump-revision` leaves such empty records.
+    if (record.empty() && rev <= compacted_revision_)
       return {};
     const auto parsed = read_key_value(record);
     if (!parsed || parsed->key.empty()

@@ -17,12 +17,13 @@ namespace quorate::base {
 /// Flags by which clients decide whether and where to retry.
 enum error_trait : std::uint8_t {
   no_trait = 0,
-  never_executed = 1,    ///< The request wasn't passed on, so it never takes effect.
+  never_executed = 1,    ///< The request was rejected before execution, so it never takes effect.
   retryable = 2,         ///< A retry may succeed, later or at another node.
   same_on_all_nodes = 4, ///< Every node would currently return this error.
   permanent = 8,         ///< Every node will always return this error.
   from_leader = 16,      ///< The sender is the leader; no leader search is needed.
-  has_revision = 32,     ///< The error's `at` is a revision to continue from.
+  /// The error's `at` field holds a revision from which the client can continue.
+  has_revision = 32,
 };
 
 struct error_properties {

@@ -1,8 +1,9 @@
 // All metrics that a node reports (`node_status::counters`), each with its name, type, labels and
 // help text.
 //
-// To add a metric, add its enumerator here and its row in metrics.cpp, and call `add` with its
-// value. It then appears in `/metrics`, and a test requires an entry in docs/metrics.md.
+// To add a metric, add its enumerator here and its row in metrics.cpp, and call `append_counter`
+// with its value. The metric then appears in `/metrics`, and a test requires an entry in
+// docs/metrics.md.
 //
 // Thread safety: constant data.
 #pragma once

@@ -13,9 +13,11 @@ namespace quorate::queues {
 namespace {
 
 constexpr std::uint64_t page_records_max = 200;
-/// One read returns the values of all jobs of one claim transaction, and is limited to 8 MiB.
+/// Maximum number of jobs claimed per transaction. Their values, up to 1 MiB each, must fit into
+/// one read of at most 8 MiB.
 constexpr std::size_t claims_per_write_max = 6;
-/// With their steps, these blocks stay within the limits of a client's transaction.
+/// Maximum number of results or schedules per transaction, chosen to stay within the store's limit
+/// on transaction steps.
 constexpr std::size_t blocks_per_txn_max = 32;
 
 bool is_failure(const kv::attempt_result& attempt) {
@@ -30,7 +32,7 @@ kv::store_request make_range_request(kv::key_range keys, std::uint64_t limit) {
   return out;
 }
 
-/// Extracts the job at `position` from the reply to `read_jobs`.
+/// Extracts the job at `position` from the reply to `make_job_read_request`.
 std::optional<stored_job> extract_job(const kv::txn_result& found, std::size_t position,
                                       std::string_view name) {
   const auto record_at = [&](std::size_t step) -> const kv::record* {
@@ -117,14 +119,15 @@ fallback_poller::request_or_result fallback_poller::on_error(const error& failur
   if (poll_.current_phase == phase::record_results
       && (failure.code == errc::lease_unknown || failure.code == errc::too_many_keys)) {
     completed_jobs_lease_ = {};
-    return read_claims({}); // The results stay postponed.
+    return read_claims({}); // The worker will send the results again.
   }
   return result<kv::poll_reply>{failure};
 }
 
 // -- results --------------------------------------------------------------------------------------
 
-/// Records the first result if it is a failure, else the results before the first failure.
+/// Writes job results to the store. A failure is written alone, because its job must be read first.
+/// Other results are batched up to the next failure.
 fallback_poller::request_or_result fallback_poller::record_results() {
   const auto& results = poll_.poll.results;
   if (results.empty())
@@ -161,7 +164,8 @@ fallback_poller::request_or_result fallback_poller::record_results() {
 
 fallback_poller::request_or_result fallback_poller::on_results_recorded(
   const kv::change_result& written) {
-  const auto& blocks = written.results.blocks; // The first block contains the others.
+  // Block 0 is the outer block; block i + 1 is result i.
+  const auto& blocks = written.results.blocks;
   for (std::size_t i = 0; i + 1 < blocks.size(); ++i) {
     const auto& attempt = poll_.poll.results.at(i);
     const bool lost_output = poll_.is_store_full && !is_failure(attempt)
@@ -243,8 +247,9 @@ fallback_poller::request_or_result fallback_poller::claim_jobs() {
                      kv::change{std::exchange(poll_.claim_txn, txn_builder{}).build()});
 }
 
-/// Reads the jobs of the oldest token. If a leader of level 5 has claimed more under that token
-/// than one read returns, the next reply lists the rest, and the worker releases those claims.
+/// Reads the newly claimed jobs that share the oldest fencing token. A leader's dispatcher may have
+/// claimed more jobs under that token than fit into one read. The next reply then lists the
+/// remaining claims, and the worker releases them.
 fallback_poller::request_or_result fallback_poller::fetch_claimed_jobs() {
   auto& claims = poll_.new_claims;
   std::sort(claims.begin(), claims.end(),

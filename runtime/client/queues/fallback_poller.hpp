@@ -1,9 +1,11 @@
 // Emulates a worker's polls with ordinary reads and transactions, for a cluster below feature level
 // 5, whose leader has no dispatcher.
 //
-//   record results -> read claims -> read a page -> fire schedules -> claim -> read claims -> fetch
+// A poll records results, reads the claims, reads a page of jobs, fires due schedules, claims jobs,
+// reads the claims again, and fetches the claimed jobs.
 //
-// Limitations: priorities apply only within a page, and crashes aren't counted.
+// Limitations: job priorities apply only within one page of jobs, and worker crashes aren't counted
+// against a job.
 //
 // Thread safety: not thread-safe. Complexity: O(page + claims of the queue) per poll.
 #pragma once
@@ -21,7 +23,7 @@ namespace quorate::queues {
 
 class fallback_poller {
 public:
-  /// The next request to the store, or the end of the poll.
+  /// Either the next request to send to the store, or the poll's final result.
   using request_or_result = std::variant<sharding::request, result<kv::poll_reply>>;
 
   fallback_poller(std::string_view queue, time_zone_lookup zones, std::uint64_t done_retention_ms,
@@ -66,7 +68,8 @@ private:
   schedule_firing schedule_firing_;
   lease_id completed_jobs_lease_{};
   std::uint64_t done_lease_rotation_ms_ = 0;
-  std::string page_cursor_; ///< Where the next page starts; empty: at the first job.
+  /// The key at which the next page of jobs starts; empty for the first page.
+  std::string page_cursor_;
 
   /// The state of the poll in progress.
   struct poll_progress {
@@ -77,7 +80,8 @@ private:
     phase current_phase = phase::record_results;
     bool is_store_full = false;
     bool has_read_page = false;
-    /// The stored job of the first result, if that is a failure.
+    /// If the poll's first result is a failure, the store's record of that job, once it has been
+    /// read.
     std::optional<kv::txn_result> failed_job;
     std::set<std::string> claimed_names; ///< Jobs claimed by any worker.
     std::vector<kv::job_claim> new_claims;

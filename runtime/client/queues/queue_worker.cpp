@@ -16,8 +16,8 @@ namespace {
 constexpr std::uint64_t fallback_period_ms = 5'000;
 /// The backoff after a refusal that only an operator can end, such as a missing permission.
 constexpr std::uint64_t permanent_error_backoff_ms = 5'000;
-/// Short jobs that start together finish together. A poll for the first result would make all
-/// other results wait for a round of consensus, so a busy worker waits this long for them.
+/// Time that a busy worker waits for more results before it polls. Short jobs that start together
+/// finish together, and sending the first result alone would delay the others by a consensus round.
 constexpr std::uint64_t result_batching_delay_ms = 3;
 
 } // namespace
@@ -58,8 +58,8 @@ void queue_worker::set_lease(lease_id lease) {
   while (!running_attempts_.empty())
     abandon_attempt(running_attempts_.begin());
   unsent_results_.clear();
-  polls_in_flight_.clear(); // Their claims expire with the old lease, so their replies don't
-                            // matter.
+  // Claims from these polls belong to the old lease, so ignore the replies.
+  polls_in_flight_.clear();
   fallback_poll_id_.reset();
   newest_claim_token_ = {};
 }
@@ -88,7 +88,7 @@ queue_worker::attempt queue_worker::take_attempt(attempt_map::iterator running) 
   return std::move(running_attempts_.extract(running).mapped());
 }
 
-/// The slot stays occupied until the handler returns.
+/// Marks an attempt as lost. Its worker slot stays occupied until the handler returns.
 void queue_worker::abandon_attempt(attempt_map::iterator running) {
   effects_.lost_attempts.push_back(running->first);
   take_attempt(running);
@@ -169,7 +169,7 @@ void queue_worker::send_poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
     sent.results.push_back(std::move(unsent_results_.front()));
     unsent_results_.pop_front();
   }
-  // Unsent results occupy slots, which bounds their number.
+  // Count unsent results as occupied slots, so that they can't pile up without bound.
   sent.free_slots = static_cast<std::uint32_t>(free_slots()
                                                - std::min(free_slots(), unsent_results_.size()));
   poll.queue = options_.queue;
@@ -230,7 +230,8 @@ void queue_worker::on_poll_completed(request_id id, result<kv::poll_reply> reply
     reply = make_error(errc::malformed, "The response doesn't match the poll.");
   const bool is_latest = id.value + 1 == next_sequence_;
   if (reply) {
-    // A large reply may have left claims out, so only an empty reply confirms.
+    // Only a reply without new claims confirms the drain, because a reply with claims may have been
+    // truncated.
     if (is_latest && poll.is_draining)
       is_drain_confirmed_ = is_drain_confirmed_ || !reply->last_received_token;
     on_reply(poll, std::move(*reply), now_ms);
@@ -241,7 +242,8 @@ void queue_worker::on_poll_completed(request_id id, result<kv::poll_reply> reply
                          std::make_move_iterator(poll.results.end()));
 }
 
-/// Leaves the results that must be sent again in `poll`.
+/// Handles a successful poll. On return, `poll.results` holds only the results that must be sent
+/// again.
 void queue_worker::on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t now_ms) {
   has_joined_ = true;
   backoff_.record_success();
@@ -267,7 +269,8 @@ void queue_worker::on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t
     effects_.problems.push_back(make_error(errc::invalid_argument, reply.schedule_problem));
 }
 
-/// Gives up the attempts whose claim is gone, and releases the claims that have no attempt.
+/// Reconciles with the leader's list of this worker's claims: abandons running attempts that aren't
+/// listed, and releases listed claims that the worker doesn't know.
 void queue_worker::reconcile_claims(const sent_poll& poll,
                                     const std::vector<kv::job_claim>& listed) {
   std::set<std::pair<revision, std::string_view>> unknown;
@@ -308,8 +311,9 @@ void queue_worker::on_refusal(sent_poll& poll, const error& reason, std::uint64_
                                                                       : permanent_error_backoff_ms);
 }
 
-/// A refused batch is split. A result that is refused alone fails its job; if that failure is
-/// refused too, the claim is released; and a refused release leaves the claim to the lease.
+/// Handles results that the cluster refused as invalid. A batch is retried one result at a time. A
+/// single refused success is resent as a failure, and a refused failure as a release of the claim.
+/// A refused release is dropped, so that the claim ends with the lease.
 void queue_worker::handle_refused_results(std::vector<pending_result>& results,
                                           const error& reason) {
   if (mutated(mutant::refused_results_repeated))

@@ -26,13 +26,13 @@ struct worker_options {
   std::string process;
   std::size_t concurrency = 1;
   kv::retry_policy policy;
-  std::uint64_t default_job_timeout_ms = 0; ///< For jobs without a timeout of their own; zero:
-                                            ///< none.
+  std::uint64_t default_job_timeout_ms = 0; ///< The default job timeout; zero means no timeout.
   std::uint32_t long_poll_wait_ms = 750;    ///< The poll timeout; must be shorter than the client's
                                             ///< deadline.
-  /// Polls of an earlier worker with the same queue and lease had lower sequence numbers.
+  /// The sequence number of the first poll. Must exceed all numbers used by an earlier worker with
+  /// the same queue and lease.
   std::uint64_t first_poll_sequence = 1;
-  /// For `fallback_poller`.
+  /// Looks up the time zones of schedules. Only `fallback_poller` needs it.
   time_zone_lookup time_zones;
   std::uint64_t done_job_retention_ms = 600'000;
 };
@@ -40,10 +40,11 @@ struct worker_options {
 /// Identifies a started attempt within its worker.
 using attempt_id = strong<struct job_attempt_tag, std::uint64_t>;
 
-/// Converts a handler's return value. A result above the limit becomes a failure.
+/// Converts a handler's return value to the result for the leader. An output larger than 1 MiB
+/// becomes a failure.
 kv::attempt_result to_attempt_result(kv::job_claim claim, result<std::string> returned);
 
-/// Whether the cluster will never accept a request that it has refused with this code.
+/// Returns whether this error means that the request is invalid, so that retrying can't succeed.
 bool is_invalid_request(errc code) noexcept;
 
 class queue_worker {
@@ -54,13 +55,15 @@ public:
 
   // -- events -------------------------------------------------------------------------------------
 
-  /// The process's lease. Zero: the process has lost its lease, and all claims with it.
+  /// Sets the process's lease, or zero if it has none. Any change of lease loses all of the
+  /// worker's claims.
   void set_lease(lease_id lease);
-  /// Takes no more jobs.
+  /// Stops taking new jobs, and lets the running jobs finish.
   void drain() noexcept {
     is_draining_ = true;
   }
-  /// The handler has returned. Called once for each started attempt, also for a lost attempt.
+  /// Records a handler's result. Must be called once for every started attempt, even if the attempt
+  /// has lost its claim.
   void on_handler_returned(attempt_id id, result<std::string> returned);
   void on_store_reply(request_id id, sharding::store_response response, std::uint64_t now_ms);
 
@@ -68,13 +71,16 @@ public:
 
   struct started_job {
     attempt_id id{};
-    kv::assigned_job job; ///< With the effective timeout.
+    /// Its `timeout_ms` is the job's own timeout, or else the worker's default.
+    kv::assigned_job job;
   };
   struct effects {
     std::vector<std::pair<request_id, sharding::request>> requests;
     std::vector<started_job> jobs_to_start;
-    std::vector<attempt_id> lost_attempts; ///< Cancelled, timed out, or gone with the lease.
-    std::vector<error> problems; ///< For the operator. A lasting problem is reported once.
+    /// Attempts that should stop, because they were cancelled or timed out, or the lease was lost.
+    std::vector<attempt_id> lost_attempts;
+    /// Errors to show to the operator. A persistent error is reported only once.
+    std::vector<error> problems;
   };
   effects take_effects(std::uint64_t now_ms, std::uint64_t wall_ms);
   /// When to call `take_effects` again if no event comes.
@@ -91,7 +97,7 @@ public:
     return backoff_.last_error();
   }
   std::size_t free_slots() const noexcept;
-  /// No handler is running, and the worker has no claim left.
+  /// Returns whether the drain is complete: no handler is running, and the worker holds no claims.
   bool is_drained() const noexcept;
 
 private:
@@ -102,7 +108,8 @@ private:
   };
   struct pending_result {
     kv::attempt_result content;
-    bool must_send_alone = false; ///< Part of a refused batch, so retried alone.
+    /// True if a batch containing this result was refused, so the result is retried on its own.
+    bool must_send_alone = false;
   };
   struct sent_poll {
     revision newest_claim_token{};
@@ -134,22 +141,24 @@ private:
   std::uint64_t last_attempt_id_ = 0;
   bool has_joined_ = false;
   bool is_draining_ = false;
-  bool is_drain_confirmed_ = false; ///< The leader assigns no more jobs to this worker.
+  bool is_drain_confirmed_ = false; ///< True once the leader has stopped assigning jobs.
 
   attempt_map running_attempts_;          ///< Attempts whose claim the worker holds.
   std::size_t running_handler_count_ = 0; ///< Handlers that haven't returned, including lost
                                           ///< attempts.
   std::set<std::pair<std::uint64_t, attempt_id>> attempt_deadlines_;
   std::deque<pending_result> unsent_results_;
-  std::map<request_id, sent_poll> polls_in_flight_; ///< The last poll supersedes the others.
+  std::map<request_id, sent_poll> polls_in_flight_; ///< The newest poll supersedes older ones.
   sharding::retry_backoff backoff_;
-  std::uint64_t batch_results_until_ms_ = 0; ///< No poll is sent before then, unless all jobs
-                                             ///< finish.
+  /// To batch results, no poll is sent before this time unless all running jobs have finished.
+  std::uint64_t batch_results_until_ms_ = 0;
 
   fallback_poller fallback_poller_;
   std::optional<request_id> fallback_poll_id_;
-  std::uint64_t fallback_until_ms_ = 0;     ///< When to try the leader's dispatcher again.
-  std::uint64_t next_fallback_poll_ms_ = 0; ///< The fallback can't wait for jobs, so it pauses.
+  std::uint64_t fallback_until_ms_ = 0; ///< When to try the leader's dispatcher again.
+  /// Earliest time of the next poll after a fallback poll found no job. The fallback has no long
+  /// polling.
+  std::uint64_t next_fallback_poll_ms_ = 0;
 
   std::string last_reported_problem_;
   effects effects_;

@@ -16,8 +16,8 @@ void coordinator_election::set_join_revision(revision joined) {
   state_ = joined ? state::role_unknown : state::not_member;
 }
 
-/// Reads the nearest older members. If most of them have weight 0, the set may get an extra
-/// standby.
+/// Returns a query for the members that joined just before this one. The query has a limit, so if
+/// most of them have weight 0, this member may become an additional standby.
 std::optional<request> coordinator_election::next_request(std::uint64_t now_ms) {
   if (state_ != state::role_unknown || queried_join_revision_ || !backoff_.may_send(now_ms))
     return std::nullopt;

@@ -1,6 +1,6 @@
 // Elects a shard set's coordinator, which is the oldest member. The two oldest members that can own
-// shards are standbys, unless they coordinate. A member watches at most two older members, so a
-// departure wakes few processes, however large the set is.
+// shards act as standby coordinators, unless they are the coordinator. Each member watches at most
+// two older members, so a departure wakes few processes, however large the set is.
 //
 // Thread safety: not thread-safe. Complexity: O(1) per event.
 #pragma once
@@ -33,7 +33,8 @@ public:
   void on_reply(store_response response, std::uint64_t now_ms);
   std::uint64_t due_ms() const;
 
-  /// An older member whose departure may change this member's role. Watched like a `range_cache`.
+  /// An older member whose departure may change this member's role. Offers the same watch interface
+  /// as `range_cache`.
   struct predecessor {
     std::string key;
     revision watch_from_revision{};
@@ -69,7 +70,8 @@ private:
   retry_backoff backoff_;
   state state_ = state::not_member;
   revision join_revision_{};
-  revision queried_join_revision_{}; ///< The value of `joined_` for the in-flight request, or zero.
+  /// The value of `join_revision_` when the in-flight query was sent, or zero if none is in flight.
+  revision queried_join_revision_{};
   std::vector<predecessor> watched_predecessors_;
   std::uint64_t last_watch_generation_ = 0;
 };

@@ -20,29 +20,31 @@ using kv::unescape_name;
 /// Returns the prefix of the live processes' keys. Each key is attached to its process's lease.
 std::string processes_prefix();
 std::string key_of_process(std::string_view name);
-/// Returns the key whose value is `announced_no` while the process has no `presence`. Release 0.3.0
-/// doesn't write this key.
+/// Returns the key that records whether the process has announced a `presence`. Its value is
+/// `not_announced_value` if it hasn't. Release 0.3.0 doesn't write this key.
 std::string key_of_announcement(std::string_view name);
 inline constexpr std::string_view not_announced_value = "no";
 
 /// The kinds of keys in a shard set.
 enum class shard_key_kind : std::uint8_t {
-  layout,       ///< The `shard_layout`.
+  layout,       ///< The shard count and hash function.
   plan_version, ///< A counter of the coordinator's writes.
   member,       ///< A member of the set. Attached to its lease.
-  successor,    ///< A restarted process that waits for its name. Attached to its lease.
-  death_count,  ///< How often a process has died without releasing its shards.
-  assignment,   ///< The coordinator has assigned a shard to a process.
-  ownership,    ///< A process owns a shard. Attached to the owner's lease.
-  quota,        ///< The most shards that a failing process accepts. Attached to its lease.
-  unreachable,  ///< A caller can't connect to a process. Attached to the caller's lease.
-  evicted,      ///< An operator has evicted a process.
+  /// A restarted process that waits for its previous incarnation to release the name. Attached to
+  /// the new process's lease.
+  successor,
+  death_count, ///< How often a process has died without releasing its shards.
+  assignment,  ///< The coordinator has assigned a shard to a process.
+  ownership,   ///< A process owns a shard. Attached to the owner's lease.
+  quota, ///< The maximum number of shards that a failing process accepts. Attached to its lease.
+  unreachable, ///< A caller can't connect to a process. Attached to the caller's lease.
+  evicted,     ///< An operator has evicted a process.
 };
 
 struct shard_key {
   shard_key_kind kind{};
-  std::string process;            ///< Empty for `count`, `step` and `held`.
-  std::uint32_t shard_number = 0; ///< The shard, for `assigned` and `held`.
+  std::string process;            ///< Empty if the key doesn't name a process.
+  std::uint32_t shard_number = 0; ///< Only for assignment and ownership keys.
   std::string reporter{};         ///< The caller that wrote an `unreachable` key.
 };
 
@@ -82,7 +84,8 @@ public:
   std::string eviction_key(std::string_view process) const {
     return prefix_ + "evicted/" + escape_name(process);
   }
-  /// Without `process`, the prefix of all reports of `reporter`.
+  /// Returns the key by which `reporter` reports that it can't reach `process`. If `process` is
+  /// empty, returns the prefix of all such keys of `reporter`.
   std::string unreachable_report_key(std::string_view reporter,
                                      std::string_view process = {}) const {
     return prefix_ + "unreachable/" + escape_name(reporter) + '/' + escape_name(process);
@@ -112,8 +115,8 @@ struct member_value {
 std::string to_text(const member_value& x);
 std::optional<member_value> parse_member_value(std::string_view text);
 
-/// Formats a layout as `64` or `64 mixed`. Release 0.3.0 compares this text, so it can't join a set
-/// with another hash.
+/// Formats a layout as `64` (FNV-1a hash) or `64 mixed`. Release 0.3.0 only knows FNV-1a and
+/// compares this text literally, so the suffix keeps it from joining a set with the mixed hash.
 std::string to_text(const shard_layout& layout);
 std::optional<shard_layout> parse_layout(std::string_view text);
 

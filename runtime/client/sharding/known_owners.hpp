@@ -30,8 +30,8 @@ public:
     // nop
   }
 
-  /// Applies changes in `shard_keys::held_and_members`. Returns the shards whose owner, or whose
-  /// owner's member value, has changed.
+  /// Applies changes of ownership and member keys. Returns the shards that have a new owner, or
+  /// whose owner's member key has changed.
   std::vector<std::uint32_t> on_change(
     const std::vector<client_side::range_cache::change>& updates);
 

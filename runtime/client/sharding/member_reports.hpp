@@ -1,6 +1,6 @@
-// The keys in which a member reports faults to the coordinator: its own quota, and the processes
-// that it can't reach. The keys are attached to the member's lease, so they survive a change of the
-// coordinator and expire with the member.
+// Tracks the keys by which a member reports faults to the coordinator: a limit on the shards that
+// it accepts, and the processes that it can't reach. The keys are attached to the member's lease,
+// so they survive a change of coordinator and expire with the member.
 //
 // Thread safety: not thread-safe.
 #pragma once
@@ -17,7 +17,7 @@ namespace quorate::sharding {
 
 class member_reports {
 public:
-  /// Sets a key, or deletes it.
+  /// Schedules a write of `key`, or its deletion if `value` is nullopt.
   void set(const std::string& key, const std::optional<std::string>& value) {
     const auto found = report_values_.find(key);
     if (found != report_values_.end() ? value == found->second : !value)

@@ -21,17 +21,18 @@ public:
     // nop
   }
 
-  /// Joins if the layout matches the stored one, or replaces the layout if the set has no members.
-  /// The last executed step reads this member's key on success, and the stored layout otherwise.
+  /// Returns a transaction that joins the set if `layout` matches the stored layout. If the set has
+  /// no members, it replaces the stored layout and joins. Its last executed step reads this
+  /// member's key on success, and the stored layout otherwise.
   kv::txn make_join_txn(const shard_layout& layout, const member_value& member) const;
-  /// Publishes that this process waits for its name. The first steps read the layout and up to two
-  /// members.
+  /// Returns a transaction that registers this process as the successor of the process that still
+  /// holds its name. Its first two steps read the layout and up to two member keys.
   kv::txn make_register_successor_txn() const;
   /// Publishes that the member accepts no more shards. `member` must have weight 0.
   kv::txn_block make_drain_block(revision joined, const member_value& member) const;
   kv::txn make_leave_txn() const;
-  /// Reads the member's key and all ownership keys. Deletes the member's `member_reports`, which
-  /// may be outdated.
+  /// Returns a transaction that reads this member's key and all ownership keys, for comparison with
+  /// the local state. It also deletes this member's fault reports, which may be outdated.
   kv::txn make_verify_ownership_txn() const;
 
   /// Claims a shard if it is free and assigned to this member. Otherwise reads its owner and its

@@ -36,9 +36,10 @@ using shard_set_id = strong<struct shard_set_tag, std::uint64_t>;
 
 /// The state of a set, as its user sees it.
 struct shard_set_status {
-  /// The process has accepted the join: calls for the set's name belong to this set.
+  /// True if the join was accepted locally, so that calls to this name are routed to this set.
   bool is_registered = false;
-  /// Why the process isn't a member, or `none` if it is. `unreachable` until the cluster responds.
+  /// Why the process isn't a member, or `none` if it is. `unreachable_processes` until the cluster
+  /// responds.
   error membership_error;
   std::vector<std::uint32_t> stuck_shards; ///< Shards whose callback has timed out or thrown.
   bool is_drained = false;
@@ -50,13 +51,15 @@ public:
 
   // -- user requests ------------------------------------------------------------------------------
 
-  /// Lists the process until `withdraw`. The announcement with the highest id provides the value.
+  /// Makes the process visible to `presence` with `value`, until `withdraw_announcement`. If there
+  /// are several announcements, the one with the highest id provides the value.
   void announce(std::uint64_t id, std::string value);
   void withdraw_announcement(std::uint64_t id);
   /// Returns the outcome of `announce`, or nullopt while it is pending.
   std::optional<result<void>> announce_result(std::uint64_t now_ms) const;
 
-  /// A second join of one name waits while the first set drains, and is refused otherwise.
+  /// Joins a shard set. If the process has already joined a set of that name, the join is refused,
+  /// unless that set is draining; then the join waits for the drain.
   shard_set_id join(const shard_options& options);
   /// Hands off the set's shards. The set keeps tracking the owners, so that calls still work.
   void drain(shard_set_id id, std::uint64_t now_ms);
@@ -64,9 +67,11 @@ public:
   void close(shard_set_id id, std::uint64_t now_ms);
   /// Starts a graceful shutdown: drains all sets, and withdraws all announcements.
   void shut_down(std::uint64_t now_ms);
-  /// Whether the shard callbacks since `shut_down` have succeeded; none: some are still running.
+  /// Returns whether all shards were handed off gracefully after `shut_down`, or nullopt while
+  /// shard callbacks are still running.
   std::optional<result<void>> hand_off_result() const;
-  /// The process keeps a lease while it has sets, announcements or queue workers.
+  /// Records whether the process has queue workers, which need its lease even if it has no shard
+  /// sets or announcements.
   void set_has_queue_workers(bool has) noexcept {
     has_queue_workers_ = has;
   }
@@ -85,7 +90,7 @@ public:
   const process_entry& own_process_entry() const noexcept {
     return process_entry_;
   }
-  /// Returns null if there is no such set.
+  /// Returns the set's `shard_owner`, or null if there is no such set.
   const shard_owner* find_shard_owner(shard_set_id id) const;
 
   // -- events from the cluster --------------------------------------------------------------------
@@ -101,15 +106,15 @@ public:
   };
   struct effects {
     std::vector<std::pair<request_id, request>> requests;
-    std::vector<kv::watch_begin> watches_to_open; ///< With ids that are unique for this
-                                                  ///< participant.
+    /// Each request has a watch id that is unique within this participant.
+    std::vector<kv::watch_begin> watches_to_open;
     std::vector<kv::watch_id> watches_to_cancel;
     std::vector<user_callback> callbacks;
     /// Shards whose owner changed. Even an empty list signals that the set's owners are known.
     std::vector<std::pair<shard_set_id, std::vector<std::uint32_t>>> owner_changes;
-    std::vector<std::pair<shard_set_id, shard_set_status>> changed_statuses; ///< Only those that
-                                                                             ///< have changed.
-    /// Unreachable addresses whose process has left the set, and which need no more probes.
+    /// The new status of each shard set whose status has changed.
+    std::vector<std::pair<shard_set_id, shard_set_status>> changed_statuses;
+    /// Addresses that no longer need probing, because their unreachable process has left the set.
     std::vector<std::pair<shard_set_id, std::string>> departed_addresses;
   };
   /// Processes expired timers, and returns the pending effects.
@@ -157,13 +162,12 @@ private:
     retry_backoff read_backoff;
     registration registration_state = registration::pending;
     bool is_closed = false;
-    bool is_in_shutdown = false; ///< The set's callbacks count for `hand_off_result`.
+    bool is_in_shutdown = false; ///< True if `hand_off_result` waits for this set.
     std::optional<shard_set_status> last_reported_status;
-    std::map<std::string, std::string> unreachable_processes; ///< The names of processes, by
-                                                              ///< address.
+    std::map<std::string, std::string> unreachable_processes; ///< Maps addresses to process names.
   };
 
-  // -- participant_sets.cpp
+  // -- defined in participant_sets.cpp
   void accept_or_refuse_join(shard_set& joining, std::uint64_t now_ms);
   void report_status(shard_set_id id, shard_set& set, effects& out) const;
   static void report_departed_processes(shard_set_id id, shard_set& set, effects& out);

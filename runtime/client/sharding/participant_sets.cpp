@@ -41,7 +41,8 @@ shard_set_id participant::join(const shard_options& options) {
   return id;
 }
 
-/// Accepts one set per name at a time. Two would both treat the process's shards as their own.
+/// Accepts or refuses a pending join. Only one set of each name may be active in a process, because
+/// two would both run the shards assigned to the process.
 void participant::accept_or_refuse_join(shard_set& joining, std::uint64_t now_ms) {
   if (joining.registration_state != registration::pending || joining.owner.is_draining())
     return;

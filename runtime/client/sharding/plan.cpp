@@ -18,7 +18,8 @@ bool has_stable_assignment(const plan_input& in, const shard_in_plan& x) {
   return x.assigned_to != no_member && in.members[x.assigned_to].weight > 0;
 }
 
-/// Processes whose quota is below their share get their quota. The others share the rest by weight.
+/// Describes how the shards are divided. A member whose quota is below its fair share is capped at
+/// the quota; the remaining shards are split among the other members by weight.
 struct shard_distribution {
   std::vector<bool> is_capped;
   std::uint64_t uncapped_shard_count = 0;  ///< The shards left for uncapped processes.
@@ -76,8 +77,8 @@ public:
     return distribution_.ignores_quotas;
   }
 
-  /// Gives a shard to the process with the largest deficit, skipping `avoids` if possible. Returns
-  /// that process.
+  /// Counts one more shard for the member that is furthest below its share, and returns that
+  /// member. Skips the member `avoided` if another can take the shard.
   member_index add_shard_to_least_loaded(member_index avoided) {
     auto first = members_by_deficit_.begin();
     if (std::get<2>(*first) == avoided) {
@@ -115,7 +116,8 @@ public:
   }
 
 private:
-  /// Sorts by largest deficit, then by latest join, because the newest process is restarted last.
+  /// Sorts members by descending deficit. Ties go to the member that joined last, because a rolling
+  /// restart will reach it last.
   using sort_key = std::tuple<std::int64_t, std::uint64_t, member_index>;
 
   sort_key sort_key_of(member_index i) const {
@@ -130,7 +132,7 @@ private:
   const std::vector<member_in_plan>& members_;
   const shard_distribution distribution_;
   const std::int64_t total_weight_;
-  std::vector<std::int64_t> shard_deficits_; ///< Scaled by `weights_`.
+  std::vector<std::int64_t> shard_deficits_; ///< Scaled by `total_weight_`.
   std::set<sort_key> members_by_deficit_;    ///< The members with a positive weight.
 };
 
@@ -144,7 +146,7 @@ std::vector<std::uint32_t> shards_by_latest_move(const std::vector<shard_in_plan
   return out;
 }
 
-/// Each member's shards, as indexes into the result of `latest_first`.
+/// Each member's shards, as indexes into the result of `shards_by_latest_move`.
 using shards_of_members = std::vector<std::set<std::size_t>>;
 
 shards_of_members stable_shards_by_member(const plan_input& input,
@@ -158,7 +160,8 @@ shards_of_members stable_shards_by_member(const plan_input& input,
 
 /// Unassigns the most recently moved shards from members above their share, until the plan is
 /// balanced. In a rolling restart, these are the shards that the restarted process owned before.
-/// Skips a shard that avoids the least loaded member, because it would only return.
+/// Skips a shard that recently failed on the least loaded member, because it would be assigned back
+/// to its current owner.
 void unassign_excess_shards(const plan_input& input, const std::vector<std::uint32_t>& order,
                             shard_balance& shares, std::vector<shard_change>& out) {
   auto settled = stable_shards_by_member(input, order);
@@ -205,7 +208,8 @@ std::vector<shard_change> plan_shards(const plan_input& input, bool rebalances) 
     const auto& shard = input.shards[number];
     if (has_stable_assignment(input, shard))
       continue;
-    // A shard being released counts for its future owner.
+    // A shard that is still being released can't be assigned yet, but already counts towards its
+    // future owner's share.
     const auto to = shares.add_shard_to_least_loaded(shard.avoided_member);
     if (!shard.is_owned)
       out.push_back({number, to});

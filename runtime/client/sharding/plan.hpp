@@ -20,21 +20,22 @@ inline constexpr std::uint64_t no_quota = UINT64_MAX;
 struct member_in_plan {
   std::uint64_t weight = 1;        ///< With weight 0, a member gets no shards and releases its own.
   std::uint64_t join_revision = 0; ///< Larger for members that joined later.
-  /// The most shards that the process accepts. Ignored if the quotas leave shards without an owner.
+  /// Maximum number of shards that the member accepts. All quotas are ignored if honouring them
+  /// would leave shards without an owner.
   std::uint64_t shard_quota = no_quota;
 };
 
 struct shard_in_plan {
   member_index assigned_to = no_member;
-  bool is_owned = false;                ///< A process owns the shard, or is still releasing it.
+  bool is_owned = false;                ///< True if a process owns the shard or is releasing it.
   std::uint64_t last_move_revision = 0; ///< Larger for a shard that moved later.
-  /// A member that recently failed this shard; others are preferred.
+  /// A member that recently failed to claim or run this shard. The plan prefers other members.
   member_index avoided_member = no_member;
 };
 
 struct plan_input {
   std::vector<member_in_plan> members;
-  std::vector<shard_in_plan> shards; ///< By number.
+  std::vector<shard_in_plan> shards; ///< Indexed by shard number.
 };
 
 struct shard_change {

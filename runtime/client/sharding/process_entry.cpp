@@ -100,8 +100,9 @@ request process_entry::start_request(request_kind kind,
   return {std::move(content), until_ms};
 }
 
-/// Takes the name if no process holds it: the key is absent, or attached to no lease. Rewrites the
-/// entry if this process has created it, whatever another client has made of it since.
+/// Returns a transaction that registers the process's name if its key is absent, has no lease, or
+/// has this process's lease. It also restores a key that this process created and another client
+/// has overwritten.
 kv::txn process_entry::registration_txn() const {
   using namespace txns;
   const auto key = key_of_process(options_.name);
@@ -197,7 +198,7 @@ void process_entry::on_entry_checked(const store_response& reply, std::uint64_t 
     return is_name_taken_ ? backoff_.record_failure(now_ms) : void();
   backoff_.record_success();
   const auto& records = found->range.records;
-  if (!is_name_taken_) { // The check after a renewal: a damaged entry is written again.
+  if (!is_name_taken_) { // This was the periodic check: rewrite the entry if it was altered.
     needs_entry_write_ = needs_entry_write_ || records.empty() || records.front().lease != lease_
                          || records.front().value.view() != announced_value_.value_or("");
     return;

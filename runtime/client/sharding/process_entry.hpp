@@ -37,14 +37,15 @@ class process_entry {
 public:
   process_entry(process_entry_options options, base::random rng);
 
-  /// Sets the value that `presence` shows to other processes. None: the process isn't listed.
+  /// Sets the value that `presence` shows to other processes. Nullopt hides this process from them.
   void announce(std::optional<std::string> value);
-  /// Whether the store has the last announcement.
+  /// Returns whether the latest value from `announce` has been written to the store.
   bool is_announcement_published(std::uint64_t now_ms) const noexcept {
     return is_registered(now_ms) && !needs_entry_write_
            && request_in_flight_ != request_kind::register_name;
   }
-  /// Revokes the lease. Unless the process leaves, it then requests a new lease.
+  /// Gives up the current lease and schedules its revocation. A new lease is requested afterwards,
+  /// unless `leave` was called.
   void abandon_lease();
 
   /// Returns the next request to send, if any. At most one request is in flight.
@@ -122,7 +123,7 @@ private:
   revision entry_create_revision_{}; ///< The entry's create revision, while registered.
   bool needs_entry_write_ = false;
   std::uint64_t renewal_count_ = 0;
-  bool is_entry_check_due_ = false; ///< The entry is read once per TTL, after a renewal.
+  bool is_entry_check_due_ = false; ///< Set once per TTL, to verify the stored entry.
   bool is_name_taken_ = false;
   bool is_leaving_ = false;
 };

@@ -12,8 +12,9 @@ namespace quorate::sharding {
 /// For each caller, the processes to which it can't connect.
 using unreachable_reports = std::map<std::string, std::set<std::string>>;
 
-/// Returns at most half of `owners`, preferring those with more reports. A caller that reports more
-/// than half of the owners is ignored, because the fault is probably its own.
+/// Returns the owners to treat as unreachable: those with the most reports, but at most half of
+/// `owners`. A caller that reports more than half of the owners is ignored, because its own network
+/// is probably at fault.
 std::set<std::string> unreachable_owners(const unreachable_reports& reports,
                                          const std::set<std::string>& owners);
 

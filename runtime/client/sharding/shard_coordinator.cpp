@@ -12,21 +12,23 @@ namespace quorate::sharding {
 
 namespace {
 
-/// Rebalancing waits for more joins: for the first delay after the latest join, but at most for the
-/// second delay after the earliest.
+/// Rebalancing is delayed so that several joins are handled together. It starts
+/// `rebalance_delay_ms` after the latest join, but no later than `rebalance_delay_ms_max` after the
+/// first.
 constexpr std::uint64_t rebalance_delay_ms = 250;
 constexpr std::uint64_t rebalance_delay_ms_max = 2'000;
 
-/// How long a dead process's shards are reserved for its successor, if one is already waiting.
+/// How long a dead process's shards stay reserved if a restarted process of the same name is
+/// already waiting to join.
 constexpr std::uint64_t successor_grace_ms = 1'000;
 
 /// A process that has died gets no shards during this backoff, which doubles with each death.
 constexpr base::backoff crash_backoff{2'000, 300'000};
-/// A process's death count is reset after this long without a join or departure.
+/// A process's death count is reset once it has neither joined nor left for this long.
 constexpr std::uint64_t death_count_retention_ms = 600'000;
 
-/// A shard that isn't claimed within this timeout is reassigned, and avoids that process for a
-/// while.
+/// If a process doesn't claim an assigned shard within `claim_timeout_ms`, the shard is reassigned,
+/// and other processes are preferred for it during `failed_owner_avoidance_ms`.
 constexpr std::uint64_t claim_timeout_ms = 3'000;
 constexpr std::uint64_t failed_owner_avoidance_ms = 60'000;
 
@@ -150,7 +152,8 @@ void shard_coordinator::on_member_key_changed(process& member,
   member.join_revision = joined;
   member.membership_changed_ms = now_ms;
   if (!joined) {
-    // A drained member may have late assignments.
+    // Leaving with assigned shards counts as a death, unless the member had drained: shards may
+    // have been assigned to it just before its drain was seen.
     member.has_unrecorded_death = member.assigned_shard_count > 0 && !has_drained;
     return;
   }
@@ -240,7 +243,7 @@ std::vector<shard_change> shard_coordinator::plan_as_standby(plan_input input,
     members.begin(), members.end(),
     [](const auto& a, const auto& b) { return a.join_revision < b.join_revision; });
   if (coordinator != members.end())
-    coordinator->weight = 0; // An unresponsive coordinator wouldn't take shards either.
+    coordinator->weight = 0; // The coordinator seems dead, so give it no shards.
   auto out = plan_shards(input, false);
   standby_takeover_ms_ = out.empty()
                            ? never
@@ -274,16 +277,16 @@ bool shard_coordinator::may_rebalance(std::uint64_t now_ms) {
   return true;
 }
 
-/// Returns whether the process is in its crash backoff. A process with shards has completed the
-/// backoff, possibly under an earlier coordinator.
+/// Returns whether a process that has crashed must still wait before it gets shards. A process that
+/// already has assigned shards doesn't wait, even if an earlier coordinator assigned them.
 bool shard_coordinator::is_in_crash_backoff(const process& x, std::uint64_t now_ms) {
   return x.death_count > 0 && x.assigned_shard_count == 0
          && !is_due_or_set_timer(
            x.membership_changed_ms + crash_backoff.delay_after_failures(x.death_count), now_ms);
 }
 
-/// Reserves shards for a successor only after the first death. Otherwise a crash-looping process
-/// would keep its shards unavailable.
+/// Returns whether a dead process's shards are reserved for its restarted successor. This applies
+/// only to its first death, or a crash loop would keep the shards unavailable.
 bool shard_coordinator::is_reserved_for_successor(const process& x, std::uint64_t now_ms) {
   return !x.join_revision && x.has_successor && x.death_count == 0
          && !is_due_or_set_timer(x.membership_changed_ms + successor_grace_ms, now_ms);
@@ -299,8 +302,8 @@ std::set<std::string> shard_coordinator::unreachable_members() const {
   return unreachable_owners(unreachable_reports_, owners);
 }
 
-/// A process that is unreachable, or in its crash backoff, gets shards only if no other process
-/// can.
+/// Adds all members to `input`, and returns their indexes by name. A member that is unreachable or
+/// in its crash backoff gets weight 0, unless no other member can take shards.
 std::map<std::string, member_index> shard_coordinator::add_members_to_plan(plan_input& input,
                                                                            std::uint64_t now_ms) {
   std::map<std::string, member_index> out;
@@ -361,8 +364,8 @@ void shard_coordinator::remove_departed_processes() {
   }
 }
 
-/// Leaves half of the transaction to assignments. The remaining changes go into the next
-/// transaction.
+/// Adds updates of the death counts to `write`. Uses at most half of the transaction's steps, to
+/// leave room for assignments, and defers the other updates to the next transaction.
 void shard_coordinator::add_death_counts_to_txn(txns::txn_builder& write, std::uint64_t now_ms) {
   for (const auto& [name, member] : processes_) {
     if (!write.has_room_for(limits::txn_steps_max / 2))
@@ -377,7 +380,7 @@ void shard_coordinator::add_death_counts_to_txn(txns::txn_builder& write, std::u
 }
 
 void shard_coordinator::add_shard_move_to_txn(txns::txn_builder& write, const shard_change& move) {
-  constexpr std::size_t steps_max = 4; // Including the write of the step number.
+  constexpr std::size_t steps_max = 4; // Includes the write of the plan version.
   if (!write.has_room_for(steps_max))
     return;
   auto& moved = shards_[move.shard_number];

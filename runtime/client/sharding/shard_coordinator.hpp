@@ -1,7 +1,7 @@
-// Assigns the shards of one set to its members. The oldest member is the coordinator. A standby
-// assigns only shards without an owner, and only if the coordinator doesn't, so that a dead
-// coordinator blocks no hand-off until its lease expires. Each change compares and increments a
-// step number, so two planners can't mix their plans.
+// Assigns the shards of one set to its members. The oldest member is the coordinator. If the
+// coordinator leaves unowned shards unassigned for too long, a standby assigns them, so that
+// hand-offs needn't wait for a dead coordinator's lease to expire. Each write compares and
+// increments a plan version, so two coordinators can't interleave their plans.
 //
 // Some state exists only in memory, such as when a member joined and which member failed to claim a
 // shard. A new coordinator lacks it, and merely waits longer or retries an assignment.
@@ -61,20 +61,22 @@ private:
     revision join_revision{}; ///< Zero if not a member.
     std::uint64_t weight = 0;
     std::uint64_t membership_changed_ms = 0; ///< When the process joined, left, or was first seen.
-    std::uint64_t death_count = 0;           ///< The count recorded in the store.
+    std::uint64_t death_count = 0;           ///< Number of deaths recorded in the store.
     bool has_unrecorded_death = false;       ///< A death that isn't recorded in the store yet.
-    bool has_successor = false;              ///< A restarted process waits for this name.
-    std::size_t assigned_shard_count = 0;    ///< The number of assigned shards.
+    bool has_successor = false; ///< True if a restarted process waits to take over this name.
+    std::size_t assigned_shard_count = 0; ///< The number of assigned shards.
     std::uint64_t shard_quota = no_quota;
     bool is_evicted = false;
   };
 
   struct shard {
     std::string assignee;           ///< The assigned process, or empty.
-    std::string duplicate_assignee; ///< A duplicate assignment that must be deleted.
+    std::string duplicate_assignee; ///< A second assignee, whose key must be deleted.
     bool is_owned = false;
-    bool moved_by_coordinator = false; ///< The coordinator moved the shard; its owner didn't fail.
-    revision assignment_revision{};    ///< The revision of the last assignment.
+    /// True if the coordinator is moving the shard, so the unassignment doesn't count as a failure
+    /// of its owner.
+    bool moved_by_coordinator = false;
+    revision assignment_revision{};       ///< The revision of the last assignment.
     std::uint64_t assignment_seen_ms = 0; ///< When that assignment was seen.
     std::string avoided_process; ///< A process that gave up the shard or failed to claim it.
     std::uint64_t avoid_process_until_ms = 0;
@@ -114,15 +116,17 @@ private:
   revision join_revision_;
   bool is_standby_;
   std::uint64_t standby_takeover_ms_ = never; ///< When a standby stops waiting for the coordinator.
-  std::uint64_t written_plan_version_ = 0;    ///< The step number of this planner's last request.
+  /// The plan version that this coordinator last tried to write.
+  std::uint64_t written_plan_version_ = 0;
   unreachable_reports unreachable_reports_;
   std::map<std::string, process> processes_;
   std::vector<shard> shards_;
   std::vector<std::string> member_names_; ///< The members' names, by `member_index`.
   std::uint64_t plan_version_ = 0;
-  revision observed_revision_{};            ///< The store revision that this state reflects.
-  revision last_write_revision_{};          ///< Planning waits until this write has been observed.
-  std::uint64_t first_pending_join_ms_ = 0; ///< The first join that awaits rebalancing, or 0.
+  revision observed_revision_{};   ///< The store revision that this state reflects.
+  revision last_write_revision_{}; ///< Planning waits until this write has been observed.
+  /// Time of the earliest join that hasn't been followed by a rebalance yet, or 0.
+  std::uint64_t first_pending_join_ms_ = 0;
   std::uint64_t last_join_ms_ = 0;
   std::uint64_t next_plan_ms_ = never; ///< When to plan again.
   retry_backoff backoff_;

@@ -10,10 +10,11 @@ namespace quorate::sharding {
 
 namespace {
 
-/// How long a shard isn't claimed again after its callback failed.
+/// Time after a failed callback during which this process doesn't claim that shard again.
 constexpr std::uint64_t failure_cooldown_ms = 10'000;
-/// A drain is normally published with the first release. If the callbacks take longer than this, it
-/// is published separately, so that no more shards are assigned.
+/// A process normally publishes that it is draining in the write that releases its first shard. If
+/// the callbacks take longer than this delay, it publishes the drain separately, so that the
+/// coordinator stops assigning shards to it.
 constexpr std::uint64_t drain_publish_delay_ms = 10;
 
 } // namespace
@@ -78,7 +79,8 @@ bool shard_owner::should_own(const shard& x) const {
 void shard_owner::reconcile_shard(std::uint32_t number, shard& entry, std::uint64_t now_ms) {
   const bool has_ended = entry.run_state == shard_run_state::idle
                          && entry.token == entry.token_at_start;
-  // Start at most once per token.
+  // A shard that has stopped never restarts under the same fencing token; it must be released
+  // first.
   const bool wanted = should_own(entry) && !(entry.token && has_ended);
   if (entry.run_state == shard_run_state::idle && entry.token && wanted)
     start_callback(number, entry, true, now_ms);
@@ -143,7 +145,7 @@ void shard_owner::on_callback_returned(std::uint32_t number, bool failed, std::u
   reconcile_shard(number, entry, now_ms);
 }
 
-/// The shard's callback has thrown or timed out.
+/// Handles a shard callback that threw or timed out.
 void shard_owner::on_callback_failure(std::uint32_t number, shard& failed, std::uint64_t now_ms) {
   if (!std::exchange(failed.in_cooldown, true))
     shard_cooldown_timers_.emplace(now_ms + failure_cooldown_ms, number);

@@ -4,8 +4,9 @@
 // Acquire: assigned by the coordinator -> claimed in the store -> `on_begin`.
 // Release: unassigned -> `on_end` -> released in the store.
 //
-// A shard therefore starts only after its previous owner has stopped it, unless that owner's
-// callback timed out or its lease expired, which it may not have noticed yet.
+// A shard therefore starts only after its previous owner has stopped it. There are two exceptions,
+// in which the previous owner may still be running the shard: its callback timed out, or its lease
+// expired.
 //
 // Thread safety: not thread-safe. Complexity: O(log shards) per event.
 #pragma once
@@ -70,11 +71,13 @@ public:
                               revision as_of, std::uint64_t now_ms);
   /// Returns the key range of this process's assignments.
   kv::key_range assignment_key_range() const;
-  /// The store's history has a gap, as after a restore: compares the owned shards with the store.
+  /// Schedules a comparison of the locally owned shards with the store. Needed when watch events
+  /// may have been missed, for example after a restore.
   void request_ownership_check() noexcept {
     needs_ownership_check_ = true;
   }
-  /// The store disagrees about what this process owns. Only a new lease repairs that.
+  /// Returns whether the store disagrees about this process's membership or shards. The process
+  /// must then replace its lease.
   bool has_diverged_from_store() const noexcept {
     return has_diverged_from_store_;
   }
@@ -95,8 +98,9 @@ public:
 
   /// Releases all shards, and claims no more.
   void drain(std::uint64_t now_ms);
-  /// Keeps a draining coordinator in the set until it has reassigned its shards. A new coordinator
-  /// would first have to read all of the set's keys.
+  /// While set, a draining process stays in the shard set. The coordinator uses this to reassign
+  /// its own shards before leaving, which is faster than waiting for a new coordinator to read all
+  /// keys.
   void set_leave_postponed(bool stays) noexcept {
     is_leave_postponed_ = stays;
   }
@@ -124,7 +128,8 @@ public:
   revision join_revision() const noexcept {
     return join_revision_;
   }
-  /// Whether the process waits for its name, and has checked the set's layout.
+  /// Returns whether this process has registered to take over its name from an earlier process
+  /// whose lease is still alive.
   bool is_waiting_as_successor() const noexcept {
     return is_waiting_as_successor_;
   }
@@ -144,15 +149,16 @@ private:
 
   struct shard {
     bool is_assigned = false;
-    revision assignment_revision{}; ///< The revision that `assigned` reflects.
-    revision token{};               ///< Zero unless owned.
-    bool claim_in_doubt = false;    ///< A claim's outcome is unknown.
+    revision assignment_revision{}; ///< The revision that `is_assigned` reflects.
+    revision token{};               ///< The fencing token; zero unless owned.
+    bool claim_in_doubt = false;    ///< True if a claim was sent but its outcome is unknown.
     bool is_releasing = false;      ///< A release was sent, so another process may own the shard.
     shard_run_state run_state = shard_run_state::idle;
     revision token_at_start{};              ///< The token that the user was given.
     std::uint64_t callback_deadline_ms = 0; ///< When the running callback times out.
     bool callback_timed_out = false; ///< The shard is released without waiting for the callback.
-    bool in_cooldown = false;        ///< Not claimed for a while after a failed callback.
+    /// True for a while after a callback of this shard failed. The shard isn't claimed meanwhile.
+    bool in_cooldown = false;
 
     /// Ignores stale information, because replies and watch events can arrive out of order.
     void update_assignment(bool now_assigned, revision at) noexcept {
@@ -201,19 +207,24 @@ private:
   std::string process_name_;
   lease_id lease_{};
   name_registration_state name_state_ = name_registration_state::unknown;
-  bool is_waiting_as_successor_ = false; ///< The process has published that it waits for its name.
+  bool is_waiting_as_successor_ = false; ///< True once the successor key is written.
   revision join_revision_{};
-  bool may_be_member_ = false; ///< A join may have been applied.
+  bool may_be_member_ = false; ///< True if a join request may have been applied.
   error layout_mismatch_error_;
   bool is_draining_ = false;
   bool drain_published_ = false;
-  bool batch_publishes_drain_ = false;    ///< The in-flight batch includes the drain.
-  std::uint64_t publish_drain_at_ms_ = 0; ///< When to publish the drain if no release has done so.
+  /// True if the in-flight transaction also publishes that this process is draining.
+  bool batch_publishes_drain_ = false;
+  /// When to publish in a separate write that this process is draining, unless a shard release has
+  /// published it by then.
+  std::uint64_t publish_drain_at_ms_ = 0;
   bool is_leave_postponed_ = false;
   bool has_failed_hand_off_ = false;
   bool needs_ownership_check_ = false;
   bool has_diverged_from_store_ = false;
-  bool last_report_failed_ = false; ///< If set, claims and releases precede the next report.
+  /// True if writing the fault reports just failed. Pending claims and releases are then sent
+  /// before the retry.
+  bool last_report_failed_ = false;
   start_breaker circuit_breaker_;
   member_reports fault_reports_;
   revision last_release_revision_{};

@@ -10,7 +10,8 @@ namespace quorate::sharding {
 
 namespace {
 
-/// The most claims and releases per transaction. Each needs up to six comparisons and steps.
+/// Maximum number of claims and releases per transaction. Each needs up to six comparisons and
+/// steps.
 constexpr std::size_t shards_per_batch_max = 100;
 /// The delay before retrying to claim a shard that another process still owns.
 constexpr std::uint64_t claim_retry_ms = 50;
@@ -52,7 +53,8 @@ std::optional<request> shard_owner::next_request(std::uint64_t now_ms) {
                                                         : std::nullopt;
   if (!is_draining_ && std::exchange(needs_ownership_check_, false))
     return start_request(request_kind::verify_ownership, txn_factory().make_verify_ownership_txn());
-  // The quota precedes the release of failed shards, or the coordinator would send more of them.
+  // Publish the shard quota before releasing failed shards. Otherwise the coordinator would assign
+  // new shards to this failing process.
   report_shard_quota();
   const bool has_batch = !shards_to_claim_.empty() || !shards_to_release_.empty();
   if (!is_draining_ && fault_reports_.needs_write() && !(has_batch && last_report_failed_))
@@ -150,7 +152,8 @@ void shard_owner::on_reply(store_response reply, std::uint64_t now_ms) {
     reconcile_all_shards(now_ms);
 }
 
-/// The process's previous incarnation doesn't count: the only member may change the layout.
+/// Checks the stored layout after registering as a successor. A different layout is an error only
+/// if the set has a member other than this process's previous incarnation.
 void shard_owner::on_successor_published(const kv::change_result& done) {
   is_waiting_as_successor_ = true;
   const auto& steps = done.results.blocks.at(0).steps;
@@ -212,7 +215,8 @@ void shard_owner::on_batch_applied(const kv::change_result& done, std::uint64_t 
     return blocks.at(std::get<kv::block_step>(blocks.front().steps.at(index++)).block_index);
   };
   for (const auto number : releases_in_flight_) {
-    // Either outcome means that this process no longer owns the shard.
+    // Skip the release's result: whether or not its condition held, this process no longer owns the
+    // shard.
     static_cast<void>(next_block());
     auto& entry = shards_.at(number);
     entry.token = {};

@@ -17,7 +17,8 @@ namespace quorate::sharding {
 
 class start_breaker {
 public:
-  /// Opens when two different shards fail in a row: a single shard may fail in every process.
+  /// Records that a shard failed to start. The breaker opens only after two different shards fail
+  /// in a row, because a single failure may be the shard's fault and not the process's.
   void record_failure(std::uint32_t shard, std::uint64_t now_ms) noexcept {
     constexpr base::backoff trials{10'000, 300'000};
     const bool opens = is_open() || (last_failed_shard_ && *last_failed_shard_ != shard);
@@ -38,7 +39,7 @@ public:
   bool is_open() const noexcept {
     return backoff_ms_ != 0;
   }
-  /// The most shards that the process accepts while the breaker is open.
+  /// Returns the maximum number of shards that the process accepts while the breaker is open.
   std::size_t shard_quota(std::size_t running, std::size_t starting) const noexcept {
     return running + std::max<std::size_t>(starting, next_trial_ms_ == never ? 1 : 0);
   }
@@ -49,8 +50,7 @@ public:
 private:
   std::optional<std::uint32_t> last_failed_shard_;
   std::uint64_t backoff_ms_ = 0;
-  std::uint64_t next_trial_ms_ = never; ///< When the current backoff expires; `never`: none is
-                                        ///< running.
+  std::uint64_t next_trial_ms_ = never; ///< End of the backoff, or `never` if none is running.
 };
 
 } // namespace quorate::sharding

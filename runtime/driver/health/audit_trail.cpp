@@ -190,7 +190,8 @@ void audit_trail::record_if_auditable(request_class request, const std::string& 
 
 void audit_trail::record_if_auditable(const kv::watch_notification& update) {
   if (const auto* ended = std::get_if<kv::watch_ended>(&update))
-    record_if_denied(request_class::watch, {}, ended->reason); // The message names the user.
+    // No requester is passed, because the error message already names the user.
+    record_if_denied(request_class::watch, {}, ended->reason);
 }
 
 std::vector<audit_record> audit_trail::records() const {

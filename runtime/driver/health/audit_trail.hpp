@@ -37,11 +37,12 @@ class audit_trail {
 public:
   static constexpr std::size_t records_max = 1'024;
   static constexpr std::uint64_t retention_ms = 60'000;
-  /// The rate limit also keeps a flood of denials from evicting other records.
+  /// Maximum number of denied requests recorded per time window. The limit keeps a flood of denials
+  /// from evicting other records.
   static constexpr std::uint64_t denial_records_per_window_max = 20;
   static constexpr std::uint64_t denial_window_ms = 10'000;
 
-  /// Changes up to this index were committed before the node started.
+  /// Sets the commit index at startup. Auth changes up to this index are marked as replayed.
   void set_startup_commit_index(log_index commit) noexcept {
     startup_commit_index_ = commit;
   }
@@ -49,7 +50,7 @@ public:
   void tick(std::uint64_t now_ms);
 
   void record_if_auditable(const applied_auth_change& applied);
-  /// Records the reply if it is a denial, or the first part of a backup.
+  /// Adds an audit record if the reply denies the request or carries the first part of a backup.
   void record_if_auditable(request_class request, const std::string& requester,
                            const reply_body& body);
   /// Records a watch that was denied, or has lost its permission.

@@ -12,9 +12,9 @@
 
 namespace quorate::driver {
 
-/// A leader uses the responses to its heartbeats, and a node without a leader uses the responses to
-/// its pre-vote requests. An open connection proves nothing, because a paused process keeps it
-/// open.
+/// Tracks which members are reachable. A leader counts a member as reachable if it answers
+/// heartbeats. A node that has no leader uses the answers to its pre-vote requests instead. An open
+/// connection proves nothing, because a paused process keeps its connections open.
 ///
 /// Thread safety: not thread-safe. Complexity: O(1) per message while there is a leader.
 class member_contacts {
@@ -40,7 +40,7 @@ private:
                                                          ///< leader.
 };
 
-/// Returns whether too many voters are known to be unreachable for a quorum.
+/// Returns whether so many voters are known to be unreachable that the rest can't form a quorum.
 bool lacks_quorum(const std::vector<member_contact>& members);
 
 /// Marks the open connections to unreachable members as failed.

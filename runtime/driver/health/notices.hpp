@@ -9,7 +9,8 @@
 
 namespace quorate::driver {
 
-/// Compares the node's state with its state at the previous call.
+/// Produces notices by comparing the node's state with the state seen at the previous
+/// `take_changes` call.
 ///
 /// Thread safety: not thread-safe. Complexity: O(1).
 class notices {

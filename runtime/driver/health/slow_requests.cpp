@@ -99,8 +99,8 @@ void slow_requests::add_latency_breakdown(slow_request& record, const tracked_re
                      - submitted_ms;
 }
 
-/// Returns the time of the first sample in which `part` reached the entry, or 0 if that happened
-/// before the oldest sample.
+/// Returns the time of the first sample in which the index selected by `part` was at least `entry`.
+/// Returns 0 if that happened before the oldest sample, and `now_ms` if no sample shows it yet.
 std::uint64_t slow_requests::time_when_index_reached_ms(log_index log_progress_sample::*part,
                                                         log_index entry,
                                                         std::uint64_t now_ms) const {

@@ -18,10 +18,11 @@ namespace quorate::driver {
 
 /// A request that waits for its reply.
 struct tracked_request {
-  std::uint64_t arrived_ms = 0;    ///< Arrival time; 0 if the request isn't tracked.
-  log_index estimated_log_index{}; ///< For a write: its log index, or slightly less.
-  shared_bytes command;            ///< The command of a write.
-  std::string key;                 ///< The truncated key of a read.
+  std::uint64_t arrived_ms = 0; ///< Arrival time; 0 if the request isn't tracked.
+  /// For a write, a close lower bound of the log index that the write gets.
+  log_index estimated_log_index{};
+  shared_bytes command; ///< The command of a write.
+  std::string key;      ///< The truncated key of a read.
 };
 
 /// Thread safety: not thread-safe. Complexity: O(1), and O(samples) for a slow request whose
@@ -58,8 +59,8 @@ public:
       record_slow_request(x, outcome, true, now_ms);
   }
 
-  /// Checks the oldest pending request. A slow one is reported once, so that requests that never
-  /// complete are logged too.
+  /// Reports the oldest pending request, once, if it has exceeded the threshold. This ensures that
+  /// requests that never complete are logged too.
   void check_oldest_pending(const tracked_request& oldest, std::uint64_t now_ms);
 
   std::uint64_t total_count() const noexcept {

@@ -18,7 +18,8 @@ namespace quorate::driver {
 /// empty if all nodes run in one process.
 using connection_results = std::map<std::string, error>;
 
-/// Records the replies to registrations and heartbeats, which the driver acts on but doesn't keep.
+/// Builds the explanation of why a node is waiting. For this purpose it records the replies to
+/// registrations and heartbeats, which the driver doesn't keep.
 ///
 /// Thread safety: not thread-safe. Complexity: O(log replies) per message, O(addresses) for
 /// `explain`.
@@ -29,7 +30,7 @@ public:
   /// Maximum number of addresses in one message, to keep it readable.
   static constexpr std::size_t listed_addresses_max = 9;
 
-  /// Returns whether `observe` needs this message.
+  /// Returns whether `record_peer_reply` needs this message.
   static bool is_register_or_join_reply(const node_mail& incoming) noexcept;
   void record_peer_reply(const node_mail& incoming);
 

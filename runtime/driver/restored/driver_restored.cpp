@@ -1,7 +1,8 @@
 // Starts the cluster of a node that was restored from a backup; restoration.hpp makes the decision.
 //
-// Until then the node has no log, so it neither serves requests nor votes. Its first vote for
-// itself durably marks the cluster as started, and later restarts skip the check.
+// Until the restored cluster starts, the node has no log, so it neither serves requests nor votes.
+// The node's first vote for itself durably marks the cluster as started, so later restarts don't
+// probe for other clusters.
 #include "runtime/base/succession.hpp"
 #include "runtime/driver/driver.hpp"
 #include "runtime/storage/recovery.hpp"
@@ -42,8 +43,8 @@ std::vector<std::string> seeds_excluding_self(const options& settings) {
 
 } // namespace
 
-/// Returns true if the restored cluster must not start yet, or not at all. If the node has to probe
-/// its seeds first, it takes over `log` and `state`.
+/// Returns true if the restored cluster must not start now. If the node has to probe its seeds
+/// first, `log` and `state` are moved into `restored_cluster_` for the later start.
 bool driver::defer_start_if_restored(raft::boot_state& log, machine::machine& state) {
   const auto backup = pending_restore_backup_id(log, saved_hard_state_, state);
   if (backup != 0 && state.auth_registry().enabled() && node_.settings.has_exposed_port) {

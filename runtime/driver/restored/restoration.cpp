@@ -10,7 +10,8 @@ namespace quorate::driver {
 
 namespace {
 
-/// A longer gap between ticks is a process pause, during which no reply could be received.
+/// A gap between ticks that exceeds this time is treated as a process pause, during which no reply
+/// could be received.
 constexpr std::uint64_t process_pause_ms_min = 4 * restoration::probe_interval_ms;
 
 /// Maximum number of addresses in one message, to keep it readable.
@@ -45,7 +46,8 @@ std::vector<std::string> restoration::tick(std::uint64_t now_ms) {
   return out;
 }
 
-/// Finds or adds the contact. Returns null if there are too many unlisted addresses.
+/// Returns the peer at `address`, adding it if necessary. Returns null if too many addresses
+/// outside the node's options are tracked already.
 restoration::probed_peer* restoration::find_or_add_peer(const std::string& address) {
   const auto found = probed_peers_.find(address);
   if (found != probed_peers_.end())
@@ -53,12 +55,15 @@ restoration::probed_peer* restoration::find_or_add_peer(const std::string& addre
   return unlisted_address_count_++ < unlisted_addresses_max ? &probed_peers_[address] : nullptr;
 }
 
-/// A node may reply from a different address than the probed one.
+/// Starts tracking `from` if necessary, because a node may reply from an address other than the
+/// probed one.
 void restoration::on_reply(const std::string& from, const discover_reply& response,
                            std::uint64_t now_ms) {
   auto* known = response.cluster == cluster_ ? nullptr : find_or_add_peer(from);
   if (known == nullptr)
-    return; // Clones of this storage are detected by their boot numbers.
+    // A reply with this node's own fingerprint can be ignored, because boot numbers detect clones
+    // of this storage.
+    return;
   auto& peer = *known;
   peer.deadline_ms = now_ms + probe_timeout_ms;
   if (!response.cluster && !response.cluster_name.empty())
@@ -82,7 +87,8 @@ void restoration::on_handshake_refused(const std::string& address, const error& 
     return;
   if (reason.code == errc::cluster_name_differs || reason.code == errc::foreign_cluster)
     found->second.refusal = reason.message;
-  else if (reason.code == errc::invalid_argument) // An alias of this node, or not a node at all.
+  // The address is an alias of this node, or no node listens there.
+  else if (reason.code == errc::invalid_argument)
     found->second.deadline_ms = 0;
 }
 

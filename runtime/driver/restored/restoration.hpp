@@ -25,8 +25,8 @@ namespace quorate::driver {
 
 class restoration {
 public:
-  /// An address counts as unused after this time without a reply. It is long enough for a
-  /// concurrently started process to open its storage.
+  /// If an address doesn't reply within this time, no node is assumed to run there. The timeout is
+  /// long enough for a concurrently started process to open its storage.
   static constexpr std::uint64_t probe_timeout_ms = 10'000;
   /// Interval between probes to one address.
   static constexpr std::uint64_t probe_interval_ms = 250;
@@ -77,7 +77,8 @@ public:
 private:
   /// The probe state of one address.
   struct probed_peer {
-    std::uint64_t deadline_ms = 0;   ///< Without a reply by then, the address is unused.
+    /// If there is no reply by this time, no node is assumed to run at the address.
+    std::uint64_t deadline_ms = 0;
     std::uint64_t last_reply_ms = 0; ///< Time of the last reply; zero if there was none.
     fingerprint cluster;             ///< Empty if the peer has no cluster.
     std::string cluster_name;        ///< Empty if the peer's cluster hasn't started.
@@ -92,7 +93,8 @@ private:
   fingerprint cluster_;
   std::uint64_t backup_id_;
   std::map<std::string, probed_peer> probed_peers_; ///< Keyed by address.
-  std::size_t unlisted_address_count_ = 0;          ///< Addresses that aren't in the options.
+  /// Number of peer addresses encountered that aren't in the node's options.
+  std::size_t unlisted_address_count_ = 0;
   std::uint64_t last_tick_ms_;
   std::uint64_t next_probe_ms_;
 };

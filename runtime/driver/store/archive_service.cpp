@@ -18,11 +18,13 @@ constexpr std::uint64_t archive_request_ttl_ms_min = 60'000;
 
 constexpr std::uint64_t archive_read_timeout_ms = 60'000;
 
-/// A chunk stores both the new and the previous value of a put; the third share allows catching up.
+/// Archive bytes that may be written per applied log byte. Keeping up needs a factor of 2, because
+/// a chunk stores both the new and the previous value of a put. A factor of 3 lets a lagging
+/// archive catch up.
 constexpr std::uint64_t archive_bytes_per_log_byte = 3;
 
-/// Extra write budget, such as for the values of a large deletion. It is limited because log syncs
-/// queue behind chunk writes.
+/// Archive bytes that may be written per millisecond regardless of log growth, for example for the
+/// values of a large deletion. The rate is limited because log syncs queue behind chunk writes.
 constexpr std::uint64_t archive_write_bytes_per_ms = 40'000;
 
 } // namespace
@@ -52,7 +54,8 @@ void archive_service::on_applied() {
 
 void archive_service::on_leadership_established() {
   active_->last_proposal = {};
-  if (node_.store().has_archive()) // A member requested it from the previous leader.
+  // A member must have asked the previous leader for archiving, so treat that request as renewed.
+  if (node_.store().has_archive())
     active_->last_request_ms = node_.now_ms();
 }
 
@@ -125,7 +128,8 @@ bool archive_service::has_chunk_to_write() const noexcept {
   return active_->tick_budget_bytes != 0 && archive_.is_chunk_due(node_.store());
 }
 
-/// Writes chunks in proportion to the applied log, plus one per call while the tick's budget lasts.
+/// Writes the archive chunks that are due. The number of chunks is proportional to the applied log
+/// bytes, plus one extra chunk if the current tick has write budget left.
 void archive_service::write_chunks() {
   const std::uint64_t chunk_bytes = node_.settings().archive.chunk_bytes;
   const auto log_bytes_per_chunk = std::max<std::uint64_t>(chunk_bytes / archive_bytes_per_log_byte,

@@ -97,8 +97,10 @@ private:
 
     kv::chunk_search search;
     std::list<range_read> reads;
-    bool was_enabled = false;            ///< Whether archiving was enabled at the last restart.
-    std::uint64_t log_bytes = 0;         ///< Applied log bytes not yet spent on a chunk.
+    bool was_enabled = false; ///< Whether archiving was enabled at the last restart.
+    /// Bytes of applied log entries for which no chunk has been written yet. The archive writes one
+    /// chunk per fixed number of log bytes.
+    std::uint64_t log_bytes = 0;
     std::uint64_t tick_budget_bytes = 0; ///< Additional chunk bytes allowed in this tick.
     leader_resend_timer request_reminder;
     std::optional<std::uint64_t> last_request_ms; ///< When a member last requested archiving.

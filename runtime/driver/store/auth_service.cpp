@@ -50,7 +50,8 @@ result<auth_service::approval> auth_service::authorize_write(const std::optional
   return allowed.error();
 }
 
-/// Without TLS, a peer that changes the membership has no certificate to prove its role.
+/// Refuses a membership change or leadership transfer from an untrusted caller while auth is
+/// enabled. Without TLS, the caller has no certificate to prove that it is an operator.
 error auth_service::check_operator(const principal& caller) const {
   if (is_trusted(caller) || !node_.has_log() || !node_.state().auth_registry().enabled())
     return {};
@@ -70,8 +71,8 @@ error auth_service::check_change(const auth::change& change) const {
   return enables ? check_can_enable() : error{};
 }
 
-/// Requires the user `root` to be applied already, so that every write after the enabling entry
-/// carries its principal.
+/// Returns an error if auth can't be enabled now. The entry that creates the user `root` must
+/// already be applied, which ensures that every write after the enabling entry records its caller.
 error auth_service::check_can_enable() const {
   if (const auto code = node_.state().auth_registry().check_can_enable(); code != errc::none)
     return make_error(code, "Auth can't be enabled without a user root that has the role root.");
@@ -120,7 +121,9 @@ error auth_service::check_can_enable_without_tls() const {
   return {};
 }
 
-/// Only the leader rejects a sender: a follower may not know yet that auth has been disabled.
+/// Returns true, and notifies the sender, if auth is enabled without TLS and the sender has an
+/// exposed port or is too old to enforce auth. Only the leader rejects senders, because a follower
+/// may not know yet that auth has been disabled.
 bool auth_service::reject_if_exposed(const node_mail& incoming) {
   if (!node_.settings().has_plaintext_port || !node_.leads()
       || !node_.state().auth_registry().enabled()) {

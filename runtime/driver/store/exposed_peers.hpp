@@ -45,7 +45,8 @@ public:
   }
 
 private:
-  /// Evicting addresses is safe, because one recent address is enough to refuse enabling auth.
+  /// Maximum number of tracked peers. Evicting a peer is safe, because a single exposed peer is
+  /// enough to prevent enabling auth.
   static constexpr std::size_t tracked_peers_max = 64;
 
   std::map<std::string, std::uint64_t> last_contact_ms_;

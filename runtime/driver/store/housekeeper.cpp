@@ -12,8 +12,9 @@ namespace {
 /// Minimum interval between compactions, each of which is a log entry.
 constexpr std::uint64_t compaction_interval_ms = 1'000;
 
-/// The shorter interval applies while the history exceeds its limit by more than the tolerated
-/// surplus, because busy writers would add many times that amount in a second.
+/// The compaction interval while the history exceeds its limit by more than
+/// `history_excess_bytes_max`. It is short because busy writers would add many times that amount in
+/// a second.
 constexpr std::uint64_t urgent_compaction_interval_ms = 20;
 constexpr std::uint64_t history_excess_bytes_max = std::uint64_t{1} << 20;
 
@@ -28,7 +29,9 @@ void housekeeper::on_elected() {
   last_run_ms_ = 0;
   last_compaction_ms_ = 0;
   last_watched_ms_.reset();
-  if (has_large_surplus(false)) // The previous leader kept history for a watcher.
+  // An oversized history suggests that the previous leader had watchers, so keep the history for
+  // them.
+  if (has_large_surplus(false))
     record_watch_activity();
 }
 
@@ -43,7 +46,9 @@ void housekeeper::propose() {
   if (node_.state().has_partly_applied_entry())
     return; // Keep-alives are blocked until the entry is applied.
   if (node_.check_disk_space().code != errc::none)
-    return; // No client could write the keys that an expiry would free.
+    // While writes are refused, expiring leases is useless: no client could take over the freed
+    // keys.
+    return;
   archive_.propose_changes();
   kv::housekeeping entry;
   entry.expired_leases = leases_.take_expired();

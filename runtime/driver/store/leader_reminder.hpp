@@ -1,4 +1,5 @@
-// Schedules the periodic resending of state that a leader keeps only in memory.
+// A timer for followers that periodically resend information to the leader, because the leader
+// keeps that information only in memory.
 #pragma once
 
 #include "quorate/types.hpp"

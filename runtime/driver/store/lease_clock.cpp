@@ -8,7 +8,8 @@ namespace quorate::driver {
 
 namespace {
 
-/// Existing leases scheduled per tick, which takes less than a millisecond.
+/// Number of inherited leases whose expiry a new leader schedules per tick. One such batch takes
+/// less than a millisecond.
 constexpr std::size_t leases_scheduled_per_tick = 5'000;
 /// Maximum number of leases that one log entry expires.
 constexpr std::size_t expiries_per_entry_max = 1'000;

@@ -25,8 +25,8 @@ public:
     started_ms_ = now_ms;
   }
 
-  /// Schedules the next batch of leases that existed before this leadership. Even 250,000 are
-  /// scheduled before the first can expire.
+  /// Sets the expiry times of the next batch of leases inherited from earlier leaders. The batches
+  /// are large enough to schedule 250,000 leases before any lease can expire.
   void schedule_inherited_leases(const kv::leases& leases);
 
   /// Moves the lease's expiry to `now_ms + ttl_ms`, unless it is already later.
@@ -40,8 +40,8 @@ public:
   /// lease may exceed that. The caller must propose their expiry next.
   std::vector<lease_id> take_expired(const kv::leases& leases, std::size_t keys_max,
                                      std::uint64_t now_ms);
-  /// Records the index of the expiry entry. Index 0 means that the proposal failed, and makes the
-  /// leases due again.
+  /// Records the log index of the entry that expires these leases. Index 0 means that the proposal
+  /// failed; the leases are then scheduled to expire again immediately.
   void on_expiry_proposed(std::vector<lease_id> expired, log_index index, std::uint64_t now_ms);
   /// Discards the expiry entries up to the applied index, and returns whether there were any.
   bool on_applied(log_index up_to);
@@ -67,7 +67,7 @@ private:
   std::map<lease_id, std::uint64_t> expiry_by_lease_;
   std::set<std::pair<std::uint64_t, lease_id>> expiry_queue_;
   std::deque<proposed_expiry> proposed_expiries_;
-  std::set<lease_id> expiring_leases_; ///< All leases in `proposed_`.
+  std::set<lease_id> expiring_leases_; ///< All leases in `proposed_expiries_`.
 };
 
 } // namespace quorate::driver

@@ -50,9 +50,9 @@ void procedure_service::submit(request_token token, kv::procedure_request reques
   schedule({token, std::move(request), {}, {}, 0, caller});
 }
 
-/// Runs, postpones or fails a call. Even a call that doesn't run gets a log entry: for a retry, the
-/// session returns its cached reply; otherwise the recorded failure keeps an earlier attempt from
-/// taking effect.
+/// Runs, postpones or fails a procedure call. A call that doesn't run still gets a log entry. If
+/// the call is a retry, applying the entry returns the session's cached reply. Otherwise the entry
+/// records a failure, which keeps an earlier attempt from taking effect.
 void procedure_service::schedule(procedures::waiting_call call) {
   track_unapplied_entries();
   const auto& state = node_.state();
@@ -78,7 +78,8 @@ void procedure_service::schedule(procedures::waiting_call call) {
   run(std::move(call));
 }
 
-/// Commits the failure that the call gets if this leader is lost before the result is committed.
+/// Proposes a provisional failure result before a non-retryable procedure runs. If the leader fails
+/// before the real result commits, a retry gets this failure and doesn't run the procedure again.
 void procedure_service::record_start(procedures::waiting_call call) {
   if (node_.state().nodes().feature_level() < kv::at_most_once_feature_level)
     return refuse(

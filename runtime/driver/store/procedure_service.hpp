@@ -32,7 +32,8 @@ public:
 
   void submit(request_token token, kv::procedure_request request, const principal& caller);
 
-  /// Completes a call whose entry was applied. A null `reply` means that the call must run again.
+  /// Completes a procedure call whose log entry was applied. A null `reply` means that the
+  /// procedure's result was outdated, so the call must run again.
   void finish_call(request_token token, log_index entry, kv::procedure_reply* reply);
 
   /// Returns true if the write was queued behind waiting calls, or refused because the backlog is

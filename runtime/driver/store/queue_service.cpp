@@ -92,7 +92,8 @@ bool queue_service::dispatch() {
   if (!ensure_dispatcher())
     return false;
   bool has_proposed = false;
-  // These entries ignore the memory limit, because a full store must drain.
+  // The dispatcher's entries ignore the memory limit, because jobs must be able to complete and
+  // free memory when the store is full.
   dispatcher_->step(dispatcher_view(), [&](kv::dispatch changes) -> result<log_index> {
     if (auto refusal = node_.check_disk_space(); refusal.code != errc::none)
       return refusal;

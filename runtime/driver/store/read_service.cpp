@@ -10,7 +10,8 @@ namespace quorate::driver {
 
 namespace {
 
-/// A client that lists keys may request the next page at the same revision, or watch from it.
+/// Returns whether the request suggests that the client will need the store's history. A client
+/// that lists keys may request the next page at the same revision, or watch from that revision.
 bool needs_history(const kv::store_request& request) {
   const auto* range = std::get_if<kv::range_request>(&request);
   return range != nullptr && (range->query.at_revision || !kv::is_single_key(range->query.keys));

@@ -15,7 +15,7 @@ namespace {
 /// resume from the last event on its keys.
 constexpr std::uint64_t watch_progress_interval_ms = 10'000;
 
-/// Election timeouts without a leader after which a replica cancels its watches.
+/// A replica cancels its watches after this many election timeouts without hearing from a leader.
 constexpr std::uint64_t watch_cancel_election_timeouts = 3;
 
 } // namespace

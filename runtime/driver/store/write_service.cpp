@@ -16,7 +16,8 @@ void write_service::submit(request_token token, const std::optional<kv::write_id
   if (node_.core().current_status().role != raft::role_kind::leader
       || (needs_auth && !node_.leads()))
     return node_.refuse(token, node_.not_leader());
-  // A write in another user's session has no effect, and must not join that user's pending write.
+  // A write that names another user's session has no effect, and must not be treated as a retry of
+  // that user's pending write.
   const bool has_session = id && (!needs_auth || auth_.may_use_session(caller, id->session));
   if (has_session && proposer_.join(*id, token))
     return;

@@ -45,8 +45,8 @@ void archive::start(const store& source, const fingerprint& cluster) {
                                  {source.oldest_event_revision(), 0}};
 }
 
-/// Indexes a chunk. Drops chunks of other clusters, and redundant chunks: chunks from different
-/// incarnations may overlap.
+/// Adds a chunk to the index. Deletes chunks that belong to another cluster or are covered by
+/// another chunk. Chunks written before and after a restart may overlap.
 void archive::add_chunk_to_index(const stored_chunk& next) {
   const auto& name = next.descriptor;
   const auto around = chunks_.lower_bound(name.to);
@@ -88,7 +88,8 @@ void archive::advance_cursor(const store& source) {
 void archive::write_chunk(const store& source, std::uint64_t log_time_ms, bool has_disk_space) {
   QUORATE_CHECK(is_chunk_due(source), "log_time_ms", log_time_ms);
   const auto from = write_cursor_->position;
-  if (const auto* known = find_chunk(from)) { // Already archived before a restart replayed the log.
+  // After a restart, log replay recreates events that are already archived.
+  if (const auto* known = find_chunk(from)) {
     while (write_cursor_->number != source.events_end_number()
            && write_cursor_->position < known->to)
       advance_cursor(source);

@@ -1,9 +1,9 @@
 // Manages the history on one node's disk: indexes the chunks, writes new chunks and deletes old
 // chunks.
 //
-// The cluster agrees only on where history starts (`store::retained_from`). A node may miss chunks,
-// and fetches them from other members (chunk_search.hpp). The archive is therefore never synced,
-// and its failures never stop a node (docs/adr/0032).
+// The cluster agrees only on where history starts (`store::oldest_retained_revision`). A node that
+// lacks a chunk fetches it from other members (chunk_search.hpp). The archive is therefore never
+// synced, and its failures never stop a node (docs/adr/0032).
 #pragma once
 
 #include "messages/archive.hpp"
@@ -18,8 +18,8 @@
 namespace quorate::kv {
 
 struct archive_settings {
-  /// How long events are retained. If zero, this node writes no chunks, and disables the archive
-  /// when it leads.
+  /// How long archived events are retained. If zero, this node writes no chunks, and as the leader
+  /// it disables the archive for the cluster.
   std::uint64_t retention_ms = 0;
   /// Target size of a chunk, which takes about a millisecond to encode or decode.
   std::size_t chunk_bytes = std::size_t{1} << 20;
@@ -35,7 +35,7 @@ public:
 
   /// Registers the chunks found on disk. Must be called first, or nothing is written. O(chunks).
   void open(archive_contents found);
-  /// Returns true if this node has both disk space and a retention time for the archive.
+  /// Returns true if this node's archive has a nonzero disk quota and retention time.
   bool is_configured() const noexcept {
     return disk_quota_bytes_ != 0 && settings_.retention_ms != 0;
   }
@@ -52,8 +52,8 @@ public:
   /// Returns true if enough events for a chunk have accumulated, or unarchived events were
   /// compacted.
   bool is_chunk_due(const store& source) const;
-  /// Writes the next chunk, which must be due. Without `has_disk_space`, discards its events.
-  /// O(bytes).
+  /// Writes the next chunk; `is_chunk_due` must be true. If `has_disk_space` is false, skips the
+  /// chunk's events instead. O(bytes).
   void write_chunk(const store& source, std::uint64_t log_time_ms, bool has_disk_space);
 
   // -- retention ----------------------------------------------------------------------------------
@@ -107,7 +107,8 @@ private:
   std::uint64_t disk_quota_bytes_ = 0;
   std::uint64_t used_bytes_ = 0;
   chunk_map chunks_; ///< Keyed by end position. No chunk contains another.
-  std::vector<stored_chunk> unindexed_chunks_; ///< Not indexed until the cluster is known.
+  /// Chunks found at startup. They are indexed once the cluster's fingerprint is known.
+  std::vector<stored_chunk> unindexed_chunks_;
   std::optional<event_cursor> write_cursor_;
   std::vector<archive_io_request> disk_requests_;
 };

@@ -30,8 +30,8 @@ bool read_archived_key_version(base::decoder& in, archived_key_version& x) {
          && in.value(x.lease);
 }
 
-/// Numbers the events within each revision. Returns false if they are inconsistent or outside the
-/// range in `name`.
+/// Assigns each event its index within its revision. Returns false if the events are inconsistent,
+/// or lie outside the chunk's range given by `name`.
 bool assign_event_positions(const chunk_descriptor& name, std::vector<archived_event>& events) {
   auto next = name.from;
   for (auto& archived : events) {

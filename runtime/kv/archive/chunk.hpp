@@ -1,7 +1,7 @@
 // A chunk: a run of history events, as stored on disk and sent between members
 // (docs/storage_format.md).
 //
-// Thread safety: none; a chunk that was read is immutable. Complexity: O(bytes).
+// Thread safety: not thread-safe, but a parsed chunk is immutable. Complexity: O(bytes).
 #pragma once
 
 #include "quorate/result.hpp"

@@ -64,7 +64,7 @@ bool chunk_search::try_local_archive(const history_position& position) {
   return name != nullptr || local_archive_.will_archive(position);
 }
 
-/// Returns false if all peers have been tried.
+/// Requests the chunk from a peer not yet tried. Returns false if all peers have been tried.
 bool chunk_search::try_next_peer(const history_position& position, search_state& state,
                                  const std::vector<node_id>& peers, std::uint64_t now_ms) {
   node_id next{};

@@ -17,14 +17,17 @@
 
 namespace quorate::kv {
 
-/// Runs at most `searches_max` searches concurrently, in request order.
+/// Searches for archive chunks. Runs at most `concurrent_searches_max` searches at a time, in
+/// request order.
 ///
 /// Thread safety: not thread-safe. Complexity: O(log requested positions), and O(bytes) per chunk.
 class chunk_search {
 public:
-  /// Kept low so that chunk reads barely delay log syncs.
+  /// Maximum number of concurrent searches. The limit is low so that chunk reads barely delay log
+  /// syncs.
   static constexpr std::size_t concurrent_searches_max = 2;
-  /// Queued requests from other members: enough for all members to search at once.
+  /// Maximum number of queued chunk requests from other members: enough for all members to search
+  /// concurrently.
   static constexpr std::size_t peer_requests_max = 32;
 
   struct outgoing_message {
@@ -45,7 +48,8 @@ public:
     // nop
   }
 
-  /// Starts a search. Its outcome appears in `results::found` or `results::missing`.
+  /// Starts a search for the chunk that contains `position`. `take_results` later reports the
+  /// outcome.
   void fetch(const history_position& position);
   void on(chunk_read_result from_disk);
   void on(node_id from, const chunk_request& message, std::uint64_t now_ms);
@@ -83,13 +87,13 @@ private:
   fingerprint cluster_;
   std::uint64_t timeout_ms_;
   std::set<history_position> requested_positions_;
-  std::deque<history_position> queued_positions_; ///< In request order; may contain resolved
-                                                  ///< positions.
+  /// Positions waiting for a search, in request order. Some may already have been found.
+  std::deque<history_position> queued_positions_;
   std::map<history_position, search_state> searches_;
   std::set<history_position> disk_reads_in_flight_; ///< End positions of the chunks being read from
                                                     ///< disk.
   std::vector<peer_request> peer_requests_;
-  node_id preferred_peer_{}; ///< Supplied the last chunk, so it is tried first.
+  node_id preferred_peer_{}; ///< The peer that supplied the last chunk; it is tried first.
   results results_;
 };
 

@@ -14,7 +14,8 @@ namespace quorate::kv {
 
 namespace {
 
-/// Ties stay in ascending key order, even in a descending sort.
+/// Returns true if `a` comes before `b` in the query's sort order. Ties stay in ascending key
+/// order, even in a descending sort.
 bool precedes_in_reply(const range_query& query, const record& a, const record& b) {
   const auto& [low, high] = query.descending ? std::tie(b, a) : std::tie(a, b);
   if (query.sort_by == sort_target::key)
@@ -73,7 +74,8 @@ bool past_range::truncate_to_page() {
   return had_more;
 }
 
-/// Each input list is either complete or fills a page, so the merged page has no gaps.
+/// Merges the archived records with the store's unchanged keys. Each of the two lists is complete
+/// or fills a page, so the merged page misses no key.
 result<range_result> past_range::finish(const store& source) {
   QUORATE_CHECK(is_complete(source), "at", next_event_position_.at_revision.value);
   auto unchanged = query_;

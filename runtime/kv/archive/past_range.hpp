@@ -35,7 +35,7 @@ public:
   const history_position& next_event_position() const noexcept {
     return next_event_position_;
   }
-  /// Processes a chunk, which must contain `next_position()`.
+  /// Processes a chunk, which must contain `next_event_position()`.
   void add_chunk(const chunk& from, const store& source);
   /// Returns true once the scan has reached the in-memory history.
   bool is_complete(const store& source) const noexcept {
@@ -51,8 +51,9 @@ private:
   std::size_t bytes_max_;
   history_position next_event_position_;
   std::vector<record> records_;
-  bool has_more_ = false;            ///< `found_` was truncated.
-  std::int64_t key_count_delta_ = 0; ///< Keys at the queried revision minus keys at `next_`.
+  bool has_more_ = false; ///< True if `records_` was truncated to one page.
+  /// The range's key count at the queried revision minus its key count at `next_position_`.
+  std::int64_t key_count_delta_ = 0;
 };
 
 } // namespace quorate::kv

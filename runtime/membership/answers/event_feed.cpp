@@ -98,7 +98,8 @@ void event_feed::deliver_buffered(subscriber_id id, subscriber& state) {
   }
 }
 
-/// Must be called whenever a subscriber's `needs_table` or `in_flight` changes.
+/// Updates whether the subscriber is in `nodes_table_waiters_`. Must be called whenever its
+/// `awaits_nodes_table` or `unacked_events` changes.
 void event_feed::update_table_waiters(subscriber_id id, const subscriber& x) {
   if (x.awaits_nodes_table && x.has_capacity())
     nodes_table_waiters_.insert(id);

@@ -26,9 +26,9 @@ using subscriber_id = strong<struct subscriber_id_tag, std::uint64_t>;
 /// O(log n) per operation on one subscriber and per delivered event.
 class event_feed {
 public:
-  /// Number of buffered transitions: as many as the history retains, and more than it takes to
-  /// replace all members of the largest cluster. A subscriber that lags further catches up faster
-  /// from a table.
+  /// Maximum number of buffered transitions. Matches the length of the history, and exceeds the
+  /// number needed to replace every member of the largest cluster. A subscriber that lags further
+  /// receives the whole nodes table instead.
   static constexpr std::size_t buffered_transitions_max = 256;
   /// Upper bound on a subscriber's unacknowledged events, regardless of its options.
   static constexpr std::size_t unacked_events_limit = 1'024;
@@ -45,11 +45,12 @@ public:
   /// Records that the subscriber has processed `count` events.
   void acknowledge(subscriber_id id, std::size_t count);
 
-  /// Adds the next transition. Skipped versions never arrive, so after a gap all subscribers need a
-  /// table.
+  /// Adds the next transition. If versions were skipped, all subscribers must resynchronize from a
+  /// nodes table.
   void add(transition change);
-  /// Delivers a nodes table to the subscribers that wait for one, unless it is older than their
-  /// last event or than the buffer.
+  /// Delivers a nodes table to the subscribers that wait for one. Skips subscribers that have
+  /// already seen a newer version, and ignores a table that is too old for the buffered transitions
+  /// to continue from.
   void add(nodes_view table);
 
   /// Returns whether some subscriber can accept events but needs a table first.
@@ -65,7 +66,8 @@ private:
     std::size_t unacked_events_max = 1;
     std::size_t unacked_events = 0;
     bool awaits_nodes_table = false;
-    /// The version of the next event to deliver; unset: the next transition that arrives.
+    /// The config version of the next event to deliver. If unset, delivery starts with the next
+    /// transition that is added.
     std::optional<config_version> next_version;
     config_version last_delivered_version{};
 
@@ -80,11 +82,11 @@ private:
   void update_table_waiters(subscriber_id id, const subscriber& x);
 
   std::map<subscriber_id, subscriber> subscribers_;
-  std::set<subscriber_id> nodes_table_waiters_;  ///< Subscribers that can accept events and need a
-                                                 ///< table.
-  std::set<subscriber_id> subscribers_to_flush_; ///< Subscribers that may have events which `take`
-                                                 ///< hasn't returned yet.
-  std::deque<event> buffered_transitions_;       ///< The newest transitions, without gaps.
+  std::set<subscriber_id> nodes_table_waiters_; ///< Subscribers that can accept events and need a
+                                                ///< table.
+  /// Subscribers that may have events which `take_deliveries` hasn't returned yet.
+  std::set<subscriber_id> subscribers_to_flush_;
+  std::deque<event> buffered_transitions_; ///< The newest transitions, without gaps.
   config_version newest_version_{};
   std::vector<delivery> pending_deliveries_;
 };

@@ -65,7 +65,8 @@ std::vector<proposal> proposals_for_learner(const nodes_config& config,
       make_hypothetical_proposal(lifecycle_event::replace, std::move(member), {id}));
   else if (const auto voter = voter_in_overfull_zone(config, observed, id))
     options.push_back(make_hypothetical_proposal(lifecycle_event::replace, {voter}, {id}));
-  // Without a vacancy, a replacement is more relevant than a promotion.
+  // List the promotion first only if the cluster is below its target size; otherwise the
+  // replacement is more relevant.
   const bool grows = config.members().size() < config.policy().target_members;
   options.insert(grows ? options.begin() : options.end(),
                  make_hypothetical_proposal(lifecycle_event::promote, {id}));
@@ -173,8 +174,8 @@ std::vector<node_id> ids_of(const std::vector<raft::replica>& replicas) {
   return out;
 }
 
-/// Returns the outsider that is closest to admission. Compares only numbers, because there may be
-/// thousands of outsiders.
+/// Returns the outsider that is closest to being admitted as a learner. Uses a cheap numeric
+/// ranking instead of full guard reports, because there may be thousands of outsiders.
 node_id best_admission_candidate(const nodes_config& config, const observations& observed) {
   using key = std::tuple<bool, bool, std::uint64_t, std::uint32_t>;
   node_id best{};

@@ -10,14 +10,14 @@
 
 namespace quorate::membership {
 
-/// A refusal that is reported to the service.
+/// A refused membership change, as reported to the application.
 struct reported_refusal {
   refusal_record record;
   std::uint64_t suppressed_count = 0; ///< Number of refusals suppressed since the previous report.
 };
 
-/// Lets `limits::refusals_reported_per_second_max` refusals through in each second; a second begins
-/// with its first refusal.
+/// Reports at most `limits::refusals_reported_per_second_max` refusals per one-second window. Each
+/// window starts with the first refusal after the previous window.
 ///
 /// Thread safety: not thread-safe. Complexity: O(1) per refusal.
 class refusal_rate_limiter {

@@ -66,7 +66,8 @@ std::uint64_t count_waiting_nodes(const nodes_config& config, const observations
   }));
 }
 
-/// Adds the row if the page has room for it; else the row begins the next page.
+/// Adds the row to the page. If the page is full, sets the cursor for the next page instead and
+/// returns false.
 bool try_add_row(nodes_page& page, node_row row) {
   auto& rows = page.nodes.rows;
   if (rows.size() == limits::node_rows_per_page_max) {
@@ -190,7 +191,8 @@ join_reply make_join_reply(const nodes_config& config, const join_request& reque
     return reply;
   }
   const auto* row = config.find(request.from.id);
-  // Omit a view that the node already has, unless the node needs a confirmed reply.
+  // Omit the member list if the node's copy is current. A node that has a log always gets the full
+  // view.
   const bool same = row != nullptr && !request.has_log && request.known <= config.version()
                     && request.known >= std::max(row->since, config.last_member_change());
   if (same) {

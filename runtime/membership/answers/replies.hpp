@@ -1,6 +1,6 @@
-// Builds the leader's replies. A heartbeat gets the node's view, with a refusal if the node's state
-// is outdated. Queries get pages of the nodes table, member health, committed transitions, or this
-// leader's refusals.
+// Builds the leader's replies to node heartbeats and to operator queries. A heartbeat reply holds
+// the node's view of the cluster, and a refusal if the node's state is outdated. Query replies hold
+// pages of the nodes table, member health, committed transitions, or this leader's refusals.
 //
 // Thread safety: not thread-safe.
 #pragma once
@@ -18,19 +18,22 @@
 
 namespace quorate::membership {
 
-/// Builds the reply to a heartbeat from the leader's applied row, never from the node's
-/// self-report. O(members + log rows).
+/// Builds the reply to a node's heartbeat. The reply reflects the node's row in the leader's
+/// applied config, not the state that the node claims. O(members + log rows).
 join_reply make_join_reply(const nodes_config& config, const join_request& request, node_id leader);
 
-/// Returns an outsider's view: the config version, the members and its own row.
+/// Returns the cluster view for a node that is neither voter nor learner: the config version, the
+/// members and the node's own row.
 view make_outsider_view(const nodes_config& config, node_id for_node, node_id leader);
 
-/// Returns one page of the rows that match `filter`, or `invalid_argument` for too many names and
-/// ids. O(rows), because the count of waiting nodes excludes dead nodes.
+/// Returns one page of the rows that match `filter`, or `invalid_argument` if the filter has too
+/// many names and ids. O(rows), because counting the waiting nodes requires a liveness check for
+/// each.
 result<nodes_page> make_nodes_page(const nodes_config& config, const observations& observed,
                                    const nodes_filter& filter);
 
-/// Builds the same page from a complete table, as sent by builds below feature level 3. O(rows).
+/// Builds one page of the node list from a complete nodes table, which is what builds below feature
+/// level 3 send. O(rows).
 nodes_page make_nodes_page(nodes_view whole, const nodes_filter& filter);
 
 /// Reports which members and learners have stored the probe entry. O(members + learners).

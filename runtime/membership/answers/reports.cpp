@@ -286,7 +286,8 @@ void report_admission_conditions(transition_report& report, const nodes_config& 
                           + " ago, of " + duration_text(seen.liveness_window_ms()) + " allowed"});
 }
 
-/// Two voters tolerate no failure, so a second candidate is worth a short wait.
+/// Reports that a learner's promotion is waiting for a second learner. An even number of voters
+/// adds no fault tolerance, so the policy briefly waits to promote two together.
 void report_wait_for_second_learner(transition_report& report, const nodes_config& config,
                                     const observations& seen, const proposal& proposed) {
   const auto ready = promotion_candidates(config, seen);
@@ -310,7 +311,7 @@ bool is_same_proposal(const proposal& a, const proposal& b) {
 
 } // namespace
 
-// -- a transition ---------------------------------------------------------------------------------
+// -- transition reports ---------------------------------------------------------------------------
 
 transition_report make_transition_report(const guard_context& context) {
   transition_report out;
@@ -381,7 +382,7 @@ std::string describe_failed_guards(const transition_report& x) {
   return text;
 }
 
-// -- a guard --------------------------------------------------------------------------------------
+// -- text formatting ------------------------------------------------------------------------------
 
 std::string describe_guard_value(guard g, const move& subject, const guard_context& context) {
   return is_structural_guard(g) || context.leader_observations == nullptr

@@ -15,8 +15,8 @@
 
 namespace quorate::membership {
 
-/// Reports every guard, not only the first that fails. The report's `refusal` is the code that
-/// `check_moves` returns.
+/// Reports the result of every guard of the moves, not only the first failure. The report's
+/// `refusal` is the code that `check_moves` returns.
 transition_report make_transition_report(const guard_context& context);
 
 /// Reports a proposal's guards and the policy's additional conditions. `first` is the policy's next

@@ -1,4 +1,5 @@
-// Puts the transitions that many nodes report into one sequence: each version once, ascending.
+// Merges the membership transitions that several nodes report into one sequence, ordered by version
+// and without duplicates.
 #pragma once
 
 #include "quorate/membership.hpp"
@@ -12,11 +13,12 @@
 namespace quorate::membership {
 
 /// Every replica reports the transitions it applies, so versions arrive duplicated and out of
-/// order. A missing version is awaited until `gap_ms_max` has passed or `held_max` later versions
-/// are buffered; then it is skipped permanently. A gap persists only if every node that has the
-/// version died before reporting it, or got it from a snapshot.
+/// order. A missing version is awaited until `gap_timeout_ms` has passed or more than
+/// `buffered_transitions_max` later versions are buffered; then it is skipped permanently. A gap
+/// persists only if every node that has the version died before reporting it, or got it from a
+/// snapshot.
 ///
-/// Thread safety: not thread-safe. Complexity: O(log held) per transition.
+/// Thread safety: not thread-safe. Complexity: O(log buffered) per transition.
 class transition_order {
 public:
   static constexpr std::uint64_t gap_timeout_ms = 1'000;

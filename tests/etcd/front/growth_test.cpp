@@ -20,9 +20,10 @@ namespace {
 
 namespace pb = ::etcdserverpb;
 
-/// A leaked RPC, watch or connection would take at least a few hundred bytes.
+/// Allowed memory growth per RPC. A leaked RPC, watch or connection would take more than this.
 constexpr std::size_t growth_per_rpc_bytes_max = 300;
-/// The log retains recent writes, and each lease takes two entries.
+/// Allowed memory growth per iteration that writes. It is higher because the Raft log retains
+/// recent writes, and each lease takes two entries.
 constexpr std::size_t growth_per_write_bytes_max = 1'500;
 
 struct etcd_server_memory : testing::Test {

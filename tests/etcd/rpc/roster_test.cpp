@@ -1,4 +1,5 @@
-// Tests the roster logic of `member add`, `update`, `promote` and `remove`, without a cluster.
+// Tests the roster logic of `member add`, `update_peer_urls`, `promote` and `remove`, without a
+// cluster.
 #include "etcd/rpc/roster.hpp"
 
 #include "etcd/rpc/headers.hpp"
@@ -19,7 +20,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-/// Three members and a target of three. Node 4 is at `n4:2380`.
+/// A roster with three voters and a target size of three. Node N has the address `nN:2380`.
 struct a_roster : testing::Test {
   static constexpr auto added_member_id = provisional_member_id(7);
   static constexpr auto second_added_member_id = provisional_member_id(8);

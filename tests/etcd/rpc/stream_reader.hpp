@@ -17,7 +17,7 @@ namespace quorate::etcd {
 template <class Request, class Response>
 class stream_reader {
 public:
-  /// `open(ready_callback)` makes the stream.
+  /// Creates the stream by calling `open(ready_callback)`.
   template <class Open>
   explicit stream_reader(Open open) : stream_(open([this] { on_ready(); })) {
     // nop

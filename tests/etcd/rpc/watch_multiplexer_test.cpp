@@ -22,7 +22,7 @@ std::string revision_suffix(revision x) {
   return " at " + std::to_string(x.value);
 }
 
-/// Formats an action as text. Records opened sources in `opened`, and the last timer in `timer`.
+/// Formats an action as text. Also records the opened store watches and the last timer.
 struct action_formatter {
   std::map<std::int64_t, store_watch_ref>& opened_watches;
   watch_timer& last_timer;
@@ -129,7 +129,8 @@ protected:
   }
 
   watch_multiplexer multiplexer;
-  std::map<std::int64_t, store_watch_ref> store_watches; ///< The current source of each watch.
+  /// The current store watch for each watch id.
+  std::map<std::int64_t, store_watch_ref> store_watches;
   watch_timer last_timer;
 };
 

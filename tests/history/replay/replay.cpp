@@ -108,14 +108,15 @@ private:
   const txn_history& history_;
   revision_writers writers_;
   store_model model_;
-  std::vector<event_list> changes_by_revision_; ///< By revision.
+  /// The changes of each revision, indexed by revision.
+  std::vector<event_list> changes_by_revision_;
   timeline timeline_;
   std::uint64_t unacknowledged_write_count_ = 0;
 };
 
-/// Returns the candidates for a revision with no known writer: writes with an unknown outcome, and
-/// erases, whose reply does not show whether the key existed. Appends the changes that the revision
-/// must contain to `required`: those erases and all watched events.
+/// Returns the requests that may have produced a revision with no known writer. These are writes
+/// with an unknown outcome, and erases, whose reply does not show whether the key existed. Appends
+/// to `required` the changes that the revision must contain: those erases and all watched events.
 std::vector<std::uint32_t> replay_checker::candidate_writers(std::uint64_t now,
                                                              event_list& required) const {
   std::vector<std::uint32_t> out;
@@ -135,8 +136,9 @@ std::vector<std::uint32_t> replay_checker::candidate_writers(std::uint64_t now,
   return out;
 }
 
-/// Among candidates with identical changes, picks the earliest. It stays a candidate for other
-/// revisions, where an equivalent request could stand in for it.
+/// Returns the index of the request that produced revision `now`. If several candidates make
+/// identical changes, picks the earliest. That request stays a candidate for other revisions,
+/// because the identical requests are interchangeable.
 std::uint32_t replay_checker::find_writer(std::uint64_t now) const {
   if (writers_.writer_by_revision[now] != nothing)
     return writers_.writer_by_revision[now];

@@ -1,5 +1,5 @@
-// Checks a history for strict serializability: all requests must fit one order that respects real
-// time and that a single store explains.
+// Checks a history for strict serializability: there must be one order of all requests that
+// respects real time and in which a single store would give the same replies.
 //
 // No search is needed. An acknowledged write carries its revision, and a write with an unknown
 // outcome reveals its revision when its effect is observed. The writes are replayed in that order

@@ -29,8 +29,8 @@ void timeline::record_key_read(const request& x) {
   add_observation(observation_kind::single_key_read, x, x.revision);
 }
 
-/// A watch's creation counts as a read of the revision before its first. Each event proves that its
-/// revision was visible by then.
+/// Records a watch. Its creation counts as a read of the revision just before its start revision.
+/// Each event proves that its revision was committed when the event arrived.
 void timeline::record_watch(const watch& x) {
   observations_.push_back({observation_kind::store_read, x.start_revision - 1, x.call_time,
                            x.return_time, x.line_number, nullptr});

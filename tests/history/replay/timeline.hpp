@@ -35,7 +35,7 @@ private:
     std::int64_t call_time;
     std::int64_t return_time;
     std::uint32_t line_number;
-    const request* source; ///< Null for a watch.
+    const request* source; ///< The request that made the observation; null for a watch.
   };
   struct key_version {
     std::uint64_t since_revision;

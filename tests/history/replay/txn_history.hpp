@@ -34,7 +34,7 @@ inline bool operator==(const entry& a, const entry& b) {
          && a.mod_revision == b.mod_revision && a.version == b.version;
 }
 
-/// These histories use no leases, so a key's lease is always zero.
+/// The field that a comparison tests. These histories use no leases, so `lease` is always zero.
 enum class compare_target : std::uint8_t { value, version, created, modified, lease };
 enum class relation : std::uint8_t { equal, unequal, less, greater };
 

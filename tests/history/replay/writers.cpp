@@ -67,7 +67,8 @@ revision_writers::revision_writers(const txn_history& from)
   }
 }
 
-/// Rejects a revision above the number of writes, which bounds the per-revision tables.
+/// Finds the highest observed revision. Rejects a revision that exceeds the number of writes, so
+/// that a corrupt history cannot inflate the per-revision tables.
 void revision_writers::find_last_revision() {
   std::uint64_t writes = 0;
   const request* source = nullptr;

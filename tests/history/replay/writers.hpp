@@ -24,7 +24,8 @@ public:
   explicit revision_writers(const txn_history& recorded);
 
   std::uint64_t last_revision = empty_store_revision; ///< The highest observed revision.
-  std::vector<std::uint32_t> writer_by_revision; ///< Request indexes; `nothing` if not yet known.
+  /// The index of the request that produced each revision; `nothing` if not yet known.
+  std::vector<std::uint32_t> writer_by_revision;
   /// For each revision, the requests that reported it but are not known to have produced it.
   std::vector<std::vector<std::uint32_t>> requests_by_reply_revision;
   /// Writes with an unknown outcome whose values were never observed.
@@ -42,8 +43,9 @@ private:
 
   const txn_history& history_;
   std::unordered_map<std::string, std::uint32_t> writer_by_value_;
-  std::vector<std::uint64_t> observed_revision_by_request_; ///< For each request, the revision of
-                                                            ///< its observed values.
+  /// For each request, the revision at which its written values were observed; zero if they never
+  /// were.
+  std::vector<std::uint64_t> observed_revision_by_request_;
 };
 
 } // namespace quorate::history

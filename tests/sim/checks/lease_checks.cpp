@@ -63,7 +63,8 @@ void lease_checks::record_expiry_decision(const process& p, const leader_tenure&
   require(p.woke_ms <= r.unpaused_time_ms || p.awake_ms >= p.woke_ms + timeout_ms,
           "a leader that stood still reads its mail before leases end", p.options.name, "awake for",
           p.awake_ms - p.woke_ms);
-  // A clock jump counts as a late tick, and clock readings are rounded.
+  // Bound the leader's clock error: each clock jump may add up to two ticks, and clock readings are
+  // rounded.
   constexpr std::uint64_t rounded_ms = 5;
   const auto unsure_ms = rounded_ms + 2 * p.clock_leaps * p.options.tick_ms;
   expiry_decisions_[{entry.index, entry.entry_term}] = {p.index, r,         p.awake_at(now),
@@ -74,7 +75,8 @@ void lease_checks::on_committed(const process& p, const raft::entry& entry, micr
   if (entry.kind != raft::entry_kind::command)
     return;
   for (const auto& [id, ttl_ms] : log_.store().leases())
-    if (ttls_ms_.try_emplace(id, ttl_ms).second) // The grant was requested before now.
+    // A newly committed grant counts as a promise of the full TTL.
+    if (ttls_ms_.try_emplace(id, ttl_ms).second)
       record_promise(id, {p.index, tenure_of(p), {now, p.awake_at(now)}, ttl_ms});
   const auto found = parse_housekeeping_entry(entry);
   const auto known = expiry_decisions_.find({entry.index, entry.entry_term});
@@ -99,8 +101,8 @@ void lease_checks::check_expiry(lease_id id, const expiry_decision& d) const {
     require_promise_kept(id, given->second, d);
 }
 
-/// Checks a promise by the expiring leader's clock. Allows for clock drift if another leader made
-/// the promise.
+/// Checks that a lease did not expire earlier than promised, by the clock of the leader that
+/// expired it. Allows for clock drift if another leader made the promise.
 void lease_checks::require_promise_kept(lease_id id, const lease_ttl_promise& given,
                                         const expiry_decision& d) {
   constexpr const char* text = "a lease lives for as long as was answered";

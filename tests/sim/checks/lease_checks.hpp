@@ -42,8 +42,9 @@ private:
   struct leader_tenure {
     std::uint64_t incarnation = 0;
     quorate::term leader_term{};
-    std::uint64_t unpaused_time_ms = 0; ///< When leadership was established.
-    log_index last_scanned_index{};     ///< The last inspected index of the leader's log.
+    /// The node's running time, excluding pauses, when it became the leader.
+    std::uint64_t unpaused_time_ms = 0;
+    log_index last_scanned_index{}; ///< The last inspected index of the leader's log.
   };
   /// A leader's decision to expire leases.
   struct expiry_decision {
@@ -54,7 +55,7 @@ private:
     std::uint64_t clock_error_ms = 0; ///< How far the leader's clock may run ahead of elapsed time.
     std::uint64_t clock_rate_ppm = 0;
   };
-  /// A promise that a lease lasts `left_ms` from the request's arrival.
+  /// A leader's promise that a lease lasts `left_ms` from the request's arrival.
   struct lease_ttl_promise {
     std::size_t leader_index = 0;
     leader_tenure leadership;
@@ -78,7 +79,9 @@ private:
   std::map<std::pair<log_index, quorate::term>, expiry_decision> expiry_decisions_;
   std::map<lease_id, std::uint64_t> ttls_ms_;
   std::map<lease_id, lease_ttl_promise> promises_; ///< The longest-lasting promise for each lease.
-  std::map<lease_id, micros> promised_expiries_;   ///< Measured from reply time, not request time.
+  /// The latest promised expiry of each lease, counted from the time of the reply instead of the
+  /// request.
+  std::map<lease_id, micros> promised_expiries_;
   /// Leases that expired, as opposed to being revoked.
   std::map<lease_id, expiry_decision> expired_leases_;
   log_index last_checked_index_{};

@@ -128,7 +128,8 @@ log_index auth_user::replica_admission_index(const process& node) const {
   return world_.log().last();
 }
 
-/// The read must match the auth state at some index between the request and the reply.
+/// Checks that a read was allowed or denied according to the auth state at some log index between
+/// the request and the reply.
 void auth_user::check_read_authorization(std::size_t node, log_index request_index,
                                          const principal& user, const std::string& key,
                                          errc outcome) {
@@ -139,7 +140,7 @@ void auth_user::check_read_authorization(std::size_t node, log_index request_ind
   auto& enforced = enforced_auth_index_[process.storage()];
   const auto from = std::max({request_index, enforced, replica_admission_index(process)});
   const auto to = std::max(from, process.node->state_machine()->applied().index);
-  // A denial by an older state is safe.
+  // A denial may be based on an older auth state, because denying too much is safe.
   const auto first = outcome == errc::none ? from : std::min(request_index, from);
   bool is_right = false;
   for (auto index = first; index <= to && !is_right; ++index.value)

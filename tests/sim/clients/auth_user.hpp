@@ -38,7 +38,8 @@ private:
   workload& workload_;
   kv::session_id session_{};
   std::uint64_t sequence_ = 0;
-  /// For each disk, the highest log index that has authorized a read, across restarts.
+  /// For each node's disk, the highest log index whose auth state the node has enforced on a read.
+  /// Kept across restarts.
   std::map<storage_id, log_index> enforced_auth_index_;
   std::deque<kv::watcher_id> watchers_;
 };

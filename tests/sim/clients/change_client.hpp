@@ -25,10 +25,11 @@ protected:
   }
   ~change_client() = default;
 
-  /// Receives null if the change was abandoned; it may still have taken effect.
+  /// Receives the change's result, or null if the client gave up on the change, which may still
+  /// have taken effect.
   using result_handler = std::function<void(const kv::change_result*)>;
 
-  /// Sends a change. No other change or `attempt` may be in flight.
+  /// Sends a change, with retries. The client must have no other request in flight.
   void send_change(kv::change content, result_handler then);
 
   workload& workload_;

@@ -1,5 +1,6 @@
-// A client that abandons procedure calls immediately, and whose next call overtakes them. The
-// leader thus runs calls that the session later refuses, while other calls depend on their writes.
+// A client that sends pairs of procedure calls in reverse sequence order, without waiting for
+// replies. The leader thus runs calls that the session later refuses, while other calls depend on
+// their writes.
 //
 // Thread safety: not thread-safe.
 #pragma once

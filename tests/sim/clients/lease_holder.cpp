@@ -10,7 +10,8 @@ namespace quorate::sim {
 
 namespace {
 
-/// Number of recent leases that other clients may attach keys to.
+/// Maximum number of recently granted leases that are shared with other clients, which attach keys
+/// to them.
 constexpr std::size_t shared_leases_max = 6;
 
 } // namespace

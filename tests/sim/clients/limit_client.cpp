@@ -19,7 +19,8 @@ kv::put_step make_put_of_size(std::string key, std::size_t value_bytes) {
   return {std::move(key), std::string(value_bytes, 'x'), {}, false, false, false};
 }
 
-/// `steps` are encoded and checked, but not executed.
+/// Builds a transaction with `steps` in its else branch, so they are encoded and validated but
+/// never executed.
 kv::change_request make_txn_with_else_steps(kv::session_id session, std::uint64_t sequence,
                                             std::vector<kv::txn_step> steps) {
   kv::txn transaction;
@@ -51,7 +52,8 @@ kv::change_request make_txn_request_of_size(kv::session_id session, std::uint64_
                                             std::size_t bytes) {
   constexpr std::size_t value_bytes = limits::value_bytes_max / 2;
   std::vector<kv::txn_step> steps;
-  // The last value takes the rest, with a length that is encoded in the same number of bytes.
+  // Fill the request with equal values, then resize the last value to reach `bytes` exactly. The
+  // resizing does not change the size of its length prefix.
   for (auto left = bytes; left > value_bytes / 2; left -= std::min(left, value_bytes))
     steps.emplace_back(make_put_of_size("large/" + std::to_string(steps.size()), value_bytes));
   const auto draft_bytes = make_txn_with_else_steps(session, sequence, steps).command.size();
@@ -91,7 +93,7 @@ void limit_client::send_request_near_limit(std::size_t leader) {
     request = make_txn_with_else_steps(
       session_, sequence_, {make_put_of_size("large", limits::value_bytes_max + beyond)});
     break;
-  case 2: // A client's frame carries this, but an append doesn't.
+  case 2: // This size fits into a client's frame, but not into the frame of a Raft append.
     request = make_txn_request_of_size(session_, sequence_,
                                        limits::frame_payload_bytes_max - draw_.between(16, 64));
     expected = errc::value_too_large;

@@ -11,11 +11,12 @@
 
 namespace quorate::sim {
 
-/// Fails unless a frame can carry an append of each entry, between the longest addresses.
+/// Checks that each entry fits into one network frame as a Raft append, even with the longest
+/// possible sender and recipient addresses.
 void require_entries_fit_in_frame(const std::vector<raft::entry>& entries);
 
-/// A transaction whose encoded request has exactly `bytes`, which is above 14 MiB. Its puts are in
-/// a branch that is never taken, so only the log gets large.
+/// Returns a transaction request whose encoded size is exactly `bytes`, which must exceed 14 MiB.
+/// Its puts are in a branch that is never taken, so the log grows but the store does not.
 kv::change_request make_txn_request_of_size(kv::session_id session, std::uint64_t sequence,
                                             std::size_t bytes);
 

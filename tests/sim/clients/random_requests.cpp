@@ -28,7 +28,7 @@ kv::key_range random_key_range(base::random& rng, const workload& load) {
 
 namespace {
 
-/// Prefers revisions near either end of the readable history.
+/// Returns a random revision, preferably near either end of the readable history.
 revision random_revision(base::random& rng, const store_model& store) {
   const auto near = rng.below(6);
   if (rng.chance(40))
@@ -77,7 +77,8 @@ kv::comparison random_comparison(base::random& rng, const workload& in, const st
   out.keys = rng.chance(80) ? kv::single_key(key) : random_key_range(rng, in);
   out.target = static_cast<kv::compare_target>(rng.between(1, 5));
   out.op = static_cast<kv::relation>(rng.between(1, 4));
-  // Compare with the current state, which often still holds at execution.
+  // Take the operand from the key's current state, which is often unchanged when the transaction
+  // runs.
   const auto known = store.current_records().find(key);
   if (known == store.current_records().end())
     return out;

@@ -21,7 +21,8 @@ namespace {
 struct script {
   std::uint64_t unique_id = 0; ///< Makes the script unique.
   std::vector<kv::comparison> comparisons;
-  std::vector<kv::txn_step> steps;   ///< A range without a limit is a `get` of its first key.
+  /// The steps to run. A range step without a limit stands for a `get` of the range's start key.
+  std::vector<kv::txn_step> steps;
   std::uint64_t extra_put_count = 0; ///< Number of extra keys to put at the end.
   bool returns_error = false;        ///< Return an error after all steps.
   std::uint64_t duration_us = 0;
@@ -148,7 +149,8 @@ kv::procedure_invocation random_script(base::random& rng, workload& load,
     out.steps.push_back(random_script_step(rng, load));
   if (rng.chance(25))
     out.comparisons.push_back(random_comparison(rng, load, store));
-  if (rng.chance(15)) // Compare with a revision that an entry in flight may produce.
+  // Compare with a slightly future revision, which an uncommitted entry may produce.
+  if (rng.chance(15))
     out.comparisons.push_back({kv::single_key(random_key(rng, load)),
                                kv::compare_target::modified,
                                kv::relation::greater,
@@ -156,7 +158,8 @@ kv::procedure_invocation random_script(base::random& rng, workload& load,
                                {}});
   out.extra_put_count = rng.chance(1) ? limits::txn_steps_max + 1 : 0;
   out.returns_error = rng.chance(5);
-  out.duration_us = rng.chance(5) ? 5'000 : 1; // A slow run defers the following calls.
+  // A slow procedure makes the leader defer the following calls.
+  out.duration_us = rng.chance(5) ? 5'000 : 1;
   return {"script", base::encode(out)};
 }
 

@@ -21,8 +21,8 @@ struct watch_connection {
   base::random rng;
   std::function<void(const kv::watch_notification&)> on_update;
   std::function<void()> on_closed; ///< Called when the node's process exits.
-  micros last_request_arrival = 0; ///< Arrival time of the last request sent.
-  micros last_update_arrival = 0;  ///< Arrival time of the last update sent.
+  micros last_request_arrival = 0; ///< When the most recently sent request arrives at the node.
+  micros last_update_arrival = 0;  ///< When the most recently sent update arrives at the client.
 };
 
 using watch_connection_map = std::map<kv::watcher_id, watch_connection>;

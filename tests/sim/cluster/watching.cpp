@@ -53,7 +53,9 @@ void world::watch(kv::watcher_id client, std::vector<kv::watch_request> requests
       p.node->watch(client, each);
     }
     touch(p);
-    for (const auto& each : batch) // Also covers a watch that started in the same message.
+    // Erase cancelled watches only now, in case a watch was started and cancelled in the same
+    // message.
+    for (const auto& each : batch)
       if (const auto* ended = std::get_if<kv::watch_end>(&each))
         p.watches.erase({client, ended->id});
   });

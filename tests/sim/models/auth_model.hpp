@@ -19,12 +19,12 @@
 
 namespace quorate::sim {
 
-/// Returns a value that identifies its writer, because an entry that the leader has conclusively
-/// authorized carries no principal.
+/// Returns a value that embeds the name of its writer. The checks need this, because a log entry
+/// carries no principal once the leader has fully authorized it.
 std::string make_value_naming_writer(const principal& requester, std::uint64_t number);
 std::optional<principal> writer_of(std::string_view value);
 
-/// Whether the error is a decision about the user, not about the cluster.
+/// Returns whether the error is an authentication or permission failure.
 bool is_access_denial(errc code) noexcept;
 
 class auth_model {

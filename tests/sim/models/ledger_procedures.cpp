@@ -21,7 +21,8 @@ void ledger::forbid_call(const std::string& input) {
   forbidden_calls_.insert(input);
 }
 
-/// `reply` is null if the entry was outdated.
+/// Checks a committed procedure call against the model. `reply` is null if the state machine
+/// skipped the entry as outdated.
 void ledger::called(const raft::entry& x, const kv::session_procedure& entry,
                     const kv::procedure_reply* reply, revision before) {
   const auto index = x.index.value;

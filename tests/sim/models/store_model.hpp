@@ -30,7 +30,7 @@ public:
 
   // -- committed writes ---------------------------------------------------------------------------
 
-  /// One write, at the next revision.
+  /// `put` and `erase` each apply one write at the next revision.
   void put(const std::string& key, const shared_bytes& value);
   void erase(const std::string& key);
   /// Called when the cluster reaches the feature level that enables history.
@@ -45,7 +45,8 @@ public:
   revision current_revision() const noexcept {
     return current_revision_;
   }
-  /// These return the oldest readable revision, and the oldest revision with complete events.
+  /// Returns the oldest revision that is readable from memory. `oldest_event_revision` returns the
+  /// oldest revision whose events are all retained.
   revision oldest_readable_revision() const noexcept {
     return compacted_revision_;
   }
@@ -63,7 +64,7 @@ public:
   /// Returns the index of the first event at or after revision `at`.
   std::size_t first_event_index(revision at) const;
   const std::map<lease_id, std::uint64_t>& leases() const noexcept {
-    return leases_; // Maps to TTLs in milliseconds.
+    return leases_; // Maps each lease to its TTL in milliseconds.
   }
 
   const table& current_records() const noexcept {
@@ -97,7 +98,8 @@ private:
   void remove_lease(lease_id id);
 
   table records_;
-  std::map<std::string, std::vector<version>> versions_; ///< Ascending by revision.
+  /// All versions of each key, in ascending revision order.
+  std::map<std::string, std::vector<version>> versions_;
   std::vector<event> events_;
   std::map<lease_id, std::uint64_t> leases_;
   revision current_revision_{};

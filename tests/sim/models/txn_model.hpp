@@ -16,8 +16,8 @@ namespace quorate::sim {
 kv::range_result evaluate_range_query(const store_model::table& records,
                                       const kv::range_query& query);
 
-/// Puts a key and returns its previous record. `counts` is false before history is enabled, when
-/// versions are not tracked.
+/// Puts a key and returns its previous record. `tracks_versions` is false before history is
+/// enabled.
 std::optional<kv::record> apply_put(store_model::table& records, const kv::put_step& put,
                                     revision next, bool tracks_versions);
 
@@ -40,7 +40,8 @@ public:
 
 private:
   struct chosen_branch {
-    const std::vector<kv::txn_step>* steps = nullptr; ///< Null: the block isn't entered.
+    /// The steps of the chosen branch; null if the transaction never reaches this block.
+    const std::vector<kv::txn_step>* steps = nullptr;
     bool succeeded = false;
   };
 

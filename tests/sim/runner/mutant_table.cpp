@@ -242,7 +242,7 @@ std::vector<base::mutant> all_mutants() {
 
 std::vector<base::mutant> quickly_found_mutants() {
   constexpr mutant out_of_reach[] = {
-    // tests/driver/rare_situations_test.cpp
+    // Covered by tests/driver/rare_situations_test.cpp.
     mutant::eviction_budget_unchecked,
     mutant::id_used_again,
     mutant::lease_kept_without_round,
@@ -256,12 +256,12 @@ std::vector<base::mutant> quickly_found_mutants() {
     mutant::image_wipes_longer_log,
     mutant::late_write_counts,
     mutant::lost_voter_counts_live,
-    // tests/scenarios/mutants_test.cpp
+    // Covered by tests/scenarios/mutants_test.cpp.
     mutant::commit_beyond_verified,
     mutant::old_answers_count,
     mutant::promise_ends_with_a_restart,
     mutant::uncommitted_removal_silences,
-    // tests/sim/bootstrap_simulation_test.cpp
+    // Covered by tests/sim/bootstrap_simulation_test.cpp.
     mutant::forced_founding_given_up,
     mutant::founded_by_a_majority,
   };

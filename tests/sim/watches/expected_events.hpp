@@ -29,8 +29,8 @@ public:
   bool has_received_all_events(const store_model& store) const {
     return next_matching_event_index(store) == store.events().size();
   }
-  /// Returns the number of events received for revision `at`, or 0 unless it is the latest
-  /// received.
+  /// Returns the number of events received for revision `at` if that is the latest revision
+  /// received, and otherwise 0.
   std::size_t received_count(revision at) const noexcept {
     return last_revision_ == at ? last_revision_event_count_ : 0;
   }

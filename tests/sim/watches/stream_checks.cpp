@@ -75,7 +75,7 @@ void stream_checks::on_create_request(const etcd::watch_create_request& message,
                                            });
   pending_creates_.push_back({message, acknowledged, message.id != 0 && may_be_taken});
   highest_start_revision_ = std::max(highest_start_revision_, message.options.from);
-  // The start revision may be in the future.
+  // The watch may start at a future revision, in which case the stream sends no progress responses.
   if (message.options.from.value > acknowledged.value + 1)
     stop_expecting_progress();
 }

@@ -25,7 +25,7 @@ public:
   /// Records a request. `acknowledged` is the newest revision known to any client.
   void on_request(const etcd::watch_request& message, revision acknowledged);
   void on_response(const etcd::watch_response& response);
-  /// Allows the progress requests made so far to get no response.
+  /// Stops expecting a response to the progress requests made so far.
   void stop_expecting_progress() noexcept {
     expected_progress_revision_.reset();
   }
@@ -72,7 +72,8 @@ private:
   std::map<std::int64_t, watch> watches_;
   /// The watch whose fragmented response is incomplete.
   std::optional<std::int64_t> fragmented_watch_;
-  /// The acknowledged revision at each progress request. One response may cover several requests.
+  /// For each unanswered progress request, the newest acknowledged revision at the time it was
+  /// sent. One response may cover several requests.
   std::deque<revision> progress_requests_;
   std::optional<revision> expected_progress_revision_; ///< A progress response at this revision or
                                                        ///< later is due.

@@ -78,11 +78,13 @@ private:
   revision_reader progress_notify_reader_;
   etcd::watch_multiplexer multiplexer_;
   std::map<kv::watch_id, store_watch> store_watches_;
-  std::map<std::int64_t, revision> paused_at_revision_; ///< `delivered_from` of each paused watch.
+  /// For each paused watch, the first event revision of the batch that it dropped.
+  std::map<std::int64_t, revision> paused_at_revision_;
   std::deque<etcd::watch_response> response_queue_;
   std::size_t queued_bytes_ = 0;
-  std::size_t pending_operation_count_ = 0; ///< Pending timers and queries, excluding periodic
-                                            ///< progress.
+  /// Number of pending timers and revision queries, excluding those for periodic progress
+  /// notifications.
+  std::size_t pending_operation_count_ = 0;
   bool closed_ = false;
 };
 

@@ -12,7 +12,8 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::size_t stream_watches_max = 5;
-/// A small id range causes reuse, and collisions with server-assigned ids.
+/// The highest watch id that a client picks itself. It is small, so that ids get reused and collide
+/// with server-assigned ids.
 constexpr std::uint64_t explicit_watch_id_max = 4;
 
 /// Picks limits small enough for a few events to reach them.
@@ -66,7 +67,8 @@ bool etcd_watch_client::is_up_to_date() const {
   return checks_.has_all_expected_responses() && host_.is_idle_with_watch_count(checks_.size());
 }
 
-/// Delays are often short, so that requests overlap with earlier responses.
+/// Schedules the next random request. The delay is often short, so that requests overlap with
+/// earlier responses.
 void etcd_watch_client::schedule_random_request() {
   const auto pause = rng_.chance(50) ? rng_.below(ms(5)) : rng_.below(ms(600));
   world_.time().after(pause, [this] {

@@ -50,7 +50,7 @@ void watch_connections::perform_client_effects() {
     for (const auto& [to, calls] : todo.requests_by_node)
       send(to, calls);
     if (!world_.watched())
-      continue; // The ledger has stopped recording commits.
+      continue; // Updates can't be checked, because the ledger has stopped recording commits.
     for (const auto& [id, news] : todo.notifications)
       on_update_(id, news);
   }

@@ -22,10 +22,10 @@ class watch_connections {
 public:
   using update_handler = std::function<void(kv::watch_id, const client_side::watch_notification&)>;
 
-  /// `rng` belongs to the caller.
+  /// Keeps a reference to `rng`, which must outlive this object.
   watch_connections(world& in, base::random& rng, update_handler on_update);
 
-  /// Call `run_effects` after using the returned client.
+  /// Call `perform_client_effects` after using the returned client.
   client_side::watch_client& client() noexcept {
     return client_;
   }
@@ -54,7 +54,8 @@ private:
   update_handler on_update_;
   client_side::watch_client client_;
   std::map<std::string, connection> connections_; ///< By address.
-  kv::watch_id last_started_watch_{}; ///< The watch whose start the last message confirmed, if any.
+  /// If the last received message confirmed the start of a watch, that watch's id; otherwise zero.
+  kv::watch_id last_started_watch_{};
   std::uint64_t last_connection_number_ = 0;
   std::uint64_t wake_at_ms_ = ~std::uint64_t{0};
 };

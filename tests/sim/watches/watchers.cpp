@@ -26,7 +26,9 @@ void watcher::connect() {
   if (connection_)
     return;
   const auto number = ++connection_attempt_count_;
-  const auto node = rng_.below(world_.size()); // Argument evaluation order is unspecified.
+  // A separate statement keeps the random sequence deterministic, because argument evaluation order
+  // is unspecified.
+  const auto node = rng_.below(world_.size());
   connection_ = world_.connect(
     node, rng_.fork(rng_.next()),
     [this](const kv::watch_notification& update) { on_update(update); },
@@ -95,11 +97,11 @@ void watcher::start_watch(watch& watched) {
 
 void watcher::on_update(const kv::watch_notification& update) {
   if (!world_.watched())
-    return; // The ledger has stopped recording commits.
+    return; // Updates can't be checked, because the ledger has stopped recording commits.
   std::visit([this](const auto& x) { handle_update(x); }, update);
 }
 
-/// For a cancelled watch, repeats the cancellation and returns null.
+/// Looks up a watch. If it was already cancelled, sends the cancellation again and returns null.
 watcher::watch* watcher::find(kv::watch_id id) {
   const auto found = watches_.find(id);
   if (found != watches_.end())

@@ -40,11 +40,13 @@ private:
   struct watch {
     kv::watch_begin request;
     expected_events events;
-    revision resume_revision{};               ///< The revision to resume at; zero if not yet known.
-    std::size_t received_event_count = 0;     ///< Events of revision `next` already received.
-    std::size_t expected_duplicate_count = 0; ///< Events that will be redelivered after resuming.
-    revision acked_revision_at_request{};     ///< The watch must start after this revision.
-    bool has_started = false;                 ///< Started on the current connection.
+    revision resume_revision{}; ///< The revision to resume at; zero if not yet known.
+    /// Number of events of `resume_revision` that were already received.
+    std::size_t received_event_count = 0;
+    /// Number of already received events that will be delivered again after resuming.
+    std::size_t expected_duplicate_count = 0;
+    revision acked_revision_at_request{}; ///< The watch must start after this revision.
+    bool has_started = false;     ///< True once the watch has started on the current connection.
     bool requested_twice = false; ///< A duplicate request was sent, so replies may repeat.
   };
 

@@ -40,7 +40,8 @@ void call_checks::on_call_completed(call_number id, const result<std::string>& a
                        "a call ends by its deadline", "call", id, "until", tracked.deadline, "now",
                        now);
   const auto outcome = answer ? errc::none : answer.error().code;
-  // The call went to a process that had released its shards and exited without reading it.
+  // A call may fail if it went to a process that had released its shards and exited without reading
+  // the call.
   const bool owner_exited = outcome == errc::outcome_unknown && tracked.stage == phase::waiting
                             && tracked.sent_at <= last_process_exit_at_ + ms(100);
   if (tracked.has_to_succeed && expects_success_ && !owner_exited) {

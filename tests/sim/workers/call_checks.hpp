@@ -41,7 +41,7 @@ public:
   // -- caller side --------------------------------------------------------------------------------
 
   call_number on_call_sent(worker_number sender, std::string key, micros until, micros now);
-  /// The call may fail although the cluster has healed.
+  /// Allows this call to fail even though the cluster has healed.
   void allow_failure(call_number id) {
     call_at(id).has_to_succeed = false;
   }
@@ -57,10 +57,11 @@ public:
 
   /// Called when a call is dequeued for execution.
   void require_call_may_start(const calls::started_call& started, micros now);
-  /// An actor may take a delivered message after its shard has moved. Its writes are fenced then.
+  /// Records that an entity received a call. Order is checked only while the shard is still owned,
+  /// because an actor may process a message after its shard has moved; its writes are then fenced.
   void on_entity_delivery(call_number id, worker_number owner, std::uint32_t shard, revision token,
                           micros now);
-  /// The handler has returned, perhaps without a reply.
+  /// Records that the handler has returned, possibly without replying.
   void on_handler_returned(call_number id);
   bool has_running_handler(worker_number owner, std::uint32_t shard) const;
   void on_handler_started(call_number id, worker_number at, std::uint32_t shard, revision token);
@@ -73,7 +74,7 @@ public:
   std::size_t sent_call_count() const noexcept {
     return calls_.size();
   }
-  /// Returns whether the first `first` calls have completed for both caller and handler.
+  /// Returns whether the oldest `count` calls have completed for both caller and handler.
   bool have_first_calls_completed(std::size_t count) const;
 
 private:
@@ -91,8 +92,8 @@ private:
     std::uint32_t shard = 0;
     revision token{};
     bool blocks_calls_for_key = false;
-    bool owned_shard_at_reply = false; ///< The handler's process could still own the shard when it
-                                       ///< replied.
+    /// True if the handler's process could still believe that it owned the shard when it replied.
+    bool owned_shard_at_reply = false;
   };
 
   void record_start(call_number id, worker_number owner, std::uint32_t shard, revision token);
@@ -106,11 +107,12 @@ private:
   bool expects_success_ = false;
   micros last_process_exit_at_ = 0; ///< When a process last exited.
   std::vector<tracked_call> calls_;
-  std::map<std::pair<worker_number, std::string>, call_number> last_started_calls_; ///< By caller
-                                                                                    ///< and key.
-  std::set<std::pair<worker_number, call_number>> running_handlers_; ///< Keyed by owner.
-  std::map<worker_number, std::set<std::pair<micros, call_number>>>
-    deadlines_by_caller_; ///< By caller.
+  /// The most recently started call for each caller and key.
+  std::map<std::pair<worker_number, std::string>, call_number> last_started_calls_;
+  /// The (owner, call) pairs of all running handlers.
+  std::set<std::pair<worker_number, call_number>> running_handlers_;
+  /// For each caller, its outstanding calls ordered by deadline.
+  std::map<worker_number, std::set<std::pair<micros, call_number>>> deadlines_by_caller_;
 };
 
 } // namespace quorate::sim

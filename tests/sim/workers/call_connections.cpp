@@ -47,7 +47,8 @@ void call_connections::connect(call_peer& from, const std::string& address) {
   });
 }
 
-/// First closes the caller's older connections, so that their requests in flight are dropped.
+/// Accepts a connection at the callee. First closes the same caller's older connections, so that
+/// their requests in flight are dropped.
 void call_connections::accept(const channel_ptr& link) {
   if (link->closed_at_callee)
     return;

@@ -20,7 +20,8 @@
 
 namespace quorate::sim {
 
-/// A process that sends and receives shard calls. The methods mirror `network::call_events`.
+/// A process that sends and receives shard calls. The methods mirror
+/// `network::call_event_listener`.
 class call_peer {
 public:
   virtual ~call_peer() = default;
@@ -76,7 +77,7 @@ private:
     bool closed_at_callee = false; ///< The callee has seen the connection close.
     std::deque<wire::call<calls::request>> requests;
     std::deque<reply_or_refusal> replies;
-    micros last_request_arrival = 0; ///< Arrival time of the last request sent.
+    micros last_request_arrival = 0; ///< When the most recently sent request arrives at the callee.
     micros last_reply_arrival = 0;
   };
   using channel_ptr = std::shared_ptr<channel>;
@@ -92,7 +93,8 @@ private:
   base::random rng_;
   std::map<std::string, call_peer*> peers_by_address_;
   std::map<const call_peer*, micros> isolated_until_;
-  std::map<calls::caller_id, channel_ptr> channels_; ///< Kept until both sides have seen the close.
+  /// All connections, by id. Each is kept until both sides have seen it close.
+  std::map<calls::caller_id, channel_ptr> channels_;
   std::uint64_t last_channel_id_ = 0;
 };
 

@@ -11,13 +11,14 @@ namespace quorate::sim {
 
 namespace {
 
-/// A worker may idle despite a ready job for a few round trips on a slow network.
+/// How long a worker may stay idle although a job is ready: a few round trips on a slow network.
 constexpr std::uint64_t idle_with_ready_job_ms_max = 6'000;
 
 } // namespace
 
 std::string job_checks::job_value_for_name(const std::string& name) {
-  auto out = "of " + name.substr(0, name.find('@')); // An occurrence has its schedule's value.
+  // A scheduled job, `NAME@TIME`, has the value of its schedule.
+  auto out = "of " + name.substr(0, name.find('@'));
   if (name.rfind("large", 0) == 0)
     out.resize(limits::job_bytes_max, 'v');
   return out;

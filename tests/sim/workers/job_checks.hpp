@@ -25,18 +25,19 @@ public:
     // nop
   }
 
-  /// A unique name that starts with `kind`.
+  /// Returns a unique job name that starts with `kind`.
   std::string next_job_name(const std::string& kind) {
     return kind + std::to_string(++job_name_counter_);
   }
-  /// A job's value follows from its name. The kind `large` has a value at the limit.
+  /// Returns the value of a job, which is derived from its name. Names that start with `large` get
+  /// a value of the maximum size.
   static std::string job_value_for_name(const std::string& name);
 
   void on_job_started(const std::string& process, const kv::assigned_job& job);
   /// Checks the newly committed events.
   void check_new_events();
-  /// Fails if a job has been ready for too long while this worker was idle. Valid only in a healed
-  /// cluster.
+  /// Fails if a job has been ready for too long while this worker was idle. Call only after fault
+  /// injection has ended and the cluster has recovered.
   void require_no_ready_job(const std::string& process, std::uint64_t idle_since_ms,
                             std::uint64_t now_ms);
   /// Counts the queue's keys that must eventually disappear, which excludes completed jobs.
@@ -50,7 +51,8 @@ private:
   std::size_t job_name_counter_ = 0;
   /// The tokens under which each job has started.
   std::map<std::string, std::set<revision>> fencing_tokens_by_job_;
-  /// When `require_no_ready_job` first saw each job ready, and as of which revision.
+  /// For each job name and mod revision, the time when `require_no_ready_job` first saw the job
+  /// ready.
   std::map<std::pair<std::string, revision>, std::uint64_t> ready_since_ms_;
 };
 

@@ -18,10 +18,11 @@ namespace quorate::sim {
 
 class queue_checker {
 public:
-  /// Takes the store's next event. `now` is null for an erased key.
+  /// Records the store's next event. `now` is the key's new value, or null if the key was erased.
   void record_event(const std::string& key, revision at, const std::optional<kv::record>& before,
                     const shared_bytes* now);
-  /// All violations so far. All events of the last revision must have been noted.
+  /// Returns all violations so far. Call only after all events of the last revision have been
+  /// recorded.
   const std::vector<std::string>& violations();
 
 private:
@@ -30,11 +31,11 @@ private:
     std::set<std::string> added_jobs;
     std::set<std::string> removed_jobs;
     std::set<std::string> dead_lettered_jobs;
-    std::map<std::string, std::string> result_token_by_job; ///< Maps to the token in the job's
-                                                            ///< result.
+    /// Maps each completed job to the fencing token in its result.
+    std::map<std::string, std::string> result_token_by_job;
     std::map<std::string, revision> released_claim_tokens;
-    std::vector<std::string> expected_scheduled_jobs; ///< Occurrences that a schedule advanced
-                                                      ///< past.
+    /// The jobs that this revision must add, because their schedule's due time advanced.
+    std::vector<std::string> expected_scheduled_jobs;
   };
 
   void check_current_revision();

@@ -27,8 +27,9 @@ public:
   struct shard_set_config {
     std::string name; ///< The shard set's name.
     std::uint32_t shard_count = 0;
-    micros callback_timeout = 0; ///< A callback that takes longer may lose its shard.
-    micros lease_ttl = 0;        ///< The TTL of process leases.
+    /// If a user callback takes longer than this, its process may lose the shard.
+    micros callback_timeout = 0;
+    micros lease_ttl = 0; ///< The TTL of process leases.
   };
 
   shard_checks(const ledger& log, coverage& situations, shard_set_config config);
@@ -88,7 +89,7 @@ private:
   sharding::shard_keys keys_;
   std::map<std::pair<worker_number, std::uint32_t>, ownership> ownerships_;
   std::map<std::uint32_t, revision> newest_token_by_shard_;
-  /// The lease of each acquisition.
+  /// Maps each shard and fencing token to the lease under which the shard was acquired.
   std::map<std::pair<std::uint32_t, revision>, lease_id> acquisition_leases_;
   std::size_t checked_event_count_ = 0;                    ///< Store events checked so far.
   std::map<std::uint32_t, revision> owner_token_by_shard_; ///< Each owned shard's token.

@@ -199,8 +199,9 @@ void worker::submit_store_request(sharding::request request, store_callback then
 
 // -- user callbacks -------------------------------------------------------------------------------
 
-/// Uses the order of `api::participant_actor`: release lost shards, publish the new lease's
-/// validity, then run the other callbacks.
+/// Delivers the participant's effects to the simulated user code, in the same order as
+/// `api::participant_actor`: release lost shards, publish the new lease's validity, then run the
+/// other callbacks.
 void worker::dispatch_user_callbacks(const sharding::participant::effects& effects) {
   for (const auto& each : effects.callbacks)
     if (each.event.is_lost())
@@ -239,7 +240,8 @@ void worker::start_user_callback(const sharding::participant::user_callback& cal
                      [this, callback](bool is_graceful) { run_callback(callback, is_graceful); });
 }
 
-/// The participant sometimes learns of a callback's return slightly late, as with real threads.
+/// Simulates a user callback of random duration. The participant sometimes learns of its return
+/// slightly late, as with real threads.
 void worker::run_callback(const sharding::participant::user_callback& callback, bool is_graceful) {
   const bool fails = rng_.chance(options_.callback_failure_percent) || !is_graceful;
   const auto lasts_ms = rng_.chance(options_.callback_hang_percent)

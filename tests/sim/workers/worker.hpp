@@ -31,7 +31,8 @@ struct worker_options {
   sharding::shard_options shards;
   // Behaviour of the user callbacks:
   std::uint64_t callback_ms_max = 5;
-  std::uint64_t callback_hang_percent = 0; ///< Callbacks that exceed their timeout.
+  /// The percentage of callbacks that exceed their timeout.
+  std::uint64_t callback_hang_percent = 0;
   std::uint64_t callback_failure_percent = 0;
   call_profile calls;
   job_profile jobs;
@@ -99,7 +100,7 @@ public:
   bool is_paused() const noexcept {
     return world_.now() < paused_until_;
   }
-  /// Null: the process has no queue.
+  /// Returns the process's queue worker, or null if it has none.
   worker_jobs* jobs() noexcept {
     return jobs_ ? &*jobs_ : nullptr;
   }
@@ -158,9 +159,11 @@ private:
   std::optional<worker_durable> durable_;
   std::map<client_side::call_id, store_callback> pending_store_requests_;
   std::uint64_t last_call_id_ = 0;
-  std::map<std::string, connection> connections_; ///< By address.
+  /// The connections to cluster nodes, keyed by node address.
+  std::map<std::string, connection> connections_;
   std::uint64_t last_connection_number_ = 0;
-  std::map<std::size_t, micros> partitioned_until_; ///< By node.
+  /// For each node index, the time at which this process can reach that node again.
+  std::map<std::size_t, micros> partitioned_until_;
   micros paused_until_ = 0;
   std::uint64_t wakeup_ms_ = sharding::never;
   bool is_alive_ = true;

@@ -78,7 +78,8 @@ void worker_calls::on_drained(calls::drained_shard shard) {
   draining_shards_.extract(shard.number).mapped().on_finished(shard.is_graceful);
 }
 
-/// Only a plain handler that is still executing may delay `on_end` beyond the callback timeout.
+/// A shard hand-off may exceed the callback timeout only while a plain call handler is still
+/// running. Entities get no such exception.
 void worker_calls::require_nothing_overdue() const {
   call_checks_.require_no_overdue_calls(host_.incarnation_number, host_.paused_until(),
                                         world_.now());
@@ -172,8 +173,8 @@ void worker_calls::on_call_completed(const calls::outbound_calls::completed_call
   outgoing_calls_.erase(found);
   world_.lines().line(world_.now(), trace::nobody, "call", ended.number, " ends ",
                       completed.outcome ? "answered" : to_string(completed.outcome.error()));
-  // A moving shard waits for its handlers, and accepts no call meanwhile. So a handler's call to a
-  // shard that moves with it runs into the shortened timeout.
+  // A draining shard accepts no calls. If a handler of one draining shard calls another draining
+  // shard, that call may therefore time out.
   if (ended.origin_shard && draining_shards_.count(ended.origin_shard->shard_number) != 0
       && draining_shards_.count(ended.called_shard) != 0)
     call_checks_.allow_failure(ended.number);

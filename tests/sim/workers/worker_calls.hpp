@@ -24,14 +24,16 @@ struct call_profile {
   std::uint64_t call_interval_ms_max = 100; ///< Maximum delay between a user's calls.
   std::uint64_t deadline_ms_max = 2'000;
   std::uint64_t handler_ms_max = 20;
-  std::uint64_t slow_handler_percent = 0; ///< Handlers that take up to `long_ms_max`.
+  /// The percentage of handlers that take up to `slow_handler_ms_max`.
+  std::uint64_t slow_handler_percent = 0;
   std::uint64_t slow_handler_ms_max = 0;
-  std::uint64_t nested_call_percent = 0; ///< Handlers that make a nested call.
+  std::uint64_t nested_call_percent = 0; ///< The percentage of handlers that make a nested call.
   std::uint64_t release_key_early_percent = 0;
-  /// The hand-off timeout is long enough for handlers to finish their nested calls.
+  /// True if the hand-off timeout is long enough for handlers to finish their nested calls.
   bool handoff_awaits_nested_calls = false;
-  std::uint64_t no_reply_percent = 0;    ///< Handlers that return without a reply.
-  std::uint64_t calls_per_burst_max = 1; ///< Calls that a user makes for one key at a time.
+  std::uint64_t no_reply_percent = 0; ///< The percentage of handlers that return without a reply.
+  /// Maximum number of calls that a user sends for one key at a time.
+  std::uint64_t calls_per_burst_max = 1;
   std::size_t mailbox_max = limits::calls_in_flight_max;
   std::optional<entity_profile> entities; ///< If unset, plain handlers serve the calls.
 };
@@ -41,7 +43,7 @@ public:
   struct host_process {
     std::string process_name;
     worker_number incarnation_number = 0;
-    std::string shard_set_name; ///< The name of the set.
+    std::string shard_set_name; ///< The name of the shard set.
     sharding::shard_layout layout;
     std::uint64_t callback_timeout_ms = 0;
     std::uint64_t lease_ms = 0;
@@ -166,7 +168,8 @@ private:
   std::function<void()> pending_fault_;
   calls::shard_calls calls_;
   std::map<wire::call_id, outgoing_call> outgoing_calls_;
-  std::map<std::uint32_t, shard_hand_off> draining_shards_; ///< Shards that wait for their calls.
+  /// Shards whose hand-off waits for their running calls to finish.
+  std::map<std::uint32_t, shard_hand_off> draining_shards_;
   std::optional<worker_entities> entities_;
   std::map<calls::started_call_id, call_number> withheld_replies_; ///< Replies withheld until the
                                                                    ///< cluster heals.

@@ -176,7 +176,8 @@ void worker_entities::fail_unanswered_calls(actor& self) {
     inbound_calls_.complete_call(call, {make_error(errc::outcome_unknown)}, now_ms());
 }
 
-/// Until the host learns of the termination, it may deliver more messages, which bounce too.
+/// Terminates the actor, and notifies the entity table after a delay. Messages that are delivered
+/// in the meantime are also returned as unhandled.
 void worker_entities::terminate(actor& self) {
   self.is_busy = self.has_terminated = true;
   fail_unanswered_calls(self);

@@ -23,13 +23,17 @@ namespace quorate::sim {
 struct entity_profile {
   sharding::entity_options table_options;
   std::uint64_t handler_ms_max = 20;
-  std::uint64_t quit_percent = 0; ///< The handler replies, and quits or passivates.
+  /// The percentage of handlers that quit or passivate their actor after replying.
+  std::uint64_t quit_percent = 0;
   // Faults, which stop when the cluster heals:
-  std::uint64_t slow_handler_percent = 0; ///< A handler or exit handler blocks for up to twice the
-                                          ///< timeout.
-  std::uint64_t unresponsive_percent = 0; ///< A handler defers its reply, or an exit handler
-                                          ///< doesn't quit.
-  std::uint64_t throw_percent = 0;        ///< A handler, or the actor's initialization, throws.
+  /// The percentage of message and exit handlers that block for up to twice the passivation
+  /// timeout.
+  std::uint64_t slow_handler_percent = 0;
+  /// The percentage of message handlers that defer their reply, and of exit handlers that don't
+  /// quit.
+  std::uint64_t unresponsive_percent = 0;
+  /// The percentage of handlers and actor initializations that throw.
+  std::uint64_t throw_percent = 0;
 };
 
 class worker_entities {
@@ -43,13 +47,15 @@ public:
   worker_entities(world& in, base::random rng, const entity_profile& profile, call_checks& checks,
                   calls::inbound_calls& inbound, host_process host);
 
-  /// Schedules a step if one is needed. Returns whether it has taken input.
+  /// Schedules a step of the entity table if there is new input or a timer is due. Returns whether
+  /// a step was scheduled.
   bool run_once();
   std::uint64_t due_ms() const {
     return pending_input_ ? sharding::never : entity_table_.due_ms();
   }
   void stop_injecting_faults();
-  /// The process is about to release the shard.
+  /// Checks that all entities of the shard have stopped. Called just before the process releases
+  /// the shard.
   void require_entities_stopped(std::uint32_t shard) const;
 
 private:
@@ -58,7 +64,8 @@ private:
     sharding::entity_commands::spawn spawn_command;
     std::deque<sharding::entity_commands::any_command> mailbox{};
     std::set<calls::started_call_id> unanswered_calls{};
-    bool is_busy = true; ///< Stays true after the actor has terminated.
+    /// True while the actor can't take a message, including after it has terminated.
+    bool is_busy = true;
     bool is_killed = false;
     bool is_abandoned = false;
     bool has_terminated = false;

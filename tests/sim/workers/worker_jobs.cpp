@@ -11,7 +11,7 @@ namespace quorate::sim {
 
 namespace {
 
-/// A poll with such a result is refused permanently.
+/// A marker text: the simulation permanently refuses any poll with a job result that contains it.
 constexpr std::string_view refused_result_marker = "unacceptable";
 constexpr std::uint64_t blocking_job_ms = 10'000;
 
@@ -24,7 +24,8 @@ queues::worker_options make_queue_worker_options(const job_profile& profile,
   out.policy = {1'000, profile.crashes_max, 50, 400, 2'000};
   out.default_job_timeout_ms = profile.job_timeout_ms;
   out.long_poll_wait_ms = 450;
-  out.done_job_retention_ms = 2'000; // A run ends when all leases have expired.
+  // Kept short, because a simulation run ends only when all leases have expired.
+  out.done_job_retention_ms = 2'000;
   return out;
 }
 
@@ -85,7 +86,7 @@ void worker_jobs::add_blocking_job() {
   world_.time().after(seconds(2), [this] { host_.run_when_active([this] { add_job("job"); }); });
 }
 
-/// The schedule exists while there are faults, and is removed afterwards.
+/// Creates the schedule while faults are being injected, and removes it afterwards.
 void worker_jobs::create_or_remove_schedule() {
   const auto key = keys_.schedule_key(schedule_name);
   const bool exists = world_.log().store().current_records().count(key) != 0;

@@ -19,18 +19,21 @@
 namespace quorate::sim {
 
 struct job_profile {
-  std::size_t concurrency = 0;               ///< Zero: there is no queue.
+  /// The number of jobs that a worker runs at a time. If zero, the simulation has no job queue.
+  std::size_t concurrency = 0;
   std::uint64_t enqueue_interval_ms_max = 0; ///< Maximum delay between adding two jobs.
   std::uint64_t job_duration_ms_max = 0;
   std::uint64_t job_timeout_ms = 0;
   std::uint32_t crashes_max = 1'000;
-  std::uint64_t long_job_percent = 0; ///< Jobs that may outlast a lease.
+  /// The percentage of jobs that may run longer than a lease's TTL.
+  std::uint64_t long_job_percent = 0;
   std::uint64_t job_failure_percent = 0;
-  std::uint64_t lost_reply_percent = 0;     ///< Replies that are lost permanently.
-  std::uint64_t refused_result_percent = 0; ///< Results that the cluster refuses permanently.
-  std::size_t burst_job_count = 0;          ///< Size of a one-time burst of jobs from each process.
+  std::uint64_t lost_reply_percent = 0; ///< The percentage of store replies that are lost.
+  /// The percentage of job results that the cluster refuses permanently.
+  std::uint64_t refused_result_percent = 0;
+  std::size_t burst_job_count = 0; ///< Size of a one-time burst of jobs from each process.
   bool uses_max_length_names = false;
-  /// Some values and results are at their limit, and some results above it.
+  /// If true, some job values and results have the maximum size, and some results exceed it.
   bool has_large_values = false;
 };
 
@@ -59,7 +62,7 @@ public:
   queues::queue_worker& queue() noexcept {
     return queue_worker_;
   }
-  /// Returns whether a request was sent.
+  /// Performs the queue worker's pending effects. Returns whether a request was sent.
   bool run_once(lease_id lease);
   /// Checks that the worker does not idle while a job is ready. Valid only in a healed cluster.
   void require_no_idle_with_ready_job();

@@ -11,14 +11,15 @@ namespace quorate::sim {
 
 namespace {
 
-/// Each crash lengthens the backoff before a process gets shards again. This limit keeps that
-/// backoff within seconds.
+/// Maximum number of lease losses per process. Each loss lengthens the backoff before the process
+/// gets shards again, and this limit keeps that backoff within seconds.
 constexpr std::size_t lease_losses_max = 2;
 
-/// Time for every shard to get an owner, given running processes. Covers the 10 s cooldown after a
-/// failed callback.
+/// Time allowed for every shard to get an owner once the processes are running. Includes the 10 s
+/// cooldown after a failed callback.
 constexpr micros ownership_timeout = seconds(20);
-/// A process that gave up a shard can get it back only after a minute.
+/// Time allowed for the shards to become balanced. A process that gave up a shard can get it back
+/// only after a minute.
 constexpr micros balance_timeout = seconds(75);
 
 call_profile random_call_profile(base::random& rng, std::uint64_t ttl_ms) {
@@ -36,7 +37,8 @@ call_profile random_call_profile(base::random& rng, std::uint64_t ttl_ms) {
   return out;
 }
 
-/// Half of the seeds have entities. Limits are often small enough for four keys to reach them.
+/// Randomizes the call handlers; half of the seeds use entities. The limits are often small enough
+/// to be reached with the workload's four keys.
 void randomize_handlers(base::random rng, worker_options& options) {
   const auto percent = [&rng](std::uint64_t most) {
     return rng.chance(60) ? rng.between(1, most) : 0;
@@ -170,7 +172,8 @@ void workers::schedule_fault() {
 void workers::inject_fault(worker_slot& slot) {
   const auto nodes = rng_.next();
   const auto roll = rng_.below(120);
-  if (roll >= 116) // Long enough for its callers to report the process.
+  // The partition lasts long enough for callers to report the process as unreachable.
+  if (roll >= 116)
     slot.current_incarnation->partition_from_workers(seconds(15));
   else if (roll >= 100)
     slot.current_incarnation->partition_from_workers(
@@ -186,7 +189,7 @@ void workers::inject_fault(worker_slot& slot) {
     slot.current_incarnation->shut_down_gracefully();
   else
     inject_lease_loss(slot);
-  // Retired processes also restart.
+  // A process that shuts down gracefully is also restarted later.
   if (slot.current_incarnation->is_shutting_down())
     start_worker_later(slot, seconds(2));
 }
@@ -231,7 +234,8 @@ void workers::quiesce() {
 
 // -- liveness checks ------------------------------------------------------------------------------
 
-/// Polls only every 20 ms, because each check scans all shards.
+/// Runs the simulation until `condition` holds or the timeout expires. Polls only every 20 ms,
+/// because each check scans all shards.
 bool workers::run_until(const std::function<bool()>& condition, micros timeout) {
   for (const auto until = world_.now() + timeout; world_.now() < until; world_.run_for(ms(20))) {
     shard_checks_.check_new_events(world_.now());
@@ -289,8 +293,8 @@ void workers::require_convergence() {
     (*producer)->jobs()->add_blocking_job();
     run_until([] { return false; }, seconds(4)); // Wait until both jobs are stored.
   }
-  // Hundreds of jobs may be queued, and one worker slot on a slow network completes four per
-  // second.
+  // Require steady progress instead of one deadline: hundreds of jobs may be queued, and one worker
+  // slot on a slow network completes only four per second.
   for (auto left = environment_.job_checker.count_unfinished_keys(); left != 0;
        left = environment_.job_checker.count_unfinished_keys())
     require_in_time(run_until(

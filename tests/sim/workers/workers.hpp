@@ -31,8 +31,9 @@ private:
   struct worker_slot {
     worker_options options;
     worker* current_incarnation = nullptr; ///< The latest incarnation.
-    std::size_t lease_loss_count = 0;      ///< Number of faults that could expire its lease.
-    bool stays_down = false;               ///< The process is not restarted after healing.
+    /// Number of faults injected so far that could expire the process's lease.
+    std::size_t lease_loss_count = 0;
+    bool stays_down = false; ///< The process is not restarted after healing.
   };
 
   void start_worker(worker_slot& slot);
@@ -53,7 +54,7 @@ private:
   worker_environment environment_;
   shard_checks& shard_checks_ = environment_.shard_checker;
   std::vector<worker_slot> worker_slots_;
-  worker_slot late_joiner_; ///< Joins when everything is healed.
+  worker_slot late_joiner_; ///< An additional process that joins after the cluster has healed.
   std::vector<std::unique_ptr<worker>> incarnations_;
   bool faults_stopped_ = false;
 };

@@ -72,8 +72,8 @@ void watch_multiplexer::forward_updates(watch_state& watcher) {
     request_next_batch(watcher);
 }
 
-/// Adds events to the pending response. A revision is never split; a batch is combined up to the
-/// size limit.
+/// Adds an update's events to the pending response. Several revisions share a response up to the
+/// size limit, but one revision is never split.
 void watch_multiplexer::add_events(watch_state& watcher, watch_update update) {
   if (!update.events.empty()) {
     std::size_t bytes = 0;
@@ -120,8 +120,9 @@ bool watch_multiplexer::is_response_queue_full() const noexcept {
   return queued_bytes_ > settings_.queued_bytes_max;
 }
 
-/// Pauses the watch at `next`, the revision of its first unsent event. It resumes there and not
-/// after its last sent event, because the history in between may have been compacted.
+/// Pauses the watch at `next`, the revision of its first unsent event. The watch later resumes at
+/// `next` instead of right after its last sent event, because the history in between may have been
+/// compacted.
 void watch_multiplexer::pause(watch_state& watcher, revision next) {
   if (mutated(mutant::stream_resumes_behind_a_gap))
     ++next.value;

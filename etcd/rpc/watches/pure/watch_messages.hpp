@@ -21,7 +21,7 @@ struct watch_create_request {
   std::int64_t id = 0; ///< Zero lets the server choose an id.
   key_range keys;
   watch_options options;
-  bool allows_fragments = false;      ///< The client can reassemble fragmented responses.
+  bool allows_fragments = false;      ///< True if the client can reassemble fragmented responses.
   bool wants_progress_notify = false; ///< Send periodic progress notifications while idle.
 };
 struct watch_cancel_request {
@@ -34,7 +34,8 @@ using watch_request = std::variant<watch_create_request, watch_cancel_request, p
 
 enum class response_kind : std::uint8_t {
   created,
-  range_empty, ///< This and the next two are failures sent instead of `created`.
+  /// `range_empty`, `id_taken` and `refused` are failures that are sent instead of `created`.
+  range_empty,
   id_taken,
   refused,
   events,

@@ -71,7 +71,8 @@ void watch_multiplexer::refuse_create_request(response_kind kind) {
   send_create_responses();
 }
 
-/// Returns the requested id, or an unused id for 0. Returns `no_watch` if the id is taken.
+/// Returns the requested watch id, or an unused id if 0 was requested. Returns `no_watch_id` if the
+/// id is taken.
 std::int64_t watch_multiplexer::allocate_id(std::int64_t wanted) {
   if (wanted != 0)
     return watches_by_id_.count(wanted) == 0 ? wanted : no_watch_id;

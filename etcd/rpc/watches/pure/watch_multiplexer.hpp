@@ -22,10 +22,11 @@ namespace quorate::etcd {
 struct stream_settings {
   /// Watches pause when unread responses exceed this size, and resume at half of it.
   std::size_t queued_bytes_max = std::size_t{4} << 20;
-  /// Most clients reject messages above 4 MiB, including the header. A single revision may exceed
-  /// this limit.
+  /// Size limit for combining revisions into one response, because most clients reject messages
+  /// above 4 MiB including the header. A single revision may exceed this limit.
   std::size_t response_bytes_max = (std::size_t{4} << 20) - 256;
-  /// Equals etcd's request size limit, which every client can receive.
+  /// Maximum size of a response fragment. It equals etcd's request size limit, a size that every
+  /// client can receive.
   std::size_t fragment_bytes_max = std::size_t{1536} << 10;
   std::chrono::milliseconds progress_notify_interval{5'000};
   /// Backoff before reopening a watch that could not reach any node.
@@ -64,7 +65,7 @@ struct open_watch {
   store_watch_ref store_watch;
   key_range keys;
   watch_options options;
-  bool is_resumed = false; ///< The watch has been open before.
+  bool is_resumed = false; ///< True if the watch has been open before.
 };
 struct close_watch {
   store_watch_ref store_watch;
@@ -104,12 +105,12 @@ public:
 
   // -- inputs
   void on_request(watch_request request);
-  /// Reports that the client consumed a response; `bytes` is its `watch_response::bytes`.
+  /// Reports that the client consumed a response; `bytes` is its `watch_response::estimated_bytes`.
   void on_response_taken(std::size_t bytes);
   /// Reports the result of `open_watch`; `from` is the watch's start revision.
   void on_opened(const store_watch_ref& source, const result<revision>& from);
   void on_batch(const store_watch_ref& source, result<std::vector<watch_update>> batch);
-  /// A zero `newest` means that the query failed.
+  /// Reports the result of `query_newest_revision`. A zero `newest` means that the query failed.
   void on_newest_revision(revision_query_purpose purpose, revision newest);
   void on_timer(const watch_timer& timer);
 
@@ -119,22 +120,26 @@ public:
 
 private:
   struct watch_state {
-    watch_create_request request;         ///< The create request, with the assigned id.
-    std::uint64_t create_sequence = 0;    ///< Unique per create request, unlike the id.
-    bool is_create_response_sent = false; ///< The `created` response has been queued.
+    watch_create_request request; ///< The create request, with the assigned id.
+    /// Unique per create request, whereas watch ids can be reused.
+    std::uint64_t create_sequence = 0;
+    bool is_create_response_sent = false; ///< True once the `created` response has been queued.
     std::uint64_t generation = 0;         ///< Identifies the current store watch.
     bool is_open = false;
     bool awaits_batch = false;
-    std::vector<watch_update> held_updates; ///< Updates of the last batch that are held back.
-    std::vector<key_event> pending_events;  ///< Events of the next response.
+    /// Updates that are held back until a progress request completes.
+    std::vector<watch_update> held_updates;
+    std::vector<key_event> pending_events; ///< Events of the next response.
     std::size_t pending_bytes = 0;
-    bool has_partial_revision = false; ///< More events of the last pending revision will follow.
+    /// True if more events of the last pending revision will follow.
+    bool has_partial_revision = false;
     /// All events up to this revision are queued. Empty until the watch first opens.
     std::optional<revision> sent_revision;
-    bool sent_events_in_interval = false; ///< Events were sent since the last progress
-                                          ///< notification.
-    revision notify_at_revision{};        ///< Progress is reported when `sent_up_to` reaches this
-                                          ///< revision.
+    /// True if events were sent in the current progress notification interval.
+    bool sent_events_in_interval = false;
+    /// A progress notification is sent when `sent_revision` reaches this revision; zero if none is
+    /// due.
+    revision notify_at_revision{};
   };
 
   /// Holds the responses to a create request, so that they are sent in request order.
@@ -197,12 +202,15 @@ private:
   std::size_t queued_bytes_ = 0;
   revision highest_sent_revision_{}; ///< The highest resume revision sent so far.
   std::optional<progress_query> progress_query_;
-  bool progress_requested_ = false;             ///< A progress request is pending.
-  bool progress_requested_again_ = false;       ///< Another request arrived meanwhile.
-  std::uint64_t progress_request_sequence_ = 0; ///< `last_sequence_` when progress was requested.
+  bool progress_requested_ = false; ///< A progress request is pending.
+  /// True if another progress request arrived while the first was pending.
+  bool progress_requested_again_ = false;
+  /// The value of `last_sequence_` when progress was requested.
+  std::uint64_t progress_request_sequence_ = 0;
   bool is_notify_timer_running_ = false;
   std::int64_t next_watch_id_ = 0;
-  std::uint64_t last_sequence_ = 0; ///< Numbers requests, generations and holds.
+  /// The last number assigned to a create request, a store watch generation or an event hold.
+  std::uint64_t last_sequence_ = 0;
   std::vector<watch_response> responses_;
   std::vector<watch_action> actions_;
 };

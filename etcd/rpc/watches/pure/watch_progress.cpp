@@ -14,7 +14,8 @@ bool watch_multiplexer::has_reached_revision(const watch_state& x, revision at) 
          && x.sent_revision >= at;
 }
 
-/// As in etcd, a watch on a future revision reports no progress until the store reaches it.
+/// Returns whether the watch starts later than the revision after `at`. As in etcd, such a watch
+/// reports no progress until the store reaches its start.
 bool watch_multiplexer::starts_after_revision(const watch_state& x, revision at) {
   return x.request.options.from.value > at.value + 1;
 }
@@ -26,12 +27,14 @@ void watch_multiplexer::on_newest_revision(revision_query_purpose purpose, revis
     progress_query_ = progress_query{};
     set_progress_target(newest);
   } else {
-    finish_progress_query(false); // The client repeats its request.
+    // The query failed. Send nothing; the client will repeat its request.
+    finish_progress_query(false);
   }
   advance_progress_query();
 }
 
-/// Call whenever the watch's position may have advanced.
+/// Sends a due progress notification, and updates the pending progress query. Call whenever the
+/// watch's position may have advanced.
 void watch_multiplexer::on_watch_advanced(watch_state& watcher) {
   if (watcher.notify_at_revision && has_reached_revision(watcher, watcher.notify_at_revision)) {
     watcher.notify_at_revision = revision{};
@@ -70,9 +73,9 @@ void watch_multiplexer::add_to_progress_query(watch_state& watcher) {
     progress_query_->lagging_watch_ids.insert(watcher.request.id);
 }
 
-/// Runs after each input. If some watches sent later events while others caught up, raises the
-/// target to the latest reported revision. Newer events are briefly held back, or the watches might
-/// never converge.
+/// Completes the progress query once all watches have reached its target revision. If a watch has
+/// already sent a later revision, raises the target to that revision and briefly holds back newer
+/// events; otherwise the watches might never converge. Runs after each input.
 void watch_multiplexer::advance_progress_query() {
   while (progress_query_ && progress_query_->lagging_watch_ids.empty()) {
     if (highest_sent_revision_ > progress_query_->target
@@ -89,8 +92,9 @@ void watch_multiplexer::advance_progress_query() {
   }
 }
 
-/// Sends nothing if a watch starts after the target. If all such watches are newer than the query,
-/// queries again, because the store may have reached their start.
+/// Sends the progress response, unless a watch starts after the target revision. If all such
+/// watches were created after the query began, repeats the query, because the store may have
+/// reached their start since.
 void watch_multiplexer::send_progress_response() {
   std::optional<std::uint64_t> oldest;
   for (const auto& [id, each] : watches_by_id_)
@@ -136,8 +140,9 @@ void watch_multiplexer::schedule_progress_notify() {
 /// Notifies the watches that requested periodic progress and had no events in this interval.
 void watch_multiplexer::notify_idle_watches(revision newest) {
   is_notify_timer_running_ = false;
-  const bool skips = !newest || is_response_queue_full(); // Decided once, so that later watches
-                                                          // don't starve.
+  // Checked once before the loop; otherwise the first notifications could fill the queue and starve
+  // later watches.
+  const bool skips = !newest || is_response_queue_full();
   for (auto& [id, watcher] : watches_by_id_) {
     if (!watcher.request.wants_progress_notify)
       continue;

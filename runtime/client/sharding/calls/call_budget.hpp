@@ -56,7 +56,8 @@ public:
   }
 
 private:
-  /// The reserve is a quarter of the main budget, and serves at least 256 keys with small calls.
+  /// The reserve is a quarter of the main budget. One key's share of it is 1/1024 of the main
+  /// budget, so the reserve serves at least 256 keys with small calls.
   static constexpr std::size_t main_to_reserve_ratio = 4;
   static constexpr std::size_t main_to_key_share_ratio = 1'024;
 

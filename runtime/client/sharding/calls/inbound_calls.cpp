@@ -9,9 +9,11 @@ namespace quorate::calls {
 
 namespace {
 
-/// Keeps the actor that hosts entities responsive, and the check of each call's deadline recent.
+/// Maximum number of calls passed to the entity host per batch. Small batches keep the host
+/// responsive, and deliver each call soon after its deadline was checked.
 constexpr std::size_t entity_batch_max = 256;
-/// How long a shard without entities waits for replies that its entities delegated to other actors.
+/// After a draining shard's last entity has stopped, the time to wait for replies to requests that
+/// its entities delegated to other actors.
 constexpr std::uint64_t delegated_reply_timeout_ms = 1'000;
 
 } // namespace
@@ -135,8 +137,8 @@ void inbound_calls::on_handler_returned(started_call_id id) {
   }
 }
 
-/// A handler that is still executing may use state that `on_end` frees, so its call isn't
-/// abandoned.
+/// Fails a call that has no reply by its draining shard's deadline. Skips a call whose handler is
+/// still executing, because `on_end` could free state that the handler uses.
 void inbound_calls::abandon_if_overdue(running_call_map::iterator running) {
   const auto shard = draining_shards_.find(running->second.shard);
   if (shard == draining_shards_.end() || shard->second.abandon_calls_at_ms != never

@@ -1,12 +1,13 @@
 // The calls that a process handles as the owner of shards: one bounded queue per key, which is also
 // the mailbox of the key's entity.
 //
-//   calls.set_valid_until(lease_expiry);
-//   calls.prepare(7, token);
-//   calls.begin(7, token);                      // accepts calls for shard 7
-//   calls.received(caller, id, request, now);
-//   while (auto call = calls.next_call(now))    // run the handler, then `handled`
-//   calls.drain(7, reason, now);                // until `effects::drained` has the shard
+// Example:
+//   calls.set_lease_valid_until(lease_expiry);
+//   calls.prepare_shard(7, token);
+//   calls.activate_shard(7, token);           // accepts calls for shard 7
+//   calls.on_request(caller, id, request, now);
+//   while (auto call = calls.next_call(now))  // run the handler, then `complete_call`
+//   calls.drain(7, reason, now);              // until `drained_shards` has the shard
 //
 // A call starts only before its deadline, and while this process certainly owns the shard. A reply
 // leaves only while the process owns the shard; otherwise the caller gets `outcome_unknown`. Calls
@@ -44,8 +45,10 @@ struct inbound_options {
   std::string shard_set_name; ///< The name of the set.
   sharding::shard_layout layout{};
   std::uint64_t callback_timeout_ms = 30'000;
-  std::size_t mailbox_max = limits::calls_in_flight_max; ///< Queued calls per key.
-  bool has_entities = false; ///< Calls start by `take_entity_input`, instead of `next_call`.
+  std::size_t mailbox_max = limits::calls_in_flight_max; ///< Maximum queued calls per key.
+  /// True if entities handle the calls, which are then fetched with `take_entity_input` instead of
+  /// `next_call`.
+  bool has_entities = false;
 };
 
 struct inbound_counts {
@@ -62,28 +65,30 @@ public:
 
   // -- shards ---------------------------------------------------------------------------------------
 
-  /// This process owns the shard, and is about to run `on_begin`.
+  /// Records that this process owns the shard. Calls are refused until `activate_shard`.
   void prepare_shard(std::uint32_t number, revision token);
-  /// `on_begin` has returned: accepts calls, unless the shard was lost meanwhile.
+  /// Starts accepting calls for the shard once `on_begin` has returned. Does nothing if the shard
+  /// was lost meanwhile.
   void activate_shard(std::uint32_t number, revision token);
-  /// Redirects the queued calls, and waits for the running calls. After half of the callback
-  /// timeout, abandons the calls whose handler has returned without a reply.
+  /// Starts a shard's hand-off: refuses its queued calls, so that callers retry at the next owner,
+  /// and waits for its running calls. After half of the callback timeout, fails the calls whose
+  /// handler has returned without replying.
   void drain(std::uint32_t number, stop_reason reason, std::uint64_t now_ms);
-  /// Another process may own the shard: redirects the queued calls, and fails the running calls.
+  /// Handles a shard that another process may already own: refuses its queued calls, so that
+  /// callers retry there, and fails its running calls.
   void on_shard_lost(std::uint32_t number);
   /// Redirects the queued calls, and returns whether `drain` may have to wait for a handler.
   bool prepare_drain(std::uint32_t number);
-  /// Sets the earliest expiry of the process's lease. Zero: the lease has expired, so all running
-  /// calls fail, even if the process gets a new lease.
+  /// Sets the time until which the process's lease is certainly valid. Zero means that it has
+  /// expired, which fails all running calls, even if the process gets a new lease.
   void set_lease_valid_until(std::uint64_t ms);
-  /// Redirects the queued calls of all shards, and accepts no more calls.
+  /// Refuses all queued and future calls, so that callers retry at the next owners.
   void close();
 
   // -- callers --------------------------------------------------------------------------------------
 
   void on_request(caller_id caller, wire::call_id id, request content, std::uint64_t now_ms);
-  /// The caller's connection has closed: drops its queued calls, and the replies to its other
-  /// calls.
+  /// Drops a disconnected caller's queued calls, and suppresses the replies to its running calls.
   void on_disconnect(caller_id caller);
 
   // -- handlers -------------------------------------------------------------------------------------
@@ -91,7 +96,8 @@ public:
   bool has_ready_calls() const noexcept {
     return !ready_queues_.empty();
   }
-  /// Starts a call. Its handler must run immediately, followed by `handler_returned`.
+  /// Starts and returns the next ready call, if any. The caller must run its handler immediately,
+  /// and then call `on_handler_returned`.
   std::optional<started_call> next_call(std::uint64_t now_ms);
   void on_handler_returned(started_call_id id);
   void complete_call(started_call_id id, reply content, std::uint64_t now_ms);
@@ -105,7 +111,8 @@ public:
   bool has_entity_input(bool awaits_replies) const noexcept;
   entity_input take_entity_input(std::uint64_t now_ms);
   void apply_entity_output(entity_output output, std::uint64_t now_ms);
-  /// The entity table no longer exists, so no shard waits for it.
+  /// Called when the entity table is destroyed. Stops accepting calls, and lets draining shards
+  /// finish without waiting for entities.
   void detach_entities();
 
   // -- effects --------------------------------------------------------------------------------------
@@ -131,7 +138,7 @@ public:
 
   /// The keys of the calls that have exceeded the callback timeout.
   std::vector<std::string> keys_of_stuck_calls(std::uint64_t now_ms) const;
-  /// Queued and running calls.
+  /// Returns the number of queued and running calls.
   std::size_t in_flight_count() const noexcept {
     return running_calls_.size() + budget_.call_count();
   }
@@ -148,7 +155,7 @@ private:
   struct key_queue {
     std::list<queued_call> calls;
     started_call_id blocking_call{}; ///< The running call for which the queue waits.
-    bool is_ready = false;           ///< The queue is in `ready_`.
+    bool is_ready = false;           ///< True if the queue is in `ready_queues_`.
   };
   using key_queue_map = std::map<std::pair<std::uint32_t, std::string>, key_queue>;
 
@@ -170,8 +177,8 @@ private:
   };
   struct draining_shard {
     std::size_t running_call_count = 0;
-    std::uint64_t abandon_calls_at_ms = 0; ///< When to abandon calls without a reply; `never` once
-                                           ///< overdue.
+    /// When to fail the calls that still have no reply. Set to `never` once that time has passed.
+    std::uint64_t abandon_calls_at_ms = 0;
     bool awaits_entities = false;
     bool is_graceful = true;
   };
@@ -207,9 +214,11 @@ private:
   call_budget budget_;
   running_call_map running_calls_;
   std::uint64_t last_started_call_id_ = 0;
-  std::uint64_t next_expiry_sweep_ms_ = never;  ///< When expired calls are removed from the queues.
-  std::uint64_t next_abandon_check_ms_ = never; ///< No later than the earliest time in `draining_`.
-  /// The last round in which a call was refused, by caller and shard.
+  std::uint64_t next_expiry_sweep_ms_ = never; ///< When expired calls are removed from the queues.
+  /// A lower bound for `abandon_calls_at_ms` of all draining shards.
+  std::uint64_t next_abandon_check_ms_ = never;
+  /// For each caller and shard, the latest `request::retry_round` in which a call was refused.
+  /// Later calls of that round are refused too, to preserve their order.
   std::map<std::pair<caller_id, std::uint32_t>, std::uint64_t> last_refused_retry_round_;
   std::uint64_t expired_total_ = 0;
   std::uint64_t rejected_total_ = 0;

@@ -8,7 +8,8 @@ namespace quorate::calls {
 
 namespace {
 
-/// The sweep only frees memory: a call's deadline is checked again when the call starts.
+/// Interval for removing expired calls from the queues. It can be coarse, because a call's deadline
+/// is also checked when the call starts.
 constexpr std::uint64_t expiry_sweep_interval_ms = 1'000;
 
 std::size_t bytes_of(const request& content) {
@@ -26,7 +27,8 @@ bool inbound_calls::owns_target_shard(const request& content, std::uint64_t now_
          && (now_ms < lease_valid_until_ms_ || mutated(mutant::call_begins_at_a_former_holder));
 }
 
-/// A key in the wrong shard would have two owners, both with a valid fencing token.
+/// Checks that the caller maps the key to the same shard as this process does. Otherwise the key
+/// could have two owners, both with a valid fencing token.
 error inbound_calls::check_layout(const request& content) const {
   const auto& layout = options_.layout;
   if ((content.shard_count == 0 || content.shard_count == layout.count)
@@ -38,7 +40,8 @@ error inbound_calls::check_layout(const request& content) const {
                       + "'. All processes need the same count and hash.");
 }
 
-/// The caller sends a refused call again, usually to the next owner.
+/// Tells the caller that this process doesn't own the shard. The caller resends the call, usually
+/// to the next owner.
 void inbound_calls::refuse_as_not_owner(const queued_call& queued) {
   const auto& content = queued.call.content;
   auto& round = last_refused_retry_round_[{queued.call.caller, content.shard_number}];
@@ -49,7 +52,8 @@ void inbound_calls::refuse_as_not_owner(const queued_call& queued) {
   effects_.refusals.push_back({queued.call.caller, {queued.id, std::move(reason)}});
 }
 
-/// Unlike a refusal, a failure is final, and doesn't delay the caller's other keys of the shard.
+/// Completes a call with an error. Unlike after a refusal, the caller doesn't retry, and its other
+/// calls to the shard aren't delayed.
 void inbound_calls::fail_queued_call(const queued_call& queued, error reason) {
   effects_.replies.push_back({queued.call.caller, {queued.id, {std::move(reason)}}});
 }

@@ -9,12 +9,14 @@ namespace quorate::calls {
 
 namespace {
 
-/// Short, because a moving shard usually has a new owner within milliseconds.
+/// Backoff before resending a refused call. It is short, because a moving shard usually has a new
+/// owner within milliseconds.
 constexpr base::backoff refusal_backoff{2, 200};
 /// The timeout for calls made by a draining shard. Ordinary calls finish well within it.
 constexpr std::uint64_t draining_call_timeout_ms = 1'000;
 constexpr base::backoff connect_backoff{20, 1'000};
-/// Added to the lease's TTL, so that a crashed process has left before it would be reported.
+/// A process is reported as unreachable after the lease's TTL plus this margin. By then, a crashed
+/// process has already left the set.
 constexpr std::uint64_t unreachable_report_margin_ms = 5'000;
 
 std::size_t bytes_of(const call_to_shard& x) {
@@ -130,8 +132,8 @@ void outbound_calls::on_connect_failed(const std::string& address, connection& f
     effects_.reachability_changes.push_back({failed.process, address, false});
 }
 
-/// Reconnects even without a pending call, so that a process that lost its shards regains them once
-/// it is reachable.
+/// Reconnects to a failed address even if no call is waiting. This lets a process that lost its
+/// shards for being unreachable regain them once it is reachable.
 void outbound_calls::retry_connection(const std::string& address, std::uint64_t now_ms) {
   const auto found = connections_.find(address);
   if (found == connections_.end())
@@ -146,8 +148,9 @@ void outbound_calls::stop_probing(const std::string& address) {
   const auto found = connections_.find(address);
   if (found == connections_.end())
     return;
-  found->second.is_reported_unreachable = false; // The next failure erases the entry, unless a
-                                                 // shard needs it.
+  // The next failed connection attempt now erases this entry, unless a shard's owner has the
+  // address.
+  found->second.is_reported_unreachable = false;
   found->second.report_unreachable_at_ms = never;
 }
 

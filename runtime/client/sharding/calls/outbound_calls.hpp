@@ -5,14 +5,14 @@
 //   outbound_calls calls{{"carts", 64}};
 //   calls.set_owner(7, owner_endpoint{"n2", "10.0.0.7:7400", token}, now);
 //   auto id = calls.start({7, "customer/17", "add", now + 10'000}, now);
-//   auto effects = calls.take_effects();  // connect to n2; the call is sent after on_open
+//   auto effects = calls.take_effects();  // connect to n2; the call is sent once connected
 //
 // A call completes with a reply, with an error that guarantees it wasn't handled, or with
 // `outcome_unknown`. A call is resent only if it certainly hasn't started.
 //
 // Calls to one shard are sent in order. If the owner refuses a call because the shard has moved, it
-// also refuses the later calls of that `request::round`, and all are resent in order. Nothing is
-// sent to a new owner while calls to the previous owner are in flight.
+// also refuses the later calls with the same `request::retry_round`, and all are resent in order.
+// Nothing is sent to a new owner while calls to the previous owner are in flight.
 //
 // Thread safety: not thread-safe. Complexity: O(log calls) per event; O(calls) when a connection
 // closes.
@@ -53,8 +53,8 @@ struct outbound_options {
   std::uint64_t lease_ttl_ms = 10'000; ///< The TTL of a process's lease.
 };
 
-/// Reports that a process has been unreachable for longer than a crash would explain, or is
-/// reachable again.
+/// Reports that a process is reachable again, or has been unreachable for so long that its lease
+/// would have expired if it had crashed.
 struct reachability_change {
   std::string process;
   std::string address;
@@ -106,11 +106,11 @@ public:
 
   /// Sets a shard's owner. Nullopt means that no owner is known.
   void set_owner(std::uint32_t number, std::optional<owner_endpoint> owner, std::uint64_t now_ms);
-  /// Reports that a connection requested by `effects::connect` is open.
+  /// Reports that a connection requested by `effects::connections_to_open` is open.
   void on_connection_opened(const std::string& address, std::uint64_t now_ms);
   /// Reports that a connection has closed or couldn't be opened.
   void on_connection_closed(const std::string& address, const error& reason, std::uint64_t now_ms);
-  /// The unreachable process at this address has left the set.
+  /// Stops reconnecting to an unreachable address, because its process has left the set.
   void stop_probing(const std::string& address);
   void on_reply(wire::call_id id, reply content, std::uint64_t now_ms);
   /// Queues a refused call for resending. No handler has seen it.
@@ -162,8 +162,8 @@ private:
     std::set<wire::call_id> calls_in_flight; ///< Calls awaiting a reply or refusal.
     revision owner_token_at_send{};          ///< The owner's fencing token at the last send.
     std::uint64_t retry_round = 1;
-    /// The first refused call of the previous round. Sending waits until the later calls have been
-    /// refused too.
+    /// The first call that the owner refused. Resending waits until all calls sent after it have
+    /// been refused too, to preserve their order.
     std::optional<wire::call_id> first_refused_call;
     std::uint64_t backoff_ms = 0;
     std::uint64_t not_before_ms = 0; ///< Nothing is sent before this time.
@@ -175,8 +175,11 @@ private:
     std::uint64_t backoff_ms = 0;
     std::uint64_t not_before_ms = 0; ///< The earliest time to reconnect.
     error failure;
-    std::string process; ///< Empty: no call of this set has needed the connection.
-    std::uint64_t report_unreachable_at_ms = never; ///< Failures after this time are reported.
+    /// The name of the process at this address. Empty unless a call has had to wait for this
+    /// connection.
+    std::string process;
+    /// If connecting still fails after this time, the process is reported as unreachable.
+    std::uint64_t report_unreachable_at_ms = never;
     bool is_reported_unreachable = false;
   };
 
@@ -199,15 +202,15 @@ private:
   std::uint64_t next_id_;
   pending_call_map calls_;
   std::set<std::pair<std::uint64_t, wire::call_id>> deadlines_;
-  /// The deadline for the calls of each draining shard.
+  /// For each draining shard, the deadline of the calls that its handlers make.
   std::map<calling_shard, std::uint64_t> drain_deadlines_;
   call_budget budget_;
   std::map<std::uint32_t, shard_queue> queues_;
   std::map<std::string, connection> connections_;
   /// When each shard's backoff expires.
   std::set<std::pair<std::uint64_t, std::uint32_t>> backoff_timers_;
-  std::set<std::pair<std::uint64_t, std::string>> reconnect_timers_; ///< When a failed address is
-                                                                     ///< tried again.
+  /// The time of the next connection attempt for each failed address.
+  std::set<std::pair<std::uint64_t, std::string>> reconnect_timers_;
   effects effects_;
 };
 

@@ -6,7 +6,7 @@ namespace quorate::calls {
 
 namespace {
 
-/// Stands for this process. No real address has this form.
+/// Placeholder address for calls to this process itself. No real address has this form.
 constexpr const char* local_address = "here";
 
 template <class T>

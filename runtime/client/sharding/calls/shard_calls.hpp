@@ -26,7 +26,8 @@ public:
     // nop
   }
 
-  /// Replaces `outbound_calls::set_owner`: calls to this process's own shards need no connection.
+  /// Sets a shard's owner. Use this instead of `outbound_calls::set_owner`, so that calls to this
+  /// process's own shards bypass the network.
   void set_owner(std::uint32_t number, std::optional<owner_endpoint> owner, std::uint64_t now_ms);
 
   outbound_calls& outbound() noexcept {

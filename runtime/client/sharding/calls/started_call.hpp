@@ -30,10 +30,10 @@ struct started_call {
 /// A shard in which no call and no entity runs any more.
 struct drained_shard {
   std::uint32_t number = 0;
-  bool is_graceful = true; ///< False: an entity had to be killed.
+  bool is_graceful = true; ///< False if an entity had to be killed.
 };
 
-/// From `inbound_calls` to an `entity_table`.
+/// A batch of events that `inbound_calls` passes to an `entity_table`.
 struct entity_input {
   std::vector<started_call_id> finished_calls;
   std::vector<started_call> started_calls;
@@ -42,13 +42,14 @@ struct entity_input {
   std::vector<std::pair<std::uint32_t, stop_reason>> shards_to_drain;
 };
 
-/// From an `entity_table` to `inbound_calls`. Must be applied before the next input is taken, or a
-/// later call could overtake a requeued call.
+/// The results that an `entity_table` returns to `inbound_calls`. Must be applied before the next
+/// input is taken, or a later call could overtake a requeued call.
 struct entity_output {
   std::vector<std::pair<started_call_id, error>> failed_calls;
-  std::vector<started_call> calls_to_requeue;    ///< No handler has seen these calls. In order for
-                                                 ///< each key.
-  std::vector<started_call_id> calls_to_unblock; ///< A terminated actor has handled these calls.
+  /// Calls that no handler has seen, in their original order for each key.
+  std::vector<started_call> calls_to_requeue;
+  /// Calls without a reply whose actor is gone. They must no longer block their key's queue.
+  std::vector<started_call_id> calls_to_unblock;
   std::vector<drained_shard> drained_shards;
 };
 

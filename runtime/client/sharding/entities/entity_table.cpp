@@ -9,11 +9,14 @@ namespace quorate::sharding {
 
 namespace {
 
-/// An actor that fails to start would otherwise be spawned in a loop until the call's deadline.
+/// Maximum number of actors spawned for one call. Without a limit, an actor that fails to start
+/// would be respawned until the call's deadline.
 constexpr std::uint32_t failed_activations_max = 3;
-/// A reserved slot is freed if its call has expired instead of coming back.
+/// How long an actor slot stays reserved for a requeued call. The timeout frees the slot if the
+/// call expires in the queue.
 constexpr std::uint64_t slot_reservation_timeout_ms = 1'000;
-/// Finished calls don't wake the table, so their memory is collected at this interval.
+/// Interval of the periodic step that frees the records of finished calls. It is needed because a
+/// finished call doesn't trigger a step by itself.
 constexpr std::uint64_t finished_call_cleanup_ms = 1'000;
 /// Bounds the work of one eviction step when most entities are busy, and sets when the search
 /// continues.
@@ -42,7 +45,8 @@ entity_table::effects entity_table::step(calls::entity_input input, std::uint64_
     drain(shard, reason, now_ms);
   while (is_shutting_down_ && count_in_phase(phase::active) > 0)
     passivate(*entities_in_phase(phase::active).front(), stop_reason::shutdown, now_ms);
-  // After the input, which may have a later call for the same key.
+  // Remove terminated entities only after routing the input, so that a newer call for the same key
+  // is requeued behind their unhandled calls.
   while (count_in_phase(phase::terminated) > 0)
     remove_terminated(*entities_in_phase(phase::terminated).front());
   passivate_idle(now_ms);
@@ -110,8 +114,9 @@ void entity_table::remove(entity& target) {
 
 // -- calls ----------------------------------------------------------------------------------------
 
-/// A new key waits for a slot for only half of its call's remaining time, so that the caller gets
-/// `overloaded` instead of a timeout.
+/// Returns the entity for the call's key, adding it if needed. A new entity waits for an actor slot
+/// for only half of the call's remaining time, so that the caller gets `overloaded` instead of a
+/// timeout.
 entity_table::entity& entity_table::find_or_add_entity(const calls::started_call& call,
                                                        std::uint64_t now_ms) {
   const auto& content = call.content;
@@ -158,7 +163,8 @@ void entity_table::route_call(calls::started_call call, std::uint64_t now_ms) {
   calls_.emplace_hint(calls_.end(), id, tracked_call{std::move(call), &target});
 }
 
-/// A handler may defer its reply, as in a long poll. The key's next call must not wait for that.
+/// Asks the host to report when the actor has taken this call from its mailbox. The key's next call
+/// can then start even if the handler defers its reply, as in a long poll.
 void entity_table::request_mailbox_probe(calls::started_call_id id) {
   const auto found = calls_.find(id);
   if (found == calls_.end())
@@ -201,7 +207,8 @@ void entity_table::request_passivation(activation_id id, std::uint64_t now_ms) {
     passivate(found->second, stop_reason::requested, now_ms);
 }
 
-/// Waits for outstanding replies only while they can still reach a caller.
+/// Starts to passivate an entity. Before stopping its actor, waits for outstanding replies, unless
+/// their calls have expired or the shard is lost.
 void entity_table::passivate(entity& target, stop_reason reason, std::uint64_t now_ms) {
   ++counts_.passivated_total;
   target.reason = reason;
@@ -215,7 +222,8 @@ void entity_table::passivate(entity& target, stop_reason reason, std::uint64_t n
   set_phase(target, phase::draining, until_ms);
 }
 
-/// The last tenth of the timeout is left for killing the actor and releasing the shard.
+/// Sends the exit message, and schedules a kill at 90 % of the passivation timeout. The remaining
+/// time is needed to kill the actor and release the shard.
 void entity_table::stop(entity& target) {
   effects_.commands.emplace_back(target.id, entity_commands::stop{target.reason});
   const auto kill_ms = target.last_use_or_passivation_ms + options_.passivation_timeout_ms
@@ -290,7 +298,7 @@ void entity_table::passivate_idle(std::uint64_t now_ms) {
 void entity_table::make_room_for_waiting_entities(std::uint64_t now_ms) {
   while (count_in_phase(phase::waiting_for_slot) > 0 && has_free_slot()) {
     auto& next = *entities_in_phase(phase::waiting_for_slot).front();
-    requeue_buffered_calls(next); // The call's deadline and the shard's owner are checked again.
+    requeue_buffered_calls(next); // Requeueing rechecks the deadline and shard ownership.
     set_phase(next, phase::slot_reserved, now_ms + slot_reservation_timeout_ms);
   }
   auto skips = std::min(count_in_phase(phase::active), eviction_skips_max);

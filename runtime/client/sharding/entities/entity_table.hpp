@@ -1,14 +1,14 @@
 // The lifecycle of one set's entities in this process: activation, passivation and hand-off.
 //
-//   waiting -> reserved -> active -> draining -> stopping -> killed -> stuck
+// Phases: waiting_for_slot -> slot_reserved -> active -> draining -> stopping -> killed -> stuck
 //
-// An actor may terminate in any phase from `active` on. The key's next actor starts only then,
-// because both would write under the same fencing token. Only a hand-off abandons a stuck actor:
-// releasing the shard invalidates that token.
+// An actor may terminate in any phase from `active` on. A key's next actor starts only after the
+// previous one has terminated, because both would write under the same fencing token. A stuck actor
+// is abandoned only in a hand-off, because releasing the shard invalidates that token.
 //
-// Messages wait in `calls::inbound_calls`, where they can expire or follow their shard. The table
-// gets a key's next message when the actor has taken the previous message, and returns the messages
-// that no handler has seen.
+// Messages are queued in `calls::inbound_calls`, where they can expire or be redirected to the
+// shard's next owner. The table receives a key's next message once the actor has taken the previous
+// one, and gives back messages that no handler has seen.
 //
 // Thread safety: not thread-safe. Complexity: O(log entities + the entity's open requests) per
 // event.
@@ -32,13 +32,13 @@
 
 namespace quorate::sharding {
 
-/// Identifies one actor of a key. Never reused.
+/// Identifies one activation of an entity, that is, one actor spawned for its key. Never reused.
 using activation_id = strong<struct activation_tag, std::uint64_t>;
 
 struct entity_options {
   std::size_t actors_max = 1'000'000;
   std::uint64_t idle_timeout_ms = 120'000;
-  std::uint64_t drain_timeout_ms = 3'000; ///< The wait for replies before the exit message.
+  std::uint64_t drain_timeout_ms = 3'000; ///< Time for an entity to reply before it is stopped.
   std::uint64_t passivation_timeout_ms = 30'000;
 };
 
@@ -61,11 +61,12 @@ struct deliver {
   calls::started_call_id call{};
   shared_bytes message;
 };
-/// Calls `inbound_calls::unblock_key` when the actor is ready for the message after this call.
+/// Tells the host to call `inbound_calls::unblock_key` once the actor has taken this call from its
+/// mailbox and is ready for the next.
 struct probe_mailbox {
   calls::started_call_id call{};
 };
-/// Sends the exit message, after all delivered messages.
+/// Tells the host to send the actor an exit message, which queues behind all delivered messages.
 struct stop {
   stop_reason reason{};
 };
@@ -114,13 +115,13 @@ public:
 
 private:
   enum class phase : std::uint8_t {
-    waiting_for_slot, ///< No actor: the process is at `actors_max`.
-    slot_reserved,    ///< No actor: a slot is kept for the key's requeued call.
+    waiting_for_slot, ///< No actor yet, because `actors_max` is reached.
+    slot_reserved,    ///< No actor yet, but a slot is reserved for it.
     active,
     draining, ///< Waits for outstanding replies.
     stopping, ///< The exit message was sent.
     killed,
-    stuck, ///< The actor ignores the kill: a handler blocks, or awaits a response.
+    stuck, ///< The actor survived the kill, because a handler blocks or awaits a response.
     terminated,
   };
   static constexpr std::size_t phase_count = static_cast<std::size_t>(phase::terminated) + 1;
@@ -131,15 +132,17 @@ private:
     std::uint32_t shard = 0;
     phase state = phase::waiting_for_slot;
     stop_reason reason = stop_reason::none;
-    std::list<entity*>::iterator phase_list_position{}; ///< In the list of its phase.
-    std::uint64_t last_use_or_passivation_ms = 0;       ///< The last use, or the start of the
-                                                        ///< passivation.
-    std::uint64_t phase_deadline_ms = never;            ///< When the phase times out.
-    std::uint64_t latest_call_deadline_ms = 0; ///< The latest deadline of a delivered call.
-    std::uint64_t delivered_call_count = 0;    ///< Excludes calls that the actor left unhandled.
+    /// This entity's node in `entities_by_phase_`.
+    std::list<entity*>::iterator phase_list_position{};
+    std::uint64_t last_use_or_passivation_ms = 0; ///< The last use, or the start of the
+                                                  ///< passivation.
+    std::uint64_t phase_deadline_ms = never;      ///< When the phase times out.
+    std::uint64_t latest_call_deadline_ms = 0;    ///< The latest deadline of a delivered call.
+    std::uint64_t delivered_call_count = 0;       ///< Excludes calls that the actor left unhandled.
     std::vector<calls::started_call_id> calls_awaiting_reply{}; ///< Delivered calls without a
                                                                 ///< reply.
-    std::vector<calls::started_call_id> buffered_calls{};       ///< Calls for the key's next actor.
+    /// Calls held until the key's next actor starts.
+    std::vector<calls::started_call_id> buffered_calls{};
   };
   struct tracked_call {
     calls::started_call call;
@@ -177,7 +180,8 @@ private:
   entity_options options_;
   std::map<activation_id, entity> entities_;
   std::map<std::pair<std::uint32_t, std::string_view>, entity*> entities_by_key_;
-  /// The entities of each phase, in order of entry. Active entities are in LRU order.
+  /// The entities in each phase, in the order in which they entered it. Active entities are in LRU
+  /// order.
   std::array<std::list<entity*>, phase_count> entities_by_phase_;
   std::set<std::pair<std::uint64_t, activation_id>> timers_;
   std::map<calls::started_call_id, tracked_call> calls_;
