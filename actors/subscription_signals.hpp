@@ -6,7 +6,7 @@
 #include "quorate/events.hpp"
 #include "quorate/node_troubles.hpp"
 #include "actors/signals.hpp"
-#include "runtime/membership/answers/refusal_gate.hpp"
+#include "runtime/membership/answers/refusal_rate_limiter.hpp"
 
 #include <cstddef>
 #include <cstdint>

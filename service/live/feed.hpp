@@ -3,7 +3,7 @@
 #pragma once
 
 #include "service/live/cluster_overview.hpp"
-#include "service/live/page_addresses.hpp"
+#include "service/live/dashboard_address_cache.hpp"
 #include "service/live/sample_history.hpp"
 #include "service/sampler.hpp"
 #include "web/server.hpp"

@@ -1,7 +1,7 @@
 // Crashes a restore at every write to a simulated disk.
 #include "runtime/backup/restored.hpp"
 #include "storage/rocksdb/store.hpp"
-#include "tests/backup/saved_store.hpp"
+#include "tests/backup/sample_backup.hpp"
 #include "tests/storage/simulated_files.hpp"
 
 #include <gtest/gtest.h>

@@ -6,7 +6,7 @@
 #include "runtime/base/random.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "tests/backup/etcd_files.hpp"
-#include "tests/backup/saved_store.hpp"
+#include "tests/backup/sample_backup.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 // Tests that truncated or modified backup files are refused with the offset of the error.
 #include "runtime/backup/file_format.hpp"
 
-#include "tests/backup/saved_store.hpp"
+#include "tests/backup/sample_backup.hpp"
 #include "tests/base/hexadecimal.hpp"
 
 #include <gmock/gmock.h>

@@ -1,7 +1,7 @@
 // Tests the state of a cluster that is restored from a backup.
 #include "runtime/backup/restored.hpp"
 
-#include "tests/backup/saved_store.hpp"
+#include "tests/backup/sample_backup.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -3,7 +3,7 @@
 #include "runtime/backup/restored.hpp"
 #include "runtime/base/succession.hpp"
 #include "runtime/driver/restored/restoration.hpp"
-#include "tests/backup/saved_store.hpp"
+#include "tests/backup/sample_backup.hpp"
 #include "tests/driver/cluster.hpp"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // Tests the live dashboard's JSON state and its HTTP endpoints.
+#include "service/live/dashboard_address_cache.hpp"
 #include "service/live/live_json.hpp"
-#include "service/live/page_addresses.hpp"
 #include "service/live/sample_history.hpp"
 #include "service/monitor.hpp"
 #include "tests/apps/json_schema.hpp"

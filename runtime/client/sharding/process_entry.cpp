@@ -1,7 +1,7 @@
 #include "runtime/client/sharding/process_entry.hpp"
 
 #include "runtime/base/mutants.hpp"
-#include "runtime/client/renewals.hpp"
+#include "runtime/client/keep_alive_scheduler.hpp"
 #include "runtime/client/sharding/keys.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/lease_ids.hpp"

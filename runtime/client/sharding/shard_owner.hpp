@@ -17,7 +17,7 @@
 #include "runtime/client/range_cache.hpp"
 #include "runtime/client/sharding/keys.hpp"
 #include "runtime/client/sharding/member_reports.hpp"
-#include "runtime/client/sharding/member_writes.hpp"
+#include "runtime/client/sharding/member_txn_factory.hpp"
 #include "runtime/client/sharding/process_entry.hpp"
 #include "runtime/client/sharding/request.hpp"
 #include "runtime/client/sharding/start_breaker.hpp"

@@ -1,8 +1,8 @@
 #include "tests/history/replay/replay.hpp"
 
+#include "tests/history/replay/revision_writers.hpp"
 #include "tests/history/replay/store_model.hpp"
 #include "tests/history/replay/timeline.hpp"
-#include "tests/history/replay/writers.hpp"
 
 #include <algorithm>
 #include <string>

@@ -1,6 +1,6 @@
 #include "tests/history/replay/timeline.hpp"
 
-#include "tests/history/replay/writers.hpp"
+#include "tests/history/replay/revision_writers.hpp"
 
 #include <algorithm>
 #include <tuple>

@@ -15,7 +15,7 @@
 #include "tests/sim/faults/copies.hpp"
 #include "tests/sim/faults/faults.hpp"
 #include "tests/sim/faults/swarm.hpp"
-#include "tests/sim/watches/stream_users.hpp"
+#include "tests/sim/watches/etcd_watch_client.hpp"
 #include "tests/sim/watches/watch_users.hpp"
 #include "tests/sim/watches/watchers.hpp"
 #include "tests/sim/workers/workers.hpp"

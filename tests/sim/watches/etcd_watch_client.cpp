@@ -1,4 +1,4 @@
-#include "tests/sim/watches/stream_users.hpp"
+#include "tests/sim/watches/etcd_watch_client.hpp"
 
 #include "tests/sim/clients/random_requests.hpp"
 

@@ -1,5 +1,5 @@
 // Tests when keep-alives are scheduled, and when a lease is considered expired.
-#include "runtime/client/renewals.hpp"
+#include "runtime/client/keep_alive_scheduler.hpp"
 
 #include "runtime/base/random.hpp"
 #include "runtime/kv/lease_ids.hpp"

@@ -1,4 +1,4 @@
-#include "runtime/membership/answers/refusal_gate.hpp"
+#include "runtime/membership/answers/refusal_rate_limiter.hpp"
 
 #include "runtime/base/limits.hpp"
 #include "runtime/membership/answers/replies.hpp"

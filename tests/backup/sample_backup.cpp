@@ -1,4 +1,4 @@
-#include "tests/backup/saved_store.hpp"
+#include "tests/backup/sample_backup.hpp"
 
 #include "runtime/base/codec.hpp"
 #include "runtime/kv/commands.hpp"

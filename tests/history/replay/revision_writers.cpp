@@ -1,4 +1,4 @@
-#include "tests/history/replay/writers.hpp"
+#include "tests/history/replay/revision_writers.hpp"
 
 #include "tests/history/verdict.hpp"
 

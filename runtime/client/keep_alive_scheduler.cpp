@@ -1,4 +1,4 @@
-#include "runtime/client/renewals.hpp"
+#include "runtime/client/keep_alive_scheduler.hpp"
 
 #include "runtime/base/limits.hpp"
 

@@ -1,4 +1,4 @@
-#include "service/live/page_addresses.hpp"
+#include "service/live/dashboard_address_cache.hpp"
 
 #include <quorate/endpoint.hpp>
 

@@ -1,4 +1,4 @@
-#include "runtime/client/sharding/member_writes.hpp"
+#include "runtime/client/sharding/member_txn_factory.hpp"
 
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/key_ranges.hpp"
