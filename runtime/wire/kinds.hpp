@@ -39,40 +39,40 @@ inline constexpr version_introduced since_v1_2{2, 4};
 /// row(number, name, message, purpose, minimum sender role, introduction)
 // clang-format off
 #define QUORATE_WIRE_KINDS(row)                                                                    \
-  row(1, hello, hello, handshake, client, since_v1_0)                                                  \
-  row(2, hello_ack, hello_ack, handshake, client, since_v1_0)                                          \
-  row(3, heartbeat, heartbeat, control, client, since_v1_0)                                            \
-  row(4, closing, closing, control, client, since_v1_0)                                                \
-  row(16, node_mail, node_mail, message, node, since_v1_0)                                             \
-  row(32, call_refused, call_refused, reply, node, since_v1_0)                                         \
-  row(33, kv_request, call<kv::request>, routed_request, client, since_v1_0)                           \
-  row(34, kv_reply, call<kv::reply>, reply, node, since_v1_0)                                          \
-  row(35, reconfigure_request, call<membership::reconfigure_request>, routed_request,              \
-      operator_, since_v1_0)                                                                           \
-  row(36, reconfigure_reply, call<membership::reconfigure_reply>, reply, node, since_v1_0)             \
+  row(1, hello, hello, handshake, client, since_v1_0)                                              \
+  row(2, hello_ack, hello_ack, handshake, client, since_v1_0)                                      \
+  row(3, heartbeat, heartbeat, control, client, since_v1_0)                                        \
+  row(4, closing, closing, control, client, since_v1_0)                                            \
+  row(16, node_mail, node_mail, message, node, since_v1_0)                                         \
+  row(32, call_refused, call_refused, reply, node, since_v1_0)                                     \
+  row(33, kv_request, call<kv::request>, routed_request, client, since_v1_0)                       \
+  row(34, kv_reply, call<kv::reply>, reply, node, since_v1_0)                                      \
+  row(35, reconfigure_request, call<membership::reconfigure_request>, routed_request, operator_,   \
+      since_v1_0)                                                                                  \
+  row(36, reconfigure_reply, call<membership::reconfigure_reply>, reply, node, since_v1_0)         \
   row(37, provision_request, call<membership::provision_request>, direct_request, operator_,       \
-      since_v1_0)                                                                                      \
-  row(38, provision_reply, call<ops::provision_reply>, reply, node, since_v1_0)                        \
-  row(39, status_request, call<ops::status_request>, routed_request, client, since_v1_0)               \
-  row(40, status_reply, call<node_status>, reply, node, since_v1_0)                                    \
-  row(41, joined_request, call<ops::joined_request>, direct_request, operator_, since_v1_0)            \
-  row(42, joined_reply, call<ops::joined_reply>, reply, node, since_v1_0)                              \
-  row(43, question, call<ops::question>, routed_request, client, since_v1_0)                           \
-  row(44, question_reply, call<ops::question_reply>, reply, node, since_v1_0)                          \
-  row(45, nodes_request, call<ops::nodes_request>, routed_request, client, since_v1_0)                 \
-  row(46, nodes_reply, call<ops::nodes_reply>, reply, node, since_v1_0)                                \
-  row(47, transfer_request, call<ops::transfer_request>, routed_request, operator_, since_v1_0)        \
-  row(48, transfer_reply, call<ops::transfer_reply>, reply, node, since_v1_0)                          \
-  row(49, store_request, call<kv::store_request>, routed_request, client, since_v1_1)                  \
-  row(50, store_reply, call<kv::store_reply>, reply, node, since_v1_1)                                 \
-  row(51, watch_calls, kv::watch_request_batch, message, client, since_v1_1)                                   \
-  row(52, watch_report, kv::watch_update_batch, reply, node, since_v1_1)                                     \
+      since_v1_0)                                                                                  \
+  row(38, provision_reply, call<ops::provision_reply>, reply, node, since_v1_0)                    \
+  row(39, status_request, call<ops::status_request>, routed_request, client, since_v1_0)           \
+  row(40, status_reply, call<node_status>, reply, node, since_v1_0)                                \
+  row(41, joined_request, call<ops::joined_request>, direct_request, operator_, since_v1_0)        \
+  row(42, joined_reply, call<ops::joined_reply>, reply, node, since_v1_0)                          \
+  row(43, question, call<ops::question>, routed_request, client, since_v1_0)                       \
+  row(44, question_reply, call<ops::question_reply>, reply, node, since_v1_0)                      \
+  row(45, nodes_request, call<ops::nodes_request>, routed_request, client, since_v1_0)             \
+  row(46, nodes_reply, call<ops::nodes_reply>, reply, node, since_v1_0)                            \
+  row(47, transfer_request, call<ops::transfer_request>, routed_request, operator_, since_v1_0)    \
+  row(48, transfer_reply, call<ops::transfer_reply>, reply, node, since_v1_0)                      \
+  row(49, store_request, call<kv::store_request>, routed_request, client, since_v1_1)              \
+  row(50, store_reply, call<kv::store_reply>, reply, node, since_v1_1)                             \
+  row(51, watch_calls, kv::watch_request_batch, message, client, since_v1_1)                       \
+  row(52, watch_report, kv::watch_update_batch, reply, node, since_v1_1)                           \
   row(53, forced_provision_request, call<membership::forced_provision_request>, direct_request,    \
-      operator_, since_v1_1)                                                                           \
-  row(54, forward_request, call<forward_request>, direct_request, client, since_v1_2)                  \
-  row(55, forwarded_request, call<forwarded_request>, direct_request, node, since_v1_2)                \
-  row(56, calls_opening, calls::open_channel, message, client, since_v1_2)                             \
-  row(57, shard_request, call<calls::request>, direct_request, client, since_v1_2)                     \
+      operator_, since_v1_1)                                                                       \
+  row(54, forward_request, call<forward_request>, direct_request, client, since_v1_2)              \
+  row(55, forwarded_request, call<forwarded_request>, direct_request, node, since_v1_2)            \
+  row(56, calls_opening, calls::open_channel, message, client, since_v1_2)                         \
+  row(57, shard_request, call<calls::request>, direct_request, client, since_v1_2)                 \
   row(58, shard_reply, call<calls::reply>, reply, node, since_v1_2)
 // clang-format on
 

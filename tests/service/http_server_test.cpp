@@ -17,7 +17,7 @@ namespace {
 
 using testing::HasSubstr;
 using web::http_client;
-using web::http_response;
+using web::received_response;
 
 std::map<std::string, http_handler> greeting_and_more() {
   return {{"/hello",
@@ -36,16 +36,16 @@ http_server started(const http_limits& limits = {}) {
   return std::move(out).value();
 }
 
-std::optional<http_response> get(const http_server& from, const std::string& path) {
+std::optional<received_response> get(const http_server& from, const std::string& path) {
   return web::get(from.address(), path);
 }
 
-std::optional<http_response> ask(const http_server& of, const std::string& method) {
+std::optional<received_response> ask(const http_server& of, const std::string& method) {
   return http_client{of.address()}.send_request(method, "/hello", method == "POST" ? "a=1" : "");
 }
 
 /// What the server says about an error.
-std::string code_in(const std::optional<http_response>& x) {
+std::string code_in(const std::optional<received_response>& x) {
   EXPECT_TRUE(x);
   return x ? nlohmann::json::parse(x->body)["error"]["code"].get<std::string>() : "";
 }

@@ -71,12 +71,12 @@ struct a_watched_node : testing::Test {
   fake_node node;
   result<monitor> watch = monitor::start(options_of_test(), node.sources());
 
-  std::optional<web::http_response> get(const std::string& path) {
+  std::optional<web::received_response> get(const std::string& path) {
     auto out = web::get(watch->address(), path);
     EXPECT_TRUE(out) << path;
     return out;
   }
-  nlohmann::json valid(const std::optional<web::http_response>& x) {
+  nlohmann::json valid(const std::optional<web::received_response>& x) {
     auto out = nlohmann::json::parse(x->body);
     EXPECT_THAT(app::violations(out, "docs/schemas"), IsEmpty()) << x->body;
     EXPECT_EQ(x->field("content-type"), "application/json");

@@ -63,7 +63,7 @@ struct a_node_with_a_service : testing::Test {
     options.facts.version = "0.1.0";
     return node_service::start(*of, std::move(options));
   }
-  std::optional<web::http_response> get(const std::string& path) {
+  std::optional<web::received_response> get(const std::string& path) {
     return web::get(beside->http_address(), path);
   }
   bool is_ready() {

@@ -127,12 +127,12 @@ bool http_client::read_chunks(std::string& body) {
   }
 }
 
-std::optional<http_response> http_client::read_response(bool is_head) {
+std::optional<received_response> http_client::read_response(bool is_head) {
   std::size_t end = 0;
   while ((end = input_buffer_.find("\r\n\r\n")) == std::string::npos)
     if (!read_more(read_timeout))
       return std::nullopt;
-  http_response out;
+  received_response out;
   out.status = std::atoi(input_buffer_.c_str() + std::string_view{"HTTP/1.1 "}.size());
   out.fields = parse_headers(std::string_view{input_buffer_}.substr(0, end));
   input_buffer_.erase(0, end + 4);
@@ -155,7 +155,7 @@ std::optional<http_response> http_client::read_response(bool is_head) {
   return out;
 }
 
-std::optional<http_response> http_client::send_request(
+std::optional<received_response> http_client::send_request(
   const std::string& method, const std::string& path, const std::string& body,
   const std::vector<std::pair<std::string, std::string>>& fields) {
   auto head = method + ' ' + path + " HTTP/1.1\r\nHost: test\r\n";
@@ -168,7 +168,7 @@ std::optional<http_response> http_client::send_request(
   return read_response(method == "HEAD");
 }
 
-std::optional<http_response> get(const std::string& address, const std::string& path) {
+std::optional<received_response> get(const std::string& address, const std::string& path) {
   http_client client{address};
   return client.is_connected() ? client.get(path) : std::nullopt;
 }

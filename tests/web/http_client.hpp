@@ -11,7 +11,7 @@
 
 namespace quorate::web {
 
-struct http_response {
+struct received_response {
   int status = 0;
   std::string body;
   std::map<std::string, std::string> fields; ///< Keyed by lower-case name.
@@ -47,17 +47,17 @@ public:
 
   /// Returns the next complete response, or nullopt if the connection closes or stalls for ten
   /// seconds. With `is_head`, expects no body regardless of the headers.
-  std::optional<http_response> read_response(bool is_head = false);
+  std::optional<received_response> read_response(bool is_head = false);
   /// Returns up to `bytes_max` raw bytes, waiting at most `timeout` for input.
   std::string read_some(std::size_t bytes_max = 65'536,
                         std::chrono::milliseconds timeout = std::chrono::seconds{10});
   /// Returns whether the peer closes within `timeout`. Discards any input.
   bool wait_until_closed(std::chrono::milliseconds timeout = std::chrono::seconds{10});
 
-  std::optional<http_response> send_request(
+  std::optional<received_response> send_request(
     const std::string& method, const std::string& path, const std::string& body = {},
     const std::vector<std::pair<std::string, std::string>>& fields = {});
-  std::optional<http_response> get(const std::string& path) {
+  std::optional<received_response> get(const std::string& path) {
     return send_request("GET", path);
   }
 
@@ -71,6 +71,6 @@ private:
 };
 
 /// Sends a GET request on a new connection.
-std::optional<http_response> get(const std::string& address, const std::string& path);
+std::optional<received_response> get(const std::string& address, const std::string& path);
 
 } // namespace quorate::web

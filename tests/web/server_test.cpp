@@ -30,7 +30,7 @@ private:
   std::promise<exchange_ptr> next_request_;
 };
 
-std::string body_of(const std::optional<http_response>& x) {
+std::string body_of(const std::optional<received_response>& x) {
   return x ? x->body : "no answer";
 }
 
