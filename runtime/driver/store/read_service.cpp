@@ -3,6 +3,7 @@
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/validation.hpp"
 
 #include <utility>
 
