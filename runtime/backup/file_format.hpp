@@ -2,11 +2,11 @@
 // parts with chained checksums (docs/storage_format.md).
 //
 //   part_writer out;
-//   file << out.begin(head) << out.part(bytes) << out.end();
+//   file << out.encode_header(head) << out.encode_part(bytes) << out.encode_end_marker();
 //
 //   part_reader in{[&](std::string_view image) { … }};
 //   while (…)
-//     if (auto taken = in.add(bytes); !taken) …
+//     if (auto taken = in.parse_bytes(bytes); !taken) …
 //   auto whole = in.finish();
 //
 // Thread safety: not thread-safe. Complexity: linear in the bytes. Memory: one part.

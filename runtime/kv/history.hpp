@@ -72,7 +72,7 @@ struct event {
 /// Thread safety: not thread-safe. Complexity: O(1), unless stated.
 class history {
 public:
-  /// Returns the number of the oldest event, or `end_number()` if the history is empty.
+  /// Returns the number of the oldest event, or `end_event_number()` if the history is empty.
   event_number first_event_number() const noexcept {
     return first_event_number_;
   }

@@ -34,7 +34,7 @@ public:
   log_index first_index() const noexcept {
     return log_index{position_before_first_.index.value + 1};
   }
-  /// Returns the last entry's position, or `before_first()` if the log is empty.
+  /// Returns the last entry's position, or `position_before_first()` if the log is empty.
   log_position last() const noexcept;
   bool empty() const noexcept {
     return size() == 0;

@@ -2,11 +2,11 @@
 // handles the handshake, heartbeats and closing.
 //
 //   link peer{options, now_ms};
-//   peer.received(bytes, now_ms);       // input from the socket
+//   peer.on_bytes_received(bytes, now_ms);  // input from the socket
 //   for (auto& message : peer.take_messages())
 //     ...                               // only messages that the peer is allowed to send
 //   auto refusal = peer.send(node_mail{...});
-//   socket.write(peer.take_output());   // call peer.written(size) once the bytes are sent
+//   socket.write(peer.take_output());       // then call peer.on_bytes_written(size)
 //
 // The owner supplies bytes and time; the link uses no sockets, threads or clocks.
 //

@@ -2,7 +2,7 @@
 //
 // The meta pages at the start refer to the last page, so writing takes two passes:
 //
-//   const auto plan = bolt::measure(buckets);
+//   const auto plan = bolt::compute_layout(buckets);
 //   auto written = bolt::write(buckets, plan, sink);
 //
 // Thread safety: pure functions. Complexity: linear. Memory: the first key of each page.

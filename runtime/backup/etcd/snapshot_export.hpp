@@ -1,7 +1,7 @@
 // Converts a replica's snapshot into a database that etcd can restore.
 //
 //   const auto buckets = etcd::buckets_of(*outline, applied, now_ms);
-//   auto written = bolt::write(buckets, bolt::measure(buckets), sink);
+//   auto written = bolt::write(buckets, bolt::compute_layout(buckets), sink);
 //
 // Thread safety: a pure function. Complexity: O(keys + events * log keys) per pass.
 #pragma once

@@ -52,7 +52,7 @@ private:
   history_position next_event_position_;
   std::vector<record> records_;
   bool has_more_ = false; ///< True if `records_` was truncated to one page.
-  /// The range's key count at the queried revision minus its key count at `next_position_`.
+  /// The range's key count at the queried revision minus its key count at `next_event_position_`.
   std::int64_t key_count_delta_ = 0;
 };
 
