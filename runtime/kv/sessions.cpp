@@ -153,13 +153,13 @@ void sessions::finalize_cached_reply(session_id id, std::uint64_t sequence,
 
 change_result sessions::execute(const auth::session_change& session_request,
                                 std::uint64_t log_time_ms,
-                                const std::function<change_result()>& change,
+                                const std::function<change_result()>& apply_change,
                                 const write_authorization& authorization) {
   return execute_change({session_request.session, session_request.sequence,
                          session_request.ack_below, authorization.required_session_owner},
                         log_time_ms, [&] {
                           return authorization.refusal == errc::none
-                                   ? change()
+                                   ? apply_change()
                                    : refused_change(authorization.refusal);
                         });
 }
@@ -226,19 +226,19 @@ sessions::cached_reply sessions::to_cached_reply(const write_result& item) {
 
 /// If the result is too large to cache, drops its key-value records. A retrying client can read the
 /// records at the result's revision.
-sessions::cached_reply sessions::to_cached_reply(change_result change) {
+sessions::cached_reply sessions::to_cached_reply(change_result applied) {
   cached_reply out;
   out.kind = reply_kind::change_reply;
-  out.outcome = change.outcome;
-  out.rev = change.at_revision;
+  out.outcome = applied.outcome;
+  out.rev = applied.at_revision;
   out.has_payload = true;
-  auto bytes = base::encode(change);
+  auto bytes = base::encode(applied);
   if (bytes.size() > limits::cached_reply_bytes_max) {
-    change.outcome = errc::answer_forgotten;
-    for (auto& block : change.results.blocks)
+    applied.outcome = errc::answer_forgotten;
+    for (auto& block : applied.results.blocks)
       for (auto& step : block.steps)
         strip_records(step);
-    bytes = base::encode(change);
+    bytes = base::encode(applied);
   }
   out.payload = std::move(bytes);
   return out;

@@ -15,8 +15,8 @@ namespace quorate::kv {
 
 // -- single-key operations ------------------------------------------------------------------------
 
-write_result store::apply(write request) {
-  QUORATE_CHECK(check_write(request), "error", to_string(check_write(request).error()));
+write_result store::apply(write operation) {
+  QUORATE_CHECK(check_write(operation), "error", to_string(check_write(operation).error()));
   const auto before = current_revision_;
   const auto newest = history_.end_event_number();
   write_result out;
@@ -40,7 +40,7 @@ write_result store::apply(write request) {
       }
       out.at = current_revision_;
     },
-    request);
+    operation);
   QUORATE_CHECK(current_revision_.value - before.value <= 1, "before", before.value, "now",
                 current_revision_.value);
   QUORATE_CHECK(out.at <= current_revision_, "at", out.at.value, "current",

@@ -240,8 +240,8 @@ result<void> check_write(const write& input, const size_limits& max_sizes) {
 }
 
 result<void> check_request(const request& input, const size_limits& max_sizes, command* decoded) {
-  if (const auto* write = std::get_if<write_request>(&input))
-    return check_fields(*write, max_sizes, decoded);
+  if (const auto* as_write = std::get_if<write_request>(&input))
+    return check_fields(*as_write, max_sizes, decoded);
   return std::visit([&](const auto& content) { return check_fields(content, max_sizes); }, input);
 }
 
@@ -295,8 +295,8 @@ consistency consistency_of(const store_request& input) noexcept {
 }
 
 result<void> check_request(const store_request& input, command* decoded) {
-  if (const auto* change = std::get_if<change_request>(&input))
-    return check_fields(*change, decoded);
+  if (const auto* as_change = std::get_if<change_request>(&input))
+    return check_fields(*as_change, decoded);
   return std::visit([](const auto& content) { return check_fields(content); }, input);
 }
 

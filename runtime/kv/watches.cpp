@@ -39,21 +39,21 @@ std::size_t size_of(const watch_event& x) {
 
 // -- watch lifecycle ------------------------------------------------------------------------------
 
-void watches::start(watcher_id subscriber, watch_begin request, const store& source) {
-  QUORATE_CHECK(request.start_revision, "watch", request.id.value);
+void watches::start(watcher_id subscriber, watch_begin requested, const store& source) {
+  QUORATE_CHECK(requested.start_revision, "watch", requested.id.value);
   scan(source);
-  const auto id = request.id;
+  const auto id = requested.id;
   auto& owner = find_or_add_watcher(subscriber);
   if (!check_id_unused(owner, id))
     return;
   if (watch_count_ >= limits::watches_max)
     return refuse(subscriber, id,
                   make_error(errc::overloaded, "The node has reached its limit of watches."));
-  if (request.start_revision < source.oldest_watchable_revision())
+  if (requested.start_revision < source.oldest_watchable_revision())
     return refuse(subscriber, id, make_error(errc::compacted), source.oldest_watchable_revision());
   auto& watched = owner.active_watches[id];
   watched.owner = &owner;
-  watched.spec = std::move(request);
+  watched.spec = std::move(requested);
   ++watch_count_;
   index_.add(watched.spec.keys, watched);
   send_update(watched, watch_begun{id, watched.spec.start_revision});
