@@ -2,13 +2,19 @@
 # Usage: CASE QUORATE RELEASE, where QUORATE is the new build and RELEASE is the version of the old one.
 # See tests/cases/lib.sh for more helpers.
 released=$(realpath "${0%/*}/../released")/quorate-$2.xz
+built=$(realpath "${0%/*}/../..")/build/released/$2/quorate
 . "${0%/*}/../cases/lib.sh"
 new=$quorate
 old=$where/quorate-$2
-declare -A levels=([0.1.0]=2 [0.2.0]=3 [0.3.0]=4)
+declare -A levels=([0.1.0]=2 [0.2.0]=3 [0.3.0]=4 [0.4.0]=5)
 old_level=${levels[$2]}
 new_level=5
-xz -dc "$released" >"$old" && chmod +x "$old" || wrong "the released build can't be unpacked"
+if [[ -f $released ]]; then
+  xz -dc "$released" >"$old" && chmod +x "$old" || wrong "the released build can't be unpacked"
+else
+  old=$built
+  [[ -x $old ]] || { echo "wrong: $old is missing; run scripts/build-release $2" >&2 && exit 1; }
+fi
 writers=()
 
 # of old|new command...: runs the command with that build.
