@@ -18,6 +18,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/fields.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/base/variants.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -105,7 +106,7 @@ public:
     static_assert(sizeof...(Ts) <= 255, "the index of an alternative is one byte");
     QUORATE_CHECK(!x.valueless_by_exception(), "index", x.index());
     write_byte(static_cast<std::uint8_t>(x.index()));
-    return std::visit([this](auto& alternative) { return this->value(alternative); }, x);
+    return visit_alternative(x, [this](auto& alternative) { return this->value(alternative); });
   }
 
   /// Appends bytes that are already encoded.

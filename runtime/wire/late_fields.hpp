@@ -20,6 +20,7 @@
 #include "messages/wire.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/base/codec.hpp"
+#include "runtime/base/variants.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -84,7 +85,10 @@ public:
 
   template <class... Ts>
   void traverse(std::variant<Ts...>& x) const {
-    std::visit([this](auto& alternative) { this->traverse(alternative); }, x);
+    base::visit_alternative(x, [this](auto& alternative) {
+      this->traverse(alternative);
+      return true;
+    });
   }
 
 private:

@@ -4,6 +4,7 @@
 #include "quorate/bytes.hpp"
 #include "quorate/types.hpp"
 #include "runtime/base/fields.hpp"
+#include "runtime/base/variants.hpp"
 
 #include <memory>
 #include <optional>
@@ -107,7 +108,7 @@ public:
       text(type_name<std::decay_t<decltype(alternative)>>());
       return value(alternative);
     };
-    return std::visit(describe, x);
+    return visit_alternative(x, describe);
   }
 
   // -- for inspector_base -------------------------------------------------------------------------

@@ -6,6 +6,7 @@
 #include "runtime/base/enums.hpp"
 #include "runtime/base/fields.hpp"
 #include "runtime/base/random.hpp"
+#include "runtime/base/variants.hpp"
 
 #include <memory>
 #include <optional>
@@ -84,9 +85,8 @@ public:
 
   template <class... Ts>
   bool value(std::variant<Ts...>& x) {
-    std::variant<Ts...> candidates[] = {Ts{}...};
-    x = candidates[draw_->below(sizeof...(Ts))];
-    return std::visit([this](auto& content) { return this->value(content); }, x);
+    return emplace_alternative(x, draw_->below(sizeof...(Ts)),
+                               [this](auto& content) { return this->value(content); });
   }
 
   void begin_object() {

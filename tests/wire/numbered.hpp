@@ -10,6 +10,7 @@
 #include "messages/raft.hpp"
 #include "runtime/base/enums.hpp"
 #include "runtime/base/fields.hpp"
+#include "runtime/base/variants.hpp"
 #include "tests/base/describer.hpp"
 
 #include <cstddef>
@@ -88,15 +89,11 @@ public:
   bool value(std::variant<Ts...>& x) {
     if (depth_ == choices_.size())
       choices_.push_back({0, sizeof...(Ts)});
-    const std::variant<Ts...> candidates[] = {Ts{}...};
-    x = candidates[choices_[depth_++].taken];
-    return std::visit(
-      [this](auto& content) {
-        path_ += path_.empty() ? "" : ".";
-        path_ += released_name(base::type_name<std::decay_t<decltype(content)>>());
-        return this->value(content);
-      },
-      x);
+    return base::emplace_alternative(x, choices_[depth_++].taken, [this](auto& content) {
+      path_ += path_.empty() ? "" : ".";
+      path_ += released_name(base::type_name<std::decay_t<decltype(content)>>());
+      return this->value(content);
+    });
   }
 
   /// Gets ready for the message with the next alternative. False: there was none that is new.
