@@ -4,14 +4,16 @@
 
 include_guard(GLOBAL)
 
-# ccache, where there is one, for whoever builds quorate itself. A precompiled header needs the
-# sloppiness, or every actor file would be a miss.
+# Use ccache, if it is installed, unless quorate is embedded. The base directory lets all clones on a machine share
+# their results, so no compiler option may contain an absolute path in another form than an include directory.
+# Precompiled headers need the sloppiness.
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   find_program(QUORATE_CCACHE ccache)
   mark_as_advanced(QUORATE_CCACHE)
   if(QUORATE_CCACHE)
-    set(CMAKE_CXX_COMPILER_LAUNCHER "${CMAKE_COMMAND}" -E env
-                                    CCACHE_SLOPPINESS=pch_defines,time_macros "${QUORATE_CCACHE}")
+    set(CMAKE_CXX_COMPILER_LAUNCHER
+        env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1 CCACHE_NODEPEND=1
+        CCACHE_SLOPPINESS=pch_defines,time_macros "${QUORATE_CCACHE}")
   endif()
 endif()
 
@@ -48,9 +50,12 @@ function(quorate_compile_settings target)
     target_compile_options(${target} PRIVATE -w)
     set_target_properties(${target} PROPERTIES COMPILE_WARNING_AS_ERROR OFF)
   endif()
-  # Where it was built is nobody's business; debuggers find the files of a Debug build by that.
-  target_compile_options(
-    ${target} PRIVATE "$<$<NOT:$<CONFIG:Debug>>:-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=>")
+  # File names in messages and debug information start at the project's root. ccache passes relative paths.
+  file(RELATIVE_PATH root_from_build "${CMAKE_BINARY_DIR}" "${PROJECT_SOURCE_DIR}/")
+  target_compile_options(${target} PRIVATE "-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=")
+  if(QUORATE_CCACHE AND root_from_build)
+    target_compile_options(${target} PRIVATE "-ffile-prefix-map=${root_from_build}=")
+  endif()
   if(QUORATE_SHARED)
     target_compile_definitions(${target} PUBLIC QUORATE_SHARED) # include/quorate/export.hpp
   endif()
@@ -114,10 +119,7 @@ function(quorate_pure_library target)
   target_include_directories(${target} PUBLIC "${PROJECT_SOURCE_DIR}/include"
                                               "${PROJECT_SOURCE_DIR}")
   target_include_directories(${target} SYSTEM PUBLIC "${QUORATE_XXHASH_INCLUDE_DIR}")
-  # scripts/check gives the modules to clang-tidy as they are compiled.
-  set_target_properties(
-    ${target} PROPERTIES UNITY_BUILD_MODE GROUP
-                         UNITY_BUILD_CODE_BEFORE_INCLUDE "// NOLINTNEXTLINE(bugprone-suspicious-include)")
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
   target_link_libraries(${target} PUBLIC cctz::cctz OpenSSL::SSL OpenSSL::Crypto)
   if(QUORATE_BUILD_ROCKSDB)
     target_link_libraries(${target} PUBLIC RocksDB::rocksdb)
@@ -135,6 +137,9 @@ endfunction()
 
 # Precompiles CAF for a target, or shares the one of quorate_actors.
 function(quorate_precompile_caf target)
+  if(QUORATE_CCACHE AND CMAKE_UNITY_BUILD AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    return() # Clang's precompiled header contains the clone's path, so ccache would miss all of its users elsewhere.
+  endif()
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     target_compile_options(${target} PRIVATE -fpch-preprocess) # What ccache needs to see through it.
   endif()

@@ -2,6 +2,27 @@
 
 include_guard(GLOBAL)
 
+# Every test runs in a network namespace of its own, where the system allows that.
+set(quorate_isolated "${PROJECT_SOURCE_DIR}/tests/isolated")
+if(QUORATE_BUILD_TESTS)
+  execute_process(COMMAND "${quorate_isolated}" --available RESULT_VARIABLE quorate_tests_share_ports)
+endif()
+
+# Declares a test that runs a command, which may start with the name of a target:
+#   quorate_add_test(NAME name [FIXED_PORTS] COMMAND command...)
+# FIXED_PORTS: the test doesn't choose its ports. Without network namespaces, such tests run one at a time.
+function(quorate_add_test)
+  cmake_parse_arguments(PARSE_ARGV 0 arg "FIXED_PORTS" "NAME" "COMMAND")
+  list(POP_FRONT arg_COMMAND program)
+  if(TARGET "${program}")
+    set(program $<TARGET_FILE:${program}>)
+  endif()
+  add_test(NAME ${arg_NAME} COMMAND "${quorate_isolated}" "${program}" ${arg_COMMAND})
+  if(arg_FIXED_PORTS AND quorate_tests_share_ports)
+    set_tests_properties(${arg_NAME} PROPERTIES RESOURCE_LOCK fixed_ports)
+  endif()
+endfunction()
+
 # scripts/test builds these targets, and so does `scripts/test MODULE` for the current directory of tests/.
 function(quorate_quick_targets)
   file(RELATIVE_PATH module "${PROJECT_SOURCE_DIR}/tests" "${CMAKE_CURRENT_SOURCE_DIR}")
@@ -26,13 +47,11 @@ function(quorate_add_test_parts name label)
   set(parts 4)
   math(EXPR last "${parts} - 1")
   foreach(part RANGE ${last})
-    add_test(
-      NAME ${name}.part_${part}
-      COMMAND ${name} --gtest_brief=1
-      WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+    quorate_add_test(NAME ${name}.part_${part} COMMAND ${name} --gtest_brief=1)
     set_tests_properties(
       ${name}.part_${part}
-      PROPERTIES TIMEOUT 1200 LABELS ${label} ENVIRONMENT "GTEST_TOTAL_SHARDS=${parts};GTEST_SHARD_INDEX=${part}")
+      PROPERTIES TIMEOUT 1200 LABELS ${label} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
+                 ENVIRONMENT "GTEST_TOTAL_SHARDS=${parts};GTEST_SHARD_INDEX=${part}")
   endforeach()
 endfunction()
 
@@ -42,11 +61,11 @@ endfunction()
 #
 # By default the program links the checked runtime, and scripts/test runs it.
 #   ACTORS    links the actors and CAF; omitted where they aren't built.
-#   EXPOSED   tests actors that parse untrusted input; QUORATE_TESTS=exposed omits other ACTORS programs.
+#   EXPOSED   tests code that parses network input; QUORATE_TESTS=exposed omits all other programs.
 #   PLAIN     links no quorate code; omitted from sanitized builds.
 #   SERIAL    no other test runs at the same time.
 #   LABEL     `ci`: too slow for scripts/test, so .ci/run runs it. `slow`: likewise, and with sanitizers only in
-#             `.ci/run --long`. A test has one label, because gtest_discover_tests drops the others.
+#             the long step slow-sanitizers. A test has one label, because gtest_discover_tests drops the others.
 function(quorate_test)
   cmake_parse_arguments(PARSE_ARGV 0 arg "ACTORS;EXPOSED;PLAIN;SERIAL" "NAME;TIMEOUT;LABEL" "SOURCES;LIBRARIES")
   if(arg_UNPARSED_ARGUMENTS)
@@ -73,7 +92,7 @@ function(quorate_test)
       target_link_libraries(${arg_NAME} PRIVATE quorate_runtime_checked)
     endif()
   endif()
-  if((QUORATE_SANITIZE AND arg_PLAIN) OR (QUORATE_TESTS STREQUAL "exposed" AND arg_ACTORS AND NOT arg_EXPOSED))
+  if((QUORATE_SANITIZE AND arg_PLAIN) OR (QUORATE_TESTS STREQUAL "exposed" AND NOT arg_EXPOSED))
     set_target_properties(${arg_NAME} PROPERTIES EXCLUDE_FROM_ALL ON)
     return()
   endif()
@@ -84,7 +103,17 @@ function(quorate_test)
     quorate_add_test_parts(${arg_NAME} ${arg_LABEL})
     return()
   endif()
+  # GoogleTest's module starts the tests through this property, also in a native build.
+  set_target_properties(${arg_NAME} PROPERTIES CROSSCOMPILING_EMULATOR "${quorate_isolated}")
   gtest_discover_tests(
     ${arg_NAME} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60 WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
     PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS ${arg_LABEL} RUN_SERIAL ${arg_SERIAL})
+endfunction()
+
+# Defines `macro` as the path of a program of the current directory that a test program starts. Like all paths in
+# tests, the path is relative to the project's root, so that ccache can share the object between clones.
+function(quorate_test_starts test program macro)
+  file(RELATIVE_PATH path "${PROJECT_SOURCE_DIR}" "${CMAKE_CURRENT_BINARY_DIR}/${program}")
+  target_compile_definitions(${test} PRIVATE ${macro}="./${path}")
+  add_dependencies(${test} ${program})
 endfunction()

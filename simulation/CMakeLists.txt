@@ -39,8 +39,7 @@ target_include_directories(quorate_simulation PRIVATE "${PROJECT_SOURCE_DIR}")
 target_compile_options(quorate_simulation PRIVATE -Wp,-U_FORTIFY_SOURCE,-U_FILE_OFFSET_BITS,-U_TIME_BITS)
 target_link_libraries(quorate_simulation PUBLIC quorate)
 
-# Sanitizers replace the same functions; the target stays declared for scripts/check. An embedding project compiles it
-# only if a test links it.
+# Sanitizers replace the same functions. An embedding project compiles the target only if a test links it.
 if(QUORATE_SANITIZE OR NOT QUORATE_INSTALL)
   set_target_properties(quorate_simulation PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()

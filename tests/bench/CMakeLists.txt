@@ -15,22 +15,22 @@ quorate_test(
 # The program itself. Bash, because exit codes and streams are what is tested.
 if(TARGET quorate_kv_load)
   set(load_test bash "${CMAKE_CURRENT_SOURCE_DIR}/kv_load_test" $<TARGET_FILE:quorate_kv_load>)
-  add_test(NAME kv_load.refuses_wrong_usage COMMAND ${load_test} usage)
-  add_test(NAME kv_load.ends_with_a_line_of_json COMMAND ${load_test} json)
-  add_test(NAME kv_load.writes_a_line_for_every_operation COMMAND ${load_test} history)
-  add_test(NAME kv_load.stays_linearizable_in_chaos COMMAND ${load_test} chaos
-                                                             $<TARGET_FILE:check_history>)
-  add_test(NAME kv_load.checks_ranges_transactions_and_watches COMMAND ${load_test} watches
-                                                                       $<TARGET_FILE:check_history>)
-  add_test(NAME kv_load.has_thousands_of_watches COMMAND ${load_test} many_watches)
-  add_test(NAME kv_load.watches_miss_nothing_in_chaos COMMAND ${load_test} store_chaos
-                                                              $<TARGET_FILE:check_history>)
-  add_test(NAME kv_load.watches_miss_nothing_in_a_minute_of_chaos
-           COMMAND ${load_test} store_chaos $<TARGET_FILE:check_history> 60)
+  quorate_add_test(NAME kv_load.refuses_wrong_usage COMMAND ${load_test} usage)
+  quorate_add_test(NAME kv_load.ends_with_a_line_of_json COMMAND ${load_test} json)
+  quorate_add_test(NAME kv_load.writes_a_line_for_every_operation COMMAND ${load_test} history)
+  quorate_add_test(NAME kv_load.stays_linearizable_in_chaos COMMAND ${load_test} chaos
+                                                                     $<TARGET_FILE:check_history>)
+  quorate_add_test(NAME kv_load.checks_ranges_transactions_and_watches COMMAND ${load_test} watches
+                                                                               $<TARGET_FILE:check_history>)
+  quorate_add_test(NAME kv_load.has_thousands_of_watches COMMAND ${load_test} many_watches)
+  quorate_add_test(NAME kv_load.watches_miss_nothing_in_chaos COMMAND ${load_test} store_chaos
+                                                                      $<TARGET_FILE:check_history>)
+  quorate_add_test(NAME kv_load.watches_miss_nothing_in_a_minute_of_chaos
+                   COMMAND ${load_test} store_chaos $<TARGET_FILE:check_history> 60)
   set_tests_properties(kv_load.watches_miss_nothing_in_a_minute_of_chaos PROPERTIES TIMEOUT 300 RUN_SERIAL TRUE LABELS
                                                                                     long)
   if(QUORATE_BUILD_ROCKSDB)
-    add_test(NAME kv_load.syncs_for_many_clients_at_once COMMAND ${load_test} durable)
+    quorate_add_test(NAME kv_load.syncs_for_many_clients_at_once COMMAND ${load_test} durable)
     set_tests_properties(kv_load.syncs_for_many_clients_at_once PROPERTIES TIMEOUT 60 RUN_SERIAL TRUE)
   endif()
   set_tests_properties(kv_load.refuses_wrong_usage PROPERTIES TIMEOUT 60)
@@ -41,8 +41,8 @@ if(TARGET quorate_kv_load)
     PROPERTIES TIMEOUT 120 RUN_SERIAL TRUE)
 endif()
 if(TARGET join_storm)
-  add_test(NAME join_storm.says_what_a_node_costs
-           COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/join_storm_test" $<TARGET_FILE:join_storm>)
+  quorate_add_test(NAME join_storm.says_what_a_node_costs
+                   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/join_storm_test" $<TARGET_FILE:join_storm>)
   set_tests_properties(join_storm.says_what_a_node_costs PROPERTIES TIMEOUT 180)
 endif()
 
@@ -50,68 +50,71 @@ endif()
 find_package(Python3 COMPONENTS Interpreter)
 if(Python3_FOUND)
   set(compare "${PROJECT_SOURCE_DIR}/bench/compare")
-  add_test(NAME compare.has_parts_that_do_what_they_say COMMAND "${Python3_EXECUTABLE}" "${compare}/test_compare.py")
+  quorate_add_test(NAME compare.has_parts_that_do_what_they_say
+                   COMMAND "${Python3_EXECUTABLE}" "${compare}/test_compare.py")
   set_tests_properties(compare.has_parts_that_do_what_they_say PROPERTIES TIMEOUT 120)
-  add_test(NAME profile.has_parts_that_do_what_they_say
-           COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/bench/profile/test_profile.py")
+  quorate_add_test(NAME profile.has_parts_that_do_what_they_say
+                   COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/bench/profile/test_profile.py")
   set_tests_properties(profile.has_parts_that_do_what_they_say PROPERTIES TIMEOUT 60)
   if(TARGET quorate_kv_load AND TARGET quorate_app AND QUORATE_BUILD_ROCKSDB)
-    add_test(NAME compare.measures_quorate_alone
-             COMMAND "${Python3_EXECUTABLE}" "${compare}/compare" --no-peers --rounds 1 --seconds 0.5 --only start,put-1
-                     --binaries "${PROJECT_BINARY_DIR}" --directory "${CMAKE_CURRENT_BINARY_DIR}")
+    quorate_add_test(NAME compare.measures_quorate_alone
+                     COMMAND "${Python3_EXECUTABLE}" "${compare}/compare" --no-peers --rounds 1 --seconds 0.5
+                             --only start,put-1 --binaries "${PROJECT_BINARY_DIR}" --directory "${CMAKE_CURRENT_BINARY_DIR}")
     # It measures time, so it gets the processors for itself.
     set_tests_properties(compare.measures_quorate_alone PROPERTIES TIMEOUT 180 RUN_SERIAL TRUE LABELS slow)
   endif()
 endif()
 
-add_test(NAME bench_regress.tells_what_costs_more
-         COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/bench_regress_test" "${PROJECT_SOURCE_DIR}/scripts/bench-regress")
+quorate_add_test(NAME bench_regress.tells_what_costs_more
+                 COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/bench_regress_test"
+                         "${PROJECT_SOURCE_DIR}/scripts/bench-regress")
 set_tests_properties(bench_regress.tells_what_costs_more PROPERTIES TIMEOUT 60)
 if(TARGET membership_churn)
-  add_test(NAME membership_churn.says_what_changes_of_members_cost
-           COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/membership_churn_test" $<TARGET_FILE:membership_churn>)
+  quorate_add_test(NAME membership_churn.says_what_changes_of_members_cost
+                   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/membership_churn_test" $<TARGET_FILE:membership_churn>)
   set_tests_properties(membership_churn.says_what_changes_of_members_cost PROPERTIES TIMEOUT 120)
 endif()
 if(TARGET quorate_failover AND TARGET quorate_app)
-  add_test(NAME failover.says_how_long_a_writer_waits
-           COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/failover_test" $<TARGET_FILE:quorate_failover>
-                   $<TARGET_FILE:quorate_app>)
+  quorate_add_test(NAME failover.says_how_long_a_writer_waits
+                   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/failover_test" $<TARGET_FILE:quorate_failover>
+                           $<TARGET_FILE:quorate_app>)
   set_tests_properties(failover.says_how_long_a_writer_waits PROPERTIES TIMEOUT 120)
 endif()
 if(TARGET shard_moves AND TARGET quorate_app)
-  add_test(NAME shard_moves.says_how_long_shards_are_nobodys
-           COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/shard_moves_test" $<TARGET_FILE:shard_moves>
-                   $<TARGET_FILE:quorate_app>)
+  quorate_add_test(NAME shard_moves.says_how_long_shards_are_nobodys
+                   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/shard_moves_test" $<TARGET_FILE:shard_moves>
+                           $<TARGET_FILE:quorate_app>)
   set_tests_properties(shard_moves.says_how_long_shards_are_nobodys PROPERTIES TIMEOUT 120)
 endif()
 if(TARGET quorate_calls AND QUORATE_BUILD_ROCKSDB)
-  add_test(NAME calls.says_what_it_takes_to_ask_the_holder_of_a_shard
-           COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/calls_test" $<TARGET_FILE:quorate_calls>)
+  quorate_add_test(NAME calls.says_what_it_takes_to_ask_the_holder_of_a_shard
+                   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/calls_test" $<TARGET_FILE:quorate_calls>)
   set_tests_properties(calls.says_what_it_takes_to_ask_the_holder_of_a_shard PROPERTIES TIMEOUT 120)
 endif()
 if(TARGET quorate_queue AND QUORATE_BUILD_ROCKSDB)
-  add_test(NAME queue.says_what_jobs_cost COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/queue_test"
-                                                  $<TARGET_FILE:quorate_queue>)
+  quorate_add_test(NAME queue.says_what_jobs_cost COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/queue_test"
+                                                          $<TARGET_FILE:quorate_queue>)
   set_tests_properties(queue.says_what_jobs_cost PROPERTIES TIMEOUT 120)
 endif()
 if(TARGET etcd_load)
-  add_test(NAME etcd_load.says_what_gRPC_allows COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/etcd_load_test"
-                                                        $<TARGET_FILE:etcd_load> $<TARGET_FILE:etcd_ceiling>)
+  quorate_add_test(NAME etcd_load.says_what_gRPC_allows COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/etcd_load_test"
+                                                                $<TARGET_FILE:etcd_load> $<TARGET_FILE:etcd_ceiling>)
   set_tests_properties(etcd_load.says_what_gRPC_allows PROPERTIES TIMEOUT 120)
 endif()
 if(TARGET quorate_scale)
-  add_test(NAME scale.says_how_the_cost_of_an_operation_grows
-           COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/scale_test" $<TARGET_FILE:quorate_scale>)
+  quorate_add_test(NAME scale.says_how_the_cost_of_an_operation_grows
+                   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/scale_test" $<TARGET_FILE:quorate_scale>)
   set_tests_properties(scale.says_how_the_cost_of_an_operation_grows PROPERTIES TIMEOUT 120)
 endif()
 
 # It fails by itself unless counter and accounts are what the calls have said.
 if(TARGET quorate_procedures)
-  add_test(NAME procedures.are_measured_beside_transactions COMMAND quorate_procedures --clients 8 --seconds 0.2)
+  quorate_add_test(NAME procedures.are_measured_beside_transactions
+                   COMMAND quorate_procedures --clients 8 --seconds 0.2)
   set_tests_properties(procedures.are_measured_beside_transactions PROPERTIES TIMEOUT 120)
 endif()
 
 if(TARGET quorate_durable AND QUORATE_BUILD_ROCKSDB)
-  add_test(NAME durable.measures_all_workloads COMMAND quorate_durable --seconds 0.2 --reminders 1000)
+  quorate_add_test(NAME durable.measures_all_workloads COMMAND quorate_durable --seconds 0.2 --reminders 1000)
   set_tests_properties(durable.measures_all_workloads PROPERTIES TIMEOUT 300 RUN_SERIAL TRUE LABELS long)
 endif()

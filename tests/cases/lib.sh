@@ -4,10 +4,13 @@
 set -uo pipefail
 quorate=$(realpath "$1")
 where=$(mktemp -d)
-# Choose a block of ports below the ephemeral range that no concurrent case uses.
+# Reserve a block of ports below the ephemeral range, for cases that run without tests/isolated. A lock on a directory
+# is the reservation; it ends with the case's processes.
 for ((block = $$; block < $$ + 100; ++block)); do
-  port=$((10000 + block % 1100 * 20))
-  [[ -n $(ss -Htan "sport >= :$port and sport < :$((port + 20))") ]] || break
+  port=$((10000 + block % 100 * 20))
+  (umask 022 && mkdir -p "/tmp/quorate-ports-$port") && exec {reservation}<"/tmp/quorate-ports-$port" || continue
+  flock --nonblock "$reservation" && [[ -z $(ss -Htan "sport >= :$port and sport < :$((port + 20))") ]] && break
+  exec {reservation}<&-
 done
 declare -A process=()
 others=()
@@ -31,9 +34,10 @@ end_all() {
   wait 2>/dev/null
 }
 
-# within SECONDS command...: retries the command until it succeeds or the time is up.
+# within SECONDS command...: retries the command until it succeeds. SECONDS is enough on an idle machine. The timeout
+# only guards against a hang, so it is a minute longer.
 within() {
-  local end=$((SECONDS + $1))
+  local end=$((SECONDS + $1 + 60))
   shift
   until "$@" >/dev/null 2>&1; do
     ((SECONDS < end)) || return 1

@@ -2,7 +2,7 @@ quorate_test(NAME durable_tests SOURCES engine_test.cpp format_test.cpp)
 quorate_test(NAME durable_api_tests SOURCES durable_api_test.cpp ACTORS)
 
 if(TARGET quorate_counter)
-  add_test(NAME example.counter_applies_a_repeated_request_once COMMAND quorate_counter)
+  quorate_add_test(NAME example.counter_applies_a_repeated_request_once COMMAND quorate_counter)
   set_tests_properties(example.counter_applies_a_repeated_request_once
                        PROPERTIES TIMEOUT 60 PASS_REGULAR_EXPRESSION "^5\n5\n10\n$")
 endif()
@@ -13,11 +13,12 @@ if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCK
   return()
 endif()
 set(programs $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_ledger>)
-add_test(NAME manual.durable_guide_prints_what_it_shows
-         COMMAND bash "${PROJECT_SOURCE_DIR}/tests/apps/transcript_test" "${PROJECT_SOURCE_DIR}/docs/durable.md" -- ${programs})
+quorate_add_test(NAME manual.durable_guide_prints_what_it_shows FIXED_PORTS
+                 COMMAND bash "${PROJECT_SOURCE_DIR}/tests/apps/transcript_test" "${PROJECT_SOURCE_DIR}/docs/durable.md"
+                         -- ${programs})
 set(ledger_faults "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/ledger_faults.py" ${programs})
-add_test(NAME ledger.survives_a_kill_a_pause_and_restarts COMMAND ${ledger_faults} --seconds 0)
-add_test(NAME ledger.survives_twenty_minutes_of_faults COMMAND ${ledger_faults} --seconds 1200)
+quorate_add_test(NAME ledger.survives_a_kill_a_pause_and_restarts FIXED_PORTS COMMAND ${ledger_faults} --seconds 0)
+quorate_add_test(NAME ledger.survives_twenty_minutes_of_faults FIXED_PORTS COMMAND ${ledger_faults} --seconds 1200)
 set_tests_properties(manual.durable_guide_prints_what_it_shows ledger.survives_a_kill_a_pause_and_restarts
-                     PROPERTIES TIMEOUT 400 RUN_SERIAL TRUE)
+                     PROPERTIES TIMEOUT 400)
 set_tests_properties(ledger.survives_twenty_minutes_of_faults PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE LABELS long)

@@ -49,7 +49,7 @@ if(NOT QUORATE_SANITIZE) # Which have ends of their own for a process, and take 
     report_thread_exhaustion)
 endif()
 foreach(program IN LISTS programs)
-  add_test(NAME embed.${program} COMMAND embedder ${program})
+  quorate_add_test(NAME embed.${program} COMMAND embedder ${program})
   set_tests_properties(embed.${program} PROPERTIES TIMEOUT 120)
 endforeach()
 quorate_quick_tests(embed.concurrent_bootstrap_forms_one_cluster NEEDS embedder)

@@ -20,6 +20,5 @@ quorate_test(
   LABEL slow
   LIBRARIES quorate_history_parts
   TIMEOUT 600)
-target_compile_definitions(hosts_tests PRIVATE QUORATE_HOST_CHILD="$<TARGET_FILE:host_child>"
-                                               QUORATE_LOAD_CHILD="$<TARGET_FILE:load_child>")
-add_dependencies(hosts_tests host_child load_child)
+quorate_test_starts(hosts_tests host_child QUORATE_HOST_CHILD)
+quorate_test_starts(hosts_tests load_child QUORATE_LOAD_CHILD)

@@ -1,3 +1,3 @@
 quorate_test(NAME machine_tests SOURCES format_test.cpp full_memory_test.cpp machine_test.cpp
               memory_limit_test.cpp)
-target_compile_definitions(machine_tests PRIVATE QUORATE_MACHINE_TESTS="${CMAKE_CURRENT_SOURCE_DIR}")
+target_compile_definitions(machine_tests PRIVATE QUORATE_MACHINE_TESTS="tests/machine")

@@ -10,8 +10,8 @@ find_package(Boost REQUIRED COMPONENTS program_options)
 quorate_executable(NAME queue_load SOURCES queue_load.cpp queue_witness.cpp LIBRARIES Boost::program_options)
 target_include_directories(queue_load PRIVATE "${PROJECT_SOURCE_DIR}")
 function(quorate_queue_test name script)
-  add_test(NAME queue.${name} COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/${script}" $<TARGET_FILE:quorate_app>
-                                      $<TARGET_FILE:queue_load> ${ARGN})
+  quorate_add_test(NAME queue.${name} COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/${script}" $<TARGET_FILE:quorate_app>
+                                              $<TARGET_FILE:queue_load> ${ARGN})
   set_tests_properties(queue.${name} PROPERTIES TIMEOUT 180)
 endfunction()
 

@@ -5,5 +5,26 @@ quorate_test(
           driver_size_test.cpp exports.cpp
           exports_test.cpp installed_test.cpp names.cpp rules.cpp rules_test.cpp tree_test.cpp)
 target_include_directories(repository_tests PRIVATE "${PROJECT_SOURCE_DIR}")
-target_compile_definitions(repository_tests PRIVATE QUORATE_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
-                                                    QUORATE_CMAKE="${CMAKE_COMMAND}")
+target_compile_definitions(repository_tests PRIVATE QUORATE_CMAKE="${CMAKE_COMMAND}")
+
+quorate_add_test(NAME repository.lint_fails_on_findings COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/lint_test")
+quorate_add_test(NAME repository.tests_have_their_own_ports COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/isolation_test")
+set_tests_properties(repository.lint_fails_on_findings repository.tests_have_their_own_ports
+                     PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77)
+quorate_add_test(NAME repository.pin_has_the_headers_of_the_manual COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/pin_test")
+set_tests_properties(repository.pin_has_the_headers_of_the_manual PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77 LABELS quick)
+
+# Never built: gives scripts/check compile commands for the sources that only other projects or presets compile.
+if(QUORATE_BUILD_ACTORS)
+  set(sources apps/quorate/rocksdb_checksum.cpp examples/embedding/named_options.cpp
+              examples/simulation/counter_test.cpp tests/entities/no_handles.cpp tests/simulation/targets/main.cpp)
+  get_target_property(kind_of_caf CAF::core TYPE)
+  if(NOT kind_of_caf STREQUAL "UNKNOWN_LIBRARY") # CAF 1.x
+    list(APPEND sources examples/embedding/caf_main.cpp)
+  endif()
+  list(TRANSFORM sources PREPEND "${PROJECT_SOURCE_DIR}/")
+  add_library(lint_only OBJECT EXCLUDE_FROM_ALL ${sources})
+  set_target_properties(lint_only PROPERTIES UNITY_BUILD OFF CXX_STANDARD 20 CXX_SCAN_FOR_MODULES OFF)
+  target_include_directories(lint_only PRIVATE "${PROJECT_SOURCE_DIR}")
+  target_link_libraries(lint_only PRIVATE quorate::caf GTest::gtest)
+endif()

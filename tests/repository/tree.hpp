@@ -8,7 +8,8 @@
 
 namespace quorate::repository {
 
-inline const std::filesystem::path root{QUORATE_SOURCE_DIR};
+/// Tests run in the project's root.
+inline const std::filesystem::path root = std::filesystem::current_path();
 
 inline std::string read_file(const std::filesystem::path& path) {
   std::ifstream in{path, std::ios::binary};

@@ -20,4 +20,4 @@ quorate_test(
     script_test.cpp
     world.cpp)
 target_compile_definitions(scenario_tests
-                           PRIVATE QUORATE_SCENARIO_FILES="${CMAKE_CURRENT_SOURCE_DIR}/files")
+                           PRIVATE QUORATE_SCENARIO_FILES="tests/scenarios/files")

@@ -13,8 +13,8 @@ quorate_executable(NAME shard_worker SOURCES call_load.cpp shard_worker.cpp LIBR
 target_include_directories(shard_worker PRIVATE "${PROJECT_SOURCE_DIR}")
 
 function(quorate_shards_test name script)
-  add_test(NAME shards.${name} COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/${script}" $<TARGET_FILE:quorate_app>
-                                       $<TARGET_FILE:shard_worker> ${ARGN})
+  quorate_add_test(NAME shards.${name} COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/${script}" $<TARGET_FILE:quorate_app>
+                                               $<TARGET_FILE:shard_worker> ${ARGN})
   set_tests_properties(shards.${name} PROPERTIES TIMEOUT 180)
 endfunction()
 

@@ -4,7 +4,7 @@ endif()
 
 # Runs a suite with many seeds in the long run. Without the thread cache, malloc poisons all freed memory.
 function(quorate_many_seeds program suite seeds)
-  add_test(NAME simulation.${suite}_with_${seeds}_seeds COMMAND ${program} --gtest_filter=${suite}.*)
+  quorate_add_test(NAME simulation.${suite}_with_${seeds}_seeds COMMAND ${program} --gtest_filter=${suite}.*)
   set_tests_properties(
     simulation.${suite}_with_${seeds}_seeds
     PROPERTIES LABELS long TIMEOUT 7200
@@ -45,8 +45,8 @@ endif()
 if(TARGET quorate_ledger)
   quorate_simulate_example(ledger ledger/main.cpp)
   target_compile_definitions(simulated_cluster_tests PRIVATE QUORATE_HAS_LEDGER)
-  add_test(NAME simulation.whole_hour COMMAND simulated_cluster_tests --gtest_filter=whole_hour.*
-                                              --gtest_also_run_disabled_tests)
+  quorate_add_test(NAME simulation.whole_hour COMMAND simulated_cluster_tests --gtest_filter=whole_hour.*
+                                                      --gtest_also_run_disabled_tests)
   set_tests_properties(simulation.whole_hour PROPERTIES LABELS long TIMEOUT 3600)
 endif()
 quorate_many_seeds(simulated_cluster_tests examples 100)

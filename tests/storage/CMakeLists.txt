@@ -10,7 +10,7 @@ quorate_test(
           room_gauge_test.cpp flush_rate_test.cpp
           ${rocksdb_sources})
 target_compile_definitions(storage_tests PRIVATE
-                           QUORATE_STORAGE_TESTS="${CMAKE_CURRENT_SOURCE_DIR}")
+                           QUORATE_STORAGE_TESTS="tests/storage")
 
 if(QUORATE_BUILD_ROCKSDB)
   quorate_test(
