@@ -3,8 +3,11 @@
 
 script=${0##*/}
 
-# The compiler says what a file has included, so a new one isn't preprocessed twice.
-export CCACHE_DEPEND=1
+# ccache appends the result of each compilation to this file. Scripts that this script calls use the same file.
+if [[ -z ${CCACHE_STATSLOG:-} ]]; then
+  export CCACHE_STATSLOG=$PWD/build/ccache-results.txt
+  rm -f "$CCACHE_STATSLOG"
+fi
 
 say() { echo "[$script] $*"; }
 
@@ -29,17 +32,17 @@ note_step() { # WHAT SECONDS PROCESSOR-SECONDS
   steps+=$(printf '%6d s  %6d s  %s' "$2" "$3" "$1")$'\n'
 }
 step() {
-  local what=$1 started=$SECONDS processor outcome="done"
-  processor=$(processor_seconds_of_steps)
+  local what=$1 started=$SECONDS shell=$BASHPID processor result="done"
+  processor=$(processor_seconds "$shell")
   shift
   say "$what ..."
   noting_last_words "$@" || {
     [[ ${may_fail:-} ]] || fail "$what failed; the reason is above."
-    outcome="FAILED, for the reason above,"
+    result="FAILED, for the reason above,"
     failed+="${failed:+, }$what"
   }
-  note_step "$what" $((SECONDS - started)) $(($(processor_seconds_of_steps) - processor))
-  say "$what: $outcome in $((SECONDS - started)) s"
+  note_step "$what" $((SECONDS - started)) $(($(processor_seconds "$shell") - processor))
+  say "$what: $result in $((SECONDS - started)) s"
 }
 
 # test_step: as `step`, but the next ones run, too, so that one run finds all that is wrong; `all_passed`
@@ -61,47 +64,13 @@ noting_last_words() { # command...
   return "$status"
 }
 
-# beside "what" command...: begins a step that takes what the next ones leave of the processors. There
-# is one at a time, and what is next must be `test_step`s until `join` waits for its end.
-beside() {
-  beside_what=$1
-  beside_in=$(mktemp -d)
-  shift
-  say "$beside_what, beside what follows ..."
-  (
-    started=$SECONDS status=0 own=$BASHPID
-    nice -n 19 "$@" >"$beside_in/said" 2>&1 || status=$?
-    echo "$status $((SECONDS - started)) $(processor_seconds "$own")" >"$beside_in/ended"
-  ) &
-  beside_process=$!
+# Prints the real time and the processor time of each step, and the hit rate of ccache.
+say_steps() {
+  printf '    time  processor\n%s%6d s  %6d s  together\n' "$steps" "$SECONDS" "$(processor_seconds "$$")"
+  [[ ! -f $CCACHE_STATSLOG ]] || awk '/_cache_hit$/ { hits++ } /^cache_miss$/ { misses++ }
+    END { if (all = hits + misses) printf "compiler cache: %d hits in %d compilations (%d %%)\n", hits, all, 100 * hits / all }' \
+    "$CCACHE_STATSLOG"
 }
-
-# Shows what the step beside says, until it has ended. If it failed, so does the script.
-join() {
-  local status seconds processor
-  say "$beside_what ..."
-  tail -n +1 -f --pid="$beside_process" "$beside_in/said"
-  wait "$beside_process" || true
-  read -r status seconds processor <"$beside_in/ended" || fail "$beside_what was ended."
-  rm -rf "$beside_in"
-  beside_process=
-  beside_processor=$((beside_processor + processor))
-  note_step "$beside_what" "$seconds" "$processor"
-  ((status == 0)) || fail "$beside_what failed; the reason is above.${failed:+ So did: $failed.}"
-  say "$beside_what: done in $seconds s"
-}
-
-# Of this script without steps beside others. One that has ended counts as soon as the shell has seen it.
-beside_process=
-beside_processor=0
-processor_seconds_of_steps() {
-  local others=$beside_processor last=0
-  [[ -z $beside_process || -e /proc/$beside_process ]] || read -r _ _ last <"$beside_in/ended" || true
-  echo $(($(processor_seconds "$$") - others - last))
-}
-
-# What each step took, by the clock and of the processors.
-say_steps() { printf '    time  processor\n%s%6d s  %6d s  together\n' "$steps" "$SECONDS" "$(processor_seconds "$$")"; }
 
 # quietly command...: shows the output only if the command fails.
 quietly() {
@@ -133,9 +102,12 @@ two_at_a_time() {
   return "$failed"
 }
 
-# configure_unity [CMAKE-OPTION...]: CMake reads CXX only when it creates the build directory.
+# configure_unity [CMAKE-OPTION...]: CMake reads CXX only when it creates the build directory. With Clang 14, the
+# compiler of .ci/run, warnings are always errors, so that all scripts compile with the same options and share ccache.
 configure_unity() {
-  CXX=${CXX:-$(command -v clang++ || echo c++)} cmake --preset unity "$@"
+  local compiler=${CXX:-$(command -v clang++ || echo c++)} werror=${QUORATE_WERROR:-}
+  [[ $($compiler --version) != *"clang version 14."* ]] || werror=${werror:-ON}
+  CXX=$compiler QUORATE_WERROR=$werror cmake --preset unity "$@"
 }
 
 # build PRESET [TARGET...]: configures and builds; nothing to do takes a second.

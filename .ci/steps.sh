@@ -1,0 +1,176 @@
+# The steps of .ci/run, which sources this file. Step NAME is the function step_NAME; step NAME-2 is `step_NAME 2`.
+#
+# The columns are the name, the tier, the steps that must pass before, and the description. The gate runs the tier
+# `first`, then `tests` and `background` at the same time, then `last`. A long step must fit into 30 minutes on two
+# processors, not counting the steps that it needs; split a step that outgrows that.
+step_table=$(cat <<'END'
+format               first       .                        C++ format
+scripts              first       .                        lint of shell, Python and JavaScript
+build                first       .                        all programs and tests, by Clang
+test                 tests       build                    scripts/test, with all seeds
+process-tests        tests       build                    the tests with real processes
+simulator            tests       build                    3,000 seeds
+api-reference        tests       build                    Doxygen finds no error
+sanitizers-build     background  .                        the code that parses network input, with ASan and UBSan
+package-build        background  .                        library, command and etcd server, by GCC
+lint                 background  .                        clang-tidy
+model                background  .                        the formal model, by Spin
+sanitizers           last        sanitizers-build         the tests of that code
+fuzzers              last        sanitizers-build         3 seconds for each fuzzer
+demo                 last        package-build            scripts/demo
+package              last        build,package-build      installation, and each way of embedding
+all-sanitizers-build long        .                        all code and tests, with ASan and UBSan
+all-sanitizers       long        all-sanitizers-build     these tests, except the slow ones
+slow-sanitizers      long        all-sanitizers-build     the slow ones
+tsan                 long        .                        the runtime's threads, with TSan
+slow-tests           long        build                    the tests with the label `slow`, with five times the seeds
+etcd-clients         long        build                    Patroni, Restate, Node.js, migration from etcd, Kubernetes
+ledger               long        build                    durable entities under 20 minutes of faults
+leases               long        build                    leases under 50 leader failures
+simulated-stack      long        build                    quorate::simulation: many seeds of the API's tests
+simulated-examples   long        build                    quorate::simulation: many seeds of the examples
+simulated-hour       long        build                    quorate::simulation: an hour of virtual time
+long-tests           long        build                    all other tests with the label `long`
+released             long        build                    upgrades from releases that are built from their commits
+more-seeds-1         long        build                    10,000 seeds of the simulator
+more-seeds-2         long        build                    the next 10,000
+more-seeds-3         long        build                    the next 10,000
+mutants              long        build                    the simulator finds the planted bugs; renews the known seeds
+plain-fuzzers        long        .                        a minute for each fuzzer, without sanitizers
+release              long        build                    the steps demo and package, fully optimized
+simulation-targets   long        release                  the figures of docs/simulation.md
+bare-system          long        release                  the Debian packages on a minimal system
+fetch                long        .                        a service compiles quorate through FetchContent
+gcc-build-1          long        .                        all programs and tests, optimized by GCC: first half
+gcc-build-2          long        .                        second half
+gcc-tests            long        gcc-build-1,gcc-build-2  the tests of the gate in that build
+clang-files-1        long        .                        each source compiles by itself with Clang: first half
+clang-files-2        long        .                        second half
+dev-files-1          long        .                        each source and test compiles by itself with GCC: first quarter
+dev-files-2          long        .                        second quarter
+dev-files-3          long        .                        third quarter
+dev-files-4          long        .                        fourth quarter
+dev                  long        dev-files-1,dev-files-2,dev-files-3,dev-files-4  the preset `dev` links
+END
+)
+
+# -- the gate -----------------------------------------------------------------------------------------------------------
+
+step_format() { scripts/check format; }
+step_scripts() { scripts/check shell python javascript; }
+step_lint() { scripts/check cxx; }
+step_model() { scripts/model; }
+
+step_build() {
+  quietly configure_unity -DQUORATE_BUILD_BENCH=ON
+  cmake --build --preset unity
+}
+
+step_test() { QUORATE_SEEDS_PERCENT=100 scripts/test; }
+
+# The excluded tests have the label `slow`, so the step slow-tests runs them.
+step_process_tests() {
+  ctest --preset unity -j 6 --label-exclude 'quick|long' \
+    --exclude-regex 'compare\.measures|hosts_with_faults\.(have|hear|lose_their|are_[^k]|grow)'
+}
+
+# The seeds depend on the state of the code: a change gets new seeds, and a rerun gets the same seeds.
+simulate() { # SKIPPED-SEEDS SEEDS
+  local checksum
+  checksum=$(git ls-files -z runtime messages tests/sim | xargs -0 cat | cksum | cut -d ' ' -f 1)
+  build/unity/tests/sim/quorate_sim --seed $((checksum * 1000 + $1)) --seeds "$2" --jobs 2
+}
+
+step_simulator() { simulate 0 3000; }
+step_api_reference() { quietly cmake --build --preset unity --target api_reference; }
+
+step_sanitizers_build() { build asan; }
+step_sanitizers() { ctest --preset asan --label-exclude slow; }
+step_fuzzers() { scripts/fuzz --seconds 3; }
+
+step_package_build() { build package-check all quorate_demo; }
+step_demo() { QUORATE_PRESET=package-check scripts/demo; }
+step_package() { QUORATE_PRESET=package-check scripts/package-test; }
+
+# -- the long steps -----------------------------------------------------------------------------------------------------
+
+step_all_sanitizers_build() { build asan-all; }
+step_all_sanitizers() { ctest --preset asan-all --label-exclude 'slow|long'; }
+step_slow_sanitizers() { ctest --preset asan-all --label-regex 'slow|long'; }
+
+# The optimizer would take longer than the test.
+step_tsan() {
+  quietly cmake --preset tsan "-DCMAKE_CXX_FLAGS_DEBUG=-O0 -g1"
+  cmake --build --preset tsan --target thread_tests
+  build/tsan/tests/driver/thread_tests
+}
+
+# By directory instead of by preset, because the preset shortens the tests.
+unity_tests() { ctest --test-dir build/unity --output-on-failure --no-tests=error -j 2 "$@"; }
+
+step_slow_tests() { QUORATE_SEEDS_PERCENT=500 unity_tests --label-regex slow; }
+
+# The tests with the label `long` that have a step of their own. The step long-tests runs all others.
+declare -A long_tests=(
+  [etcd-clients]='^etcd_clients\.' [ledger]='^ledger\.' [leases]='^leases\.' [simulated-hour]='^simulation\.whole_hour'
+  [simulated-stack]='^simulation\.(failover|shutdown|stack)_' [simulated-examples]='^simulation\.examples_')
+long_tests_of() { unity_tests --label-regex '^long$' --tests-regex "${long_tests[$1]}"; }
+
+step_etcd_clients() {
+  scripts/install-packages etcd-server patroni postgresql
+  command -v npm >/dev/null || scripts/install-packages nodejs npm
+  long_tests_of etcd-clients
+}
+step_ledger() { long_tests_of ledger; }
+step_leases() { long_tests_of leases; }
+step_simulated_stack() { long_tests_of simulated-stack; }
+step_simulated_examples() { long_tests_of simulated-examples; }
+step_simulated_hour() { long_tests_of simulated-hour; }
+step_long_tests() { unity_tests --label-regex '^long$' --exclude-regex "$(IFS='|' && echo "${long_tests[*]}")"; }
+
+step_released() {
+  scripts/build-release 0.4.0
+  unity_tests --label-regex long-released
+}
+
+step_more_seeds() { simulate $((3000 + 10000 * ($1 - 1))) 10000; }
+
+step_mutants() {
+  build/unity/tests/sim/quorate_mutants --cpu-seconds-each 600 --jobs 2 --known tests/sim/known_seeds.txt
+}
+
+step_plain_fuzzers() { scripts/fuzz --plain --seconds 60; }
+
+step_release() {
+  scripts/demo
+  scripts/package-test
+}
+step_simulation_targets() { scripts/simulation-targets build/package-test/prefix-static; }
+step_bare_system() { scripts/bare-system; }
+step_fetch() { scripts/package-test --fetch; }
+
+# compile_part DIRECTORY PART PARTS: compiles a share of a build's objects.
+compile_part() {
+  ninja -C "$1" -t inputs all | grep '\.o$' | sort -u | awk "NR % $3 == $2 - 1" | xargs -d '\n' ninja -C "$1" -j 2 -k 0
+}
+
+step_gcc_build() { # PART
+  quietly cmake --preset unity -B build/gcc -DCMAKE_CXX_COMPILER=g++ -DQUORATE_OPTIMIZED=all
+  compile_part build/gcc "$1" 2
+}
+step_gcc_tests() {
+  cmake --build build/gcc -j 2
+  QUORATE_HOSTS_SECONDS=4 ctest --test-dir build/gcc --label-exclude long -j 4 --output-on-failure
+}
+
+# A unity build hides a missing include, and a name that shadows another name.
+step_clang_files() { # PART
+  quietly cmake --preset dev -B build/clang-files -DCMAKE_CXX_COMPILER=clang++ -DCMAKE_CXX_FLAGS_DEBUG=-O0 \
+    -DQUORATE_BUILD_TESTS=OFF
+  compile_part build/clang-files "$1" 2
+}
+step_dev_files() { # PART
+  quietly cmake --preset dev
+  compile_part build/dev "$1" 4
+}
+step_dev() { build dev; }
