@@ -183,6 +183,7 @@ public:
   std::vector<served_protocol> get() const {
     const std::lock_guard guard{mutex_};
     std::vector<served_protocol> out;
+    out.reserve(locations_.size());
     for (const auto& [protocol, location] : locations_)
       out.push_back({protocol, location});
     return out;

@@ -66,6 +66,7 @@ result<store_status> to_store_status(client_side::client_reply reply) {
 }
 
 template <class Step>
+// NOLINTNEXTLINE(performance-unnecessary-value-param): a put is moved from.
 kv::change make_single_step_txn(Step request) {
   kv::txn all;
   all.blocks.emplace_back().then.emplace_back(api::to_message(std::move(request)));
@@ -203,6 +204,7 @@ result<erase_result> client::erase(erase_request request) {
 
 // -- transactions ---------------------------------------------------------------------------------
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is released.
 void client::run(txn request, callback<txn_result> done) {
   auto all = api::to_message(request);
   auto call = kv::has_writes(all)

@@ -9,11 +9,13 @@
 
 namespace quorate {
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is released.
 key_range prefix(std::string text) {
   auto out = kv::prefix_range(text);
   return {std::move(out.from), std::move(out.to)};
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is released.
 key_range only(std::string key) {
   auto out = kv::single_key(key);
   return {std::move(out.from), std::move(out.to)};

@@ -98,8 +98,7 @@ public:
     using std::chrono::steady_clock;
     const auto until = steady_clock::now() + timeout;
     constexpr std::chrono::seconds connect_timeout{1};
-    const auto direct = request<node_status>(address, ops::status_request{}, timeout,
-                                             connect_timeout);
+    auto direct = request<node_status>(address, ops::status_request{}, timeout, connect_timeout);
     if (direct || direct.error().code != errc::unreachable)
       return direct;
     const wire::forward_request forwarded{address,

@@ -70,9 +70,11 @@ access_check required_access_check([[maybe_unused]] const Request& request) {
 inline constexpr std::chrono::milliseconds store_request_timeout{6'500};
 
 /// Authorizes and handles a unary request. `client` holds the client's deadline.
+// NOLINTBEGIN(performance-unnecessary-value-param): all requests but the health check move them.
 template <class Request, class Response>
 void dispatch(rpc_service& service, const credentials& presented, call_limits client,
               const Request& request, Response& response, done_callback on_done) {
+  // NOLINTEND(performance-unnecessary-value-param)
   if (const auto bytes = request.ByteSizeLong(); bytes > request_bytes_max)
     return on_done(request_too_long_error(bytes));
   if constexpr (is_one_of<Request, health::HealthCheckRequest>) {

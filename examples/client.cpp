@@ -141,7 +141,7 @@ int hear_of_changes(quorate::client& client) {
 int without_waiting(quorate::client& client) {
   std::future<quorate::result<quorate::revision>> first = client.async_put("a", "1");
   std::promise<bool> done;
-  client.put("b", "2", quorate::any, [&](quorate::result<quorate::revision> put) {
+  client.put("b", "2", quorate::any, [&](const quorate::result<quorate::revision>& put) {
     done.set_value(static_cast<bool>(put)); // On quorate's thread: must not block.
   });
   return first.get() && done.get_future().get() ? 0 : 1;

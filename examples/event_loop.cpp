@@ -39,7 +39,7 @@ void print(const char* style, const quorate::result<quorate::revision>& written)
 detached_task write_in_coroutine(boost::asio::io_context& loop, quorate::client store) {
   const auto keeps_loop_running = boost::asio::make_work_guard(loop);
   const auto post = [&loop](std::coroutine_handle<> next) { boost::asio::post(loop, next); };
-  const auto put = [&](auto done) { store.put("greeting", "hello", quorate::any, done); };
+  const auto put = [&](const auto& done) { store.put("greeting", "hello", quorate::any, done); };
   print("coroutine", co_await quorate::awaitable<quorate::revision>(post, put));
 }
 
@@ -51,7 +51,7 @@ int main() {
   if (!cluster)
     return std::cerr << to_string(cluster.error()) << '\n', 1;
   auto store = cluster->client();
-  const auto put = [&](auto done) { store.put("greeting", "hello", quorate::any, done); };
+  const auto put = [&](const auto& done) { store.put("greeting", "hello", quorate::any, done); };
   quorate::async_operation<quorate::revision>(loop.get_executor(), put, [&](const auto& written) {
     print("Asio", written);
     write_in_coroutine(loop, store);

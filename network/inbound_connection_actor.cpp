@@ -89,6 +89,7 @@ std::size_t value_bytes(const client_side::reply_content& x) {
 
 } // namespace
 
+// NOLINTNEXTLINE(readability-function-size): CAF adds the first parameter.
 inbound_connection_actor::inbound_connection_actor(caf::actor_config& config,
                                                    actors::process shared,
                                                    std::shared_ptr<const network_settings> network,

@@ -35,7 +35,7 @@ optional_byte_count cgroup_memory_limit_bytes(const std::string& top, std::strin
                                               const std::string& file) {
   auto out = read_cgroup_limit_file(top + '/' + file);
   for (; group.size() > 1; group.erase(group.rfind('/')))
-    out = min_of_limits(out, read_cgroup_limit_file(top + group + '/' + file));
+    out = min_of_limits(out, read_cgroup_limit_file((top + group).append("/").append(file)));
   return out;
 }
 

@@ -201,7 +201,7 @@ void connection::dispatch_request() {
   try {
     context_.options.on_request(
       std::make_shared<exchange>(context_.tasks, self(), request_number_, std::move(request)));
-  } catch (...) {
+  } catch (...) { // NOLINT(bugprone-empty-catch)
     // The exchange is destroyed without a response, so the client gets status 500.
   }
 }

@@ -123,7 +123,7 @@ private:
   }
 
   std::future<result<kv::image_part>> request_part() {
-    return api::call_async<kv::image_part>([this](auto done) {
+    return api::call_async<kv::image_part>([this](const auto& done) {
       client::state::handle_of(client_).submit(
         kv::store_request{next_request_}, [done](client_side::client_reply x) {
           done(api::extract_reply<kv::image_part>(std::move(x)));

@@ -166,7 +166,9 @@ result<std::optional<elected>> election::leader() {
     if (!found)
       return found.error();
     const auto* oldest = find_oldest_candidate(
-      found->entries, prefix, [](const key_value& x) -> const key_value& { return x; });
+      found->entries, prefix,
+      // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): `x` is an element of `entries`.
+      [](const key_value& x) -> const key_value& { return x; });
     if (oldest != nullptr || !found->more)
       return to_elected_leader(oldest);
   }

@@ -37,7 +37,7 @@ std::uint32_t long_poll_wait_ms(std::chrono::milliseconds deadline);
 /// Sends one request and waits for its reply.
 template <class Reply>
 result<Reply> request_and_wait(const client& store, client_side::client_request request) {
-  return call_and_wait<Reply>([&](auto done) {
+  return call_and_wait<Reply>([&](const auto& done) {
     client::state::handle_of(store).submit(
       std::move(request),
       [done](client_side::client_reply answer) { done(extract_reply<Reply>(std::move(answer))); });

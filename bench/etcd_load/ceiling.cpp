@@ -140,9 +140,9 @@ private:
     write({events.data(), events.size()});
   }
 
-  void write(bytes x) {
+  void write(const bytes& x) {
     writing_ = true;
-    response_ = std::move(x);
+    response_ = x;
     StartWrite(&response_);
   }
 

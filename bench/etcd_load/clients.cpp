@@ -125,6 +125,7 @@ clients_report run_clients(const etcd_load_options& options, connections& pool,
   shared_client_state shared{options, window, request_builder{options}, {}, 0};
   event_loop in;
   std::vector<std::unique_ptr<client>> all;
+  all.reserve(static_cast<std::size_t>(options.clients));
   for (std::int64_t i = 0; i < options.clients; ++i)
     all.push_back(std::make_unique<client>(shared, in, pool.stub_for(std::size_t(i)), i));
   in.run();

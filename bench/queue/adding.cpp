@@ -47,6 +47,7 @@ void add_daily_schedules(queue& target, std::size_t count) {
   std::vector<std::thread> producers;
   std::mutex mutex;
   error failure;
+  producers.reserve(producer_thread_count);
   for (std::size_t i = 0; i < std::min(producer_thread_count, count); ++i)
     producers.emplace_back([&, i] {
       for (auto number = i; number < count; number += producer_thread_count)

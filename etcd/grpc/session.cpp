@@ -258,6 +258,7 @@ private:
     nghttp2_submit_trailer(session, stream_id, trailers.data(), message.empty() ? 1 : 2);
   }
 
+  // NOLINTNEXTLINE(readability-function-size): nghttp2 prescribes the parameters.
   static ssize_t read_response_data(nghttp2_session* session, std::int32_t stream_id,
                                     std::uint8_t* buffer, std::size_t bytes, std::uint32_t* flags,
                                     nghttp2_data_source* from, void*) {
@@ -266,6 +267,7 @@ private:
     while (out < bytes && !opened.outgoing_messages.empty()) {
       auto& first = opened.outgoing_messages.front();
       const auto some = std::min(bytes - out, first.bytes.size() - opened.front_message_sent_bytes);
+      // NOLINTNEXTLINE(bugprone-not-null-terminated-result): the bytes are not a C string.
       std::memcpy(buffer + out, first.bytes.data() + opened.front_message_sent_bytes, some);
       out += some;
       opened.front_message_sent_bytes += some;
@@ -301,6 +303,7 @@ private:
     return 0;
   }
 
+  // NOLINTNEXTLINE(readability-function-size): nghttp2 prescribes the parameters.
   static int on_header(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
                        std::size_t name_bytes, const std::uint8_t* value, std::size_t value_bytes,
                        std::uint8_t, void* user_data) {

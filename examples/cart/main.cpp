@@ -18,6 +18,7 @@
 #include <quorate/in_actor.hpp>
 #include <quorate/quorate.hpp>
 
+#include <charconv>
 #include <chrono>
 #include <functional>
 #include <map>
@@ -143,8 +144,13 @@ void ask(caf::actor_system& host, const caf::actor& receiver, Message message,
 
 void add_routes(httplib::Server& to, caf::actor_system& host, const quorate::entities& carts) {
   to.Put("/carts/([^/]+)/([^/]+)", [&](const httplib::Request& from, httplib::Response& out) {
-    const put_item message{from.matches[2], std::atoi(from.body.c_str())};
-    ask(host, carts.at(from.matches[1]), message, out);
+    int quantity = 0;
+    const auto& body = from.body;
+    if (std::from_chars(body.data(), body.data() + body.size(), quantity).ec != std::errc{}) {
+      out.status = 400;
+      return out.set_content("The body must be a quantity.\n", "text/plain");
+    }
+    ask(host, carts.at(from.matches[1]), put_item{from.matches[2], quantity}, out);
   });
   to.Get("/carts/([^/]+)", [&](const httplib::Request& from, httplib::Response& out) {
     ask(host, carts.at(from.matches[1]), list_items{}, out);

@@ -25,6 +25,7 @@ void add_routes(httplib::Server& to, quorate::queue& jobs);
 
 /// Returns the command's output, or an error, after which the job is retried.
 quorate::result<std::string> run_command(const quorate::job& x) {
+  // NOLINTNEXTLINE(bugprone-command-processor): a job is a shell command.
   auto* command = ::popen(x.value.c_str(), "r");
   if (command == nullptr)
     return make_error(quorate::errc::overloaded, "The system starts no command.");

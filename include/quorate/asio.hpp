@@ -24,7 +24,7 @@ namespace quorate {
 template <class T, class Executor, class Start, class Token>
 auto async_operation(Executor fallback, Start start, Token&& token) {
   namespace asio = boost::asio;
-  const auto initiate = [](auto handler, Executor other, Start begin) {
+  const auto initiate = [](auto handler, const Executor& other, Start begin) {
     auto executor = asio::prefer(asio::get_associated_executor(handler, other),
                                  asio::execution::outstanding_work.tracked);
     // The callback must be copyable but handlers are move-only, so share the handler. It is reset

@@ -87,7 +87,7 @@ public:
 
   /// Like `post_to_loop`, but retries until the event loop can be created.
   template <class Task>
-  void post_to_loop_with_retry(Task task) {
+  void post_to_loop_with_retry(const Task& task) {
     if (!post_to_loop(task))
       resolver_.run_after(loop_creation_retry_delay, [weak = weak_from_this(), task] {
         if (const auto self = weak.lock())

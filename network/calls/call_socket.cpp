@@ -181,6 +181,7 @@ void call_socket::post_write_to_loop() {
   boost::asio::post(*loop_, [self = shared_from_this()] { self->write_all(); });
 }
 
+// NOLINTBEGIN(misc-no-recursion): the event loop makes the next call, after this call has returned.
 void call_socket::write_all() {
   std::unique_lock lock{mutex_};
   write_scheduled_ = false;
@@ -202,6 +203,7 @@ void call_socket::write_all() {
   is_reading_ = true;
   boost::asio::post(*loop_, [self = shared_from_this()] { self->wait_to_read(); });
 }
+// NOLINTEND(misc-no-recursion)
 
 /// Writes one piece. Returns false if no output is left or the socket accepts no more.
 bool call_socket::write_next_piece(std::unique_lock<std::mutex>& lock) {

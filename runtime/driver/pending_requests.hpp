@@ -189,6 +189,7 @@ public:
   }
   std::vector<pending_read> take_unconfirmed() {
     std::vector<pending_read> out;
+    out.reserve(unconfirmed_.size());
     for (auto& [token, read] : unconfirmed_)
       out.push_back(std::move(read));
     unconfirmed_.clear();

@@ -237,6 +237,7 @@ delta nodes_config::finalize_delta(delta draft) const {
 
 std::vector<move> nodes_config::moves_of(const delta& change) const {
   std::vector<move> moves;
+  moves.reserve(change.changed.size() + change.removed.size());
   for (const auto& row : change.changed)
     moves.push_back({row.id, position_of(row.id), membership::position_of(row)});
   for (auto id : change.removed)

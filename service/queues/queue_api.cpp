@@ -262,7 +262,7 @@ web::response handle_claim_update(const client& store, const std::string& path,
   queue target{store, claim.queue};
   return claim_update_response(path == "/v1/heartbeat"
                                  ? target.heartbeat(claim.handle, options)
-                                 : target.complete(claim.handle, std::move(outcome), options));
+                                 : target.complete(claim.handle, outcome, options));
 }
 
 } // namespace

@@ -14,6 +14,7 @@ enum class random_use : std::uint8_t { scheduling, network, disks, faults, appli
 
 class random_stream {
 public:
+  // NOLINTNEXTLINE(bugprone-random-generator-seed): the body seeds the engine.
   random_stream(std::uint64_t seed, random_use use) {
     std::seed_seq sequence{seed, seed >> 32, static_cast<std::uint64_t>(use)};
     engine_.seed(sequence);

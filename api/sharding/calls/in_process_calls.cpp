@@ -85,7 +85,7 @@ void in_process_transport::connect(const std::string& address, const std::string
   auto target = callees_->find(process);
   if (self.delivery_queue == nullptr)
     return;
-  const auto tell = [&self](auto event) {
+  const auto tell = [&self](const auto& event) {
     self.delivery_queue->add_job([events = self.listener, event] {
       if (const auto mine = events.lock())
         event(*mine);

@@ -146,7 +146,7 @@ void rpc_service::admit_member_list_rpc(const principal& requester, admitted_cal
   state_->context->auth.admit({}, clearance::any_user, read_level::local,
                               [shared = state_, requester, on_admitted = std::move(on_admitted)](
                                 const result<access_status>& auth) mutable {
-                                rpc_service authorized{std::move(shared), std::move(requester)};
+                                rpc_service authorized{std::move(shared), requester};
                                 on_admitted(!auth           ? outcome_of(auth.error())
                                             : auth->enabled ? outcome{}
                                                             : outcome_of(make_error(errc::no_user)),

@@ -149,7 +149,7 @@ private:
   /// a cancelled watch as final, but resume the watches of a failed stream.
   template <class T, class Callback>
   client::callback<T> close_stream_on_login_error(Callback next) {
-    return [self = weak_from_this(), next](result<T> found) {
+    return [self = weak_from_this(), next = std::move(next)](result<T> found) {
       if (found || !needs_login(found.error()))
         return next(std::move(found));
       if (const auto alive = self.lock())
