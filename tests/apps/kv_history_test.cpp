@@ -88,7 +88,7 @@ TEST(kv_watch, runs_a_command_for_each_change) {
   std::ifstream in{path};
   const std::string written{std::istreambuf_iterator<char>{in}, {}};
   EXPECT_EQ(written, "put job/1 a b  a b|put job/1 c a b c|erase job/1  c |");
-  std::remove(path.c_str());
+  static_cast<void>(std::remove(path.c_str()));
 }
 
 TEST(kv_watch, reports_the_oldest_revision_after_compaction) {

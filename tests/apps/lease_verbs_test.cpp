@@ -1,9 +1,12 @@
 // Tests `kv lease`, `kv lock` and `kv elect`.
 #include "tests/apps/command_cluster.hpp"
+#include "tests/base/wait_until.hpp"
+#include "tests/storage/temporary_directory.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <future>
 #include <thread>
 
@@ -73,32 +76,30 @@ TEST(kv_elect, times_out_while_another_client_leads) {
   EXPECT_THAT(late.err, HasSubstr("another client holds the lock"));
 }
 
-/// Runs `kv lock job` with this command, and takes the lock away while it runs.
-outcome run_and_lose_lock(const std::vector<std::string>& command) {
+/// Runs `kv lock job` with this script, and takes the lock away once it has created the file `$0`.
+outcome run_and_lose_lock(const std::string& script) {
+  const temporary_directory scratch;
+  const std::string started = scratch / "started";
   command_cluster quorate{1};
   auto store = quorate.nodes().client();
   auto running = std::async(std::launch::async, [&] {
-    std::vector<std::string> all{"kv", "lock", "job", "--"};
-    all.insert(all.end(), command.begin(), command.end());
-    return quorate.run(all);
+    return quorate.run({"kv", "lock", "job", "--", "sh", "-c", script, started});
   });
-  auto found = store.range(prefix("job/"));
-  for (; found && found->entries.empty(); found = store.range(prefix("job/")))
-    std::this_thread::sleep_for(10ms);
-  std::this_thread::sleep_for(500ms); // Gives the command time to start.
-  EXPECT_TRUE(found && store.erase(found->entries.front().key));
+  EXPECT_TRUE(wait_until([&] { return std::filesystem::exists(started); }));
+  const auto found = store.range(prefix("job/"));
+  EXPECT_TRUE(found && store.erase(found->entries.at(0).key));
   return running.get();
 }
 
 TEST(kv_lock, terminates_the_command_when_the_lock_is_lost) {
-  const auto ended = run_and_lose_lock({"sleep", "60"});
+  const auto ended = run_and_lose_lock(": >\"$0\"; exec sleep 60");
   EXPECT_EQ(ended.code, 128 + 15) << ended;
   EXPECT_THAT(ended.err, HasSubstr("'job' is lost"));
 }
 
 TEST(kv_lock, never_exits_with_0_after_losing_the_lock) {
   const auto ended = run_and_lose_lock(
-    {"sh", "-c", "trap 'exit 0' TERM; while :; do sleep 0.01; done"});
+    "trap 'exit 0' TERM; : >\"$0\"; while :; do sleep 0.01; done");
   EXPECT_NE(ended.code, exit_ok) << "'kv lock job -- this && that' would go on";
 }
 

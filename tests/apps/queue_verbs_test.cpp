@@ -4,6 +4,7 @@
 #include "apps/quorate/verbs/queue_arguments.hpp"
 #include "apps/quorate/verbs/queue_text.hpp"
 #include "tests/apps/command_cluster.hpp"
+#include "tests/storage/temporary_directory.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -56,18 +57,22 @@ TEST(run_job_command, limits_the_output_to_1_MiB) {
 }
 
 TEST(run_job_command, does_not_wait_for_background_processes) {
-  const auto begun = std::chrono::steady_clock::now();
-  EXPECT_EQ(run_shell("sleep 30 & echo left").value(), "left\n");
-  EXPECT_LT(std::chrono::steady_clock::now() - begun, 25s);
+  const temporary_directory gate; // The background process runs until the test has ended.
+  EXPECT_EQ(run_shell("while [ -d '" + gate / "." + "' ]; do sleep 0.1; done & echo left").value(),
+            "left\n");
 }
 
 TEST(run_job_command, terminates_the_process_group_on_cancellation) {
-  std::atomic<int> polls{0};
-  const auto begun = std::chrono::steady_clock::now();
-  const auto done = run_job_command(
-    {{"sh", "-c", "sh -c 'sleep 60; true'; true"}, {}, {}, [&] { return ++polls < 3; }, {}});
+  const std::string
+    inner = "trap 'echo got TERM >&2; exit' TERM; echo >&2; while sleep 0.1; do :; done";
+  std::string errors;
+  const auto done = run_job_command({{"sh", "-c", "sh -c \"$0\"; true", inner},
+                                     {},
+                                     {},
+                                     [&] { return errors.empty(); },
+                                     [&](std::string_view bytes) { errors += bytes; }});
   EXPECT_FALSE(done);
-  EXPECT_LT(std::chrono::steady_clock::now() - begun, 9s) << "the last of them had to be killed";
+  EXPECT_THAT(errors, HasSubstr("got TERM")) << "the last of them had to be killed";
 }
 
 TEST(run_job_command, includes_late_output_of_child_processes) {

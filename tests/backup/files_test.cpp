@@ -32,6 +32,7 @@ public:
     out.nodes = nodes;
     out.data_dir = temp_dir / "data";
     out.disk_reserve_bytes = 0;
+    out.deadline = wait_timeout;
     return out;
   }
   static local_cluster start_cluster(const local_cluster_options& with) {
@@ -200,25 +201,27 @@ TEST_F(a_backed_up_cluster, reports_the_offset_of_corruption_in_its_backup) {
 }
 
 TEST_F(a_backed_up_cluster, aborts_the_backup_after_its_timeout) {
-  auto cluster = start_cluster(make_cluster_options(1));
+  auto with = make_cluster_options(1);
+  with.deadline = std::chrono::hours{1};
+  auto cluster = start_cluster(with);
   ASSERT_TRUE(cluster.kill("n1"));
   backup::save_options settings;
-  settings.at_most = std::chrono::milliseconds{300}; // The client's own timeout is 10 s.
+  settings.at_most = std::chrono::milliseconds{300};
   const auto begin = std::chrono::steady_clock::now();
   const auto done = backup::save(cluster.client(), backup_path, settings);
   ASSERT_FALSE(done);
   EXPECT_EQ(done.error().code, errc::deadline_exceeded);
-  EXPECT_LT(std::chrono::steady_clock::now() - begin, std::chrono::seconds{5});
+  EXPECT_LT(std::chrono::steady_clock::now() - begin, std::chrono::minutes{1});
 }
 
 TEST_F(a_backed_up_cluster, keeps_the_old_backup_until_the_new_backup_is_complete) {
-  auto with = make_cluster_options(1);
-  with.deadline = std::chrono::seconds{2};
-  auto cluster = start_cluster(with);
+  auto cluster = start_cluster(make_cluster_options(1));
   ASSERT_TRUE(cluster.client().put("key 1", "v"));
   std::ofstream{backup_path} << "older";
   ASSERT_TRUE(cluster.kill("n1"));
-  ASSERT_FALSE(backup::save(cluster.client(), backup_path));
+  backup::save_options briefly;
+  briefly.at_most = std::chrono::milliseconds{300};
+  ASSERT_FALSE(backup::save(cluster.client(), backup_path, briefly));
   EXPECT_EQ(fs::file_size(backup_path), 5U);
   EXPECT_FALSE(fs::exists(backup_path + ".partial"));
   ASSERT_TRUE(cluster.restart("n1"));

@@ -59,7 +59,8 @@ private:
 
 TEST_F(a_store_at_its_memory_limit, refuses_only_writes_that_add_data) {
   // Each value is counted twice, plus 300 bytes of overhead per key.
-  EXPECT_NEAR(fill_store(), memory_limit_bytes / 2'300, 3);
+  const auto expected_keys = memory_limit_bytes / 2'300;
+  EXPECT_NEAR(fill_store(), expected_keys, 3);
   EXPECT_EQ(put("k0", 1'000).code, errc::none) << "another value of the same length";
   EXPECT_EQ(put("k0", 1'001).code, errc::memory_full);
   EXPECT_EQ(sim_cluster.get("k1").value.value_or(shared_bytes{}).size(), 1'000U) << "reads go on";

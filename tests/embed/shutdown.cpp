@@ -17,12 +17,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The time limit for an operation that should finish immediately. It is well below the 30 s request
-// deadline, but leaves room for slow machines.
-constexpr auto immediate_reply_timeout = 5s;
+// The time limit for an operation that should finish immediately. It only guards against a hang.
+constexpr auto immediate_reply_timeout = 1min;
 
 void requests_fail_after_stop() {
-  auto n = start_single_node();
+  auto options = fast_node_options();
+  options.deadline = 1h;
+  auto n = start_single_node(options);
   auto c = n.client();
   auto m = n.membership();
   unwrap(c.put("a", "b"));

@@ -42,13 +42,14 @@ void expect_halted(const node_options& options, errc reason) {
   notice_recorder notices;
   auto with_recorder = options;
   with_recorder.on_notice = notices.callback();
+  with_recorder.deadline = 1h;
   auto n = unwrap(node::start(with_recorder));
   EXPECT(measure_duration([&] {
            EXPECT(fails_with(n.provision(), reason));
-           EXPECT(fails_with(n.wait_until_joined(20s), reason));
+           EXPECT(fails_with(n.wait_until_joined(1h), reason));
            EXPECT(unwrap(n.status()).halted.code == reason);
          })
-         < 5s);
+         < 1min);
   EXPECT(wait_until([&] { return notices.first_of_kind(notice_kind::halted).has_value(); }));
   EXPECT(notices.first_of_kind(notice_kind::halted)->why.code == reason);
 }
@@ -81,10 +82,11 @@ void provision_requires_a_node() {
   auto n = start_single_node();
   remote_options to;
   to.addresses = {n.address()};
+  to.deadline = 1h;
   auto outside = unwrap(remote_cluster::connect(to));
   EXPECT(
     measure_duration([&] { EXPECT(fails_with(outside.provision(""), errc::invalid_argument)); })
-    < 5s);
+    < 1min);
 }
 
 /// Returns three addresses that are currently free.

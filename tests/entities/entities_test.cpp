@@ -99,7 +99,7 @@ TEST(entities, lose_no_messages_while_shards_move) {
   EXPECT_EQ(app.activity->peak_actors_per_key, 1);
 }
 
-/// Two entities wait for each other's reply, with a timeout of 20 s.
+/// Two entities wait for each other's reply until the request deadline of 30 s.
 TEST(entities, that_deadlock_do_not_block_a_hand_off) {
   entity_test_service app;
   auto a = std::make_optional(app.join());
@@ -113,7 +113,7 @@ TEST(entities, that_deadlock_do_not_block_a_hand_off) {
   std::this_thread::sleep_for(50ms); // Usually enough for both to send their request.
   const auto from = std::chrono::steady_clock::now();
   a.reset();
-  EXPECT_LT(std::chrono::steady_clock::now() - from, 10s);
+  EXPECT_LT(std::chrono::steady_clock::now() - from, 25s);
   const auto b = app.join();
   first.join();
   two.join();

@@ -111,7 +111,7 @@ private:
   /// Adds another entity's sum. Handles no other message while waiting for it.
   caf::delegated<int> add_sum_of(const std::string& other) {
     const auto promise = std::make_shared<caf::response_promise>(make_response_promise());
-    request(entity_.at(other), 20s, get_sum{})
+    request(entity_.at(other), 600s, get_sum{})
       .await([this, promise](int sum) { promise->deliver(activation_->add(sum)); },
              [promise](const caf::error& failure) { promise->deliver(failure); });
     return {};
@@ -150,7 +150,7 @@ public:
     return join_with_custom_actor("sums", keep, options);
   }
   template <class Actor>
-  entities join_with_custom_actor(const std::string& name, Actor actor,
+  entities join_with_custom_actor(const std::string& name, const Actor& actor,
                                   entities_options options = {}) {
     options.shards.count = 8;
     auto out = entities::join(cluster_.client(), host_, name, all_message_types(), actor, options);

@@ -21,7 +21,7 @@ namespace {
 /// Prints with a single write, so that lines of different threads don't interleave.
 void print_line(const std::string& line) {
   std::fputs((line + '\n').c_str(), stdout);
-  std::fflush(stdout);
+  static_cast<void>(std::fflush(stdout));
 }
 
 int report_failure(const char* operation, const quorate::error& failure) {

@@ -109,7 +109,7 @@ TEST(a_lease, can_be_revoked_again_after_a_failed_revocation) {
 }
 
 TEST_F(lease_and_lock_api_test, expires_a_lease_without_keep_alives) {
-  const auto granted = store->grant(1s, lease_id{77});
+  const auto granted = store->grant(1h, lease_id{77});
   ASSERT_TRUE(granted) << to_string(granted.error());
   EXPECT_EQ(granted->id, lease_id{77});
   ASSERT_TRUE(store->put(put_request{"here", "x", lease_id{77}}));
@@ -118,8 +118,11 @@ TEST_F(lease_and_lock_api_test, expires_a_lease_without_keep_alives) {
   ASSERT_TRUE(shown);
   EXPECT_EQ(shown->keys, std::vector<std::string>{"here"});
   EXPECT_GT(shown->left, 0ms);
-  EXPECT_TRUE(wait_until([&] { return !key_exists("here"); }));
-  EXPECT_EQ(store->time_to_live(lease_id{77})->ttl, 0ms);
+  ASSERT_TRUE(wait_until([&] { // Under load, the lease may expire before the put.
+    return store->grant(1s, lease_id{78}) && store->put(put_request{"brief", "x", lease_id{78}});
+  }));
+  EXPECT_TRUE(wait_until([&] { return !key_exists("brief"); }));
+  EXPECT_EQ(store->time_to_live(lease_id{78})->ttl, 0ms);
 }
 
 TEST_F(lease_and_lock_api_test, renews_lists_and_revokes_manual_leases) {

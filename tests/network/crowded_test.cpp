@@ -31,6 +31,7 @@ protected:
     auto options = options_of("n1");
     options.connections_max = 16;
     options.link_timeout = milliseconds{60'000}; // The test peers send no heartbeats.
+    options.handshake_timeout = milliseconds{60'000};
     auto x = node::start(options);
     EXPECT_TRUE(x) << (x ? "" : to_string(x.error()));
     return std::move(x).value();
@@ -75,20 +76,24 @@ TEST_F(a_node_at_its_client_limit, admits_other_nodes) {
 
 TEST_F(a_node_at_its_client_limit, serves_operators_but_refuses_store_requests) {
   auto options = remote_to({node_.address()});
-  options.deadline = milliseconds{700};
   auto operators = remote_cluster::connect(options);
   ASSERT_TRUE(operators);
   const auto status = operators->status();
   ASSERT_TRUE(status) << to_string(status.error());
   const auto table = operators->membership().nodes();
   EXPECT_TRUE(table) << to_string(table.error());
+  options.deadline = milliseconds{700};
   auto clients = remote_cluster::connect(options);
   ASSERT_TRUE(clients);
-  const auto put = clients->client().put("k", "v");
+  auto put = clients->client().put("k", "v");
+  EXPECT_TRUE(wait_until([&] { // Under load, the deadline may pass before the refusal arrives.
+    if (put || put.error().message.find("accepts no more clients") != std::string::npos)
+      return true;
+    put = clients->client().put("k", "v");
+    return false;
+  }));
   ASSERT_FALSE(put);
-  EXPECT_EQ(put.error().code, errc::deadline_exceeded);
-  EXPECT_NE(put.error().message.find("accepts no more clients"), std::string::npos)
-    << put.error().message;
+  EXPECT_EQ(put.error().code, errc::deadline_exceeded) << put.error().message;
   peers_.clear();
   options.deadline = milliseconds{20'000};
   auto later = remote_cluster::connect(options);

@@ -175,7 +175,7 @@ std::string greet(raw_peer& to, const tls_options& files) {
   };
   own.start();
   say();
-  for (int i = 0; i < 100 && !own.established(); ++i) {
+  for (int i = 0; i < 1'000 && !own.established(); ++i) {
     EXPECT_TRUE(own.received(to.hear(milliseconds{50})));
     say();
   }
@@ -183,7 +183,7 @@ std::string greet(raw_peer& to, const tls_options& files) {
   EXPECT_TRUE(own.write(framed(greeting(wire::peer_role::client, "somebody"))));
   say();
   std::string plain;
-  for (int i = 0; i < 100 && plain.empty(); ++i) {
+  for (int i = 0; i < 1'000 && plain.empty(); ++i) {
     EXPECT_TRUE(own.received(to.hear(milliseconds{50})));
     EXPECT_TRUE(own.read(plain, 4'096));
   }
@@ -195,13 +195,14 @@ TEST(a_replayed_handshake, is_refused) {
   certificate_files files;
   auto options = options_of("n1");
   options.tls = files.make(certificate_role::node, "n1");
+  options.handshake_timeout = options.link_timeout = std::chrono::minutes{1}; // Neither closes.
   auto started = node::start(options);
   ASSERT_TRUE(started);
   raw_peer honest{started->address()};
   const auto recorded = greet(honest, files.make(certificate_role::client, "somebody"));
   raw_peer thief{started->address()};
   thief.say(recorded);
-  EXPECT_TRUE(thief.is_closed(milliseconds{900}));
+  EXPECT_TRUE(thief.is_closed());
   EXPECT_FALSE(honest.is_closed(milliseconds{0}));
 }
 

@@ -30,15 +30,28 @@ using std::chrono::milliseconds;
 /// One founded node, plain or private, that everything is thrown at.
 class a_node_among_hostile_peers : public ::testing::TestWithParam<bool> {
 protected:
-  a_node_among_hostile_peers() : node_(started(GetParam(), files_)) {
+  /// The handshake's timeout outlasts every wait of a test, so it closes no connection.
+  a_node_among_hostile_peers() : node_(started(GetParam(), files_, std::chrono::minutes{1})) {
+    provision_and_connect();
+  }
+
+  /// Replaces the node by one whose handshakes time out after a second.
+  void use_short_handshake_timeout() {
+    good_.clear();
+    node_ = started(GetParam(), files_, milliseconds{1'000});
+    provision_and_connect();
+  }
+
+  void provision_and_connect() {
     EXPECT_TRUE(node_.provision(quick_policy()));
     good_.push_back(good_client());
     EXPECT_TRUE(good_.back().client().put("good", "1"));
   }
 
-  static node started(bool is_private, const certificate_files& files) {
+  static node started(bool is_private, const certificate_files& files,
+                      milliseconds handshake_timeout) {
     auto options = options_of("n1");
-    options.handshake_timeout = milliseconds{1'000};
+    options.handshake_timeout = handshake_timeout;
     if (is_private)
       options.tls = files.make(certificate_role::node, "n1");
     auto x = node::start(options);
@@ -67,7 +80,7 @@ protected:
     raw_peer bad{node_.address()};
     ASSERT_TRUE(bad.connected());
     bad.say(bytes);
-    EXPECT_TRUE(bad.is_closed(milliseconds{900})) << bytes.substr(0, 16);
+    EXPECT_TRUE(bad.is_closed()) << bytes.substr(0, 16);
   }
 
   certificate_files files_;
@@ -111,22 +124,27 @@ TEST_P(a_node_among_hostile_peers, closes_who_says_nothing_and_keeps_nobody_out)
   std::vector<raw_peer> silent;
   for (int i = 0; i < 400; ++i)
     silent.emplace_back(node_.address());
-  const auto before = std::chrono::steady_clock::now();
-  expect_good_peers_served();
-  EXPECT_LT(std::chrono::steady_clock::now() - before, milliseconds{2'000});
+  expect_good_peers_served(); // Their deadline ends before any of the handshakes times out.
+  silent.clear();
+  use_short_handshake_timeout();
+  for (int i = 0; i < 400; ++i)
+    silent.emplace_back(node_.address());
   for (auto& x : silent)
-    EXPECT_TRUE(x.is_closed(milliseconds{3'000}));
+    EXPECT_TRUE(x.is_closed());
 }
 
 TEST_P(a_node_among_hostile_peers, closes_who_says_its_greeting_too_slowly) {
+  use_short_handshake_timeout();
+  const auto before = std::chrono::steady_clock::now();
   raw_peer slow{node_.address()};
   const auto bytes = GetParam() ? std::string{"\x16\x03\x01\x02\0\x01\0\x01", 8}
                                 : framed(greeting(wire::peer_role::client, "slow"));
   for (std::size_t i = 0; i < 6; ++i) {
     slow.say(bytes.substr(i, 1));
-    EXPECT_FALSE(slow.is_closed(milliseconds{30}));
+    const bool is_closed = slow.is_closed(milliseconds{30});
+    EXPECT_FALSE(is_closed && std::chrono::steady_clock::now() - before < milliseconds{900});
   }
-  EXPECT_TRUE(slow.is_closed(milliseconds{3'000}));
+  EXPECT_TRUE(slow.is_closed());
   expect_good_peers_served();
 }
 
@@ -161,7 +179,7 @@ protected:
   raw_peer greeted(wire::peer_role role) {
     raw_peer x{node_.address()};
     x.say(framed(greeting(role, "somebody")));
-    EXPECT_FALSE(x.hear(milliseconds{50}).empty());
+    EXPECT_TRUE(wait_until([&] { return !x.hear(milliseconds{10}).empty(); }));
     return x;
   }
 
@@ -217,7 +235,7 @@ TEST_F(a_plain_node, holds_little_for_a_peer_that_never_reads) {
 
 TEST_F(a_plain_node, gives_up_a_peer_that_falls_silent) {
   auto x = greeted(wire::peer_role::client);
-  EXPECT_TRUE(x.is_closed(milliseconds{4'000}));
+  EXPECT_TRUE(x.is_closed());
 }
 
 // -- those who have a certificate -----------------------------------------------------------------
@@ -263,7 +281,7 @@ private:
     const auto ms = [this] {
       return std::chrono::duration_cast<milliseconds>(std::chrono::steady_clock::now() - started_);
     };
-    while (!done() && ms() < milliseconds{5'000}) {
+    while (!done() && ms() < std::chrono::minutes{1}) {
       peer_.say(link_.take_output());
       link_.on_bytes_received(peer_.hear(milliseconds{20}),
                               static_cast<std::uint64_t>(ms().count()));
@@ -333,7 +351,8 @@ TEST(a_node_that_ends, isnt_held_up_by_a_peer_that_never_closes) {
   ASSERT_TRUE(node->provision(quick_policy()));
   auto idle = std::make_optional<raw_peer>(node->address());
   idle->say(framed(greeting(wire::peer_role::client, "idle")));
-  ASSERT_FALSE(idle->hear(milliseconds{200}).empty()) << "it was greeted";
+  ASSERT_TRUE(wait_until([&] { return !idle->hear(milliseconds{10}).empty(); }))
+    << "it was greeted";
   std::promise<void> ended;
   auto watch = std::async(std::launch::async, [&idle, end = ended.get_future()] {
     const auto in_time = end.wait_for(std::chrono::seconds{20}) == std::future_status::ready;

@@ -123,9 +123,11 @@ TEST(a_node, refuses_those_it_does_not_believe) {
     << "of another cluster";
   auto plain = client_of(first, {});
   plain.deadline = std::chrono::milliseconds{500};
-  const auto why = put_failure(plain);
-  EXPECT_EQ(why.code, errc::deadline_exceeded);
-  EXPECT_NE(why.message.find("TLS"), std::string::npos) << why.message;
+  EXPECT_TRUE(wait_until([&] { // Under load, the deadline may pass before the refusal arrives.
+    const auto why = put_failure(plain);
+    EXPECT_EQ(why.code, errc::deadline_exceeded);
+    return why.message.find("TLS") != std::string::npos;
+  }));
 }
 
 TEST(a_plain_peer, is_not_talked_to_by_one_that_wants_tls) {

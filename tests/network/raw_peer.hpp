@@ -33,10 +33,10 @@ public:
   std::size_t say_what_goes(std::string_view bytes);
 
   /// What comes until the other end closes, or for so long.
-  std::string hear(std::chrono::milliseconds at_most = std::chrono::milliseconds{5'000});
+  std::string hear(std::chrono::milliseconds at_most = std::chrono::seconds{30});
 
   /// Whether the other end closes within that time.
-  bool is_closed(std::chrono::milliseconds at_most = std::chrono::milliseconds{5'000});
+  bool is_closed(std::chrono::milliseconds at_most = std::chrono::seconds{30});
 
 private:
   int socket_ = -1;

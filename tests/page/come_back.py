@@ -23,17 +23,17 @@ def main(url: str, mood: pathlib.Path, others: int) -> None:
         def is_good() -> bool:
             return verdict().startswith("All 3 members respond")
 
-        within(10, "three members answer", is_good)
+        within(60, "three members answer", is_good)
         for each in ("502", "404", "200", "hang-up"):
             mood.write_text(each)
-            within(15, f"the page says that nothing comes, with {each}", lambda: "is stale" in verdict())
-            within(5, "it names those who show it, too", lambda: links() == others)
+            within(60, f"the page says that nothing comes, with {each}", lambda: "is stale" in verdict())
+            within(60, "it names those who show it, too", lambda: links() == others)
             mood.write_text("pass")
-            within(20, f"the page goes on after {each}", is_good)
+            within(60, f"the page goes on after {each}", is_good)
         mood.write_text("hold-back")
         # Overwrite the displayed status, so that only a fresh update passes the check.
         page.execute_script("document.querySelector('#verdict').textContent = 'old'")
-        within(20, "the page goes on without a stream", is_good)
+        within(60, "the page goes on without a stream", is_good)
     finally:
         page.quit()
 

@@ -64,7 +64,7 @@ def main(url: str, node: str, process: int, folder: str) -> None:
             )
             return sorted(map(str, cards))
 
-        within(10, "three members answer", lambda: text("#verdict").startswith("All 3 members respond"))
+        within(60, "three members answer", lambda: text("#verdict").startswith("All 3 members respond"))
         assert names("members") == ["n1", "n2", "n3"], names("members")
         assert "3 of 3" in text("#facts"), text("#facts")
         assert "founded" in text("#history") or "provision" in text("#history"), text("#history")
@@ -75,14 +75,14 @@ def main(url: str, node: str, process: int, folder: str) -> None:
         chosen = page.switch_to.active_element
         name = chosen.text.splitlines()[0]
         chosen.send_keys(Keys.ENTER)
-        within(2, f"why {name} is where it is", lambda: text("#why h2") == name and text("#why p") != "")
+        within(60, f"why {name} is where it is", lambda: text("#why h2") == name and text("#why p") != "")
 
         if not node:
             return
         os.kill(process, signal.SIGKILL)
-        took = within(3, f"{node} is missed", lambda: text("#verdict").startswith(f"{node} doesn't respond"))
+        took = within(60, f"{node} is missed", lambda: text("#verdict").startswith(f"{node} doesn't respond"))
         print(f"{took:.2f} s until the page said so")
-        within(2, f"{node} is shown as silent", lambda: "unresponsive" in text(".members .node.silent"))
+        within(60, f"{node} is shown as silent", lambda: "unresponsive" in text(".members .node.silent"))
         if folder:
             take_pictures(page, folder)
         complaints = [x["message"] for x in page.get_log("browser") if x["level"] == "SEVERE"]

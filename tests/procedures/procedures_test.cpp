@@ -140,7 +140,7 @@ struct failure_case {
 };
 
 template <class Steps>
-procedure make_procedure(Steps steps) {
+procedure make_procedure(const Steps& steps) {
   return [steps](procedure_call& call) {
     steps(call);
     return "done";

@@ -147,11 +147,13 @@ TEST_F(queue_of_jobs, runs_due_jobs_in_priority_order) {
   });
   ASSERT_TRUE(workers);
   ASSERT_TRUE(wait_until([&] { return count_jobs(job_state::running) == 1; }));
-  ASSERT_TRUE(mails.add("later", "", {9, 500ms}));
+  ASSERT_TRUE(mails.add("not due", "", {9, 1h}));
   ASSERT_TRUE(mails.add("small", "", {1, {}}));
   ASSERT_TRUE(mails.add("large", "", {2, {}}));
   std::this_thread::sleep_for(100ms); // Let the worker learn of all jobs.
   may_continue = true;
+  ASSERT_TRUE(wait_until([&] { return count_jobs(job_state::done) == 3; }));
+  ASSERT_TRUE(mails.add("later", "", {9, 300ms}));
   ASSERT_TRUE(wait_until([&] { return count_jobs(job_state::done) == 4; }));
   const std::lock_guard guard{mutex};
   EXPECT_EQ(order, "first large small later ");

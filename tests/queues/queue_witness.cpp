@@ -17,10 +17,10 @@ bool begins_with(const std::string& text, const std::string& with) {
 
 void print_report_line(const std::string& text) {
   std::fputs((text + '\n').c_str(), stdout);
-  std::fflush(stdout);
+  static_cast<void>(std::fflush(stdout));
 }
 
-queue_witness::queue_witness(std::string queue)
+queue_witness::queue_witness(const std::string& queue)
   : jobs_prefix_("_quorate/1/jobs/" + queue + '/'),
     claims_prefix_("_quorate/1/claims/" + queue + '/') {
   // nop

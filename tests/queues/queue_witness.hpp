@@ -15,7 +15,7 @@
 /// Thread safety: not thread-safe.
 class queue_witness {
 public:
-  explicit queue_witness(std::string queue);
+  explicit queue_witness(const std::string& queue);
 
   /// All keys of the queue.
   quorate::key_range keys() const;

@@ -35,7 +35,7 @@ public:
     out.snapshot_entries = 200;
     out.snapshot_log_ratio = 0;
     out.disk_reserve_bytes = 0;
-    out.deadline = std::chrono::seconds{2};
+    out.deadline = patience;
     return out;
   }
   static local_cluster start(const local_cluster_options& with) {
@@ -59,7 +59,8 @@ public:
     std::this_thread::sleep_for(std::chrono::milliseconds{50});
     for (const auto* each : {"n3", "n1", "n2"})
       EXPECT_TRUE(cluster.kill(each));
-    load.join(); // It waits for its deadline once nobody is left.
+    { const auto ended = std::move(cluster); } // Fails the write that waits for a leader.
+    load.join();
   }
 
   void put(client& by, int i) {

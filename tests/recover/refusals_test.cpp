@@ -55,7 +55,7 @@ TEST_F(a_lost_majority, is_not_recovered_from_a_node_without_a_cluster_or_withou
     with.bootstrap = false;
     auto cluster = start(with);
     ASSERT_TRUE(cluster.status("n1"));
-    std::this_thread::sleep_for(std::chrono::milliseconds{300}); // Its marker is written.
+    ASSERT_TRUE(cluster.stop("n1")); // Waits until its marker is written.
   }
   const auto none = recover::plan_for({directory("n1")});
   ASSERT_FALSE(none);

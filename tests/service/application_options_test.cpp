@@ -15,7 +15,7 @@ namespace {
 class application_options : public ::testing::Test {
 protected:
   ~application_options() override {
-    std::remove(file_.c_str());
+    static_cast<void>(std::remove(file_.c_str()));
   }
 
   result<application_settings> read(const std::vector<std::string>& args) const {

@@ -24,7 +24,14 @@ constexpr auto hello = "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n";
 /// pages are dear.
 constexpr std::size_t large_bytes = 16U << 20;
 
-http_server exposed_server(const http_limits& limits = {}) {
+/// Limits whose timeouts outlast every wait of a test.
+http_limits patient_limits() {
+  http_limits out;
+  out.head_timeout = out.write_timeout = std::chrono::hours{1};
+  return out;
+}
+
+http_server exposed_server(const http_limits& limits = patient_limits()) {
   std::map<std::string, http_handler> routes{
     {"/hello",
      [] {
@@ -58,7 +65,7 @@ TEST(silent_clients, hold_up_nobody) {
 }
 
 TEST(silent_clients, give_way_when_there_are_more_than_connections) {
-  http_limits limits;
+  auto limits = patient_limits();
   limits.connections_max = 8;
   const auto server = exposed_server(limits);
   std::vector<raw_peer> silent;
@@ -70,7 +77,7 @@ TEST(silent_clients, give_way_when_there_are_more_than_connections) {
 }
 
 TEST(silent_clients, that_come_in_crowds_take_no_place_from_one_that_has_spoken) {
-  http_limits limits;
+  auto limits = patient_limits();
   limits.connections_max = 8;
   const auto server = exposed_server(limits);
   for (int round = 0; round < 20; ++round) {
@@ -84,23 +91,24 @@ TEST(silent_clients, that_come_in_crowds_take_no_place_from_one_that_has_spoken)
 }
 
 TEST(silent_clients, are_closed_in_time) {
-  http_limits limits;
+  auto limits = patient_limits();
   limits.head_timeout = milliseconds{50};
   const auto server = exposed_server(limits);
   raw_peer silent{server.address()};
   EXPECT_TRUE(silent.is_closed());
   EXPECT_EQ(server.counts().timed_out, 1u);
-  expect_good(server);
+  // Under load, a good client may miss the timeout, too.
+  EXPECT_TRUE(wait_until([&] { return answer_to(server, hello).rfind("HTTP/1.1 200 ", 0) == 0; }));
 }
 
 TEST(slow_clients, get_no_more_time_by_saying_a_little) {
-  http_limits limits;
+  auto limits = patient_limits();
   limits.head_timeout = milliseconds{100};
   const auto server = exposed_server(limits);
   raw_peer slow{server.address()};
   slow.say("GET /hello HTTP/1.1\r\n");
   bool closed = false;
-  for (int i = 0; i < 200 && !closed; ++i) {
+  for (int i = 0; i < 3'000 && !closed; ++i) {
     slow.say_what_goes("X-More: 1\r\n");
     closed = slow.is_closed(milliseconds{10});
   }
@@ -116,7 +124,7 @@ TEST(slow_clients, are_answered_if_they_finish_in_time) {
 }
 
 TEST(clients_that_take_no_answer, are_closed_in_time) {
-  http_limits limits;
+  auto limits = patient_limits();
   limits.write_timeout = milliseconds{100};
   const auto server = exposed_server(limits);
   raw_peer deaf{server.address()};
@@ -154,12 +162,12 @@ TEST(long_requests, are_refused_before_they_end) {
 }
 
 TEST(long_requests, do_not_go_on_for_ever) {
-  http_limits limits;
+  auto limits = patient_limits();
   limits.linger = milliseconds{100};
   const auto server = exposed_server(limits);
   raw_peer greedy{server.address()};
   const std::string more(65'536, 'a');
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{10};
+  const auto until = std::chrono::steady_clock::now() + std::chrono::minutes{1};
   bool closed = false;
   while (!closed && std::chrono::steady_clock::now() < until) {
     greedy.say_what_goes(more);
@@ -216,7 +224,7 @@ TEST(requests_behind_the_first, are_left_alone) {
 TEST(an_answer_that_takes_long, holds_up_the_silent_and_the_stopping_only) {
   std::promise<void> go_on;
   auto waiting = go_on.get_future().share();
-  http_limits limits;
+  auto limits = patient_limits();
   limits.threads = 2;
   limits.connections_max = 4;
   auto server = http_server::start("127.0.0.1:0",

@@ -16,7 +16,7 @@ namespace {
 using std::chrono::milliseconds;
 using clock = std::chrono::steady_clock;
 
-constexpr milliseconds soon_enough{10'000};
+constexpr milliseconds soon_enough{60'000};
 
 TEST(sampler, asks_nobody_while_nobody_looks) {
   std::atomic<int> asked{0};
@@ -72,12 +72,12 @@ TEST(sampler, waits_for_a_slow_node_once_and_not_for_each_who_looks) {
                  },
                  {milliseconds{0}, milliseconds{100}}};
   const auto begin = clock::now();
-  for (int i = 0; i < 100; ++i) {
+  for (int i = 0; i < 1'000; ++i) { // If each of them waited, that would take 100 s.
     const auto seen = x.get(milliseconds{0});
     ASSERT_FALSE(*seen);
     EXPECT_EQ(seen->error().code, errc::deadline_exceeded);
   }
-  EXPECT_LT(clock::now() - begin, std::chrono::seconds{5});
+  EXPECT_LT(clock::now() - begin, std::chrono::minutes{1});
   go_on.set_value();
   EXPECT_TRUE(wait_until([&] { return *x.get(milliseconds{50}); }));
 }

@@ -22,7 +22,7 @@ struct numbered_call {
 /// Prints with a single write, so that lines of different threads don't interleave.
 void write_line(const std::string& text) {
   std::fputs((text + '\n').c_str(), stdout);
-  std::fflush(stdout);
+  static_cast<void>(std::fflush(stdout));
 }
 
 void print_outcome(numbered_call call) {
@@ -45,7 +45,7 @@ void call_load::handle_call(quorate::incoming_call call) const {
   if (const auto* all = shard_set_.load();
       all != nullptr && (call.key() == "ping" || call.key() == "pong")) {
     const std::string other = call.key() == "ping" ? "pong" : "ping";
-    return call.answer(all->call(other, other + " asks 1", 20s));
+    return call.answer(all->call(other, other + " asks 1", 1h));
   }
   switch (name.back() % 3) {
   case 0:

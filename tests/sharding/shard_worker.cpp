@@ -39,7 +39,7 @@ void print_event(const std::string& event, const quorate::shard& shard) {
                     + ' ' + event + ' ' + std::to_string(shard.number) + ' '
                     + std::to_string(shard.token.value) + '\n';
   std::fputs(line.c_str(), stdout);
-  std::fflush(stdout);
+  static_cast<void>(std::fflush(stdout));
 }
 
 int report_failure(const quorate::error& why) {
@@ -89,7 +89,7 @@ void write_with_delayed_tokens(quorate::client store, const owned_shard_tracker&
 
 /// Makes one call, and prints the result.
 int call_once(const quorate::shards& all, const std::string& key) {
-  const auto answer = all.call(key, key + " asks 1", 20s);
+  const auto answer = all.call(key, key + " asks 1", 1h);
   if (!answer)
     return report_failure(answer.error());
   std::cout << *answer << '\n';

@@ -254,7 +254,7 @@ TEST(failover, calls_continue_after_a_crash_a_pause_and_a_cycle) {
 
     // Two handlers wait for each other for 20 s, which must not delay a hand-off.
     const auto observer = shards::join(world.client(), "set", {}, {12, 0}).value();
-    const auto cycle = observer.async_call("ping", "", 20s);
+    [[maybe_unused]] const auto cycle = observer.async_call("ping", "", 20s);
     world.eventually([&] { return fleet.cycle_handlers.size() == 2; }, "The cycle doesn't form.");
     const auto before = world.elapsed();
     world.stop(std::string{fleet.cycle_handlers["ping"]});

@@ -108,7 +108,7 @@ TEST(faults, a_power_failure_loses_unsynced_writes_but_no_acknowledged_write) {
     auto store = world.client();
     for (int round = 0; round < 20; ++round) {
       ASSERT_TRUE(store.put("key", std::to_string(round)));
-      const auto unacknowledged = store.async_put("other", "");
+      [[maybe_unused]] const auto unacknowledged = store.async_put("other", "");
       sleep_for(1ms);
       world.power_off(three_names, 100ms);
       EXPECT_EQ(store.get("key").value()->value, std::to_string(round));

@@ -133,7 +133,7 @@ TEST(records, that_are_replayed_or_left_out_end_the_connection) {
   ASSERT_TRUE(sessions.dialer.write("first"));
   const auto first = sessions.dialer.take_output();
   ASSERT_TRUE(sessions.dialer.write("second"));
-  const auto second = sessions.dialer.take_output();
+  static_cast<void>(sessions.dialer.take_output());
   ASSERT_TRUE(sessions.acceptor.received(first));
   EXPECT_EQ(read_all(sessions.acceptor), "first");
   EXPECT_EQ(reaction(sessions.acceptor, first).code, errc::malformed);

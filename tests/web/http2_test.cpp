@@ -34,6 +34,7 @@ TEST(http_2, is_not_detected_from_a_partial_preface) {
     ADD_FAILURE();
     return make_echo_connection(context, std::move(from));
   };
+  options.limits.request_timeout = std::chrono::hours{1};
   const auto server = start_test_server(std::move(options));
   http_client slow{server.address()};
   for (const char c : std::string_view{"PROPFIND / HTTP/1.1\r\n\r\n"}) {
@@ -45,7 +46,7 @@ TEST(http_2, is_not_detected_from_a_partial_preface) {
   http_client short_one{server.address()};
   short_one.send("PRI");
   short_one.shutdown_output();
-  EXPECT_TRUE(short_one.wait_until_closed(std::chrono::seconds{2}));
+  EXPECT_TRUE(short_one.wait_until_closed());
 }
 
 } // namespace

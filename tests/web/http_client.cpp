@@ -16,7 +16,7 @@ namespace quorate::web {
 
 namespace {
 
-constexpr std::chrono::seconds read_timeout{10};
+constexpr std::chrono::seconds read_timeout{30};
 
 std::string to_lower_case(std::string x) {
   std::transform(x.begin(), x.end(), x.begin(),
@@ -44,7 +44,7 @@ http_client::http_client(const std::string& address) {
   const auto colon = address.rfind(':');
   sockaddr_in target{};
   target.sin_family = AF_INET;
-  target.sin_port = htons(static_cast<std::uint16_t>(std::atoi(address.c_str() + colon + 1)));
+  target.sin_port = htons(static_cast<std::uint16_t>(std::stoi(address.substr(colon + 1))));
   inet_pton(AF_INET, address.substr(0, colon).c_str(), &target.sin_addr);
   socket_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   const int yes = 1; // Without TCP_NODELAY, a second packet waits 40 ms for a delayed ACK.
@@ -133,7 +133,7 @@ std::optional<received_response> http_client::read_response(bool is_head) {
     if (!read_more(read_timeout))
       return std::nullopt;
   received_response out;
-  out.status = std::atoi(input_buffer_.c_str() + std::string_view{"HTTP/1.1 "}.size());
+  out.status = std::stoi(input_buffer_.substr(std::string_view{"HTTP/1.1 "}.size(), 3));
   out.fields = parse_headers(std::string_view{input_buffer_}.substr(0, end));
   input_buffer_.erase(0, end + 4);
   if (is_head || out.status < 200 || out.status == 204)

@@ -50,9 +50,9 @@ public:
   std::optional<received_response> read_response(bool is_head = false);
   /// Returns up to `bytes_max` raw bytes, waiting at most `timeout` for input.
   std::string read_some(std::size_t bytes_max = 65'536,
-                        std::chrono::milliseconds timeout = std::chrono::seconds{10});
+                        std::chrono::milliseconds timeout = std::chrono::seconds{30});
   /// Returns whether the peer closes within `timeout`. Discards any input.
-  bool wait_until_closed(std::chrono::milliseconds timeout = std::chrono::seconds{10});
+  bool wait_until_closed(std::chrono::milliseconds timeout = std::chrono::seconds{30});
 
   std::optional<received_response> send_request(
     const std::string& method, const std::string& path, const std::string& body = {},

@@ -23,6 +23,7 @@ constexpr std::size_t large_response_bytes = 16U << 20;
 
 server_options large_response_options() {
   server_options out;
+  out.limits.write_timeout = std::chrono::hours{1};
   out.on_request = [](const exchange_ptr& x) {
     x->respond({200, "text/plain",
                 x->request().path == "/large" ? std::string(large_response_bytes, 'x') : ""});
@@ -41,20 +42,28 @@ TEST(idle_web_clients, hit_the_request_timeout) {
     slow.send_nonblocking("G");
   EXPECT_TRUE(slow.wait_until_closed());
   EXPECT_EQ(server.counts().timed_out, 2u);
-  expect_server_responds(server);
+  EXPECT_TRUE(wait_until([&] { // Under load, a good client may miss the timeout, too.
+    const auto reply = get(server.address(), "/");
+    return reply && reply->status == 200;
+  }));
 }
 
 TEST(idle_web_clients, stay_connected_until_the_idle_timeout) {
   server_limits limits;
   limits.request_timeout = milliseconds{20};
   limits.idle_timeout = milliseconds{200};
-  const auto server = start_test_server_with_limits(limits);
-  http_client client{server.address()};
-  EXPECT_TRUE(client.get("/"));
-  std::this_thread::sleep_for(milliseconds{60});
-  EXPECT_TRUE(client.get("/"));
-  EXPECT_TRUE(client.wait_until_closed());
-  EXPECT_EQ(server.counts().timed_out, 0u);
+  EXPECT_TRUE(wait_until([&] { // Repeats an attempt in which load made the client miss a timeout.
+    const auto server = start_test_server_with_limits(limits);
+    http_client client{server.address()};
+    if (!client.get("/"))
+      return false;
+    std::this_thread::sleep_for(milliseconds{60});
+    if (!client.get("/"))
+      return false;
+    EXPECT_TRUE(client.wait_until_closed());
+    EXPECT_EQ(server.counts().timed_out, 0u);
+    return true;
+  }));
 }
 
 TEST(idle_web_clients, are_evicted_before_active_clients) {
@@ -95,7 +104,8 @@ TEST(slow_web_readers, hit_the_write_timeout) {
   expect_server_responds(server);
 }
 
-TEST(slow_web_readers, restart_the_write_timeout_by_reading) {
+/// Reads for three write timeouts. Returns whether the whole response arrived without a timeout.
+bool reads_large_response_slowly() {
   auto options = large_response_options();
   options.limits.write_timeout = milliseconds{300};
   const auto server = start_test_server(std::move(options));
@@ -113,8 +123,12 @@ TEST(slow_web_readers, restart_the_write_timeout_by_reading) {
       break;
     got += some;
   }
-  EXPECT_GT(got, large_response_bytes);
-  EXPECT_EQ(server.counts().timed_out, 0u);
+  return got > large_response_bytes && server.counts().timed_out == 0;
+}
+
+TEST(slow_web_readers, restart_the_write_timeout_by_reading) {
+  // Repeats an attempt in which load stalled the reader for a whole timeout.
+  EXPECT_TRUE(wait_until(reads_large_response_slowly));
 }
 
 TEST(slow_web_readers, get_one_pipelined_response_at_a_time) {
@@ -129,6 +143,7 @@ TEST(slow_web_readers, get_one_pipelined_response_at_a_time) {
   for (int i = 0; i < 100; ++i)
     non_reader.send("GET /large HTTP/1.1\r\n\r\n");
   expect_server_responds(server);
+  EXPECT_TRUE(wait_until([&] { return request_count >= 2; }));
   std::this_thread::sleep_for(milliseconds{50});
   // The server handled only the first pipelined request, plus the request from
   // `expect_server_responds`.

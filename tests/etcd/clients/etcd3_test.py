@@ -12,7 +12,7 @@ import grpc
 def connected():
     host, port = os.environ["ENDPOINT"].rsplit(":", 1)
     user, password = os.environ["LOGIN"].split(":") if "LOGIN" in os.environ else (None, None)
-    return etcd3.client(host=host, port=int(port), timeout=10, user=user, password=password,
+    return etcd3.client(host=host, port=int(port), timeout=60, user=user, password=password,
                         ca_cert=os.environ.get("ETCDCTL_CACERT"))
 
 
@@ -105,7 +105,7 @@ class Leases(Client):
 
     def test_run_out(self):
         self.put("a", "1", lease=self.etcd.lease(2))
-        until = time.monotonic() + 8
+        until = time.monotonic() + 60
         while self.value("a") and time.monotonic() < until:
             time.sleep(0.1)
         self.assertIsNone(self.value("a"))
@@ -123,7 +123,7 @@ class Watches(Client):
         self.etcd.delete(self.key("1"))
         events = []
         while len(events) < 4:
-            events += heard.get(timeout=8).events
+            events += heard.get(timeout=60).events
         told = [(type(x).__name__, x.key[-1:], x.value, x.prev_value) for x in events]
         self.assertEqual(
             told,
@@ -137,20 +137,22 @@ class Watches(Client):
         self.etcd.cancel_watch(watch)
 
     def test_wait_for_one_event(self):
+        since = self.put("0", "0").header.revision  # The put may come before the watch.
         threading.Timer(0.2, self.put, ("a", "now")).start()
-        self.assertEqual(self.etcd.watch_once(self.key("a"), timeout=8).value, b"now")
+        event = self.etcd.watch_once(self.key("a"), timeout=60, start_revision=since)
+        self.assertEqual(event.value, b"now")
 
 
 class Locks(Client):
     def test_are_held_by_one(self):
         # python3-etcd3 can't wait for a contended lock, so this test never waits for one.
         one, other = (self.etcd.lock(self.key("lock"), ttl=10) for _ in range(2))
-        self.assertTrue(one.acquire(timeout=8))
+        self.assertTrue(one.acquire(timeout=60))
         self.assertTrue(one.is_acquired())
         self.assertFalse(other.is_acquired())
         one.refresh()
         self.assertTrue(one.release())
-        self.assertTrue(other.acquire(timeout=8))
+        self.assertTrue(other.acquire(timeout=60))
         self.assertFalse(one.release())
         self.assertTrue(other.release())
 

@@ -13,7 +13,7 @@ class Client(unittest.TestCase):
     def setUp(self):
         host, port = os.environ["ENDPOINT"].rsplit(":", 1)
         authority = os.environ.get("ETCDCTL_CACERT")
-        self.etcd = etcd3gw.Etcd3Client(host=host, port=int(port), api_path="/v3/", timeout=10,
+        self.etcd = etcd3gw.Etcd3Client(host=host, port=int(port), api_path="/v3/", timeout=60,
                                         protocol="https" if authority else "http", ca_cert=authority)
         self.etcd.session.trust_env = False  # Otherwise a CA bundle from the environment takes precedence.
         if "LOGIN" in os.environ:

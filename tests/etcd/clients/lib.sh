@@ -5,6 +5,12 @@ beside=$(realpath "${BASH_SOURCE[0]%/*}")
 . "$beside/../../cases/lib.sh"
 python=/usr/bin/python3 # Debian's interpreter, which finds the client packages.
 
+# etcdctl's own timeouts of 2 and 5 s expire under load, and most of its commands ignore ETCDCTL_COMMAND_TIMEOUT.
+mkdir patient
+printf '#!/bin/sh\nexec "%s" --dial-timeout 30s --command-timeout 30s "$@"\n' "$(type -P etcdctl)" >patient/etcdctl
+chmod +x patient/etcdctl
+PATH=$PWD/patient:$PATH
+
 endpoint() { echo "127.0.0.1:$((port + 5 + $1))"; }
 
 # certificates: issues certificates for three nodes, the operator `jo` (used by `quorate`) and the client `web`.
@@ -131,7 +137,7 @@ meanwhile() {
 }
 
 # heard NAME LINES: waits until the file NAME has at least LINES lines.
-heard() { within 10 has_lines "$@" || wrong "'$1' has only: $(<"$1")"; }
+heard() { within 60 has_lines "$@" || wrong "'$1' has only: $(<"$1")"; }
 has_lines() { (($(wc -l <"$1") >= $2)); }
 
 # stubs: generates Python modules from the project's .proto files.

@@ -196,7 +196,7 @@ TEST_F(etcd_cluster, promotes_a_warm_spare_but_no_member) {
   EXPECT_EQ(call<pb::MemberPromoteResponse>(request).status.message,
             "etcdserver: can only promote a learner member");
   const auto name = nodes.start_node();
-  ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{10}));
+  ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{60}));
   request.set_id(member_id_of(*name));
   ASSERT_TRUE(wait_until([&] { return bool{call<pb::MemberPromoteResponse>(request).status}; }));
   const auto after = nodes.membership().nodes();
@@ -220,7 +220,7 @@ TEST_F(etcd_cluster, refuses_to_promote_a_parked_node_with_a_hint) {
   local_node_options parked;
   parked.parked = true;
   const auto name = nodes.start_node(parked);
-  ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{10}));
+  ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{60}));
   rpc_service its_own{make_local_backend(nodes, *name)};
   pb::MemberPromoteRequest x;
   x.set_id(member_id_of(*name));
@@ -232,7 +232,7 @@ TEST_F(etcd_cluster, adds_a_parked_node_and_removes_it) {
   local_node_options parked;
   parked.parked = true;
   const auto name = nodes.start_node(parked);
-  ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{10}));
+  ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{60}));
   pb::MemberAddRequest add;
   add.add_peerurls("http://" + nodes.status(*name)->address);
   const auto added = call<pb::MemberAddResponse>(add);
@@ -275,7 +275,7 @@ TEST_F(etcd_cluster, writes_exactly_once_across_failovers) {
     EXPECT_TRUE(nodes.kill(dies));
     std::this_thread::sleep_for(std::chrono::milliseconds{500});
     EXPECT_TRUE(nodes.restart(dies));
-    EXPECT_TRUE(nodes.wait_until_joined({dies}, std::chrono::seconds{10}));
+    EXPECT_TRUE(nodes.wait_until_joined({dies}, std::chrono::seconds{60}));
   }
   over = true;
   counts.join();
@@ -290,7 +290,7 @@ TEST_F(etcd_cluster, closes_streams_that_require_a_leader_when_there_is_none) {
     [this](ready_callback on_ready) { return service.watch(std::move(on_ready), true); }};
   EXPECT_TRUE(nodes.kill("n2"));
   EXPECT_TRUE(nodes.kill("n3"));
-  EXPECT_FALSE(other.next(std::chrono::seconds{15}));
+  EXPECT_FALSE(other.next());
   ASSERT_TRUE(other.underlying_stream().final_outcome());
   EXPECT_EQ(other.underlying_stream().final_outcome()->message, "etcdserver: no leader");
   EXPECT_FALSE(patient.underlying_stream().final_outcome());

@@ -63,7 +63,7 @@ TEST(etcd_endpoints, report_the_current_term_of_their_node) {
 
 TEST(nodes, report_the_urls_of_peers_and_fail_for_a_stopped_peer) {
   auto nodes = network::joined_nodes(2);
-  const std::chrono::seconds timeout{5};
+  const std::chrono::seconds timeout{60};
   nodes[1].serves("etcd", "http://two:2379");
   const auto found = nodes[0].status_of(nodes[1].address(), timeout);
   ASSERT_TRUE(found) << to_string(found.error());
@@ -79,7 +79,7 @@ TEST(nodes, report_the_urls_of_peers_and_fail_for_a_stopped_peer) {
   const auto gone = nodes[1].address();
   ASSERT_TRUE(nodes[1].stop());
   nodes.pop_back();
-  EXPECT_FALSE(nodes[0].status_of(gone, timeout));
+  EXPECT_FALSE(nodes[0].status_of(gone, std::chrono::seconds{5}));
 }
 
 } // namespace

@@ -33,7 +33,7 @@ public:
   }
 
   /// Returns the next response, or `nullopt` on timeout or at the end of the stream.
-  std::optional<Response> next(std::chrono::milliseconds wait = std::chrono::seconds{10}) {
+  std::optional<Response> next(std::chrono::milliseconds wait = std::chrono::seconds{60}) {
     const auto until = std::chrono::steady_clock::now() + wait;
     for (;;) {
       if (auto response = stream_->take())

@@ -61,7 +61,7 @@ class Stream:
     def send(self, **fields):
         self._asked.put(self._method.request(**fields))
 
-    def next(self, seconds=5):
+    def next(self, seconds=30):
         try:
             return self._answers.get(timeout=seconds)
         except queue.Empty:
@@ -95,13 +95,13 @@ class Endpoint:
     def call(self, name, /, **fields):
         """Returns the response, or the error as text."""
         try:
-            return self._calls[name](METHODS[name].request(**fields), timeout=15)
+            return self._calls[name](METHODS[name].request(**fields), timeout=60)
         except grpc.RpcError as error:
             return status_text(error)
 
     def call_unknown(self, path):
         try:
-            return self._channel.unary_unary(path)(b"", timeout=15)
+            return self._channel.unary_unary(path)(b"", timeout=60)
         except grpc.RpcError as error:
             return status_text(error)
 

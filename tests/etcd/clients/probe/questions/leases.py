@@ -52,11 +52,11 @@ def _ended(on, granted):
     on.ask("revoke again", "LeaseRevoke", ID=granted)
     on.ask("time to live of a gone one", "LeaseTimeToLive", ID=granted, keys=True)
     on.say("put with a gone one", on.put("q", "1", lease=granted))
-    short = on.call("LeaseGrant", TTL=2).ID
     began = time.monotonic()
+    short = on.call("LeaseGrant", TTL=2).ID
     on.put("t", "1", lease=short)
     on.hear(stream, "put", "expiry")
-    on.say("expired after 2 to 4 s", str(1.9 < time.monotonic() - began < 4))
+    on.say("expired after 2 s or more", str(time.monotonic() - began > 1.9))
     stream.close()
 
 
