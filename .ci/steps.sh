@@ -6,19 +6,20 @@
 step_table=$(cat <<'END'
 format               first       .                        C++ format
 scripts              first       .                        lint of shell, Python and JavaScript
-build                first       .                        all programs and tests, by Clang
-test                 tests       build                    scripts/test, with all seeds
-process-tests        tests       build                    the tests with real processes
-simulator            tests       build                    3,000 seeds
+test                 first       .                        scripts/test
+build                first       .                        all other programs and tests
+process-tests        tests       build                    the other tests, most of them with real processes
+simulator            tests       build                    1,500 seeds
 api-reference        tests       build                    Doxygen finds no error
 sanitizers-build     background  .                        the code that parses network input, with ASan and UBSan
 package-build        background  .                        library, command and etcd server, by GCC
 lint                 background  .                        clang-tidy
-model                background  .                        the formal model, by Spin
 sanitizers           last        sanitizers-build         the tests of that code
 fuzzers              last        sanitizers-build         3 seconds for each fuzzer
 demo                 last        package-build            scripts/demo
-package              last        build,package-build      installation, and each way of embedding
+package              long        build,package-build      installation, and each way of embedding
+model                long        .                        the formal model, by Spin
+all-seeds            long        build                    the gate's seeded tests, with all of their seeds
 all-sanitizers-build long        .                        all code and tests, with ASan and UBSan
 all-sanitizers       long        all-sanitizers-build     these tests, except the slow ones
 slow-sanitizers      long        all-sanitizers-build     the slow ones
@@ -59,18 +60,17 @@ END
 step_format() { scripts/check format; }
 step_scripts() { scripts/check shell python javascript; }
 step_lint() { scripts/check cxx; }
-step_model() { scripts/model; }
+
+step_test() { scripts/test; }
 
 step_build() {
   quietly configure_unity -DQUORATE_BUILD_BENCH=ON
   cmake --build --preset unity
 }
 
-step_test() { QUORATE_SEEDS_PERCENT=100 scripts/test; }
-
 # The excluded tests have the label `slow`, so the step slow-tests runs them.
 step_process_tests() {
-  ctest --preset unity -j 6 --label-exclude 'quick|long' \
+  QUORATE_SEEDS_PERCENT=20 ctest --preset unity -j 6 --label-exclude 'quick|long' \
     --exclude-regex 'compare\.measures|hosts_with_faults\.(have|hear|lose_their|are_[^k]|grow)'
 }
 
@@ -81,7 +81,7 @@ simulate() { # SKIPPED-SEEDS SEEDS
   build/unity/tests/sim/quorate_sim --seed $((checksum * 1000 + $1)) --seeds "$2" --jobs 2
 }
 
-step_simulator() { simulate 0 3000; }
+step_simulator() { simulate 0 1500; }
 step_api_reference() { quietly cmake --build --preset unity --target api_reference; }
 
 step_sanitizers_build() { build asan; }
@@ -90,9 +90,11 @@ step_fuzzers() { scripts/fuzz --seconds 3; }
 
 step_package_build() { build package-check all quorate_demo; }
 step_demo() { QUORATE_PRESET=package-check scripts/demo; }
-step_package() { QUORATE_PRESET=package-check scripts/package-test; }
 
 # -- the long steps -----------------------------------------------------------------------------------------------------
+
+step_package() { QUORATE_PRESET=package-check scripts/package-test; }
+step_model() { scripts/model; }
 
 step_all_sanitizers_build() { build asan-all; }
 step_all_sanitizers() { ctest --preset asan-all --label-exclude 'slow|long'; }
@@ -108,6 +110,7 @@ step_tsan() {
 # By directory instead of by preset, because the preset shortens the tests.
 unity_tests() { ctest --test-dir build/unity --output-on-failure --no-tests=error -j 2 "$@"; }
 
+step_all_seeds() { QUORATE_SEEDS_PERCENT=100 unity_tests --label-regex 'quick|ci'; }
 step_slow_tests() { QUORATE_SEEDS_PERCENT=500 unity_tests --label-regex slow; }
 
 # The tests with the label `long` that have a step of their own. The step long-tests runs all others.
@@ -133,7 +136,7 @@ step_released() {
   unity_tests --label-regex long-released
 }
 
-step_more_seeds() { simulate $((3000 + 10000 * ($1 - 1))) 10000; }
+step_more_seeds() { simulate $((1500 + 10000 * ($1 - 1))) 10000; }
 
 step_mutants() {
   build/unity/tests/sim/quorate_mutants --cpu-seconds-each 600 --jobs 2 --known tests/sim/known_seeds.txt

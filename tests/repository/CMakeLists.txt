@@ -7,6 +7,10 @@ quorate_test(
 target_include_directories(repository_tests PRIVATE "${PROJECT_SOURCE_DIR}")
 target_compile_definitions(repository_tests PRIVATE QUORATE_CMAKE="${CMAKE_COMMAND}")
 
+if(QUORATE_SANITIZE) # The remaining tests run no code of the project.
+  return()
+endif()
+
 quorate_add_test(NAME repository.lint_fails_on_findings COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/lint_test")
 quorate_add_test(NAME repository.tests_have_their_own_ports COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/isolation_test")
 set_tests_properties(repository.lint_fails_on_findings repository.tests_have_their_own_ports
