@@ -140,6 +140,8 @@ result<machine> machine::load(std::string_view image, raft::log_position positio
                                    {out.auth_registry_, out.process_owners_});
       !whole)
     return whole.error();
+  if (table.format == membership::format_with_labels && table.labels.empty())
+    return make_error(errc::malformed, "the nodes table has the format for labels, but no labels");
   auto nodes = membership::nodes_config::load(table);
   if (!nodes)
     return nodes.error();
