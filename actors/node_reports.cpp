@@ -82,6 +82,7 @@ node_troubles node_actor::troubles() const {
   out.faulty_procedures = driver_->faulty_procedures();
   out.members = contacts_.list(*driver_, setup_.options);
   out.audit = audit_.records();
+  out.divergence = driver_->divergence();
   return out;
 }
 

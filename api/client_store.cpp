@@ -3,6 +3,7 @@
 #include "api/facade.hpp"
 #include "api/records.hpp"
 #include "api/replies.hpp"
+#include "runtime/kv/records.hpp"
 #include "runtime/kv/txn_rules.hpp"
 
 #include <algorithm>
@@ -21,7 +22,8 @@ result<kv::change_result> extract_change_result(client_side::client_reply reply)
   auto done = api::extract_reply<kv::change_result>(std::move(reply));
   if (!done || done->outcome == errc::none)
     return done;
-  auto failure = make_error(done->outcome);
+  auto failure = done->outcome == errc::answer_too_long ? kv::txn_reply_too_large_error()
+                                                        : make_error(done->outcome);
   if (done->outcome == errc::answer_forgotten && !done->results.blocks.empty()
       && !done->results.blocks.front().succeeded)
     failure.message = "The comparisons failed, so the transaction's else branch took effect. Its "
@@ -98,9 +100,13 @@ public:
 private:
   void on_page_reply(client_side::client_reply answer) {
     auto page = api::extract_reply<kv::range_reply>(std::move(answer));
+    const bool first = !result_.at;
+    // A later page may reach a replica that hasn't applied the first page's revision yet.
+    if (!page && !first && page.error().code == errc::future_revision
+        && std::exchange(consistency_, kv::consistency::linearizable) == kv::consistency::local)
+      return request_page();
     if (!page)
       return finish(page.error());
-    const bool first = !result_.at;
     if (first) {
       result_.at = query_.at_revision ? query_.at_revision : page->store_revision;
       result_.newest = page->store_revision;
@@ -129,8 +135,6 @@ private:
     query_.at_revision = result_.at;
     query_.limit -= query_.limit != 0 ? received : 0;
     query_.with_count = false;
-    // The next page may be served by a replica that hasn't applied the first page's revision yet.
-    consistency_ = kv::consistency::linearizable;
   }
 
   void finish(result<range_result> x) {

@@ -27,7 +27,8 @@ using digest = strong<struct digest_tag, std::uint64_t>;
 ///   (runtime/wire/late_fields.hpp). The log has calls of procedures (messages/procedure.hpp),
 ///   users and their rights (messages/auth.hpp).
 /// - Feature level 5: the additions of release 0.4.0 (docs/operating.md lists them).
-inline constexpr node_versions this_build{1, 1, 5, 5};
+/// - Feature level 6: the additions of release 0.5.0.
+inline constexpr node_versions this_build{1, 1, 6, 6};
 
 // -- what an operator can want --------------------------------------------------------------------
 

@@ -67,20 +67,34 @@ struct tls_required {
   fingerprint cluster;
 };
 
+/// A replica's `machine::data_hash` after it applied the entry at `index`.
+struct hash_checkpoint {
+  log_index index{};
+  std::uint64_t hash = 0;
+};
+
+/// Each follower sends this periodically, so that the leader can detect diverged data.
+struct hash_report {
+  fingerprint cluster;
+  raft::replica from;
+  std::vector<hash_checkpoint> checkpoints; ///< In ascending order of index.
+};
+
 using node_message = std::variant<
   raft::envelope, membership::register_request, membership::register_reply,
   membership::join_request, membership::join_reply, discover_request, discover_reply,
   storage_in_use, goodbye, membership::founder_word, membership::first_entry, procedure_list,
-  kv::archive_message, faulty_call, tls_required>;
+  kv::archive_message, faulty_call, tls_required, hash_report>;
 
 /// What a build has to know to read the message.
 constexpr std::uint16_t feature_level_of(const node_message& x) noexcept {
   constexpr std::size_t of_first_level = 9;
   constexpr std::size_t of_third_level = 11;
   constexpr std::size_t of_fourth_level = 13;
+  constexpr std::size_t of_fifth_level = 15;
   if (x.index() < of_third_level)
     return x.index() < of_first_level ? 1 : 3;
-  return x.index() < of_fourth_level ? 4 : 5;
+  return x.index() < of_fourth_level ? 4 : x.index() < of_fifth_level ? 5 : 6;
 }
 
 /// A message on its way from one address to another.
@@ -135,6 +149,17 @@ inspected<Inspector, faulty_call> inspect(Inspector& f, faulty_call& x) {
 template <class Inspector>
 inspected<Inspector, tls_required> inspect(Inspector& f, tls_required& x) {
   return f.object(x).fields(f.field("cluster", x.cluster));
+}
+
+template <class Inspector>
+inspected<Inspector, hash_checkpoint> inspect(Inspector& f, hash_checkpoint& x) {
+  return f.object(x).fields(f.field("index", x.index), f.field("hash", x.hash));
+}
+
+template <class Inspector>
+inspected<Inspector, hash_report> inspect(Inspector& f, hash_report& x) {
+  return f.object(x).fields(f.field("cluster", x.cluster), f.field("from", x.from),
+                            f.field("checkpoints", x.checkpoints));
 }
 
 template <class Inspector>

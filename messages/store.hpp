@@ -87,12 +87,18 @@ struct dispatch {
   std::vector<txn> transactions;
 };
 
+/// Closes the longest-idle sessions until the rest fit into the given memory. Proposed by the
+/// leader itself, from feature level 6 on.
+struct session_trim {
+  std::uint64_t memory_bytes_max = 0;
+};
+
 /// The payload of a log entry. Format 1 (release 0.1.0) covers the first two alternatives, format 2
-/// the next two, format 3 the next three, and format 6 the last.
+/// the next two, and format 3 the next three. Formats 6 and 7 cover one alternative each.
 struct command {
   std::uint16_t format = 1;
   std::variant<open_session, session_write, session_change, housekeeping, session_procedure,
-               auth::session_change, archiving, dispatch>
+               auth::session_change, archiving, dispatch, session_trim>
     content;
 };
 
@@ -237,6 +243,11 @@ template <class Inspector>
 inspected<Inspector, dispatch> inspect(Inspector& f, dispatch& x) {
   return f.object(x).fields(f.field("done_lease", x.completed_jobs_lease),
                             f.field("transactions", x.transactions));
+}
+
+template <class Inspector>
+inspected<Inspector, session_trim> inspect(Inspector& f, session_trim& x) {
+  return f.object(x).fields(f.field("memory_bytes_max", x.memory_bytes_max));
 }
 
 template <class Inspector>

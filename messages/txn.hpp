@@ -42,7 +42,7 @@ struct range_query {
   bool descending = false;
   bool keys_only = false;
   bool count_only = false;
-  bool with_count = false; ///< Also count all keys in the range: O(keys).
+  bool with_count = false; ///< Also count all keys in the range.
   revision min_create_revision{};
   revision max_create_revision{}; ///< In each of the four revision filters, zero means no bound.
   revision min_mod_revision{};

@@ -142,6 +142,10 @@ void diagnostics_log::log_changed_warnings(const node_troubles& diagnostics) {
     write(log_level::err, {{"event", "other_cluster"},
                            {"code", text_of(to_string(diagnostics.other_cluster.code))},
                            {"why", diagnostics.other_cluster.message}});
+  if (diagnostics.divergence.message
+        != std::exchange(last_divergence_, diagnostics.divergence.message)
+      && diagnostics.divergence.code != errc::none)
+    write(log_level::err, {{"event", "state_diverged"}, {"why", diagnostics.divergence.message}});
   if (diagnostics.hanging_shards != std::exchange(stuck_shards_, diagnostics.hanging_shards))
     write(diagnostics.hanging_shards.empty() ? log_level::info : log_level::warn,
           {{"event", "shards"}, {"hanging", log_list(diagnostics.hanging_shards)}});

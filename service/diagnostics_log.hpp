@@ -49,6 +49,7 @@ private:
   std::map<node_id, clock::time_point> unreachable_since_;
   std::uint64_t last_audit_record_number_ = 0;
   std::string last_duplicate_cluster_warning_;
+  std::string last_divergence_;
   std::uint64_t bootstrap_node_count_ = 0;
   bool low_file_limit_logged_ = false;
   std::vector<std::string> stuck_shards_;

@@ -117,7 +117,7 @@ range_request to_store_request(const pb::RangeRequest& request) {
   // No key has a negative revision, so the result must be empty.
   if (request.max_create_revision() < 0 || request.max_mod_revision() < 0)
     options.created_min = revision{std::numeric_limits<std::uint64_t>::max()};
-  // Counting scans the whole range, so skip it if all keys are returned anyway.
+  // No separate count is needed if all keys are returned.
   options.counted = !request.range_end().empty()
                     && (options.limit != 0 || has_revision_filter(request));
   return out;

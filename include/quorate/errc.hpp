@@ -41,6 +41,8 @@ enum class errc : std::uint16_t {
   tls_unusable = 19,     ///< A certificate or key is missing, unreadable, expired or doesn't match.
   memory_full = 20,      ///< The data takes as much memory as it may; nothing was proposed. Erasing
                          ///< still works.
+  state_diverged = 21,   ///< Replicas that applied the same entries have different data.
+  entry_failed = 22,     ///< Applying a log entry threw an exception: the node has stopped.
 
   // -- 50 to 99: what was asked -------------------------------------------------------------------
   invalid_argument = 50, ///< An option or argument is out of its range; the sentence says which.
@@ -54,7 +56,7 @@ enum class errc : std::uint16_t {
   compacted = 58, ///< That revision is history no more; the error's `at` is the first that is.
   future_revision = 59,   ///< The store hasn't reached that revision.
   answer_forgotten = 60,  ///< The write took effect at the error's `at`; its answer was too long to
-                          ///< be kept for a retry. Of a transaction, the sentence says which of its
+                          ///< be sent or kept. Of a transaction, the sentence says which of its
                           ///< branches did.
   key_absent = 61,        ///< The key has no value that could be kept.
   duplicate_key = 62,     ///< A transaction changes a key once at most.

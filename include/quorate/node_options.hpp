@@ -61,8 +61,8 @@ struct node_options {
   std::uint32_t election_ticks = 10;
   /// How often a node outside of consensus says that it lives; 1 ms to 1 min.
   std::chrono::milliseconds heartbeat{1'000};
-  /// A snapshot is taken after so many log entries, at least 1, once these have so many times its
-  /// bytes, 0 to 1,000.
+  /// A snapshot is taken after so many log entries, at least 1, or after 64 MiB of log, once the
+  /// log has so many times the snapshot's bytes, 0 to 1,000.
   std::uint64_t snapshot_entries = 10'000;
   std::uint64_t snapshot_log_ratio = 2;
   /// How long a client or operator call of this process may take; 1 ms to 1 h.
@@ -100,10 +100,10 @@ struct node_options {
   /// call after the other; it may take its time. Empty: troubles are written to standard error.
   std::function<void(const notice&)> on_notice{};
 
-  /// The newest feature level that the node takes part in, 2 to 5. The cluster stays at the lowest
-  /// that a member or learner says. At 4, each of its nodes can go back to release 0.3.0; at 3, to
-  /// 0.2.0; at 2, to 0.1.0.
-  std::uint32_t feature_level = 5;
+  /// The newest feature level that the node takes part in, 2 to 6. The cluster stays at the lowest
+  /// that a member or learner says. At 5, each of its nodes can go back to release 0.4.0; at 4, to
+  /// 0.3.0; at 3, to 0.2.0; at 2, to 0.1.0.
+  std::uint32_t feature_level = 6;
 
   /// The nodes that found the cluster together, `name=host:port` each, 0 to 9; the same in the same
   /// order on all of them. They become one cluster by themselves, whenever they start. After that,

@@ -119,6 +119,9 @@ struct node_troubles {
   std::vector<member_contact> members{};
   /// The audit trail of the last minute, up to 1,024 records, oldest first.
   std::vector<audit_record> audit{};
+  /// Set if this node leads, and the data of a replica differs from its own. The message names the
+  /// replicas.
+  error divergence{};
 };
 
 } // namespace quorate

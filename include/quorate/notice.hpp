@@ -23,6 +23,8 @@ enum class notice_kind : std::uint8_t {
   /// The limit of open files is too low for `node_options::connections_max`; `why` has the numbers.
   /// Reported once per process.
   few_files = 6,
+  /// This node leads, and the data of a replica differs from its own; `why` names the replicas.
+  state_diverged = 7,
 };
 
 /// An event of this process's node, passed to `node_options::on_notice`.

@@ -25,9 +25,19 @@ inline constexpr std::size_t request_bytes_max = entry_bytes_max - 512;
 /// Maximum number of comparisons per transaction, and of operations per branch. Matches etcd.
 inline constexpr std::size_t txn_steps_max = 128;
 /// Maximum number of keys attached to one lease, or deleted by one transaction. Deleting that many
-/// keys blocks a replica for tens of milliseconds. A transaction that only deletes a range runs
-/// incrementally and has no limit.
+/// keys blocks other writes for tens of milliseconds. A transaction that only deletes a range has
+/// no limit.
 inline constexpr std::size_t keys_per_change_max = 100'000;
+/// The comparisons, filters and sorts of a transaction that writes may scan this many keys more
+/// than the store has. Later writes wait for the scans, which take about a second at the limit.
+inline constexpr std::uint64_t txn_scanned_keys_max = 10'000'000;
+/// Maximum number of unfinished reads per node, and the size of their partial results above which
+/// only the oldest read proceeds.
+inline constexpr std::size_t sliced_reads_max = 4'096;
+inline constexpr std::size_t sliced_reads_bytes_max = std::size_t{32} << 20;
+/// An unfinished read keeps later changes in memory even if they are compacted. The read fails once
+/// this many bytes have been written since its start.
+inline constexpr std::uint64_t sliced_read_pinned_bytes_max = std::uint64_t{64} << 20;
 /// Size of one page of a range reply. A single record may exceed it.
 inline constexpr std::size_t range_page_bytes = std::size_t{1} << 20;
 /// Maximum size of a transaction's reply, which isn't paginated.
@@ -263,6 +273,11 @@ inline constexpr std::size_t sessions_max = 10'000;
 /// Maximum number of replies that a session caches for retries. Also bounds a client's writes in
 /// flight.
 inline constexpr std::size_t session_replies_max = 256;
+/// Sessions and their cached replies may use an eighth of the memory limit, within these bounds,
+/// but never more than half. Beyond that, the longest-idle sessions are closed. The minimum exceeds
+/// one session's cache.
+inline constexpr std::uint64_t sessions_memory_bytes_min = std::uint64_t{6} << 20;
+inline constexpr std::uint64_t sessions_memory_bytes_max = std::uint64_t{128} << 20;
 /// Idle timeout of a session, measured by the timestamps in log entries.
 inline constexpr std::uint64_t session_idle_ms_max = 3'600'000;
 

@@ -212,6 +212,11 @@ enum class mutant : std::uint8_t {
   chunk_omits_an_event,
   past_range_takes_later_value,
   past_range_miscounts,
+  scan_ignores_budget,
+  merged_segment_loses_keys,
+  sliced_read_pins_nothing,
+  snapshot_ignores_log_bytes,
+  memory_limit_ignores_pending_writes,
   count, ///< The number of enumerators.
 };
 

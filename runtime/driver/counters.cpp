@@ -72,6 +72,9 @@ struct message_size_estimator {
   std::uint64_t operator()(const faulty_call& m) const {
     return small_message_bytes + m.procedure.size();
   }
+  std::uint64_t operator()(const hash_report&) const {
+    return small_message_bytes;
+  }
   std::uint64_t operator()(const tls_required&) const {
     return small_message_bytes;
   }

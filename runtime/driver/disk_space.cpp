@@ -21,18 +21,27 @@ void disk_space::set_peer_space(const raft::configuration& active, const raft::r
   if (space == disk_room::enough)
     peers_low_on_space_.erase(from.id);
   else if (raft::has_replica(active, from))
-    peers_low_on_space_[from.id] = from;
+    peers_low_on_space_[from.id] = {from, space};
 }
 
 void disk_space::prune_removed_peers(const raft::configuration& active) {
   for (auto it = peers_low_on_space_.begin(); it != peers_low_on_space_.end();)
-    it = raft::has_replica(active, it->second) ? std::next(it) : peers_low_on_space_.erase(it);
+    it = raft::has_replica(active, it->second.peer) ? std::next(it) : peers_low_on_space_.erase(it);
 }
 
 bool disk_space::quorum_has_enough_space(const raft::configuration& active, node_id self) const {
   return raft::is_quorum(active, [&](const raft::replica& voter) {
     return voter.id == self ? local_space_ == disk_room::enough : has_enough_space(voter.id);
   });
+}
+
+bool disk_space::quorum_has_reserve(const raft::configuration& active, node_id self) const {
+  return local_space_ != disk_room::none
+         && raft::is_quorum(active, [&](const raft::replica& voter) {
+              const auto report = peers_low_on_space_.find(voter.id);
+              return voter.id == self || report == peers_low_on_space_.end()
+                     || report->second.space != disk_room::none;
+            });
 }
 
 std::vector<node_id> disk_space::voters_low_on_space(const raft::configuration& active,

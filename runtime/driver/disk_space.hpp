@@ -36,6 +36,8 @@ public:
   /// Returns whether the voters with enough space form a quorum of `active`, so that a proposal can
   /// commit without the almost full disks.
   bool quorum_has_enough_space(const raft::configuration& active, node_id self) const;
+  /// Returns whether this node and a quorum of `active` still accept entries.
+  bool quorum_has_reserve(const raft::configuration& active, node_id self) const;
   /// Returns whether no disk is known to be low on space.
   bool all_have_enough_space() const noexcept {
     return local_space_ == disk_room::enough && peers_low_on_space_.empty();
@@ -60,8 +62,13 @@ public:
                                       std::uint64_t election_timeout_ms) noexcept;
 
 private:
+  struct peer_report {
+    raft::replica peer;
+    disk_room space = disk_room::low;
+  };
+
   disk_room local_space_ = disk_room::enough;
-  std::map<node_id, raft::replica> peers_low_on_space_; ///< Peers that are low on space.
+  std::map<node_id, peer_report> peers_low_on_space_;
   std::uint64_t next_leader_transfer_ms_ = 0; ///< When the next leadership transfer attempt is due.
   /// Number of leadership transfers started since `local_space_` was last set. Determines the
   /// backoff.

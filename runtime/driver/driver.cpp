@@ -188,6 +188,7 @@ void driver::tick(std::uint64_t now_ms) {
     housekeeper_.tick();
     procedures_.announce_procedures();
     archive_.tick();
+    hashes_.tick();
   }
   advance_restoration();
   node_.bootstrapper.tick(node_.now_ms);
@@ -257,6 +258,8 @@ bool driver::has_effects() const noexcept {
 }
 
 effects driver::take_effects() {
+  if (node_.replica != nullptr)
+    node_.replica->apply_budget = base::work_budget{node_.settings.keys_per_loop_iteration};
   if (is_online()) {
     housekeeper_.propose();
     process_raft_ready();
@@ -272,6 +275,7 @@ effects driver::take_effects() {
   watches_.collect_updates(outbox_.pending().watch_updates);
   if (is_online() && node_.replica != nullptr)
     archive_.advance();
+  scans_.resume();
   outbox_.pending().archive_requests = archive_.take_disk_requests();
   return outbox_.take();
 }

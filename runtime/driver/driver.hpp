@@ -39,6 +39,7 @@
 #include "runtime/driver/restored/restoration.hpp"
 #include "runtime/driver/shutdown_state.hpp"
 #include "runtime/driver/solo_bootstrap.hpp"
+#include "runtime/driver/store/hash_comparer.hpp"
 #include "runtime/driver/store/queue_service.hpp"
 #include "runtime/driver/store/read_service.hpp"
 #include "runtime/driver/store/write_service.hpp"
@@ -138,8 +139,8 @@ public:
   /// Whether `take_effects` would return anything.
   bool has_effects() const noexcept;
   /// Returns whether `take_effects` should be called again immediately to continue incremental
-  /// work: watch catch-up, procedure calls, a large deletion, archive chunks or a snapshot. Other
-  /// events may be delivered between the calls.
+  /// work: applying entries, large reads, watch catch-up, procedure calls, archive chunks or a
+  /// snapshot. Other events may be delivered between the calls.
   bool has_pending_work() const noexcept;
 
   /// Returns when `tick` is next needed if no other event arrives: 0 (every tick) for a node that
@@ -200,6 +201,10 @@ public:
   const error& duplicate_cluster_warning() const noexcept {
     return duplicate_cluster_warning_;
   }
+  /// Returns `state_diverged` if this node leads, and the data of a replica differs from its own.
+  error divergence() const {
+    return hashes_.divergence();
+  }
   /// Returns whether the node sends and receives messages: its id and boot number are durable, and
   /// it has neither halted nor sent its shutdown notice.
   bool is_online() const noexcept;
@@ -251,7 +256,7 @@ private:
   bool halt_reason_is_durable() const noexcept;
   void fail_requests_after_halt();
 
-  // -- core and machine (driver_consensus.cpp) ----------------------------------------------------
+  // -- the Raft core (driver_consensus.cpp) -------------------------------------------------------
   void start_replica(raft::boot_state from, machine::machine state);
   void on(const std::string& from, raft::envelope& m);
   void send_raft_message(raft::envelope m);
@@ -259,14 +264,17 @@ private:
   void check_disk_stall();
   void process_raft_ready();
   void handle_raft_ready(raft::ready& ready);
+  bool may_have_been_readmitted(const membership::join_reply& confirmed) const;
+  void drop_log(const membership::join_reply& confirmed);
+
+  // -- the state machine (driver_applying.cpp) ----------------------------------------------------
+  void apply_committed(std::vector<raft::entry>& entries);
+  void resume_applying();
+  void serve_confirmed_reads();
   void install_snapshot(const raft::snapshot& image);
   void apply(const raft::entry& entry);
   void on_applied(machine::apply_outcome& outcome);
-  void resume_partly_applied_entry();
-  void serve_confirmed_reads();
   void on_config_changed(const machine::config_changed& change);
-  bool may_have_been_readmitted(const membership::join_reply& confirmed) const;
-  void drop_log(const membership::join_reply& confirmed);
 
   // -- bootstrap from a list of initial nodes (driver_bootstrap.cpp) ------------------------------
   membership::bootstrapper make_group_bootstrap(const storage::recovered& disk);
@@ -327,12 +335,13 @@ private:
   void on(const std::string& from, procedure_list& m);
   void on(const std::string& from, faulty_call& m);
   void on(const std::string& from, tls_required& m);
+  void on(const std::string& from, hash_report& m);
 
   // -- leadership transfer and shutdown (driver_stopping.cpp) -------------------------------------
   bool transfer_leadership(const std::vector<node_id>& successors);
   result<node_id> choose_successor(node_id wanted) const;
   void fail_timed_out_leader_transfer();
-  void report_disk_space_to_core();
+  void update_entry_acceptance();
   void transfer_leader_if_disk_full();
   void advance_shutdown();
   bool advance_shutdown_handover();
@@ -386,9 +395,11 @@ private:
   lease_service leases_{context_};
   queue_service queues_{context_, leases_, rng_};
   watch_service watches_{context_, auth_};
-  archive_service archive_{context_, watches_};
+  scan_service scans_{context_};
+  archive_service archive_{context_, watches_, scans_};
   housekeeper housekeeper_{context_, leases_, watches_, archive_};
-  read_service reads_{context_, auth_, leases_, watches_, archive_, housekeeper_};
+  read_service reads_{context_, auth_, leases_, watches_, scans_, archive_, housekeeper_};
+  hash_comparer hashes_{context_};
 };
 
 } // namespace quorate::driver

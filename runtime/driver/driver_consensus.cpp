@@ -1,4 +1,4 @@
-// Runs the Raft core and applies committed entries to the state machine.
+// Runs the Raft core.
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/base/succession.hpp"
@@ -6,7 +6,6 @@
 #include "runtime/raft/configurations.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 namespace quorate::driver {
@@ -51,7 +50,8 @@ void driver::start_replica(raft::boot_state from, machine::machine state) {
                                                                         : saved_read_request_count_;
   node_.replica = std::make_unique<replica>(node_.settings, std::move(from), std::move(state),
                                             rng_.fork(rng_.next()), node_.now_ms);
-  report_disk_space_to_core();
+  update_entry_acceptance();
+  hashes_.on_state_replaced();
   archive_.on_log_started();
 }
 
@@ -137,19 +137,22 @@ void driver::check_disk_stall() {
 
 void driver::process_raft_ready() {
   if (node_.replica != nullptr) {
-    if (node_.replica->state.has_partly_applied_entry() && is_active())
-      resume_partly_applied_entry();
-    outbox_.stats().count_bytes_encoded(node_.replica->continue_snapshot(node_.now_ms));
-    // Start the snapshot even if there is nothing to apply.
-    if (node_.replica->backup_download.needs_new_snapshot())
-      node_.replica->begin_snapshot_if_due(node_.now_ms);
+    if (node_.replica->has_apply_backlog() && is_active())
+      resume_applying();
+    if (is_active())
+      outbox_.stats().count_bytes_encoded(
+        node_.replica->continue_snapshot(node_.now_ms, node_.space.local_space()));
+    // These snapshots start even if there is nothing to apply.
+    if (node_.replica->backup_download.needs_new_snapshot()
+        || node_.space.local_space() != disk_room::enough)
+      node_.replica->begin_snapshot_if_due(node_.now_ms, node_.space.local_space());
   }
   while (node_.replica != nullptr && node_.replica->core.has_ready() && is_active()) {
     auto ready = node_.replica->core.take_ready();
     handle_raft_ready(ready);
     update_leadership();
     leave_joint_config();
-    node_.replica->begin_snapshot_if_due(node_.now_ms);
+    node_.replica->begin_snapshot_if_due(node_.now_ms, node_.space.local_space());
   }
   if (auth_.detect_exposed_port())
     halt(exposed_port_error());
@@ -163,22 +166,14 @@ bool driver::has_pending_work() const noexcept {
   return is_online() && node_.replica != nullptr
          && (procedures_.has_calls_due()
              || node_.replica->snapshot_bytes_to_encode(node_.now_ms) != 0
-             || node_.replica->state.has_partly_applied_entry() || archive_.has_chunk_to_write()
-             || queues_.has_work());
+             || node_.replica->has_apply_backlog() || archive_.has_chunk_to_write()
+             || queues_.has_work() || scans_.has_work());
 }
 
 void driver::handle_raft_ready(raft::ready& ready) {
   if (ready.snapshot_to_install != nullptr)
     install_snapshot(*ready.snapshot_to_install);
-  for (std::size_t i = 0; i < ready.committed.size() && is_active(); ++i) {
-    if (node_.replica->state.has_partly_applied_entry()) {
-      node_.replica->unapplied_entries.push_back(std::move(ready.committed[i]));
-      continue;
-    }
-    if (i % machine::machine::prefetch_entries_max == 0)
-      node_.replica->state.prefetch(ready.committed, i);
-    apply(ready.committed[i]);
-  }
+  apply_committed(ready.committed);
   if (ready.write) {
     disk_.record_submitted(ready.write->sequence);
     outbox_.pending().writes.push_back(std::move(*ready.write));
@@ -191,100 +186,6 @@ void driver::handle_raft_ready(raft::ready& ready) {
     fail_read(node_.replica->reads.take(token), node_.not_leader());
   serve_confirmed_reads();
   node_.replica->snapshot_wanted |= ready.snapshot_needed;
-}
-
-void driver::serve_confirmed_reads() {
-  if (node_.replica->state.has_partly_applied_entry())
-    return;
-  const auto applied = mutated(mutant::read_before_applied)
-                         ? log_index{std::numeric_limits<std::uint64_t>::max()}
-                         : node_.replica->state.applied().index;
-  constexpr auto batch_size = machine::machine::prefetch_entries_max;
-  for (auto due = node_.replica->reads.take_ready(applied, batch_size); !due.empty();
-       due = node_.replica->reads.take_ready(applied, batch_size))
-    serve_reads(due);
-}
-
-/// Continues a large deletion. When it completes, applies the entries and serves the reads that
-/// waited for it.
-void driver::resume_partly_applied_entry() {
-  auto& state = node_.replica->state;
-  auto outcome = state.continue_apply(node_.settings.keys_per_loop_iteration);
-  if (state.has_partly_applied_entry())
-    return;
-  on_applied(outcome);
-  for (auto& waiting = node_.replica->unapplied_entries;
-       !waiting.empty() && !state.has_partly_applied_entry() && is_active(); waiting.pop_front())
-    apply(waiting.front());
-  serve_confirmed_reads();
-  update_leadership();
-  leave_joint_config();
-}
-
-void driver::install_snapshot(const raft::snapshot& image) {
-  watches_.finish_scan();
-  if (auto installed = node_.replica->install_snapshot(image); !installed)
-    return halt(installed.error());
-  archive_.restart();
-  enforce_auth_change();
-  node_.outsider.set_cluster_view(membership::make_outsider_view(
-    node_.replica->state.nodes(), node_.marker.id, node_.outsider.cluster_view().leader));
-  halt_if_disk_lost_or_build_old();
-  proposer_.on_snapshot_installed(image.last.index);
-}
-
-void driver::apply(const raft::entry& entry) {
-  if (!is_active())
-    return;
-  const auto bytes = raft::approximate_entry_bytes(entry);
-  node_.replica->log_bytes_since_snapshot += bytes;
-  node_.replica->applied_log_tail.add(entry.index, bytes);
-  archive_.add_log_bytes(bytes);
-  const auto auth_revision = node_.replica->state.auth_registry().revision();
-  auto outcome = node_.replica->state.apply(entry, node_.settings.keys_per_loop_iteration);
-  if (const auto changed = node_.replica->state.auth_registry().revision();
-      changed != auth_revision)
-    outbox_.pending().auth_changes.push_back({entry.index, changed, entry.payload});
-  if (!node_.replica->state.has_partly_applied_entry())
-    on_applied(outcome);
-}
-
-void driver::on_applied(machine::apply_outcome& outcome) {
-  const auto entry = node_.replica->state.applied();
-  enforce_auth_change();
-  archive_.on_applied();
-  if (auto* change = std::get_if<machine::config_changed>(&outcome))
-    on_config_changed(*change);
-  leases_.on_applied(entry.index, outcome);
-  queues_.on_applied(entry);
-  disk_writes_.on_applied(entry, outcome);
-}
-
-void driver::on_config_changed(const machine::config_changed& change) {
-  const auto& nodes = node_.replica->state.nodes();
-  outbox_.stats().count(change.applied_transition.event);
-  outbox_.pending().membership_transitions.push_back(change.applied_transition);
-  if (nodes.version() >= node_.outsider.cluster_view().version) {
-    node_.outsider.set_cluster_view(
-      membership::make_outsider_view(nodes, node_.marker.id, node_.outsider.cluster_view().leader));
-    node_.outsider.leader_discovery().on_cluster_view(node_.outsider.cluster_view());
-  }
-  if (is_established_leader())
-    outbox_.pending().controller_inputs.push_back(
-      membership::delta_applied{change.change, node_.awake_ms});
-  halt_if_disk_lost_or_build_old();
-  node_.space.prune_removed_peers(node_.replica->core.active_config());
-  if (change.applied_transition.event == lifecycle_event::update)
-    for (auto id : change.applied_transition.nodes)
-      node_.replica->peer_addresses.erase(id); // The updated row has the newer address.
-  for (const auto& m : change.node_moves) {
-    if (m.id == node_.marker.id && m.from != m.to)
-      // This node's role changed. Contact the leader now to learn whether the log should be
-      // dropped.
-      node_.outsider.leader_discovery().request_now(node_.now_ms);
-    if (m.to == membership::position::removed && node_.leadership)
-      node_.leadership->remove_node(m.id);
-  }
 }
 
 // -- dropping the log -----------------------------------------------------------------------------

@@ -70,6 +70,7 @@ void driver::update_leadership() {
     return;
   if (!node_.leadership) {
     node_.leadership.emplace(now.current_term, node_.replica->state.log_time_ms(), node_.now_ms);
+    proposer_.on_elected();
     leases_.on_elected();
     procedures_.on_elected();
     housekeeper_.on_elected();
@@ -102,6 +103,7 @@ void driver::end_leadership(membership::leadership_lost reason) {
   leases_.on_deposed();
   procedures_.on_deposed();
   queues_.on_deposed();
+  hashes_.on_deposed();
   node_.leadership.reset();
 }
 

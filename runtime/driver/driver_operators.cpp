@@ -146,6 +146,7 @@ ops::node_status driver::status() const {
     append_counter(out.counters, metric::kv_watches, watches_.size());
   }
   queues_.add_counters(out.counters);
+  hashes_.add_counters(out.counters);
   append_counter(out.counters, metric::memory_limit_bytes, node_.settings.memory_limit_bytes);
   const auto& counts = node_.replica->core.counts();
   append_counter(out.counters, metric::elections_total, counts.elections);

@@ -100,13 +100,15 @@ void driver::on_disk_space_changed(disk_room space) {
   if (space == disk_room::enough && mutated(mutant::room_never_returns))
     return;
   node_.space.set_local_space(space, node_.awake_ms);
-  report_disk_space_to_core();
+  update_entry_acceptance();
 }
 
-void driver::report_disk_space_to_core() {
+/// A follower takes no entries while its disk is full, or while it has too many entries to apply.
+void driver::update_entry_acceptance() {
   if (node_.replica != nullptr)
-    node_.replica->core.set_accepts_entries(node_.space.local_space() != disk_room::none
-                                            || mutated(mutant::full_follower_stores));
+    node_.replica->core.set_accepts_entries(
+      (node_.space.local_space() != disk_room::none || mutated(mutant::full_follower_stores))
+      && !node_.replica->is_apply_backlog_full());
 }
 
 void driver::transfer_leader_if_disk_full() {

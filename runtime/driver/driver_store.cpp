@@ -123,6 +123,7 @@ void driver::fail_pending_requests(errc writes, errc reads) {
   if (reads == errc::none)
     return;
   archive_.fail_reads(reads);
+  scans_.fail_all(reads);
   for (const auto& read : node_.replica->reads.take_unconfirmed())
     fail_read(read, make_error(reads));
   for (const auto& read : node_.replica->reads.take_confirmed())
@@ -157,6 +158,10 @@ void driver::on(const std::string&, procedure_list& m) {
 
 void driver::on(const std::string&, faulty_call& m) {
   procedures_.receive(m);
+}
+
+void driver::on(const std::string&, hash_report& m) {
+  hashes_.receive(m);
 }
 
 void driver::on(const std::string&, tls_required& m) {

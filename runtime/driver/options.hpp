@@ -51,9 +51,11 @@ struct options {
   /// estimated snapshot size. A snapshot costs time proportional to the state, so this keeps the
   /// amortized cost per put constant.
   std::uint64_t snapshot_log_ratio = 2;
-  /// Minimum number of bytes of applied log to keep in memory for lagging followers. If a quarter
-  /// of the last snapshot's size is larger, that much is kept, because sending log entries is
-  /// faster than sending a snapshot.
+  /// A log of this size doesn't wait for `snapshot_entries`, so large entries can't fill the disk.
+  std::uint64_t snapshot_log_bytes = std::uint64_t{64} << 20;
+  /// Minimum number of bytes of applied log to keep for lagging followers. If a quarter of the
+  /// snapshot's size is larger and fits into the memory limit, that much is kept, because sending
+  /// log entries is faster than sending a snapshot.
   std::uint64_t log_memory_bytes_min = std::uint64_t{32} << 20;
   /// Approximate maximum size of one snapshot step. The node encodes at most one step per
   /// event-loop iteration, so that requests aren't blocked, and at least one per tick.
@@ -78,13 +80,16 @@ struct options {
   /// auth is enabled.
   bool has_exposed_port = false;
   kv::archive_settings archive;
-  /// Maximum keys deleted, or events scanned for watches, per event-loop iteration. The default
-  /// takes a few milliseconds.
+  /// The work budget of one event-loop iteration, in visited keys (`base::work_budget`). Applying
+  /// entries, new reads, unfinished reads and watches each get this budget. The default takes a few
+  /// milliseconds.
   std::size_t keys_per_loop_iteration = 10'000;
   queues::dispatcher_options queues;
   std::string zone; ///< The node's failure domain, or empty if it is unknown.
   /// The URL for etcd clients. Empty if the node serves none; unset if not known yet.
   std::optional<std::string> client_url;
+  /// How often a follower sends its state hash to the leader. Zero means never.
+  std::uint64_t hash_report_interval_ms = 2'000;
 };
 
 } // namespace quorate::driver

@@ -28,6 +28,7 @@ struct pending_write {
   request_token token{}; ///< The token of the original request; retries are tracked separately.
   /// The write's session and sequence number. Unset for a request that opens a session.
   std::optional<kv::write_id> id;
+  std::uint64_t memory_growth_max = 0;
 };
 
 /// The proposed writes that wait for their replies. A retry is attached to the pending original
@@ -41,11 +42,13 @@ public:
   using iterator = std::map<log_index, pending_write>::iterator;
 
   void add(const raft::log_position& position, std::optional<kv::write_id> name,
-           request_token token) {
+           request_token token, std::uint64_t memory_growth_max = 0) {
+    memory_growth_max_ += memory_growth_max;
     if (name)
       tokens_by_write_id_[*name] = token;
     const bool fresh = by_index_
-                         .emplace(position.index, pending_write{position.entry_term, token, name})
+                         .emplace(position.index, pending_write{position.entry_term, token, name,
+                                                                memory_growth_max})
                          .second;
     QUORATE_CHECK(fresh, "index", position.index.value);
   }
@@ -80,6 +83,11 @@ public:
     return out;
   }
 
+  /// Returns an upper bound of the memory that the pending writes will add to the store.
+  std::uint64_t memory_growth_max() const noexcept {
+    return memory_growth_max_;
+  }
+
   // -- access by log index ------------------------------------------------------------------------
 
   iterator begin() noexcept {
@@ -95,10 +103,12 @@ public:
   iterator erase(iterator it) {
     if (it->second.id)
       tokens_by_write_id_.erase(*it->second.id);
+    memory_growth_max_ -= it->second.memory_growth_max;
     return by_index_.erase(it);
   }
   void clear() {
     by_index_.clear();
+    memory_growth_max_ = 0;
     tokens_by_write_id_.clear();
   }
 
@@ -106,6 +116,7 @@ private:
   std::map<log_index, pending_write> by_index_;
   std::map<kv::write_id, request_token> tokens_by_write_id_;
   std::map<request_token, std::vector<request_token>> retries_; ///< Keyed by original request.
+  std::uint64_t memory_growth_max_ = 0;
 };
 
 /// A client's read of a single key.

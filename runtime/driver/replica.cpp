@@ -1,6 +1,7 @@
 #include "runtime/driver/replica.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/machine/memory.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -16,12 +17,16 @@ constexpr std::uint64_t snapshot_bytes_per_log_byte = 4;
 /// A snapshot step encodes at least a quarter of `snapshot_step_bytes`, because resuming the
 /// encoding has a fixed cost.
 constexpr std::size_t snapshot_min_step_divisor = 4;
+/// When disk space is low, a snapshot must free at least `snapshot_log_bytes` divided by this.
+constexpr std::uint64_t freed_log_bytes_min_divisor = 16;
 /// Number of samples that `log_tail` takes within the retained log.
 constexpr std::uint64_t log_tail_sample_count = 16;
 
 raft::settings raft_settings_of(const options& config) {
   auto out = config.consensus;
   out.tick_ms = config.tick_ms;
+  out.snapshot_reserve_bytes_max = std::max(out.snapshot_reserve_bytes_max,
+                                            config.memory_limit_bytes);
   return out;
 }
 
@@ -33,10 +38,14 @@ replica::replica(const options& config, raft::boot_state from, machine::machine 
     core(raft_settings_of(config), std::move(from), rng),
     state(std::move(initial)),
     startup_commit_index(core.current_status().commit),
+    replay_end_index(core.current_status().commit),
     settings(config),
     applied_log_tail(config.log_memory_bytes_min / log_tail_sample_count),
     snapshot_index(state.applied().index) {
   recent_tick_times.add(0, now_ms);
+  last_snapshot_bytes = state.estimated_snapshot_bytes();
+  for (auto index = core.entries().first_index(); index <= snapshot_index; ++index.value)
+    log_bytes_before_snapshot += raft::approximate_entry_bytes(core.entries().entry_at(index));
 }
 
 /// Advances the Raft core by one tick and frees old log entries. A follower that still needs those
@@ -47,9 +56,30 @@ void replica::tick(std::uint64_t now_ms) {
   backup_download.tick(now_ms);
   if (state.is_snapshotting() && !mutated(mutant::log_freed_under_image))
     return; // The entries after the unfinished snapshot are still needed.
+  const auto kept = retained_log_bytes();
+  core.release_catch_up_data(
+    std::min(applied_log_tail.last_index_before_tail(kept), state.applied().index),
+    log_bytes_since_snapshot <= std::max(kept, settings.snapshot_log_bytes / 2));
+}
+
+std::uint64_t replica::retained_log_bytes() const noexcept {
   constexpr std::uint64_t part_of_snapshot = 4;
-  const auto kept = std::max(settings.log_memory_bytes_min, last_snapshot_bytes / part_of_snapshot);
-  core.release_catch_up_data(applied_log_tail.last_index_before_tail(kept));
+  std::uint64_t wanted = state.estimated_snapshot_bytes() / part_of_snapshot;
+  if (const auto limit = settings.memory_limit_bytes; limit != 0)
+    wanted = std::min(wanted, limit - std::min(limit, machine::memory_bytes(state)));
+  return std::max(settings.log_memory_bytes_min, wanted);
+}
+
+void replica::queue_unapplied(raft::entry entry) {
+  unapplied_bytes += raft::approximate_entry_bytes(entry);
+  unapplied_entries.push_back(std::move(entry));
+}
+
+raft::entry replica::take_unapplied() {
+  auto entry = std::move(unapplied_entries.front());
+  unapplied_entries.pop_front();
+  unapplied_bytes -= raft::approximate_entry_bytes(entry);
+  return entry;
 }
 
 std::uint64_t replica::read_lease_expiry_ms() const {
@@ -71,31 +101,45 @@ result<void> replica::start_read(pending_read&& read) {
 
 // -- snapshots ------------------------------------------------------------------------------------
 
-void replica::begin_snapshot_if_due(std::uint64_t now_ms) {
+/// A snapshot is worth its own size if it replaces much log, or a much larger snapshot.
+bool replica::would_snapshot_free_space() const noexcept {
+  const auto snapshot_bytes = state.estimated_snapshot_bytes();
+  const auto gain_min = settings.snapshot_log_bytes / freed_log_bytes_min_divisor;
+  return state.applied().index > snapshot_index
+         && (log_bytes_before_snapshot + log_bytes_since_snapshot >= gain_min + snapshot_bytes / 2
+             || last_snapshot_bytes >= gain_min + 2 * snapshot_bytes);
+}
+
+void replica::begin_snapshot_if_due(std::uint64_t now_ms, disk_room space) {
   const auto applied = state.applied().index;
-  const bool due = applied.value >= snapshot_index.value + settings.snapshot_entries
+  const bool is_log_long = applied.value >= snapshot_index.value + settings.snapshot_entries
+                           || (log_bytes_since_snapshot >= settings.snapshot_log_bytes
+                               && !mutated(mutant::snapshot_ignores_log_bytes));
+  const bool due = is_log_long
                    && log_bytes_since_snapshot
                         >= settings.snapshot_log_ratio * state.estimated_snapshot_bytes();
+  const bool is_urgent = space != disk_room::enough && would_snapshot_free_space();
   if (state.is_snapshotting() || state.has_partly_applied_entry()
-      || (!due && !snapshot_wanted && !backup_download.needs_new_snapshot()))
+      || (!due && !is_urgent && !snapshot_wanted && !backup_download.needs_new_snapshot()))
     return;
+  snapshot_is_urgent = is_urgent;
   snapshot_index = applied;
-  log_bytes_since_snapshot = 0;
+  log_bytes_before_snapshot += std::exchange(log_bytes_since_snapshot, 0);
   snapshot_started_ms = now_ms;
   state.begin_snapshot();
   backup_download.on_snapshot_started(state);
 }
 
-/// A snapshot is encoded at full speed only if a follower or a download waits for it. Otherwise the
-/// encoding advances in proportion to log growth and elapsed time, and meets the configured maximum
-/// duration even on an idle node.
+/// A snapshot is encoded at full speed only if a follower, a download or the disk waits for it.
+/// Otherwise the encoding advances in proportion to log growth and elapsed time, and meets the
+/// configured maximum duration even on an idle node.
 std::size_t replica::snapshot_bytes_to_encode(std::uint64_t now_ms) const noexcept {
   const auto image = state.current_snapshot_progress();
   if (!image)
     return 0;
   const std::uint64_t step_max = settings.snapshot_step_bytes;
   const auto age_ms = now_ms - snapshot_started_ms;
-  if (snapshot_wanted || backup_download.is_waiting_for_snapshot()
+  if (snapshot_wanted || snapshot_is_urgent || backup_download.is_waiting_for_snapshot()
       || age_ms >= settings.snapshot_duration_ms_max)
     return step_max;
   const auto by_pace = snapshot_bytes_per_log_byte * log_bytes_since_snapshot
@@ -106,7 +150,7 @@ std::size_t replica::snapshot_bytes_to_encode(std::uint64_t now_ms) const noexce
   return due > step_max / snapshot_min_step_divisor ? std::min(step_max, due) : 0;
 }
 
-std::size_t replica::continue_snapshot(std::uint64_t now_ms) {
+std::size_t replica::continue_snapshot(std::uint64_t now_ms, disk_room space) {
   const auto step = snapshot_bytes_to_encode(now_ms);
   if (step == 0)
     return 0;
@@ -118,16 +162,31 @@ std::size_t replica::continue_snapshot(std::uint64_t now_ms) {
   snapshot_wanted = false;
   backup_download.on_snapshot_completed(done->first, image);
   const auto at = done->first.value - (mutated(mutant::snapshot_labelled_early) ? 1 : 0);
-  core.compact(log_index{at}, std::move(image));
+  core.compact(log_index{at}, std::move(image), limit_log_before_snapshot(done->first, space));
   return last_snapshot_bytes;
 }
 
+log_index replica::limit_log_before_snapshot(log_index snapshot, disk_room space) {
+  if (snapshot_is_urgent && space != disk_room::enough) {
+    log_bytes_before_snapshot = 0;
+    return snapshot;
+  }
+  const auto kept = retained_log_bytes();
+  if (log_bytes_before_snapshot <= std::max(kept, settings.snapshot_log_bytes / 2))
+    return {};
+  log_bytes_before_snapshot = kept;
+  return applied_log_tail.last_index_before_tail(kept);
+}
+
 result<void> replica::install_snapshot(const raft::snapshot& image) {
+  state.discard_data(); // Otherwise the old store, the snapshot and the new store would coexist.
   auto loaded = machine::machine::load(image.image.view(), image.last);
   if (!loaded)
     return loaded.error();
   state = std::move(loaded).value();
   unapplied_entries.clear();
+  unapplied_bytes = 0;
+  log_bytes_before_snapshot = 0;
   backup_download.on_snapshot_aborted();
   snapshot_index = image.last.index;
   last_snapshot_bytes = image.image.size();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/base/random.hpp"
+#include "runtime/base/work_budget.hpp"
 #include "runtime/driver/auth_replay.hpp"
 #include "runtime/driver/effects.hpp"
 #include "runtime/driver/options.hpp"
@@ -105,17 +106,41 @@ struct replica {
   /// Starts a read-index round, and adds the read to `reads`. Fails if the core refuses the read.
   result<void> start_read(pending_read&& read);
 
+  // -- committed entries that wait for the budget of a later step ---------------------------------
+
+  bool has_apply_backlog() const noexcept {
+    return unapplied_bytes != 0 || state.has_partly_applied_entry();
+  }
+  /// While this is true, a leader refuses writes and a follower refuses entries.
+  bool is_apply_backlog_full() const noexcept {
+    return unapplied_bytes > settings.consensus.uncommitted_bytes_max;
+  }
+  /// Returns false while an entry is partly applied, and while a restarted node replays its log.
+  bool is_readable() const noexcept {
+    return !state.has_partly_applied_entry()
+           && (unapplied_bytes == 0 || state.applied().index >= replay_end_index);
+  }
+  void queue_unapplied(raft::entry entry);
+  raft::entry take_unapplied();
+
   // -- snapshots ----------------------------------------------------------------------------------
 
-  /// Starts a snapshot if the log has grown enough, or if a follower or a download needs one.
-  void begin_snapshot_if_due(std::uint64_t now_ms);
+  /// Starts a snapshot if the log has grown enough, if the snapshot would free scarce disk space,
+  /// or if a follower or a download needs one.
+  void begin_snapshot_if_due(std::uint64_t now_ms, disk_room space);
+  bool would_snapshot_free_space() const noexcept;
+  /// Returns how many bytes of applied log to keep for lagging followers.
+  std::uint64_t retained_log_bytes() const noexcept;
   /// Returns how many snapshot bytes to encode now: zero if there is no snapshot in progress, or it
   /// is on schedule.
   std::size_t snapshot_bytes_to_encode(std::uint64_t now_ms) const noexcept;
   /// Encodes the next step of the snapshot. Returns the snapshot's size if it is now complete,
   /// otherwise zero.
-  std::size_t continue_snapshot(std::uint64_t now_ms);
-  /// Replaces the state machine with the snapshot. Fails if the snapshot can't be decoded.
+  std::size_t continue_snapshot(std::uint64_t now_ms, disk_room space);
+  /// Returns the index up to which the log must be dropped with this snapshot, or zero.
+  log_index limit_log_before_snapshot(log_index snapshot, disk_room space);
+  /// Replaces the state machine with the snapshot. Fails if the snapshot can't be decoded, and then
+  /// leaves an empty store.
   result<void> install_snapshot(const raft::snapshot& image);
 
   /// Must be declared before `core`, because it reads the log entries that are then moved into
@@ -123,8 +148,9 @@ struct replica {
   auth_replay startup_auth_replay;
   raft::core core;
   machine::machine state;
-  /// Committed entries that can't be applied until a large incremental deletion finishes.
+  base::work_budget apply_budget; ///< What remains for applying entries in this step.
   std::deque<raft::entry> unapplied_entries;
+  std::uint64_t unapplied_bytes = 0;             ///< Total size of `unapplied_entries`.
   std::map<node_id, std::string> peer_addresses; ///< Peer addresses learned from their messages.
 
   // -- pending requests ---------------------------------------------------------------------------
@@ -134,6 +160,7 @@ struct replica {
   snapshot_download backup_download;
   /// The commit index at startup; cleared once the node has applied it.
   std::optional<log_index> startup_commit_index;
+  log_index replay_end_index; ///< The commit index at startup.
 
   // -- log size and snapshot progress -------------------------------------------------------------
 
@@ -144,7 +171,9 @@ struct replica {
   bool snapshot_wanted = false;               ///< The core needs a snapshot for a lagging follower.
   std::uint64_t last_snapshot_bytes = 0;      ///< Size of the last snapshot.
   std::uint64_t log_bytes_since_snapshot = 0; ///< Entry bytes applied since the last snapshot.
-  std::uint64_t snapshot_started_ms = 0;      ///< Start time of the snapshot in progress.
+  std::uint64_t log_bytes_before_snapshot = 0; ///< Estimate of the older entry bytes on disk.
+  bool snapshot_is_urgent = false;             ///< The snapshot in progress is to free disk space.
+  std::uint64_t snapshot_started_ms = 0;       ///< Start time of the snapshot in progress.
 };
 
 } // namespace quorate::driver

@@ -39,6 +39,9 @@ struct sender_extractor {
   claimed_sender operator()(const procedure_list& m) const {
     return {m.cluster, m.from, {}};
   }
+  claimed_sender operator()(const hash_report& m) const {
+    return {m.cluster, m.from, {}};
+  }
   claimed_sender operator()(const faulty_call& m) const {
     return {m.cluster, m.from, {}};
   }

@@ -4,8 +4,11 @@ quorate_runtime_sources(
   commands.cpp key_names.cpp
   history.cpp
   image_index.cpp
+  key_counts.cpp
   lagging_watches.cpp
   leases.cpp
+  old_releases.cpp
+  range_scan.cpp
   sessions.cpp
   sessions_snapshot.cpp
   store.cpp
@@ -15,6 +18,7 @@ quorate_runtime_sources(
   store_replay.cpp
   store_txn.cpp
   txn_builder.cpp
+  txn_executor.cpp
   txn_rules.cpp
   validation.cpp
   watches.cpp)

@@ -72,6 +72,8 @@ constexpr char format_with_principal = 4;
 constexpr std::uint16_t reply_replacement_format = 5;
 /// The format of the job dispatcher's entries; unknown to release 0.3.0.
 constexpr std::uint16_t job_dispatch_format = 6;
+/// The format of entries that trim the sessions; unknown to release 0.4.0.
+constexpr std::uint16_t session_trim_format = 7;
 
 /// Returns the index of `Content` in `Variant`, which is its tag in the encoding.
 template <class Content, class Variant, std::uint8_t At = 0>
@@ -96,6 +98,8 @@ std::uint16_t expected_format_of(const command& decoded) {
     return command{}.format;
   if (std::holds_alternative<dispatch>(decoded.content))
     return job_dispatch_format;
+  if (std::holds_alternative<session_trim>(decoded.content))
+    return session_trim_format;
   return decoded.content.index() < session_procedure_tag ? command_format_v2 : command_format_v3;
 }
 
@@ -158,6 +162,10 @@ shared_bytes make_job_dispatch_entry(dispatch changes) {
   return base::encode(command{job_dispatch_format, std::move(changes)});
 }
 
+shared_bytes make_session_trim_entry(session_trim payload) {
+  return base::encode(command{session_trim_format, payload});
+}
+
 shared_bytes prepend_principal(const principal& caller, const shared_bytes& command) {
   constexpr std::size_t numbers_bytes = 16;
   std::string out;
@@ -202,6 +210,24 @@ std::optional<write_id> write_id_of(const shared_bytes& command) {
   if (named && in.value(out.session) && in.value(out.sequence))
     return out;
   return std::nullopt;
+}
+
+lease_id revoked_lease_of(const shared_bytes& command) {
+  auto plain = command.view();
+  if (principal caller; has_principal(plain))
+    plain = strip_principal(plain, caller);
+  base::decoder in{plain};
+  auto format = kv::command{}.format;
+  std::uint8_t index = 0;
+  write_id id;
+  std::uint64_t ack_below = 0;
+  std::uint8_t kind = 0;
+  lease_id lease;
+  const bool revokes = in.value(format) && in.value(index) && index == session_change_tag
+                       && in.value(id.session) && in.value(id.sequence) && in.value(ack_below)
+                       && in.value(kind) && kind == variant_index_of<lease_revocation, change>()
+                       && in.value(lease);
+  return revokes ? lease : lease_id{};
 }
 
 bool is_auth_change(const shared_bytes& command) {

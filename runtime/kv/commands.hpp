@@ -39,6 +39,9 @@ shared_bytes make_archive_entry(archiving payload);
 /// Encodes a log entry of the job dispatcher. Requires feature level 5.
 shared_bytes make_job_dispatch_entry(dispatch changes);
 
+/// Requires feature level 6.
+shared_bytes make_session_trim_entry(session_trim payload);
+
 /// Prefixes `command` with the principal, so that it is authorized again when applied.
 /// `read_command` accepts commands with and without the prefix.
 shared_bytes prepend_principal(const principal& caller, const shared_bytes& command);
@@ -59,6 +62,9 @@ result<command> read_command(const shared_bytes& from, principal& caller);
 
 /// Decodes only the session and sequence number. Returns nullopt if `command` isn't a write. O(1).
 std::optional<write_id> write_id_of(const shared_bytes& command);
+
+/// Returns the lease that `command` revokes, or zero. O(1).
+lease_id revoked_lease_of(const shared_bytes& command);
 
 /// Returns true if `command` is an auth change. O(1).
 bool is_auth_change(const shared_bytes& command);

@@ -44,6 +44,8 @@ struct key_state {
 /// Entries have stable addresses, so events can point to them.
 using key_map = std::map<std::string, key_state, std::less<>>;
 using key_entry = key_map::value_type;
+/// A begin and an end iterator.
+using entry_range = std::pair<key_map::const_iterator, key_map::const_iterator>;
 
 // Keep `key_state` small: with the key and 32 bytes of tree node, a map entry exactly fills a
 // 128-byte allocation, and the allocator's next size class is 160.

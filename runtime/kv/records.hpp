@@ -6,7 +6,9 @@
 #include "runtime/kv/history.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
+#include <variant>
 
 namespace quorate::kv {
 
@@ -38,16 +40,38 @@ bool passes_revision_filters(const range_query& query, const Content& item) {
          && within(item.mod_revision, query.min_mod_revision, query.max_mod_revision);
 }
 
+/// Returns the number by which `order` sorts, unless it sorts by key or by value.
+template <class Content>
+std::uint64_t sort_number_of(sort_target order, const Content& x) {
+  return order == sort_target::version
+           ? x.version
+           : (order == sort_target::created ? x.create_revision : x.mod_revision).value;
+}
+
 /// Returns true if `a` sorts before `b`. Doesn't support ordering by key.
 template <class Content>
 bool sorts_before(sort_target order, const Content& a, const Content& b) {
-  const auto number_of = [order](const Content& x) {
-    return order == sort_target::version
-             ? x.version
-             : (order == sort_target::created ? x.create_revision : x.mod_revision).value;
-  };
   return order == sort_target::value ? a.value.view() < b.value.view()
-                                     : number_of(a) < number_of(b);
+                                     : sort_number_of(order, a) < sort_number_of(order, b);
+}
+
+/// Removes all records, and keeps the branches taken and the counts.
+inline void strip_records(txn_result& results) {
+  for (auto& block : results.blocks)
+    for (auto& step : block.steps) {
+      if (auto* put = std::get_if<put_done>(&step))
+        put->previous.reset();
+      else if (auto* erased = std::get_if<erase_done>(&step))
+        erased->previous.clear();
+      else if (auto* found = std::get_if<range_result>(&step))
+        found->records.clear();
+    }
+}
+
+inline error txn_reply_too_large_error() {
+  return make_error(errc::answer_too_long,
+                    "The transaction's response would exceed 8 MiB, so the transaction had no "
+                    "effect. Set a limit on its ranges, or read them separately.");
 }
 
 inline error sorted_range_too_large_error() {

@@ -5,6 +5,7 @@
 #include "runtime/base/hash.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/kv/records.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -13,15 +14,6 @@
 namespace quorate::kv {
 
 namespace {
-
-void strip_records(txn_step_result& step) {
-  if (auto* put = std::get_if<put_done>(&step))
-    put->previous.reset();
-  else if (auto* erased = std::get_if<erase_done>(&step))
-    erased->previous.clear();
-  else if (auto* found = std::get_if<range_result>(&step))
-    found->records.clear();
-}
 
 change_result refused_change(errc code) {
   change_result out;
@@ -109,59 +101,71 @@ write_result sessions::execute(session_write session_request, std::uint64_t log_
 }
 
 template <class Do>
-change_result sessions::execute_change(const write_header& command, std::uint64_t log_time_ms,
-                                       Do action) {
-  change_result out;
+std::optional<change_result> sessions::execute_change(const write_header& command,
+                                                      std::uint64_t log_time_ms, Do action) {
+  std::optional<change_result> out;
   highest_reply_kind_used_ = std::max(highest_reply_kind_used_, reply_kind::change_reply);
-  const auto dedup = execute_once(command, log_time_ms, [&] {
+  const auto dedup = execute_once(command, log_time_ms, [&]() -> std::optional<cached_reply> {
     out = action();
-    return to_cached_reply(out);
+    if (!out)
+      return std::nullopt;
+    return to_cached_reply(*out);
   });
   if (dedup.error_code != errc::none)
-    out.outcome = dedup.error_code;
-  if (dedup.cached == nullptr)
-    return out;
-  auto again = base::decode<change_result>(dedup.cached->payload.view());
-  return again ? std::move(again).value() : out;
+    out = refused_change(dedup.error_code);
+  if (dedup.cached != nullptr) {
+    auto again = base::decode<change_result>(dedup.cached->payload.view());
+    out = again ? std::move(again).value() : change_result{};
+  }
+  return out;
 }
 
 change_result sessions::execute(session_change session_request, std::uint64_t log_time_ms,
-                                store& target, const write_authorization& authorization,
-                                std::size_t erase_batch_size) {
+                                store& target, const write_authorization& authorization) {
+  base::work_budget unlimited;
+  return *execute(std::move(session_request), log_time_ms, target, authorization, {}, unlimited);
+}
+
+std::optional<change_result> sessions::execute(session_change session_request,
+                                               std::uint64_t log_time_ms, store& target,
+                                               const write_authorization& authorization,
+                                               const txn_limits& limits,
+                                               base::work_budget& budget) {
   return execute_change({session_request.session, session_request.sequence,
                          session_request.ack_below, authorization.required_session_owner},
-                        log_time_ms, [&] {
-                          return authorization.refusal == errc::none
-                                   ? target.execute(std::move(session_request.content),
-                                                    erase_batch_size)
-                                   : refused_change(authorization.refusal);
+                        log_time_ms, [&]() -> std::optional<change_result> {
+                          if (authorization.refusal != errc::none)
+                            return refused_change(authorization.refusal);
+                          return target.execute(std::move(session_request.content), limits, budget);
                         });
 }
 
-/// The final reply is at least as large as the provisional reply that it replaces. The cache
-/// therefore evicts the same replies as if the deletion had run in one step.
-void sessions::finalize_cached_reply(session_id id, std::uint64_t sequence,
-                                     const change_result& final_result) {
+void sessions::cache_result(session_id id, std::uint64_t sequence, const change_result& completed) {
   auto& state = open_sessions_.at(id);
   hash_sum_ -= hash_of(id, state);
   cached_reply_bytes_ -= state.reply_bytes;
-  cache_reply(state, sequence, to_cached_reply(final_result));
+  cache_reply(state, sequence, to_cached_reply(completed));
   enforce_cache_limits(state);
   hash_sum_ += hash_of(id, state);
   cached_reply_bytes_ += state.reply_bytes;
+}
+
+void sessions::execute(const session_trim& limit) {
+  while (memory_bytes() > limit.memory_bytes_max)
+    close(open_sessions_.find(sessions_by_last_use_.begin()->second));
 }
 
 change_result sessions::execute(const auth::session_change& session_request,
                                 std::uint64_t log_time_ms,
                                 const std::function<change_result()>& apply_change,
                                 const write_authorization& authorization) {
-  return execute_change({session_request.session, session_request.sequence,
-                         session_request.ack_below, authorization.required_session_owner},
-                        log_time_ms, [&] {
-                          return authorization.refusal == errc::none
-                                   ? apply_change()
-                                   : refused_change(authorization.refusal);
-                        });
+  return *execute_change({session_request.session, session_request.sequence,
+                          session_request.ack_below, authorization.required_session_owner},
+                         log_time_ms, [&] {
+                           return authorization.refusal == errc::none
+                                    ? apply_change()
+                                    : refused_change(authorization.refusal);
+                         });
 }
 
 std::optional<procedure_reply> sessions::execute(session_procedure call, log_index index,
@@ -226,19 +230,19 @@ sessions::cached_reply sessions::to_cached_reply(const write_result& item) {
 
 /// If the result is too large to cache, drops its key-value records. A retrying client can read the
 /// records at the result's revision.
-sessions::cached_reply sessions::to_cached_reply(change_result applied) {
+sessions::cached_reply sessions::to_cached_reply(const change_result& applied) {
   cached_reply out;
   out.kind = reply_kind::change_reply;
-  out.outcome = applied.outcome;
+  // A result whose records were never built is cached like a result whose records are dropped here.
+  out.outcome = applied.outcome == errc::answer_forgotten ? errc::none : applied.outcome;
   out.rev = applied.at_revision;
   out.has_payload = true;
   auto bytes = base::encode(applied);
   if (bytes.size() > limits::cached_reply_bytes_max) {
-    applied.outcome = errc::answer_forgotten;
-    for (auto& block : applied.results.blocks)
-      for (auto& step : block.steps)
-        strip_records(step);
-    bytes = base::encode(applied);
+    auto stripped = applied;
+    stripped.outcome = errc::answer_forgotten;
+    strip_records(stripped.results);
+    bytes = base::encode(stripped);
   }
   out.payload = std::move(bytes);
   return out;

@@ -61,13 +61,17 @@ public:
   write_result execute(session_write session_request, std::uint64_t log_time_ms, store& target,
                        const write_authorization& authorization = {});
   /// Executes a change exactly once. A retry gets `answer_forgotten` if the reply was too large to
-  /// cache. See `store::execute` for `erase_batch_size`.
+  /// cache.
   change_result execute(session_change session_request, std::uint64_t log_time_ms, store& target,
-                        const write_authorization& authorization = {},
-                        std::size_t erase_batch_size = 0);
-  /// Replaces the provisional reply of an incremental deletion with its final result. O(log n).
-  void finalize_cached_reply(session_id id, std::uint64_t sequence,
-                             const change_result& final_result);
+                        const write_authorization& authorization = {});
+  /// Returns nullopt if the change is a transaction that has spent the budget. Pass its result to
+  /// `cache_result` once `store::continue_txn` has completed it.
+  std::optional<change_result> execute(session_change session_request, std::uint64_t log_time_ms,
+                                       store& target, const write_authorization& authorization,
+                                       const txn_limits& limits, base::work_budget& budget);
+  void cache_result(session_id id, std::uint64_t sequence, const change_result& completed);
+  /// Closes the longest-idle sessions until `memory_bytes()` is within the limit.
+  void execute(const session_trim& limit);
   /// Applies the procedure entry at `index` exactly once. Returns nullopt if the run may have read
   /// writes that were later refused; then nothing is written or cached, and the call must run
   /// again.
@@ -168,7 +172,7 @@ private:
 
   static write_result to_write_result(const cached_reply& cached);
   static cached_reply to_cached_reply(const write_result& item);
-  static cached_reply to_cached_reply(change_result change);
+  static cached_reply to_cached_reply(const change_result& change);
   static cached_reply to_cached_reply(const procedure_reply& item);
   static std::uint64_t hash_of(std::uint64_t sequence, const cached_reply& cached);
   static std::uint64_t hash_of(session_id id, const session& state);
@@ -197,7 +201,8 @@ private:
   template <class Do>
   dedup_result execute_once_in_session(session& state, write_header command, Do action);
   template <class Do>
-  change_result execute_change(const write_header& command, std::uint64_t log_time_ms, Do action);
+  std::optional<change_result> execute_change(const write_header& command,
+                                              std::uint64_t log_time_ms, Do action);
   void advance_time(std::uint64_t log_time_ms);
   void close(session_map::iterator it);
   void add(session_id id, session&& content);

@@ -4,6 +4,7 @@
 #include "runtime/base/hash.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/base/prefetch.hpp"
+#include "runtime/base/work_meter.hpp"
 #include "runtime/kv/validation.hpp"
 
 #include <algorithm>
@@ -143,6 +144,7 @@ key_map::iterator store::insert_entry(std::string&& key) {
                      ? live_keys_.insert(tombstones_.extract(known)).position
                      : live_keys_.try_emplace(std::move(key)).first;
   live_key_index_.insert(out);
+  live_key_counts_.on_inserted(out->first);
   key_value_bytes_ += out->first.size();
   return out;
 }
@@ -151,6 +153,7 @@ void store::remove_entry(key_map::iterator found) {
   replace_content(*found, {});
   key_value_bytes_ -= found->first.size();
   live_key_index_.erase(found);
+  live_key_counts_.on_erased(found->first);
   if (is_recording_events()) // Ranges are deleted in key order, hence the insertion hint.
     tombstone_index_.insert(tombstones_.insert(tombstones_.end(), live_keys_.extract(found)));
   else
@@ -169,6 +172,7 @@ void store::reattach_key_to_lease(const key_entry& key, lease_id lease) {
 }
 
 void store::replace_content(key_entry& key, key_version&& fresh) {
+  base::measure_work({1, 0, 0});
   auto before = std::exchange(key.second.current, std::move(fresh));
   const auto& now = key.second.current;
   key_hash_sum_ += now.hash - before.hash;

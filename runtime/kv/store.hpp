@@ -9,14 +9,20 @@
 #include "runtime/base/decoder.hpp"
 #include "runtime/base/encoder.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/base/work_budget.hpp"
 #include "runtime/kv/history.hpp"
+#include "runtime/kv/key_counts.hpp"
 #include "runtime/kv/key_index.hpp"
 #include "runtime/kv/leases.hpp"
+#include "runtime/kv/read_view.hpp"
+#include "runtime/kv/txn_executor.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -71,38 +77,46 @@ public:
   void skip_revisions(std::uint64_t count);
 
   /// Executes a change atomically. O(size of the change + keys touched).
-  ///
-  /// A nonzero `erase_batch_size` enables incremental deletion, which has no key limit. It applies
-  /// to a transaction that only deletes one range and doesn't return previous values. This call
-  /// then deletes the first batch of keys, and `continue_erase` deletes the rest.
-  change_result execute(change op, std::size_t erase_batch_size = 0);
+  change_result execute(change op);
+  /// Returns nullopt if `op` is a transaction that has spent the budget. `continue_txn` then
+  /// executes the rest.
+  std::optional<change_result> execute(change op, const txn_limits& limits,
+                                       base::work_budget& budget);
   void execute(const housekeeping& op);
   void execute(const archiving& op);
   void execute(dispatch changes);
 
-  /// Returns true during an incremental deletion. Until the deletion completes, no other change may
-  /// execute and no key may be read. Events up to `current_revision()` and a snapshot in progress
-  /// stay valid.
-  bool is_erase_in_progress() const noexcept {
-    return pending_erase_.has_value();
+  /// While a transaction is unfinished, no other change may execute and no read may start. Events
+  /// up to `current_revision()`, earlier views and a snapshot in progress stay valid.
+  bool has_unfinished_txn() const noexcept {
+    return unfinished_txn_ != nullptr;
   }
-  /// Deletes up to `keys` more keys. Returns the transaction's result once complete. O(keys * log
-  /// n).
-  std::optional<change_result> continue_erase(std::size_t keys);
+  /// Returns the result of the unfinished transaction once it is complete.
+  std::optional<change_result> continue_txn(base::work_budget& budget);
 
-  /// Reads a range at the current or an earlier revision. Returns up to about `bytes_max` bytes,
-  /// but at least one matching record. Errors: `compacted` and `future_revision`, with the nearest
-  /// readable revision in `error::at`; `too_many_keys` if the range is too large to sort. O(log n +
-  /// keys visited); a read at an earlier revision also visits those keys' later events.
+  /// Runs a `range_scan` to its end. Returns up to about `bytes_max` bytes, but at least one
+  /// matching record.
   result<range_result> range(const range_query& query,
                              std::size_t bytes_max = limits::range_page_bytes) const;
-
-  /// Executes a read-only transaction. Errors: as for `range`, and `answer_too_long`.
+  /// Runs a read-only transaction to its end. Errors: as for `range`, and `answer_too_long`.
   result<txn_result> execute_read_only_txn(const txn& transaction) const;
 
-  /// Returns pointers to the steps that the transaction would execute now, in all blocks. Returns
-  /// no steps if a put would fail. O(steps + keys compared).
-  std::vector<const txn_step*> planned_steps(const txn& transaction) const;
+  /// Returns the current state, for a `range_scan` or a `txn_executor`.
+  read_view view() const noexcept {
+    return {current_revision_, compacted_revision_, oldest_retained_revision(),
+            history_.end_event_number()};
+  }
+  /// These functions return the existing keys of a range, and its deleted keys that have events.
+  entry_range live_entries_in(const key_range& keys) const;
+  entry_range tombstones_in(const key_range& keys) const;
+  /// See `key_counts::count`.
+  std::optional<std::uint64_t> count_live_keys(const key_range& keys,
+                                               base::work_budget& budget) const {
+    return live_key_counts_.count(live_keys_, keys, budget);
+  }
+  bool has_key_counts() const noexcept {
+    return live_key_counts_.is_active();
+  }
 
   /// These functions return the oldest revision that can be read from memory, and the oldest
   /// revision whose events are all in memory.
@@ -128,9 +142,9 @@ public:
     return history_;
   }
   /// Returns the event number that follows the last event of the current revision. Excludes the
-  /// events of an unfinished deletion.
+  /// events of an unfinished transaction.
   event_number events_end_number() const {
-    return pending_erase_ ? pending_erase_->first_event : history_.end_event_number();
+    return unfinished_txn_ ? unfinished_txn_->first_event : history_.end_event_number();
   }
   const kv::leases& leases() const noexcept {
     return leases_;
@@ -163,6 +177,13 @@ public:
   /// releases them.
   void pin_events_for_archive(std::optional<event_number> from) noexcept {
     first_unarchived_event_ = from.value_or(no_event);
+  }
+  /// Also keeps event `from` and all later events in memory, for the view of an unfinished read.
+  void pin_more_events_for_reads(event_number from) noexcept {
+    first_event_needed_by_reads_ = std::min(first_event_needed_by_reads_, from);
+  }
+  void unpin_events_for_reads() noexcept {
+    first_event_needed_by_reads_ = no_event;
   }
   /// Returns the entry of a key that exists or has a retained event, or null.
   const key_entry* find_entry(const std::string& key) const;
@@ -286,11 +307,10 @@ private:
     bool all_keys_written = false;
   };
 
-  /// An incremental range deletion in progress (store_txn.cpp).
-  struct pending_erase {
-    key_range keys;
+  struct unfinished_txn {
+    txn transaction;
+    txn_executor executor;
     event_number first_event = 0;
-    change_result result; ///< The transaction's result, except for the final count of deleted keys.
   };
 
   /// The oldest revisions of the on-disk history.
@@ -321,7 +341,6 @@ private:
   key_map::iterator find_live_key(std::string_view key);
 
   // -- history and leases (store_history.cpp)
-  change_result apply_operation(txn& transaction, std::size_t erase_batch_size);
   change_result apply_operation(compaction& op);
   change_result apply_operation(history_limit& op);
   change_result apply_operation(lease_grant& op);
@@ -331,16 +350,10 @@ private:
   void free_compacted_after_write(event_number newest);
   void revoke_lease(lease_id id);
 
-  // -- reading (store_ranges.cpp)
-  result<void> check_revision_readable(revision rev) const;
-  template <class Visit>
-  void visit_range(const key_range& keys, revision at, bool descending, Visit visit) const;
-  /// Reads a range step whose limits were checked before the transaction's writes. Those writes
-  /// can't be undone, so a result that they have enlarged is truncated instead of refused.
-  result<range_result> range_after_writes(const range_query& query) const;
-  enum class over_limit { refuse, truncate };
-  result<range_result> read_sorted_range(const range_query& query, std::size_t bytes_max,
-                                         over_limit policy) const;
+  // -- transactions (store_txn.cpp)
+  std::optional<change_result> start_txn(txn& transaction, const txn_limits& limits,
+                                         base::work_budget& budget);
+  change_result finish_txn(txn_executor& executor, event_number first_event);
 
   // -- snapshots (store_image.cpp)
   snapshot_cursor make_snapshot_cursor() const;
@@ -360,6 +373,7 @@ private:
   key_map tombstones_;                          ///< Deleted keys that events still refer to.
   key_index<key_map::iterator> live_key_index_; ///< A hash index for point lookups in `live_keys_`.
   key_index<key_map::iterator> tombstone_index_;
+  mutable key_counts live_key_counts_; ///< A cache, which reads refine.
   revision current_revision_{};
   std::size_t key_value_bytes_ = 0; ///< Total size of keys and values.
   std::uint64_t key_hash_sum_ = 0;  ///< Sum of all keys' hashes, modulo 2^64.
@@ -372,11 +386,12 @@ private:
   event_number first_readable_event_ = 1; ///< The oldest readable event.
   event_number first_pinned_event_ = no_event;
   event_number first_unarchived_event_ = no_event;
+  event_number first_event_needed_by_reads_ = no_event;
   std::optional<archive_bounds> archive_bounds_;
   std::optional<std::uint64_t> history_limit_bytes_; ///< Empty unless set explicitly.
   kv::leases leases_;
   std::optional<snapshot_cursor> snapshot_cursor_;
-  std::optional<pending_erase> pending_erase_;
+  std::unique_ptr<unfinished_txn> unfinished_txn_;
 };
 
 } // namespace quorate::kv

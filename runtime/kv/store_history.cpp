@@ -115,6 +115,7 @@ change_result store::apply_operation(history_limit& op) {
 bool store::free_compacted_events(std::size_t steps) {
   const auto readable = has_history() ? first_readable_event_ : history_.end_event_number();
   const auto until = std::min({readable, first_pinned_event_, first_unarchived_event_,
+                               first_event_needed_by_reads_,
                                snapshot_cursor_ ? snapshot_cursor_->next_event : no_event});
   for (std::size_t i = 0; i < steps && history_.first_event_number() < until; ++i) {
     // Prefetch the values, because the allocator writes to memory when freeing it.
@@ -205,13 +206,19 @@ void store::execute(dispatch changes) {
     execute(change{std::move(transaction)});
 }
 
-change_result store::execute(change op, std::size_t erase_batch_size) {
-  QUORATE_CHECK(has_history() && !pending_erase_, "index", op.index());
+change_result store::execute(change op) {
+  base::work_budget unlimited;
+  return *execute(std::move(op), {}, unlimited);
+}
+
+std::optional<change_result> store::execute(change op, const txn_limits& limits,
+                                            base::work_budget& budget) {
+  QUORATE_CHECK(has_history() && !has_unfinished_txn(), "index", op.index());
   const auto newest = history_.end_event_number();
   auto out = std::visit(
-    [this, erase_batch_size](auto& each) {
+    [&](auto& each) -> std::optional<change_result> {
       if constexpr (std::is_same_v<decltype(each), txn&>)
-        return apply_operation(each, erase_batch_size);
+        return start_txn(each, limits, budget);
       else
         return apply_operation(each);
     },

@@ -48,12 +48,23 @@ result<void> decode_snapshot(std::string_view image, std::uint64_t& log_time_ms,
   return f.finish();
 }
 
-bool erases_a_range(const kv::change& change) {
+/// Returns true if the cost of the change can exceed the sizes of its request and its reply.
+bool may_need_several_steps(const kv::change& change) {
   const auto* transaction = std::get_if<kv::txn>(&change);
-  return transaction != nullptr && kv::any_step_matches(*transaction, [](const kv::txn_step& x) {
-           const auto* erasure = std::get_if<kv::erase_step>(&x);
-           return erasure != nullptr && !kv::is_single_key(erasure->keys);
-         });
+  if (transaction == nullptr)
+    return false;
+  for (const auto& block : transaction->blocks)
+    for (const auto& condition : block.conditions)
+      if (!kv::is_single_key(condition.keys))
+        return true;
+  return kv::any_step_matches(*transaction, [](const kv::txn_step& step) {
+    if (const auto* put = std::get_if<kv::put_step>(&step))
+      return put->keep_value;
+    if (const auto* query = std::get_if<kv::range_query>(&step))
+      return query->at_revision || !kv::is_single_key(query->keys);
+    const auto* erasure = std::get_if<kv::erase_step>(&step);
+    return erasure != nullptr && !kv::is_single_key(erasure->keys);
+  });
 }
 
 } // namespace
@@ -152,6 +163,13 @@ result<machine> machine::load(std::string_view image, raft::log_position positio
   return out;
 }
 
+void machine::discard_data() {
+  store_ = {};
+  sessions_ = {};
+  snapshot_in_progress_.reset();
+  partly_applied_entry_.reset();
+}
+
 void machine::prefetch(const std::vector<raft::entry>& entries, std::size_t first) const {
   const auto end = std::min(entries.size(), first + prefetch_entries_max);
   std::vector<std::string_view> keys;
@@ -163,16 +181,22 @@ void machine::prefetch(const std::vector<raft::entry>& entries, std::size_t firs
     store_.prefetch(keys, false);
 }
 
-apply_outcome machine::apply(const raft::entry& next, std::size_t erase_batch_size) {
+apply_outcome machine::apply(const raft::entry& next) {
+  base::work_budget unlimited;
+  return apply(next, unlimited);
+}
+
+apply_outcome machine::apply(const raft::entry& next, base::work_budget& budget) {
   QUORATE_CHECK(next.index.value == applied_position_.index.value + 1, "next", next.index.value,
                 "applied", applied_position_.index.value);
   QUORATE_CHECK(next.entry_term >= applied_position_.entry_term, "index", next.index.value);
+  const auto changes_before = store_.put_count() + store_.deletion_count();
   apply_outcome out;
   switch (next.kind) {
   case raft::entry_kind::noop:
     break;
   case raft::entry_kind::command:
-    out = apply_command(next, erase_batch_size);
+    out = apply_command(next, budget);
     break;
   case raft::entry_kind::membership:
     out = apply_membership(next);
@@ -180,10 +204,15 @@ apply_outcome machine::apply(const raft::entry& next, std::size_t erase_batch_si
   }
   if (!partly_applied_entry_)
     applied_position_ = {next.index, next.entry_term};
+  // A failed precondition returns the current value, which the session hashes.
+  const auto* written = std::get_if<kv::write_result>(&out);
+  budget.spend(1 + store_.put_count() + store_.deletion_count() - changes_before,
+               next.payload.size()
+                 + (written != nullptr && written->current ? written->current->size() : 0));
   return out;
 }
 
-apply_outcome machine::apply_command(const raft::entry& next, std::size_t erase_batch_size) {
+apply_outcome machine::apply_command(const raft::entry& next, base::work_budget& budget) {
   const auto time_before_ms = log_time_ms_;
   principal caller;
   auto command = kv::read_command(next.payload, caller);
@@ -203,12 +232,14 @@ apply_outcome machine::apply_command(const raft::entry& next, std::size_t erase_
     return sessions_.execute(std::move(*write), log_time_ms_, store_, authorization);
   QUORATE_CHECK(store_.has_history(), "index", next.index.value);
   if (auto* change = std::get_if<kv::session_change>(&command->content)) {
-    const auto claimable = claimable_process_keys(caller, change->content);
-    auto done = apply_change(next, std::move(*change), authorization, time_before_ms,
-                             erase_batch_size);
-    for (const auto& key : claimable)
-      process_owners_.record_owner(store_, key, caller.user);
-    return done;
+    partly_applied_entry entry{{next.index, next.entry_term},
+                               change->session,
+                               change->sequence,
+                               0,
+                               claimable_process_keys(caller, change->content),
+                               caller.user};
+    return apply_change(std::move(entry), std::move(*change), authorization, time_before_ms,
+                        budget);
   }
   if (auto* call = std::get_if<kv::session_procedure>(&command->content)) {
     auto done = sessions_.execute(std::move(*call), next.index, log_time_ms_, store_,
@@ -223,19 +254,38 @@ apply_outcome machine::apply_command(const raft::entry& next, std::size_t erase_
     store_.execute(*archive);
   else if (auto* dispatched = std::get_if<kv::dispatch>(&command->content))
     store_.execute(std::move(*dispatched));
+  else if (const auto* trim = std::get_if<kv::session_trim>(&command->content))
+    sessions_.execute(*trim);
   else
     store_.execute(std::get<kv::housekeeping>(command->content));
   return {};
 }
 
-apply_outcome machine::apply_change(const raft::entry& next, kv::session_change change,
+apply_outcome machine::apply_change(partly_applied_entry entry, kv::session_change change,
                                     const kv::write_authorization& authorization,
-                                    std::uint64_t time_before_ms, std::size_t erase_batch_size) {
-  if (!erases_a_range(change.content) || nodes_.feature_level() < archive_feature_level)
-    return sessions_.execute(std::move(change), log_time_ms_, store_, authorization);
-  const partly_applied_entry entry{
-    {next.index, next.entry_term}, change.session, change.sequence, state_hash_at(time_before_ms)};
-  return apply_range_deletion(entry, std::move(change), authorization, erase_batch_size);
+                                    std::uint64_t time_before_ms, base::work_budget& budget) {
+  // Other changes skip the state hash, which would be a large part of their cost.
+  const bool may_pause = may_need_several_steps(change.content);
+  if (may_pause)
+    entry.state_hash_before_entry = state_hash_at(time_before_ms, sessions_.state_hash());
+  const auto level = nodes_.feature_level();
+  base::work_budget unlimited;
+  auto done = sessions_.execute(
+    std::move(change), log_time_ms_, store_, authorization,
+    {level >= archive_feature_level, level >= bounded_cost_feature_level},
+    may_pause ? budget : unlimited);
+  budget.spend(unlimited.spent());
+  if (!done) {
+    partly_applied_entry_ = std::move(entry);
+    return apply_in_progress{};
+  }
+  record_process_owners(entry);
+  return std::move(*done);
+}
+
+void machine::record_process_owners(const partly_applied_entry& entry) {
+  for (const auto& key : entry.claimable_keys)
+    process_owners_.record_owner(store_, key, entry.user);
 }
 
 std::vector<std::string> machine::claimable_process_keys(const principal& caller,
@@ -257,24 +307,13 @@ auth::authorizer machine::authorizer_for(const principal& caller) const {
   return {auth_registry_, store_.leases(), caller, {&process_owners_, &store_, is_node_name}};
 }
 
-apply_outcome machine::apply_range_deletion(partly_applied_entry entry, kv::session_change change,
-                                            const kv::write_authorization& authorization,
-                                            std::size_t erase_batch_size) {
-  auto done = sessions_.execute(std::move(change), log_time_ms_, store_, authorization,
-                                erase_batch_size);
-  if (!store_.is_erase_in_progress())
-    return done;
-  partly_applied_entry_ = entry;
-  return apply_in_progress{};
-}
-
-apply_outcome machine::continue_apply(std::size_t erase_batch_size) {
+apply_outcome machine::continue_apply(base::work_budget& budget) {
   QUORATE_CHECK(partly_applied_entry_.has_value(), "applied", applied_position_.index.value);
-  auto done = store_.continue_erase(erase_batch_size);
+  auto done = store_.continue_txn(budget);
   if (!done)
     return apply_in_progress{};
-  sessions_.finalize_cached_reply(partly_applied_entry_->session, partly_applied_entry_->sequence,
-                                  *done);
+  sessions_.cache_result(partly_applied_entry_->session, partly_applied_entry_->sequence, *done);
+  record_process_owners(*partly_applied_entry_);
   applied_position_ = partly_applied_entry_->position;
   partly_applied_entry_.reset();
   return std::move(*done);
@@ -360,15 +399,20 @@ kv::snapshot_image_metadata machine::snapshot_metadata() const {
 
 std::uint64_t machine::state_hash() const {
   return partly_applied_entry_ ? partly_applied_entry_->state_hash_before_entry
-                               : state_hash_at(log_time_ms_);
+                               : state_hash_at(log_time_ms_, sessions_.state_hash());
 }
 
-std::uint64_t machine::state_hash_at(std::uint64_t log_time_ms) const {
+std::uint64_t machine::data_hash() const {
+  QUORATE_CHECK(!partly_applied_entry_, "applied", applied_position_.index.value);
+  return state_hash_at(log_time_ms_, 0);
+}
+
+std::uint64_t machine::state_hash_at(std::uint64_t log_time_ms, std::uint64_t sessions_hash) const {
   base::hasher sum;
   sum.add(applied_position_.index.value);
   sum.add(log_time_ms);
   sum.add(store_.state_hash());
-  sum.add(sessions_.state_hash());
+  sum.add(sessions_hash);
   sum.add(nodes_.current_digest().value);
   if (auth_registry_.revision() != 0) // Keeps the hash compatible with 0.2.0.
     sum.add(auth_registry_.state_hash());

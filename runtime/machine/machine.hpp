@@ -42,7 +42,7 @@ struct config_changed {
 /// must run again.
 struct procedure_outdated {};
 
-/// The entry deletes too many keys for one step; call `machine::continue_apply` to finish it.
+/// The entry is a transaction that has spent its budget; call `machine::continue_apply`.
 struct apply_in_progress {};
 
 /// The result of applying one entry. A leader's initial no-op yields `std::monostate`.
@@ -55,6 +55,10 @@ inline constexpr std::uint16_t history_feature_level = 3;
 
 /// The feature level that enables on-disk history and deletions of unlimited size.
 inline constexpr std::uint16_t archive_feature_level = 4;
+
+/// The feature level that limits the scans of a transaction and the memory of all sessions, and at
+/// which replicas compare their state hashes.
+inline constexpr std::uint16_t bounded_cost_feature_level = 6;
 
 /// How far the revision jumps after a recovery or restore that may have lost writes. The jump
 /// exceeds the number of lost writes, so no revision that a client has seen is reused.
@@ -99,6 +103,17 @@ public:
     store_.pin_events_for_archive(from);
   }
 
+  void pin_more_events_for_reads(kv::event_number from) noexcept {
+    store_.pin_more_events_for_reads(from);
+  }
+  void unpin_events_for_reads() noexcept {
+    store_.unpin_events_for_reads();
+  }
+
+  /// Frees the store and the sessions before a snapshot replaces them. The auth state and the nodes
+  /// config stay, so that a node that fails to load the snapshot still knows who is authorized.
+  void discard_data();
+
   /// Estimates the size of a snapshot of the current state. O(1).
   std::size_t estimated_snapshot_bytes() const noexcept {
     return store_.estimated_snapshot_bytes();
@@ -136,16 +151,18 @@ public:
   /// are a large part of a write's cost.
   void prefetch(const std::vector<raft::entry>& entries, std::size_t first) const;
 
-  /// Applies the next committed entry, and aborts if that is impossible. `erase_batch_size` doesn't
-  /// affect the final state.
-  apply_outcome apply(const raft::entry& next, std::size_t erase_batch_size = SIZE_MAX);
+  /// Applies the next committed entry, and aborts if that is impossible.
+  apply_outcome apply(const raft::entry& next);
+  /// Charges `budget` for the entry, and pauses a transaction that spends the budget. The budget
+  /// doesn't affect the final state.
+  apply_outcome apply(const raft::entry& next, base::work_budget& budget);
   /// Returns true while an entry is partly applied. Meanwhile `applied` and `state_hash` report the
   /// previous state, and the caller must not apply entries, start a snapshot or read keys.
   bool has_partly_applied_entry() const noexcept {
     return partly_applied_entry_.has_value();
   }
   /// Continues the partly applied entry.
-  apply_outcome continue_apply(std::size_t erase_batch_size);
+  apply_outcome continue_apply(base::work_budget& budget);
 
   raft::log_position applied() const noexcept {
     return applied_position_;
@@ -174,6 +191,9 @@ public:
 
   /// Equal on all replicas that have applied the same entries. O(1).
   std::uint64_t state_hash() const;
+  /// Like `state_hash`, but also equal across releases. It omits the sessions, whose cached replies
+  /// contain error sentences that releases have reworded. No entry may be partly applied. O(1).
+  std::uint64_t data_hash() const;
 
 private:
   struct partial_snapshot {
@@ -188,18 +208,19 @@ private:
     kv::session_id session{};
     std::uint64_t sequence = 0;
     std::uint64_t state_hash_before_entry = 0;
+    /// The presence keys of processes that the entry may claim for `user`.
+    std::vector<std::string> claimable_keys;
+    std::string user;
   };
 
-  std::uint64_t state_hash_at(std::uint64_t log_time_ms) const;
+  std::uint64_t state_hash_at(std::uint64_t log_time_ms, std::uint64_t sessions_hash) const;
   void write_snapshot_header(base::encoder& f) const;
   void write_sections_after_store(base::encoder& f) const;
-  apply_outcome apply_command(const raft::entry& next, std::size_t erase_batch_size);
-  apply_outcome apply_range_deletion(partly_applied_entry entry, kv::session_change change,
-                                     const kv::write_authorization& authorization,
-                                     std::size_t erase_batch_size);
-  apply_outcome apply_change(const raft::entry& next, kv::session_change change,
+  apply_outcome apply_command(const raft::entry& next, base::work_budget& budget);
+  apply_outcome apply_change(partly_applied_entry entry, kv::session_change change,
                              const kv::write_authorization& authorization,
-                             std::uint64_t time_before_ms, std::size_t erase_batch_size);
+                             std::uint64_t time_before_ms, base::work_budget& budget);
+  void record_process_owners(const partly_applied_entry& entry);
   std::vector<std::string> claimable_process_keys(const principal& caller,
                                                   const kv::change& change) const;
   kv::change_result apply_auth_change(const auth::change& change, log_index index);

@@ -93,11 +93,17 @@ bool deletions_free_enough(const kv::store& store, std::vector<const kv::key_ran
   return false;
 }
 
-/// Returns true if the transaction would increase the memory use.
+/// Returns true if the transaction would increase the memory use, or if its comparisons are too
+/// expensive to find out.
 bool increases_memory(const kv::store& store, const kv::txn& transaction) {
+  constexpr std::size_t compared_keys_max = 10'000;
+  base::work_budget budget{compared_keys_max};
+  const auto steps = kv::txn_executor{store, transaction}.plan(store, transaction, budget);
+  if (!steps)
+    return true;
   std::int64_t added = 0;
   std::vector<const kv::key_range*> erased;
-  for (const auto* step : store.planned_steps(transaction))
+  for (const auto* step : *steps)
     if (const auto* put = std::get_if<kv::put_step>(step))
       added += memory_delta_of_put(store, *put);
     else if (const auto* erasure = std::get_if<kv::erase_step>(step))
@@ -173,6 +179,45 @@ error check_memory_limit(const machine& state, const shared_bytes& command, std:
   return make_error(errc::memory_full, "the data uses " + std::to_string(used_bytes)
                                          + " bytes of memory, and the limit is "
                                          + std::to_string(limit) + '.');
+}
+
+std::uint64_t memory_growth_max(const shared_bytes& command) {
+  // A small command isn't worth decoding.
+  constexpr std::size_t small_command_bytes = 256;
+  constexpr std::size_t encoded_put_bytes_min = 8;
+  if (command.size() <= small_command_bytes)
+    return estimate_memory(command.size() / encoded_put_bytes_min, command.size());
+  auto decoded = kv::read_command(command);
+  std::uint64_t put_count = 0;
+  if (const auto writes = decoded ? writes_as_transaction(std::move(*decoded)) : std::nullopt)
+    any_put_matches(*writes, [&put_count](const kv::put_step&) {
+      ++put_count;
+      return false;
+    });
+  return put_count == 0 ? 0 : estimate_memory(put_count, command.size());
+}
+
+std::uint64_t sessions_memory_limit(std::uint64_t limit) noexcept {
+  constexpr std::uint64_t sessions_memory_divisor = 8;
+  if (limit == 0)
+    return limits::sessions_memory_bytes_max;
+  return std::min(limit / 2,
+                  std::clamp(limit / sessions_memory_divisor, limits::sessions_memory_bytes_min,
+                             limits::sessions_memory_bytes_max));
+}
+
+bool only_removes_data(const shared_bytes& command) {
+  const auto decoded = kv::read_command(command);
+  if (!decoded)
+    return false;
+  if (const auto* write = std::get_if<kv::session_write>(&decoded->content))
+    return std::holds_alternative<kv::erase>(write->content);
+  const auto* change = std::get_if<kv::session_change>(&decoded->content);
+  if (change == nullptr)
+    return std::holds_alternative<kv::open_session>(decoded->content);
+  if (const auto* transaction = std::get_if<kv::txn>(&change->content))
+    return !any_put_matches(*transaction, [](const kv::put_step&) { return true; });
+  return !std::holds_alternative<kv::lease_grant>(change->content);
 }
 
 std::uint64_t internal_keys_reserve_bytes(std::uint64_t limit) noexcept {

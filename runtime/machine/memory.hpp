@@ -31,6 +31,16 @@ std::uint64_t memory_bytes(const kv::store& state) noexcept;
 /// until they offset the puts. A `limit` of zero means unlimited.
 error check_memory_limit(const machine& state, const shared_bytes& command, std::uint64_t limit);
 
+/// Returns an upper bound of what applying `command` adds to the store's `memory_bytes`. O(steps).
+std::uint64_t memory_growth_max(const shared_bytes& command);
+
+/// Returns how much memory the sessions and their cached replies may use under `limit`.
+std::uint64_t sessions_memory_limit(std::uint64_t limit) noexcept;
+
+/// Returns true if a client needs `command` to empty the store: a deletion, a compaction, the
+/// revocation of a lease, or a new session. O(size of the command).
+bool only_removes_data(const shared_bytes& command);
+
 /// Returns the number of bytes by which internal keys may exceed `limit`.
 std::uint64_t internal_keys_reserve_bytes(std::uint64_t limit) noexcept;
 

@@ -86,12 +86,12 @@ void dispatcher::update_index(const leader_state& leader) {
 
 bool dispatcher::has_work(const kv::store& store) const {
   return !replies_.empty()
-         || (!store.is_erase_in_progress()
+         || (!store.has_unfinished_txn()
              && (!changed_queues_.empty() || !key_feed_.is_caught_up(store)));
 }
 
 void dispatcher::step(const leader_state& leader, const propose_function& propose) {
-  if (leader.store.is_erase_in_progress())
+  if (leader.store.has_unfinished_txn())
     return;
   update_index(leader);
   if (!key_feed_.is_scan_complete()) {

@@ -37,7 +37,7 @@ public:
   }
   /// Returns whether the scan is complete and all events have been passed to the receiver.
   bool is_caught_up(const kv::store& store) const {
-    return is_scan_complete() && !store.is_erase_in_progress()
+    return is_scan_complete() && !store.has_unfinished_txn()
            && next_event_ == store.events_end_number();
   }
 

@@ -107,15 +107,17 @@ public:
 
   /// Records `image` as the snapshot at `index`, which must be applied and not older than the last
   /// snapshot. Lagging followers receive this snapshot. Once it is durable, the log before it is
-  /// dropped, except for `retained_entries`.
-  void compact(log_index index, shared_bytes image);
+  /// dropped, except for those of the last `retained_entries` that come after `retain_after`.
+  void compact(log_index index, shared_bytes image, log_index retain_after = {});
 
   /// Frees memory that only a lagging follower would need: the last snapshot's data, which is as
   /// large as the state machine, and the applied entries through `up_to`. Both stay on disk. If a
   /// follower needs them later, `ready::snapshot_needed` requests a `compact`, possibly at the same
-  /// index. Does nothing for `snapshot_retention_ticks` after a snapshot was taken for a peer or
-  /// sent. Call periodically, but not between capturing a snapshot's state and its `compact`.
-  void release_catch_up_data(log_index up_to);
+  /// index. For `snapshot_retention_ticks` after a snapshot was taken for a peer or sent, this does
+  /// nothing while a peer still needs the data; a silent peer counts only if
+  /// `waits_for_silent_peers`. Call periodically, but not between capturing a snapshot's state and
+  /// its `compact`.
+  void release_catch_up_data(log_index up_to, bool waits_for_silent_peers = true);
 
   /// Sets whether the local disk has space for new entries and snapshots; initially true. If false,
   /// incoming entries and snapshots are discarded, but their messages still reset the election
@@ -303,6 +305,7 @@ private:
   void send_snapshot_chunks(leader& self, progress& peer);
   void start_snapshot_install(const envelope& m, std::uint64_t round);
   void finish_snapshot_install(std::shared_ptr<const snapshot> image);
+  bool is_catch_up_data_needed(log_index up_to, bool by_silent_peers) const;
   void compact_log_after_snapshot(const snapshot& durable);
 
   // -- transfer.cpp -------------------------------------------------------------------------------
@@ -342,6 +345,7 @@ private:
   std::shared_ptr<const snapshot> installing_snapshot_;
   /// A received snapshot that is durable and goes into the next `ready`, or null.
   std::shared_ptr<const snapshot> snapshot_to_apply_;
+  log_index retain_after_{};    ///< A snapshot retains no entry up to this index.
   log_index compacted_index_{}; ///< The log on disk starts after this index.
   log_index commit_{};
   log_index applied_{};

@@ -40,12 +40,14 @@ struct settings {
   std::size_t uncommitted_bytes_max = limits::uncommitted_bytes_max;
   /// Number of entries retained before a snapshot, for slightly lagging followers.
   std::uint64_t retained_entries = 1'000;
-  /// How long a snapshot and the log after it stay in memory after it was taken for or sent to a
-  /// follower, so that a transfer can resume after a reconnect.
+  /// The longest time that a snapshot and the log after it stay in memory after it was taken for or
+  /// sent to a follower, so that a transfer can resume after a reconnect.
   std::uint64_t snapshot_retention_ticks = 600;
   /// A learner counts as caught up if it lags by at most this many entries, or if a catch-up round
   /// took less than `election_ticks`.
   std::uint64_t catch_up_lag_max = 64;
+  /// The most memory to reserve for a snapshot before its data arrives. A peer announces the size.
+  std::uint64_t snapshot_reserve_bytes_max = std::uint64_t{256} << 20;
 };
 
 /// A core's identity and recovered state. A new learner has empty storage.

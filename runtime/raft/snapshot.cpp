@@ -12,7 +12,7 @@ namespace quorate::raft {
 
 // -- taking ---------------------------------------------------------------------------------------
 
-void core::compact(log_index index, shared_bytes image) {
+void core::compact(log_index index, shared_bytes image, log_index retain_after) {
   invariant_check_guard guard{*this};
   QUORATE_CHECK(index <= applied_, "at", index.value, describe());
   const auto before = snapshot_ != nullptr ? snapshot_->last.index : log_index{};
@@ -41,15 +41,28 @@ void core::compact(log_index index, shared_bytes image) {
                                                              : configs_.config_at(index);
   taken->image = std::move(image);
   snapshot_ = std::move(taken);
+  retain_after_ = retain_after;
   configs_.discard_before(index);
   persistence_.on_snapshot_taken(snapshot_);
 }
 
-void core::release_catch_up_data(log_index up_to) {
+bool core::is_catch_up_data_needed(log_index up_to, bool by_silent_peers) const {
+  const auto* self = std::get_if<leader>(&role_);
+  if (self == nullptr || snapshot_last_used_tick_ == 0
+      || now_tick_ - snapshot_last_used_tick_ >= options_.snapshot_retention_ticks)
+    return false;
+  const auto needed_below = std::max(up_to, snapshot_ ? snapshot_->last.index : log_index{});
+  return std::any_of(self->peers.begin(), self->peers.end(), [&](const auto& entry) {
+    const auto& peer = entry.second;
+    return peer.match() < needed_below
+           && (by_silent_peers || peer.ticks_since_contact(now_tick_) < options_.election_ticks);
+  });
+}
+
+void core::release_catch_up_data(log_index up_to, bool waits_for_silent_peers) {
   invariant_check_guard guard{*this};
   QUORATE_CHECK(up_to <= applied_, "to", up_to.value, describe());
-  if (snapshot_last_used_tick_ != 0
-      && now_tick_ - snapshot_last_used_tick_ < options_.snapshot_retention_ticks)
+  if (is_catch_up_data_needed(up_to, waits_for_silent_peers))
     return;
   log_.compact_to(up_to);
   if (snapshot_ == nullptr || snapshot_data_freed_)
@@ -63,9 +76,8 @@ void core::compact_log_after_snapshot(const snapshot& durable) {
   auto end = std::min({durable.last.index, applied_, persistence_.durable_index()});
   if (mutated(mutant::log_compacted_beyond_snapshot))
     end = applied_;
-  if (end.value <= options_.retained_entries)
-    return;
-  log_index up_to{end.value - options_.retained_entries};
+  const auto up_to = std::max(log_index{end.value - std::min(end.value, options_.retained_entries)},
+                              std::min(end, retain_after_));
   if (up_to <= compacted_index_)
     return;
   compacted_index_ = up_to;
@@ -145,12 +157,14 @@ void core::on(const envelope& m, const install_snapshot& part) {
   // Receive one snapshot at a time: the current leader's snapshot replaces any other partial
   // snapshot.
   if (!snapshot_receiver_ || !snapshot_receiver_->is_same_snapshot(part))
-    snapshot_receiver_ = std::make_unique<snapshot_receiver>(part);
+    snapshot_receiver_ = std::make_unique<snapshot_receiver>(part,
+                                                             options_.snapshot_reserve_bytes_max);
   auto taken = snapshot_receiver_->add_chunk(part);
   if (taken == snapshot_receiver::result::complete)
     return start_snapshot_install(m, part.round);
   if (taken == snapshot_receiver::result::checksum_mismatch)
-    snapshot_receiver_ = std::make_unique<snapshot_receiver>(part); // Restart at offset 0.
+    snapshot_receiver_ = std::make_unique<snapshot_receiver>(
+      part, options_.snapshot_reserve_bytes_max); // Restart at offset 0.
   bool gap = taken == snapshot_receiver::result::gap
              || taken == snapshot_receiver::result::checksum_mismatch;
   reply(m, install_snapshot_reply{part.last, snapshot_receiver_->size(), gap, part.round});

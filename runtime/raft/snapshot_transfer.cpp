@@ -106,11 +106,12 @@ std::string snapshot_sender::describe() const {
 
 // -- receiving ------------------------------------------------------------------------------------
 
-snapshot_receiver::snapshot_receiver(const install_snapshot& first)
+snapshot_receiver::snapshot_receiver(const install_snapshot& first, std::uint64_t reserve_bytes_max)
   : last_included_(first.last),
     config_(first.config),
     total_bytes_(first.total_bytes),
-    checksum_(first.checksum) {
+    checksum_(first.checksum),
+    reserve_bytes_max_(reserve_bytes_max) {
   // nop
 }
 
@@ -139,9 +140,8 @@ snapshot_receiver::result snapshot_receiver::add_chunk(const install_snapshot& p
 
 void snapshot_receiver::append_data(std::string_view more) {
   // This reserves only address space; memory is committed as the data arrives.
-  constexpr std::uint64_t announced_max = std::uint64_t{256} << 20;
   if (buffer_.empty())
-    base::reserve_in_large_pages(buffer_, std::min(total_bytes_, announced_max));
+    base::reserve_in_large_pages(buffer_, std::min(total_bytes_, reserve_bytes_max_));
   buffer_ += more;
 }
 

@@ -91,8 +91,9 @@ public:
   };
 
   /// Initializes the receiver with the snapshot metadata of the chunk `first`. The chunk's data
-  /// must still be passed to `add_chunk`.
-  explicit snapshot_receiver(const install_snapshot& first);
+  /// must still be passed to `add_chunk`. A snapshot of up to `reserve_bytes_max` is assembled
+  /// without reallocation.
+  explicit snapshot_receiver(const install_snapshot& first, std::uint64_t reserve_bytes_max = 0);
 
   /// Returns whether `part` belongs to this snapshot.
   bool is_same_snapshot(const install_snapshot& part) const noexcept;
@@ -113,6 +114,7 @@ private:
   std::shared_ptr<const configuration> config_;
   std::uint64_t total_bytes_ = 0;
   std::uint64_t checksum_ = 0;
+  std::uint64_t reserve_bytes_max_ = 0;
   std::string buffer_;
   shared_bytes single_chunk_; ///< The data of a snapshot that arrived in a single chunk.
 };

@@ -15,6 +15,8 @@ std::string describe_peer_release(const hello& peer) {
     return "release 0.2.0";
   case 4:
     return "release 0.3.0";
+  case 5:
+    return "release 0.4.0";
   default:
     return "a build of feature level " + std::to_string(peer.versions.feature_level);
   }

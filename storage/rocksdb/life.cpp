@@ -71,6 +71,7 @@ void rocksdb_store::life::gather(const write_batch& batch) {
 /// Those from there on. What is left of them in the run before doesn't count: the log ends before.
 void rocksdb_store::life::erase_entries(log_index from) {
   engine_->erase_range(entry_key(from), entry_keys_upper_bound);
+  may_have_erased_entries_ = true;
   while (!runs_.empty() && runs_.back() >= from)
     runs_.pop_back();
 }
@@ -98,6 +99,7 @@ void rocksdb_store::life::gather_compaction() {
   if (to < begin_)
     return;
   begin_ = log_index{to.value + 1};
+  may_have_erased_entries_ = true;
   put(log_start_key, small_.log_start, begin_.value);
   if (runs_.empty())
     return;
@@ -242,10 +244,26 @@ result<void> rocksdb_store::life::write_all() {
 void rocksdb_store::life::keep_spare(std::uint64_t file) {
   spare_file_ = file;
   spare_bytes_ = engine_->file_bytes(snapshot_file_name(file));
+  if (is_spare_oversized(image_bytes_))
+    drop_spare();
+}
+
+/// Overwriting never shrinks a file, so a store that has shrunk would keep its disk space.
+bool rocksdb_store::life::is_spare_oversized(std::uint64_t wanted_bytes) const {
+  constexpr std::uint64_t tolerated_bytes = std::uint64_t{1} << 20;
+  return spare_bytes_ > 2 * wanted_bytes + tolerated_bytes;
+}
+
+void rocksdb_store::life::drop_spare() {
+  engine_->remove_file(snapshot_file_name(std::exchange(spare_file_, 0)));
+  spare_bytes_ = 0;
 }
 
 /// Bytes that it has from before, which needn't be found anew.
-result<std::uint64_t> rocksdb_store::life::make_file(std::uint64_t number) {
+result<std::uint64_t> rocksdb_store::life::make_file(std::uint64_t number,
+                                                     std::uint64_t wanted_bytes) {
+  if (is_spare_oversized(wanted_bytes))
+    drop_spare();
   const auto spare = std::exchange(spare_file_, 0);
   const auto reused = std::exchange(spare_bytes_, 0);
   auto done = spare != 0
@@ -266,7 +284,7 @@ result<void> rocksdb_store::life::write_received() {
     return make_error(errc::storage_full,
                       "a snapshot of " + std::to_string(received_->image.size())
                         + " bytes was received, which exceeds the free disk space.");
-  auto made = make_file(received_file_);
+  auto made = make_file(received_file_, received_->image.size());
   auto done = made ? engine_->append_file(received_->image.view()) : result<void>{made.error()};
   if (done)
     done = engine_->finish_file();
@@ -304,7 +322,9 @@ result<bool> rocksdb_store::life::work() {
   if (received_ != nullptr && lack_.code == errc::none)
     if (auto done = flush(); !done)
       return done.error();
-  if (!taking_ || room_.level() == disk_room::none || lack_.code != errc::none)
+  if (!taking_)
+    reclaim_space_if_scarce();
+  if (!taking_ || !has_room_for_image() || lack_.code != errc::none)
     return false; // It goes on when there is room.
   const auto whole = write_piece();
   if (!whole) {
@@ -323,7 +343,28 @@ result<bool> rocksdb_store::life::work() {
   gather_compaction();
   if (auto done = flush(); !done)
     return done.error();
+  reclaim_space_if_scarce();
   return taking_.has_value();
+}
+
+/// A snapshot lets the node drop its log. So it may use half of the space that is left.
+bool rocksdb_store::life::has_room_for_image() const {
+  if (room_.level() != disk_room::none)
+    return true;
+  const auto has = std::max({taking_->reused, std::uint64_t{taking_->written}, spare_bytes_});
+  const auto needed = taking_->what->image.size()
+                      - std::min<std::uint64_t>(taking_->what->image.size(), has);
+  const auto free = engine_->free_bytes();
+  return free && needed < *free / 2;
+}
+
+/// The engine frees erased entries when further writes trigger a compaction, but a node that is low
+/// on space refuses writes. The compaction blocks appends, so it runs only if the log is short.
+void rocksdb_store::life::reclaim_space_if_scarce() {
+  constexpr std::size_t live_runs_max = 64;
+  if (room_.level() != disk_room::enough && lack_.code == errc::none && !engine_->gathered()
+      && runs_.size() <= live_runs_max && std::exchange(may_have_erased_entries_, false))
+    engine_->reclaim_space();
 }
 
 /// Whether that was the last one. Each is synced: one large sync at the end would hold up every
@@ -332,7 +373,7 @@ result<bool> rocksdb_store::life::write_piece() {
   auto& [snapshot, file, written, reused, sum] = *taking_;
   if (file == 0) {
     file = ++files_made_;
-    auto made = make_file(file);
+    auto made = make_file(file, snapshot->image.size());
     if (!made)
       return made.error();
     reused = *made;

@@ -62,7 +62,11 @@ private:
   void gather_compaction();
   void name_image(const raft::snapshot& x, std::uint64_t file, std::uint64_t checksum);
   void forget_image();
-  result<std::uint64_t> make_file(std::uint64_t number);
+  result<std::uint64_t> make_file(std::uint64_t number, std::uint64_t wanted_bytes);
+  bool is_spare_oversized(std::uint64_t wanted_bytes) const;
+  void drop_spare();
+  bool has_room_for_image() const;
+  void reclaim_space_if_scarce();
   void keep_spare(std::uint64_t file);
   result<void> write_received();
   result<bool> write_piece();
@@ -101,6 +105,8 @@ private:
   std::optional<image_under_way> taking_;
   snapshot_ptr next_;      ///< A newer one, taken meanwhile.
   log_index compact_to_{}; ///< As far as a snapshot on disk allows.
+  /// Erased entries may still take disk space, also those of an earlier process.
+  bool may_have_erased_entries_ = true;
 
   std::uint64_t files_made_ = 0;           ///< The highest number of an image's file.
   std::vector<std::uint64_t> stale_files_; ///< Named by nothing once what is gathered is durable.

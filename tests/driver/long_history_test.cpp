@@ -197,7 +197,7 @@ TEST_F(a_large_deletion, is_applied_incrementally_but_appears_atomic) {
   const auto leader = cluster_.leader();
   cluster_.world.ask(leader, erasure, [](const reply_body&) {});
   ASSERT_TRUE(cluster_.comes_true([&] { return store_of(leader).size() < 100; }));
-  ASSERT_TRUE(store_of(leader).is_erase_in_progress());
+  ASSERT_TRUE(store_of(leader).has_unfinished_txn());
   kv::range_request count{{kv::prefix_range("key")}, kv::consistency::local};
   const auto seen = std::get<kv::range_reply>(
     cluster_.ask<kv::store_reply>(leader, kv::store_request{count}).value());

@@ -7,7 +7,7 @@ quorate_test(
     key_index_test.cpp
     model_test.cpp
     range_model_test.cpp
-    saving_test.cpp
+    saving_test.cpp sliced_work_test.cpp
     sessions_test.cpp
     store_test.cpp
     stored_value_test.cpp

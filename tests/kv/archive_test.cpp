@@ -137,7 +137,12 @@ TEST(archive, ranges_match_in_memory_history_during_writes) {
         node.write_random_revisions(node.rng.chance(3) ? 1 : 0);
         read.add_chunk(node.chunk_at(read.next_event_position()).value(), node.compacted_store);
       }
-      ASSERT_EQ(base::encode(read.finish(node.compacted_store).value()),
+      ASSERT_EQ(base::encode(read
+                               .merge(node.compacted_store
+                                        .range(read.query_for_unchanged_keys(node.compacted_store),
+                                               read.page_bytes())
+                                        .value())
+                               .value()),
                 base::encode(node.reference_store.range(query, page_bytes).value()))
         << "seed " << seed << ", query " << i;
     }

@@ -321,13 +321,17 @@ TEST(a_large_range_deletion, runs_incrementally_if_it_is_the_only_step) {
   const auto before = s.current_revision();
   const txn alone{{{{}, {erase_step{}}, {}}}};
   EXPECT_EQ(s.execute(alone).outcome, errc::too_many_keys) << "as members of 0.2.0 do";
-  EXPECT_EQ(s.execute(txn{{{{}, {erase_step{}, range_query{}}, {}}}}, 1'000).outcome,
-            errc::too_many_keys);
-  EXPECT_EQ(s.execute(alone, 1'000).outcome, errc::none);
-  std::optional<change_result> done;
+  base::work_budget unlimited;
+  EXPECT_EQ(
+    s.execute(txn{{{{}, {erase_step{}, range_query{}}, {}}}}, {true, false}, unlimited)->outcome,
+    errc::too_many_keys);
+  base::work_budget step{1'000};
+  auto done = s.execute(alone, {true, false}, step);
+  ASSERT_FALSE(done);
   for (auto left = s.size(); !done; left = s.size()) {
     ASSERT_EQ(s.current_revision(), before);
-    done = s.continue_erase(1'000);
+    step = base::work_budget{1'000};
+    done = s.continue_txn(step);
     ASSERT_LE(left - s.size(), 1'000U);
   }
   EXPECT_EQ(done->at_revision.value, before.value + 1);

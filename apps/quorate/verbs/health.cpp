@@ -123,6 +123,18 @@ void summarize_replica_health(cluster_health& summary, const nodes_view& view,
       summary.term = std::max(summary.term, status->current_term.value);
 }
 
+/// The leader compares the state hashes, and reports each mismatch as a counter.
+void add_diverged_replicas(cluster_health& summary, const nodes_view& view,
+                           const answers& replies) {
+  const auto* leader = status_of(view.leader, replies);
+  if (leader == nullptr)
+    return;
+  for (const auto& counter : leader->counters)
+    if (counter.name == "state_diverged" && counter.value != 0)
+      summary.reasons.push_back("The data of " + counter.label
+                                + " differs from the data of the leader " + leader->name + '.');
+}
+
 /// Returns whether the node has no data directory, or nullopt if its version doesn't report that.
 std::optional<bool> is_in_memory(const node_status& status) {
   for (const auto& counter : status.counters)
@@ -217,6 +229,7 @@ cluster_health health_of_cluster(const nodes_page& page, const membership_plan& 
   summary.waiting = static_cast<std::uint32_t>(page.waiting);
   summary.parked = static_cast<std::uint32_t>(page.parked);
   summarize_replica_health(summary, page.nodes, replies);
+  add_diverged_replicas(summary, page.nodes, replies);
   warn_about_in_memory_members(summary, page.nodes, replies);
   const auto majority = summary.members / 2 + 1;
   summary.tolerates = std::int64_t{summary.members_live} - std::int64_t{majority};

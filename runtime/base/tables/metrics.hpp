@@ -101,6 +101,8 @@ enum class metric : std::uint8_t {
   shards_held,
   slow_requests_total,
   snapshots_installed_total,
+  state_diverged,
+  state_hash_comparisons_total,
   storage_hangs_ended_total,
   storage_hangs_total,
   storage_in_memory,

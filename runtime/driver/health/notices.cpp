@@ -7,7 +7,7 @@ namespace quorate {
 
 bool is_trouble(const notice& x) noexcept {
   return x.kind == notice_kind::halted || x.kind == notice_kind::other_cluster
-         || x.kind == notice_kind::few_files
+         || x.kind == notice_kind::few_files || x.kind == notice_kind::state_diverged
          || (x.kind == notice_kind::room && x.room != disk_room::enough);
 }
 
@@ -32,6 +32,8 @@ std::string to_string(const notice& event) {
     return about + " has contacted another cluster: " + event.why.message;
   case notice_kind::few_files:
     return about + " has a low limit of open files: " + event.why.message;
+  case notice_kind::state_diverged:
+    return about + " has detected diverged data: " + event.why.message;
   }
   return about + '.';
 }
@@ -69,6 +71,11 @@ std::vector<notice> notices::take_changes(const driver& node) {
   if (const auto& met = node.duplicate_cluster_warning();
       std::exchange(last_duplicate_cluster_warning_, met.message) != met.message)
     add(notice_kind::other_cluster).why = met;
+  if (auto divergence = node.divergence(); divergence.message != last_divergence_) {
+    last_divergence_ = divergence.message;
+    if (divergence.code != errc::none)
+      add(notice_kind::state_diverged).why = std::move(divergence);
+  }
   if (!node.is_active() || node.stopping())
     return out; // Losing the leader is expected when halting or stopping.
   const auto leader = node.leader();

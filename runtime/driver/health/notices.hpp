@@ -23,6 +23,7 @@ private:
   node_id last_reported_leader_{};
   disk_room free_space_ = disk_room::enough;
   std::string last_duplicate_cluster_warning_; ///< The last reported message about another cluster.
+  std::string last_divergence_;
 };
 
 } // namespace quorate::driver

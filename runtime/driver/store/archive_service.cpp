@@ -185,15 +185,15 @@ void archive_service::fetch_chunks() {
   }
 }
 
-/// Adds the fetched chunks to a read. Returns true if the read got its reply.
+/// Adds the fetched chunks to a read. Returns true if the read needs no more chunks.
 bool archive_service::try_complete(range_read& read, const kv::chunk_search::results& results) {
   const auto& store = node_.store();
   auto& range = read.range;
   const auto& missing = results.missing_positions;
   if (std::count(missing.begin(), missing.end(), range.next_event_position()) != 0
       || range.query().at_revision < store.oldest_retained_revision()) {
-    // Let the store produce the `compacted` error.
-    node_.respond(read.token, to_range_reply(store.range(range.query()), store));
+    node_.respond(read.token,
+                  to_store_refusal(store.view().check_readable(range.query().at_revision).error()));
     return true;
   }
   for (const auto& chunk : results.found_chunks)
@@ -203,7 +203,7 @@ bool archive_service::try_complete(range_read& read, const kv::chunk_search::res
     active_->search.fetch(range.next_event_position());
     return false;
   }
-  node_.respond(read.token, to_range_reply(range.finish(store), store));
+  scans_.start(read.token, std::move(range));
   return true;
 }
 

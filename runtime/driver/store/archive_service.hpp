@@ -5,6 +5,7 @@
 #pragma once
 
 #include "runtime/driver/store/leader_reminder.hpp"
+#include "runtime/driver/store/scan_service.hpp"
 #include "runtime/driver/store/store_context.hpp"
 #include "runtime/driver/store/watch_service.hpp"
 #include "runtime/kv/archive/archive.hpp"
@@ -20,9 +21,10 @@ namespace quorate::driver {
 
 class archive_service {
 public:
-  archive_service(store_context node, watch_service& watches)
+  archive_service(store_context node, watch_service& watches, scan_service& scans)
     : node_(node),
       watches_(watches),
+      scans_(scans),
       archive_(node.settings().archive) {}
 
   /// Adopts the chunks that were found on disk at startup.
@@ -114,6 +116,7 @@ private:
 
   store_context node_;
   watch_service& watches_;
+  scan_service& scans_;
   kv::archive archive_;
   std::optional<replica_state> active_; ///< Set while the node has a log.
   bool is_wanted_ = false;

@@ -28,6 +28,7 @@ constexpr std::size_t events_freed_per_tick = 2'000;
 void housekeeper::on_elected() {
   last_run_ms_ = 0;
   last_compaction_ms_ = 0;
+  last_session_trim_ = {};
   last_watched_ms_.reset();
   // An oversized history suggests that the previous leader had watchers, so keep the history for
   // them.
@@ -43,21 +44,38 @@ void housekeeper::propose() {
   if (!node_.leads() || !node_.has_history() || last_run_ms_ == node_.now_ms())
     return;
   last_run_ms_ = node_.now_ms();
-  if (node_.state().has_partly_applied_entry())
-    return; // Keep-alives are blocked until the entry is applied.
-  if (node_.check_disk_space().code != errc::none)
-    // While writes are refused, expiring leases is useless: no client could take over the freed
-    // keys.
+  // Keep-alives wait for a partly applied entry, so no lease expires while one entry takes long.
+  const auto applied = node_.state().applied().index;
+  const bool is_blocked = std::exchange(applied_at_last_run_, applied) == applied
+                          && node_.state().has_partly_applied_entry();
+  const auto refusal = node_.check_disk_space().code;
+  if (refusal != errc::none && (refusal != errc::storage_full || !node_.can_use_disk_reserve()))
     return;
-  archive_.propose_changes();
   kv::housekeeping entry;
-  entry.expired_leases = leases_.take_expired();
+  // While writes are refused, expiring leases is useless: no client could take over the freed keys.
+  // Compaction continues, because it shrinks the next snapshot.
+  if (refusal == errc::none && !is_blocked) {
+    archive_.propose_changes();
+    entry.expired_leases = leases_.take_expired();
+  }
+  trim_sessions();
   entry.compact_to = take_compaction_target();
   if (!entry.compact_to && entry.expired_leases.empty())
     return;
   auto expired = entry.expired_leases;
   const auto position = node_.propose(kv::make_housekeeping_entry(std::move(entry)));
   leases_.on_expiry_proposed(std::move(expired), position ? position->index : log_index{});
+}
+
+/// Trims to three quarters of the limit, so that the next trim isn't due immediately.
+void housekeeper::trim_sessions() {
+  const auto& state = node_.state();
+  const auto limit = machine::sessions_memory_limit(node_.settings().memory_limit_bytes);
+  if (state.sessions().memory_bytes() <= limit || last_session_trim_ > state.applied().index
+      || state.nodes().feature_level() < machine::bounded_cost_feature_level)
+    return;
+  if (const auto position = node_.propose(kv::make_session_trim_entry({limit / 4 * 3})))
+    last_session_trim_ = position->index;
 }
 
 /// Returns the revision to compact to, or 0 if no compaction is due.

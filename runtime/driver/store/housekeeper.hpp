@@ -1,4 +1,5 @@
-// Proposes the leader's periodic entries, which expire leases and compact the history.
+// Proposes the leader's periodic entries, which expire leases, compact the history and close idle
+// sessions.
 //
 // The leader retains more history while a client watches on any member. Members report that
 // through the `watched` flag of their Raft messages.
@@ -51,15 +52,18 @@ private:
   std::uint64_t bytes_to_retain(bool watched) const noexcept;
   bool has_large_surplus(bool watched) const;
   revision take_compaction_target();
+  void trim_sessions();
 
   store_context node_;
   lease_service& leases_;
   watch_service& watches_;
   archive_service& archive_;
+  log_index applied_at_last_run_{};
 
   // Reset at each election.
   std::uint64_t last_run_ms_ = 0;
   std::uint64_t last_compaction_ms_ = 0;
+  log_index last_session_trim_{};
   std::optional<std::uint64_t> last_watched_ms_;
 };
 

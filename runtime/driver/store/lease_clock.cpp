@@ -45,6 +45,14 @@ void lease_clock::extend(lease_id id, std::uint64_t ttl_ms, std::uint64_t now_ms
     schedule_expiry(id, now_ms + ttl_ms);
 }
 
+void lease_clock::forget(lease_id id) {
+  const auto known = expiry_by_lease_.find(id);
+  if (known == expiry_by_lease_.end())
+    return;
+  expiry_queue_.erase({known->second, id});
+  expiry_by_lease_.erase(known);
+}
+
 std::vector<lease_id> lease_clock::take_expired(const kv::leases& leases, std::size_t keys_max,
                                                 std::uint64_t now_ms) {
   std::vector<lease_id> out;

@@ -31,6 +31,8 @@ public:
 
   /// Moves the lease's expiry to `now_ms + ttl_ms`, unless it is already later.
   void extend(lease_id id, std::uint64_t ttl_ms, std::uint64_t now_ms);
+  /// Discards the expiry time of a revoked lease, whose id may be used again.
+  void forget(lease_id id);
   /// Suspends all expiry until `ms`, because keep-alives may still be queued.
   void suspend_expiry_until(std::uint64_t ms) noexcept {
     expiry_suspended_until_ms_ = ms;

@@ -2,6 +2,7 @@
 
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/kv/commands.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -13,6 +14,10 @@ namespace {
 /// A keep-alive may have been queued since the last tick, so this many ticks don't count against a
 /// lease. Longer gaps are process pauses, which lease time excludes.
 constexpr std::uint64_t lease_grace_ticks = 2;
+
+lease_id revoked_lease_of(const raft::entry& entry) {
+  return entry.kind == raft::entry_kind::command ? kv::revoked_lease_of(entry.payload) : lease_id{};
+}
 
 } // namespace
 
@@ -84,6 +89,14 @@ kv::lease_reply lease_service::describe(const kv::lease_request& request) const 
   return out;
 }
 
+std::size_t lease_service::listed_count(const kv::lease_request& request) const {
+  const auto& leases = node_.store().leases();
+  if (!request.lease)
+    return leases.size();
+  const auto* lease = request.include_keys ? leases.find(request.lease) : nullptr;
+  return lease != nullptr ? lease->keys.size() : 0;
+}
+
 // -- expiry ---------------------------------------------------------------------------------------
 
 void lease_service::start_ttl(lease_id lease, std::uint64_t ttl_ms) {
@@ -97,7 +110,25 @@ std::vector<lease_id> lease_service::take_expired() {
   const auto grace_ms = mutated(mutant::lease_ends_a_tick_early)
                           ? 0
                           : std::min(now_ms, lease_grace_ticks * node_.settings().tick_ms);
-  return leader_->clock.take_expired(leases, limits::keys_per_change_max, now_ms - grace_ms);
+  auto expired = leader_->clock.take_expired(leases, limits::keys_per_change_max,
+                                             now_ms - grace_ms);
+  postpone_expiry_of_revoked_leases(expired);
+  return expired;
+}
+
+/// If a lease's revocation is in the log, a new lease with the same id may follow it. An expiry
+/// proposed now would end that new lease.
+void lease_service::postpone_expiry_of_revoked_leases(std::vector<lease_id>& expired) {
+  const auto& log = node_.core().entries();
+  for (auto index = log.last().index; !expired.empty() && index > node_.state().applied().index;
+       --index.value) {
+    const auto revoked = revoked_lease_of(log.entry_at(index));
+    const auto found = revoked ? std::find(expired.begin(), expired.end(), revoked) : expired.end();
+    if (found == expired.end())
+      continue;
+    expired.erase(found);
+    on_expiry_proposed({revoked}, {});
+  }
 }
 
 void lease_service::on_expiry_proposed(std::vector<lease_id> leases, log_index index) {
@@ -135,9 +166,16 @@ void lease_service::on_process_resumed() {
 void lease_service::on_applied(log_index index, const machine::apply_outcome& outcome) {
   if (!node_.leads())
     return;
-  const auto* granted = std::get_if<kv::change_result>(&outcome);
-  if (granted != nullptr && granted->ttl_ms != 0)
-    start_ttl(granted->lease, granted->ttl_ms);
+  const auto* changed = std::get_if<kv::change_result>(&outcome);
+  if (changed != nullptr && changed->results.blocks.empty()) {
+    // The result may be the cached result of an earlier lease with this id, so consult the store.
+    const auto& leases = node_.store().leases();
+    if (const auto* granted = changed->ttl_ms != 0 ? leases.find(changed->lease) : nullptr)
+      start_ttl(changed->lease, granted->ttl_ms);
+    else if (const auto revoked = revoked_lease_of(node_.core().entries().entry_at(index));
+             revoked && leases.find(revoked) == nullptr)
+      leader_->clock.forget(revoked);
+  }
   if (leader_->clock.on_applied(index))
     for (const auto& request : std::exchange(leader_->deferred, {}))
       renew(request);

@@ -28,6 +28,8 @@ public:
 
   /// Evaluates an authorized query for one lease or for all leases.
   kv::lease_reply describe(const kv::lease_request& request) const;
+  /// Returns how many leases or keys `describe` would list.
+  std::size_t listed_count(const kv::lease_request& request) const;
 
   // -- expiry; these functions require leadership -------------------------------------------------
 
@@ -60,6 +62,7 @@ private:
   };
 
   std::uint64_t lease_time_ms() const noexcept;
+  void postpone_expiry_of_revoked_leases(std::vector<lease_id>& expired);
 
   store_context node_;
   std::unique_ptr<leader_state> leader_; ///< Null unless the node is the leader.

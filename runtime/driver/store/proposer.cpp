@@ -1,22 +1,57 @@
 #include "runtime/driver/store/proposer.hpp"
 
+#include "runtime/base/mutants.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/machine/memory.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorate::driver {
 
+void proposer::on_elected() {
+  inherited_memory_growth_ = 0;
+  const auto limit = node_.settings().memory_limit_bytes;
+  const auto& log = node_.core().entries();
+  for (auto index = log.last().index;
+       index > node_.state().applied().index && inherited_memory_growth_ < limit; --index.value)
+    if (const auto& entry = log.entry_at(index); entry.kind == raft::entry_kind::command)
+      inherited_memory_growth_ += machine::memory_growth_max(entry.payload);
+}
+
+/// Returns why the node has no resources for `command`, or `none`.
+error proposer::check_resources(const shared_bytes& command) const {
+  auto refusal = node_.check_disk_space();
+  if (refusal.code == errc::storage_full && node_.can_use_disk_reserve()
+      && machine::only_removes_data(command))
+    refusal = {};
+  if (refusal.code != errc::none)
+    return refusal;
+  if (node_.local_replica().is_apply_backlog_full())
+    return make_error(errc::overloaded, "The leader has too many entries to apply.");
+  const auto limit = node_.settings().memory_limit_bytes;
+  if (limit == 0)
+    return {};
+  // The limit is checked against the applied state, so the pending writes may overshoot it.
+  const auto overshoot_max = node_.settings().consensus.uncommitted_bytes_max / 4;
+  const auto pending_growth = pending_.memory_growth_max()
+                              + (node_.leads() ? 0 : inherited_memory_growth_);
+  if (std::min(machine::memory_bytes(node_.state()), limit) + pending_growth > limit + overshoot_max
+      && !mutated(mutant::memory_limit_ignores_pending_writes))
+    return make_error(errc::overloaded, "The pending writes may reach the memory limit.");
+  return machine::check_memory_limit(node_.state(), command, limit);
+}
+
 result<log_index> proposer::append(request_token token, const std::optional<kv::write_id>& id,
                                    shared_bytes command, const principal& caller) {
   const auto& state = node_.state();
-  auto refusal = node_.check_disk_space();
-  if (refusal.code == errc::none)
-    refusal = machine::check_memory_limit(state, command, node_.settings().memory_limit_bytes);
-  if (refusal.code != errc::none) {
+  if (auto refusal = check_resources(command); refusal.code != errc::none) {
     node_.count_refusal(refusal.code);
     return refusal;
   }
+  const auto memory_growth_max = node_.settings().memory_limit_bytes != 0
+                                   ? machine::memory_growth_max(command)
+                                   : 0;
   const bool changes_auth = kv::is_auth_change(command);
   if (!is_trusted(caller) && state.auth_registry().revision() != 0)
     command = kv::prepend_principal(caller, command);
@@ -25,7 +60,7 @@ result<log_index> proposer::append(request_token token, const std::optional<kv::
     return position.error();
   if (changes_auth)
     auth_.on_change_proposed(position->index);
-  pending_.add(*position, id, token);
+  pending_.add(*position, id, token, memory_growth_max);
   return position->index;
 }
 

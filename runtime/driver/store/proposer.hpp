@@ -48,10 +48,17 @@ public:
   /// Fails all appended writes. The next leader may still commit them.
   void fail_all(errc code);
 
+  void on_elected();
+
 private:
+  error check_resources(const shared_bytes& command) const;
+
   store_context node_;
   auth_service& auth_;
   pending_writes pending_;
+  /// What the entries of earlier leaders may add to the store. They are applied once the leadership
+  /// is established.
+  std::uint64_t inherited_memory_growth_ = 0;
 };
 
 } // namespace quorate::driver

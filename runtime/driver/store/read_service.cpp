@@ -33,7 +33,7 @@ void read_service::submit(request_token token, kv::read_request&& request,
   if (request.level == kv::consistency::local) {
     if (!auth_.can_authorize_locally(caller))
       return node_.refuse(token, node_.not_leader());
-    if (local.state.has_partly_applied_entry())
+    if (!local.is_readable())
       return local.reads.postpone(single_key_read{token, std::move(request.key), caller});
     return node_.respond(token, get(request.key, caller));
   }
@@ -78,7 +78,8 @@ void read_service::submit(request_token token, kv::store_request&& request,
   // The read lease covers only immediate replies, because it is checked again on delivery.
   const auto expiry_ms = node_.local_replica().read_lease_expiry_ms();
   if (node_.now_ms() < expiry_ms && !needs_archive(request, node_.store()))
-    return node_.respond(token, evaluate(request, caller), expiry_ms);
+    if (auto reply = try_evaluate(request, caller))
+      return node_.respond(token, std::move(*reply), expiry_ms);
   node_.await_read_index(token, store_read{token, std::move(request), caller});
 }
 
@@ -88,37 +89,45 @@ void read_service::serve(const store_read& read) {
     return node_.respond(read.token,
                          started ? snapshot_part(*download) : to_store_refusal(started.error()));
   }
-  const auto& state = node_.state();
-  if (state.has_partly_applied_entry())
+  if (!node_.local_replica().is_readable())
     return node_.local_replica().reads.postpone(read);
-  if (needs_archive(read.request, state.store())
-      && (is_trusted(read.caller) || state.authorizer_for(read.caller).check_request(read.request)))
+  if (const auto allowed = authorize(read.request, read.caller); !allowed)
+    return node_.respond(read.token, to_store_refusal(allowed.error()));
+  if (needs_archive(read.request, node_.store()))
     return archive_.read_range(read.token, std::get<kv::range_request>(read.request).query);
-  node_.respond(read.token, evaluate(read.request, read.caller));
+  if (scan_service::is_scan(read.request))
+    return scans_.start(read.token, read.request);
+  node_.respond(read.token, evaluate_query(read.request));
 }
 
-/// Authorizes the request and evaluates it on the state in memory.
-kv::store_reply read_service::evaluate(const kv::store_request& request,
-                                       const principal& caller) const {
-  if (!is_trusted(caller))
-    if (const auto allowed = node_.state().authorizer_for(caller).check_request(request); !allowed)
-      return to_store_refusal(allowed.error());
+result<void> read_service::authorize(const kv::store_request& request,
+                                     const principal& caller) const {
+  if (is_trusted(caller))
+    return {};
+  return node_.state().authorizer_for(caller).check_request(request);
+}
+
+/// Returns the reply from the state in memory, or nullopt if the read needs several steps.
+std::optional<kv::store_reply> read_service::try_evaluate(const kv::store_request& request,
+                                                          const principal& caller) {
+  if (const auto allowed = authorize(request, caller); !allowed)
+    return to_store_refusal(allowed.error());
+  if (scan_service::is_scan(request))
+    return scans_.try_on_arrival(request);
+  return evaluate_query(request);
+}
+
+kv::store_reply read_service::evaluate_query(const kv::store_request& request) {
   if (const auto* query = std::get_if<auth::question>(&request)) {
     auto found = node_.state().auth_registry().evaluate(*query, node_.log_time_ms());
     return found ? kv::store_reply{std::move(found).value()} : to_store_refusal(found.error());
   }
-  const auto& store = node_.store();
-  if (const auto* range = std::get_if<kv::range_request>(&request))
-    return to_range_reply(store.range(range->query), store);
-  if (const auto* read = std::get_if<kv::txn_read_request>(&request)) {
-    auto found = store.execute_read_only_txn(read->transaction);
-    if (!found)
-      return to_store_refusal(found.error());
-    return kv::txn_read_reply{std::move(found).value(), store.current_revision()};
-  }
-  if (const auto* query = std::get_if<kv::lease_request>(&request))
-    return leases_.describe(*query);
-  return store_status();
+  const auto* query = std::get_if<kv::lease_request>(&request);
+  if (query == nullptr)
+    return store_status();
+  if (!scans_.try_charge(leases_.listed_count(*query)))
+    return to_store_refusal(make_error(errc::overloaded, "Too many large reads are running."));
+  return leases_.describe(*query);
 }
 
 kv::store_state read_service::store_status() const {

@@ -10,9 +10,11 @@
 #include "runtime/driver/store/auth_service.hpp"
 #include "runtime/driver/store/housekeeper.hpp"
 #include "runtime/driver/store/lease_service.hpp"
+#include "runtime/driver/store/scan_service.hpp"
 #include "runtime/driver/store/store_context.hpp"
 #include "runtime/driver/store/watch_service.hpp"
 
+#include <optional>
 #include <string>
 
 namespace quorate::driver {
@@ -20,11 +22,13 @@ namespace quorate::driver {
 class read_service {
 public:
   read_service(store_context node, const auth_service& auth, const lease_service& leases,
-               watch_service& watches, archive_service& archive, const housekeeper& housekeeping)
+               watch_service& watches, scan_service& scans, archive_service& archive,
+               const housekeeper& housekeeping)
     : node_(node),
       auth_(auth),
       leases_(leases),
       watches_(watches),
+      scans_(scans),
       archive_(archive),
       housekeeper_(housekeeping) {}
 
@@ -38,7 +42,10 @@ public:
 
 private:
   kv::reply get(const std::string& key, const principal& caller) const;
-  kv::store_reply evaluate(const kv::store_request& request, const principal& caller) const;
+  result<void> authorize(const kv::store_request& request, const principal& caller) const;
+  std::optional<kv::store_reply> try_evaluate(const kv::store_request& request,
+                                              const principal& caller);
+  kv::store_reply evaluate_query(const kv::store_request& request);
   kv::store_state store_status() const;
   void download_snapshot(request_token token, const kv::image_request& request);
   kv::store_reply snapshot_part(const kv::image_request& request);
@@ -47,6 +54,7 @@ private:
   const auth_service& auth_;
   const lease_service& leases_;
   watch_service& watches_;
+  scan_service& scans_;
   archive_service& archive_;
   const housekeeper& housekeeper_;
 };

@@ -47,10 +47,10 @@ kv::store_reply to_store_refusal(const error& reason) {
   return kv::refusal{reason, reason.at};
 }
 
-kv::store_reply to_range_reply(result<kv::range_result> found, const kv::store& store) {
+kv::store_reply to_range_reply(result<kv::range_result> found, revision store_revision) {
   if (!found)
     return to_store_refusal(found.error());
-  return kv::range_reply{std::move(found).value(), store.current_revision()};
+  return kv::range_reply{std::move(found).value(), store_revision};
 }
 
 } // namespace quorate::driver

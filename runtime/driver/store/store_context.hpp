@@ -103,6 +103,9 @@ public:
   error check_disk_space() const {
     return node_.check_disk_space();
   }
+  bool can_use_disk_reserve() const {
+    return node_.can_use_disk_reserve();
+  }
 
   /// Returns whether the replica has applied the entry that admitted it with its current log.
   bool has_applied_admission() const;
@@ -139,6 +142,6 @@ private:
 /// Wraps an error in the reply type that also carries the error's revision over the wire.
 kv::store_reply to_store_refusal(const error& reason);
 
-kv::store_reply to_range_reply(result<kv::range_result> found, const kv::store& store);
+kv::store_reply to_range_reply(result<kv::range_result> found, revision store_revision);
 
 } // namespace quorate::driver

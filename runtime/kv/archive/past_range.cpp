@@ -74,9 +74,7 @@ bool past_range::truncate_to_page() {
   return had_more;
 }
 
-/// Merges the archived records with the store's unchanged keys. Each of the two lists is complete
-/// or fills a page, so the merged page misses no key.
-result<range_result> past_range::finish(const store& source) {
+range_query past_range::query_for_unchanged_keys(const store& source) const {
   QUORATE_CHECK(is_complete(source), "at", next_event_position_.at_revision.value);
   auto unchanged = query_;
   unchanged.at_revision = source.oldest_revision_in_memory();
@@ -84,9 +82,12 @@ result<range_result> past_range::finish(const store& source) {
   unchanged.max_mod_revision = query_.max_mod_revision
                                  ? std::min(query_.max_mod_revision, query_.at_revision)
                                  : query_.at_revision;
-  auto out = source.range(unchanged, bytes_max_);
-  if (!out)
-    return out;
+  return unchanged;
+}
+
+/// Each of the two lists is complete or fills a page, so the merged page misses no key.
+result<range_result> past_range::merge(range_result unchanged) {
+  result<range_result> out{std::move(unchanged)};
   std::move(out->records.begin(), out->records.end(), std::back_inserter(records_));
   out->has_more = truncate_to_page() || has_more_ || out->has_more;
   const bool is_sorted = query_.sort_by != sort_target::key;

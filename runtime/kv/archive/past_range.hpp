@@ -41,8 +41,14 @@ public:
   bool is_complete(const store& source) const noexcept {
     return next_event_position_.at_revision > source.oldest_revision_in_memory();
   }
-  /// Returns the result that `store::range` would have returned. Call once, after `is_complete`.
-  result<range_result> finish(const store& source);
+  /// After `is_complete`, returns the query that finds the keys that haven't changed since the
+  /// queried revision. Run it with `page_bytes()`.
+  range_query query_for_unchanged_keys(const store& source) const;
+  std::size_t page_bytes() const noexcept {
+    return bytes_max_;
+  }
+  /// Returns the result that `store::range` would have returned. Call it once.
+  result<range_result> merge(range_result unchanged);
 
 private:
   bool truncate_to_page();

@@ -7,6 +7,7 @@
 #include "messages/storage.hpp"
 #include "tests/sim/checks/change_checks.hpp"
 #include "tests/sim/checks/consensus_checks.hpp"
+#include "tests/sim/checks/cost_checks.hpp"
 #include "tests/sim/checks/lease_checks.hpp"
 #include "tests/sim/checks/rule_checks.hpp"
 #include "tests/sim/checks/snapshot_checks.hpp"
@@ -25,14 +26,15 @@ public:
   /// With `watch` off nothing is looked at, nor does the ledger learn what is committed: for tests
   /// of what callers notice by themselves.
   checkers(bool watch, const process_list& all, ledger& log, coverage& situations,
-           std::uint64_t live_window_ms)
+           std::uint64_t live_window_ms, indivisible_work largest)
     : watch_(watch),
       all_(all),
       consensus_(log, situations),
       rules_(all, log),
       changes_(live_window_ms),
       leases_(log, situations),
-      snapshots_(log) {
+      snapshots_(log),
+      costs_(largest) {
     // nop
   }
 
@@ -56,6 +58,11 @@ public:
     rules_.observe(p);
     changes_.observe(p, now);
     leases_.observe(p, now);
+  }
+  /// Checks the cost of an event and of the effects that followed it.
+  void stepped(const process& p, const base::measured_work& work, const driver::effects& effects) {
+    if (watch_)
+      costs_.check_step(p, work, effects);
   }
   /// Before it leaves.
   void sent(const process& p, const node_mail& mail) {
@@ -89,8 +96,10 @@ public:
   }
   /// Its disk has changed.
   void durable(const process& p) {
-    if (watch_)
-      consensus_.durable(p);
+    if (!watch_)
+      return;
+    consensus_.durable(p);
+    costs_.check_log(p);
   }
 
   const lease_checks& leases() const noexcept {
@@ -105,6 +114,7 @@ private:
   change_checks changes_;
   lease_checks leases_;
   snapshot_checks snapshots_;
+  cost_checks costs_;
 };
 
 } // namespace quorate::sim

@@ -1,6 +1,8 @@
 #include "tests/sim/checks/consensus_checks.hpp"
 
 #include "runtime/base/decoder.hpp"
+#include "runtime/kv/commands.hpp"
+#include "runtime/machine/memory.hpp"
 #include "runtime/raft/quorum.hpp"
 #include "tests/sim/checks/violation.hpp"
 
@@ -15,6 +17,17 @@ bool is_known_to_old_members(const raft::entry& x) {
   std::uint16_t format = 0;
   base::decoder in{x.payload.view()};
   return x.kind != raft::entry_kind::command || (in.value(format) && format == 1);
+}
+
+/// A leader that is low on space still proposes the entries that shrink its state.
+bool may_use_disk_reserve(const process& p, const raft::entry& entry) {
+  if (std::min(p.seen.room, p.node->free_space()) == disk_room::none)
+    return false;
+  const auto command = kv::read_command(entry.payload).value();
+  if (const auto* upkeep = std::get_if<kv::housekeeping>(&command.content))
+    return upkeep->expired_leases.empty();
+  return std::holds_alternative<kv::session_trim>(command.content)
+         || machine::only_removes_data(entry.payload);
 }
 
 } // namespace
@@ -133,7 +146,7 @@ void consensus_checks::observe_log(process& p, const raft::core& core) {
         && p.seen.last.index >= log.first_index())
       break;
     const auto& x = log.entry_at(i);
-    require(!no_room || x.kind != raft::entry_kind::command,
+    require(!no_room || x.kind != raft::entry_kind::command || may_use_disk_reserve(p, x),
             "what clients write goes to no disk that is almost full", p.options.name, "index",
             i.value);
     const auto before = log.term_at(log_index{i.value - 1});
@@ -214,8 +227,8 @@ void consensus_checks::check_on_quorum(const raft::core& core, raft::log_positio
 void consensus_checks::observe_applied(process& p, const raft::core& core) {
   const auto applied = p.node->state_machine()->applied().index;
   // Whoever reads that it has no part any more stops there.
-  require(core.current_status().applied == applied
-            || p.node->state_machine()->has_partly_applied_entry() || !p.node->is_active(),
+  require(core.current_status().applied == applied || p.node->has_pending_work()
+            || !p.node->is_online(),
           "core and machine agree on what is applied", p.options.name);
   if (applied == p.seen.applied)
     return;

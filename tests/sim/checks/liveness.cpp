@@ -132,7 +132,8 @@ std::string unsettled_process(const world& in, const process& p, const process& 
   const bool takes_part = nodes.role_of(id) != node_role::outsider;
   if (takes_part != (p.core() != nullptr))
     return p.options.name + (takes_part ? " lacks a log" : " keeps its log");
-  if (takes_part && p.core()->current_status().applied < leader.core()->current_status().commit)
+  if (takes_part
+      && p.node->state_machine()->applied().index < leader.core()->current_status().commit)
     return p.options.name + " is behind";
   return {};
 }

@@ -26,6 +26,7 @@ struct workload {
   bool large_values = false; ///< Some transactions make more events than fit into one batch.
   bool procedures = false;   ///< Users of the production client call them, too.
   bool archive = false;      ///< Little history stays in memory, and the rest goes to disks.
+  bool bulk_keys = false;    ///< See `swarm::bulk_keys`.
   std::uint64_t next_value = 1;
   recorder* notes = nullptr;    ///< Of what everybody sees, for a second opinion.
   bool trusting = false;        ///< Reads aren't checked here: to see whether others would find it.

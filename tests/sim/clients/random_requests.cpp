@@ -13,7 +13,21 @@ std::string random_key(base::random& rng, const workload& in) {
   return "k" + std::to_string(std::min(rng.below(in.keys), rng.below(in.keys)));
 }
 
+namespace {
+
+constexpr std::uint64_t bulk_key_count = 500;
+
+std::string bulk_key(std::uint64_t number) {
+  return bulk_key_prefix + std::to_string(1'000 + number);
+}
+
+} // namespace
+
 kv::key_range random_key_range(base::random& rng, const workload& load) {
+  if (load.bulk_keys && rng.chance(40)) {
+    const auto first = rng.below(bulk_key_count);
+    return {bulk_key(first), bulk_key(first + rng.below(bulk_key_count / 2))};
+  }
   switch (rng.below(4)) {
   case 0:
     return kv::single_key(random_key(rng, load));
@@ -150,9 +164,24 @@ kv::txn make_large_txn(workload& load) {
   return out;
 }
 
+kv::txn make_bulk_txn(base::random& rng, workload& load) {
+  kv::txn out;
+  auto& steps = out.blocks.emplace_back().then;
+  const auto first = rng.below(bulk_key_count);
+  for (auto left = rng.between(bulk_puts_max / 2, bulk_puts_max); left > 0; --left) {
+    kv::put_step put;
+    put.key = bulk_key(first + left);
+    put.value = std::string(rng.below(60), 'b') + std::to_string(load.next_value++);
+    steps.emplace_back(std::move(put));
+  }
+  return out;
+}
+
 } // namespace
 
 kv::txn random_txn(base::random& rng, workload& load, const store_model& store) {
+  if (load.bulk_keys && rng.chance(60))
+    return make_bulk_txn(rng, load);
   if (load.large_values && rng.chance(20))
     return make_large_txn(load);
   for (int attempt = 0; attempt < 5; ++attempt)

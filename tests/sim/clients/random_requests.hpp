@@ -13,6 +13,10 @@
 
 namespace quorate::sim {
 
+/// The keys of `workload::bulk_keys` have this prefix, and a transaction puts at most this many.
+inline constexpr const char* bulk_key_prefix = "bulk/";
+inline constexpr std::uint64_t bulk_puts_max = 30;
+
 /// Returns a key from a skewed distribution, so that a few keys get most of the traffic.
 std::string random_key(base::random& rng, const workload& in);
 kv::key_range random_key_range(base::random& rng, const workload& load);

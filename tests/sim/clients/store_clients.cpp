@@ -1,5 +1,6 @@
 #include "tests/sim/clients/store_clients.hpp"
 
+#include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_rules.hpp"
 #include "tests/sim/checks/violation.hpp"
 #include "tests/sim/clients/random_requests.hpp"
@@ -21,7 +22,7 @@ void store_client::schedule_next_operation() {
 
 void store_client::start_next_operation() {
   if (stopped_)
-    return;
+    return delete_bulk_keys();
   ++workload_.operations;
   if (workload_.archive && draw_.chance(5))
     return send_change(kv::history_limit{draw_.between(200, 5'000)},
@@ -49,6 +50,17 @@ void store_client::write() {
       world_.situations().hit(result->outcome == errc::none ? situation::txn_done
                                                             : situation::txn_refused);
     schedule_next_operation();
+  });
+}
+
+/// A full store must be emptied, or the final probe's writes are refused.
+void store_client::delete_bulk_keys() {
+  if (!workload_.bulk_keys)
+    return;
+  const kv::erase_step deletion{kv::prefix_range(bulk_key_prefix), false};
+  send_change(kv::txn{{{{}, {deletion}, {}}}}, [this](const kv::change_result* result) {
+    if (result == nullptr)
+      schedule_next_operation();
   });
 }
 

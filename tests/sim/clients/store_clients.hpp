@@ -23,6 +23,7 @@ private:
   void start_next_operation();
   void schedule_next_operation();
   void write();
+  void delete_bulk_keys();
   void compact();
   void read_next_page(kv::range_request request, const kv::range_reply& found);
   void read(kv::store_request request);

@@ -14,6 +14,7 @@ namespace quorate::sim {
 /// After every call of a driver: look at it, then do what it says.
 void world::touch(process& p) {
   auto e = p.node->take_effects();
+  checks_.stepped(p, base::take_measured_work(), e);
   if (lines_.on())
     show(p);
   if (p.node->state_machine() != nullptr && p.node->state_machine()->has_partly_applied_entry())
@@ -21,6 +22,7 @@ void world::touch(process& p) {
   if (p.node->halt_reason().code != errc::none && !std::exchange(p.seen_halted, true))
     lines_.line(now(), p.index, "halts", to_string(p.node->halt_reason()));
   perform(p, e);
+  base::take_measured_work();
   if (p.running() && p.node->stopped())
     end_in_order(p);
   if (p.running() && p.node->has_pending_work())

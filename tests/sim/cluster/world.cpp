@@ -31,7 +31,8 @@ world::world(std::uint64_t seed, world_conditions with, trace& lines, coverage& 
       time_, stream(of_network), situations,
       [this](std::size_t to, const std::shared_ptr<const node_mail>& mail) { receive(to, mail); }),
     ledger_(situations),
-    checks_(with.watched, processes_, ledger_, situations, with.control.liveness_window_ms) {
+    checks_(with.watched, processes_, ledger_, situations, with.control.liveness_window_ms,
+            with.largest_work) {
   // nop
 }
 
@@ -335,6 +336,7 @@ void world::run_on(std::size_t i, std::uint64_t life, const on_process& what) {
     return;
   if (now() < p.paused_until)
     return time_.at(p.paused_until, [this, i, life, what] { run_on(i, life, what); });
+  base::take_measured_work(); // The checkers and the clients use stores too.
   what(p);
 }
 

@@ -44,6 +44,7 @@ struct world_conditions {
   std::uint64_t clock_skew_percent = 0; ///< Clocks run so much too fast or slow, at most.
   std::uint64_t peer_down_percent = 0;  ///< How often a peer notices at once that a process died.
   bool watched = true; ///< Else no promise is checked: for tests of what callers notice.
+  indivisible_work largest_work;
 };
 
 /// The wall clocks show this when the world begins, plus their skew.

@@ -1,6 +1,7 @@
 #include "tests/sim/faults/swarm.hpp"
 
 #include "runtime/base/random.hpp"
+#include "tests/sim/clients/random_requests.hpp"
 #include "tests/sim/clients/scripts.hpp"
 
 #include <algorithm>
@@ -143,6 +144,24 @@ void draw_archive(base::random& draw, swarm& out) {
   out.watchers = draw.between(1, 2);
 }
 
+/// Scales the budgets and limits down, so that a few hundred keys and a few seconds reach them.
+void draw_scaled_limits(base::random draw, swarm& out) {
+  auto& options = out.options;
+  options.keys_per_loop_iteration = draw.between(4, 32);
+  options.hash_report_interval_ms = draw.between(200, 2'000);
+  options.memory_limit_bytes = draw.between(60'000, 120'000);
+  options.consensus.uncommitted_bytes_max = draw.between(8'000, 16'000);
+  options.snapshot_log_bytes = draw.between(1'000, 6'000);
+  options.log_memory_bytes_min = draw.between(200, 2'000);
+  if (draw.chance(60)) { // Only the bytes limit the log.
+    options.snapshot_entries = driver::options{}.snapshot_entries;
+    options.consensus.retained_entries = raft::settings{}.retained_entries;
+  }
+  out.store_clients = draw.between(2, 5);
+  out.bulk_keys = true;
+  out.world.largest_work = {bulk_puts_max + 2 * out.keys, 4'096, 20'000};
+}
+
 /// Each has a stream of its own, so that the other draws of a seed stay what they were.
 void draw_additions(std::uint64_t seed, swarm& out) {
   const base::random draw{seed};
@@ -155,6 +174,11 @@ void draw_additions(std::uint64_t seed, swarm& out) {
     out.zones = zones.between(2, 4);
   if (out.upgrades && draw.fork(2'404).chance(20))
     out.old_level = 4; // Of release 0.3.0.
+  if (out.upgrades && draw.fork(2'701).chance(10))
+    out.old_level = 5; // Of release 0.4.0.
+  if (auto scaled = draw.fork(2'702); scaled.chance(15) && out.workers == 0 && !out.large_values
+                                      && out.limit_clients == 0 && !out.upgrades)
+    draw_scaled_limits(scaled, out);
 }
 
 } // namespace
@@ -317,6 +341,7 @@ driver::options quick_options() {
   o.discovery_timeout_ms = 200;
   o.controller_report_interval_ms = 100;
   o.snapshot_entries = 100;
+  o.hash_report_interval_ms = 0;        // Seeds with scaled limits draw an interval.
   o.queues.result_retention_ms = 2'000; // A run ends when all leases have expired.
   return o;
 }

@@ -40,6 +40,7 @@ struct swarm {
   std::size_t stream_users = 0;  ///< and by a stream of etcd's protocol;
   std::size_t auth_users = 0;
   std::size_t limit_clients = 0;
+  bool bulk_keys = false; ///< Store clients write enough keys to exceed budgets and limits.
   /// Some nodes are workers, or say that they are in memory; their disks survive all the same.
   bool mixed_kinds = false;
   std::size_t zones = 0;     ///< The number of zones that nodes are drawn from; 0: they have none.

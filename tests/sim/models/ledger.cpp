@@ -92,6 +92,8 @@ void ledger::applied(const raft::entry& x, const machine::apply_outcome& what, r
     return model_.execute(*upkeep);
   if (const auto* archive = std::get_if<kv::archiving>(&command->content))
     return model_.execute(*archive);
+  if (const auto* trim = std::get_if<kv::session_trim>(&command->content))
+    return trimmed(x, *trim);
   if (const auto* dispatched = std::get_if<kv::dispatch>(&command->content)) {
     require(machine_.nodes().feature_level() >= kv::job_dispatch_feature_level,
             "the dispatcher writes only at its feature level", x.index.value);
@@ -137,6 +139,16 @@ void ledger::check_session(const raft::entry& x, kv::session_id session, errc ou
   }
   ++expired_;
   situations_.hit(situation::session_expired);
+}
+
+void ledger::trimmed(const raft::entry& x, const kv::session_trim& trim) {
+  const auto& sessions = machine_.sessions();
+  require(machine_.nodes().feature_level() >= machine::bounded_cost_feature_level,
+          "sessions are trimmed only at their feature level", x.index.value);
+  require(sessions.memory_bytes() <= trim.memory_bytes_max, "trimmed sessions fit their limit",
+          x.index.value);
+  for (auto known = sessions_.begin(); known != sessions_.end();)
+    known = sessions.is_open(known->first) ? std::next(known) : sessions_.erase(known);
 }
 
 void ledger::wrote(const raft::entry& x, const kv::session_write& asked,

@@ -119,6 +119,7 @@ private:
   void applied(const raft::entry& x, const machine::apply_outcome& what, revision before);
   void check_condition(const kv::write& asked, const kv::write_result& result,
                        revision before) const;
+  void trimmed(const raft::entry& x, const kv::session_trim& trim);
   void check_session(const raft::entry& x, kv::session_id session, errc outcome);
   void changed(const raft::entry& entry, const kv::session_change& request,
                const kv::change_result& result, revision before);

@@ -75,6 +75,9 @@ struct message_text {
   std::string operator()(const faulty_call& m) const {
     return "faulty call of " + m.procedure;
   }
+  std::string operator()(const hash_report& m) const {
+    return "hashes at " + std::to_string(m.checkpoints.size()) + " indexes";
+  }
   std::string operator()(const tls_required&) const {
     return "tls required";
   }

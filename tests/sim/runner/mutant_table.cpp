@@ -215,6 +215,11 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(chunk_omits_an_event, "The archive leaves out some deletions."),
   PLANTED(past_range_takes_later_value, "A range from the archive includes values that were written later."),
   PLANTED(past_range_miscounts, "A range from the archive counts the keys of a later revision."),
+  PLANTED(scan_ignores_budget, "A range is scanned in one step, however many keys it has."),
+  PLANTED(merged_segment_loses_keys, "The index of counts forgets the keys of a merged segment."),
+  PLANTED(sliced_read_pins_nothing, "Compaction frees the events that an unfinished read needs."),
+  PLANTED(snapshot_ignores_log_bytes, "Only the number of entries makes a snapshot due."),
+  PLANTED(memory_limit_ignores_pending_writes, "Any number of writes may be pending just below the memory limit."),
 };
 // clang-format on
 

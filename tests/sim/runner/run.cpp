@@ -247,6 +247,7 @@ private:
     workload_.trusting = order_.trusting;
     workload_.keys = swarm_.keys;
     workload_.large_values = swarm_.large_values;
+    workload_.bulk_keys = swarm_.bulk_keys;
     workload_.archive = swarm_.options.archive.retention_ms != 0;
     workload_.procedures = swarm_.procedures;
     workload_.pause = swarm_.client_pause;

@@ -1,0 +1,28 @@
+#include "runtime/base/work_meter.hpp"
+
+#ifdef QUORATE_CHECKED
+
+#include <utility>
+
+namespace quorate::base {
+
+namespace {
+
+thread_local measured_work work_of_this_thread;
+
+} // namespace
+
+void measure_work(const measured_work& more) noexcept {
+  auto& total = work_of_this_thread;
+  total.keys += more.keys;
+  total.bytes += more.bytes;
+  total.schedule_steps += more.schedule_steps;
+}
+
+measured_work take_measured_work() noexcept {
+  return std::exchange(work_of_this_thread, {});
+}
+
+} // namespace quorate::base
+
+#endif

@@ -1,0 +1,66 @@
+#include "tests/sim/checks/cost_checks.hpp"
+
+#include "runtime/machine/memory.hpp"
+#include "runtime/raft/log.hpp"
+#include "tests/sim/checks/violation.hpp"
+
+#include <algorithm>
+
+namespace quorate::sim {
+
+namespace {
+
+/// Applying entries, new reads and unfinished reads each have a budget.
+constexpr std::uint64_t budgets_per_step = 3;
+
+} // namespace
+
+void cost_checks::check_step(const process& node, const base::measured_work& work,
+                             const driver::effects& effects) {
+  const auto& options = node.options;
+  const auto budget = budgets_per_step * options.keys_per_loop_iteration;
+  // A read of one key is outside the budget, like the decoding of its request.
+  require(work.keys <= budget + largest_.keys + effects.replies.size(),
+          "a step visits no more keys than its budget allows", options.name, "visited", work.keys,
+          "budget", budget);
+  require(work.bytes <= budget * base::work_budget::bytes_per_key + largest_.bytes,
+          "a step produces no more bytes than its budget allows", options.name, "produced",
+          work.bytes);
+  require(node.node->divergence().code == errc::none, "equal replicas raise no alarm",
+          node.node->divergence().message);
+  if (largest_.write_memory_bytes != 0 && node.node->state_machine() != nullptr)
+    check_memory(node);
+}
+
+void cost_checks::check_memory(const process& node) {
+  const auto& state = *node.node->state_machine();
+  largest_snapshot_bytes_ = std::max<std::uint64_t>(largest_snapshot_bytes_,
+                                                    state.estimated_snapshot_bytes());
+  const auto limit = node.options.memory_limit_bytes;
+  const auto bound = limit + node.options.consensus.uncommitted_bytes_max / 4
+                     + largest_.write_memory_bytes;
+  const auto used = machine::memory_bytes(state.store());
+  require(used <= bound, "the data exceeds the memory limit only by the pending writes",
+          node.options.name, "used", used, "limit", limit);
+}
+
+/// The applied log consists of the entries that the last snapshot retained, those that make the
+/// next snapshot due, and those applied while that snapshot is taken and written.
+void cost_checks::check_log(const process& node) const {
+  if (largest_.write_memory_bytes == 0 || !node.running() || node.node->state_machine() == nullptr)
+    return;
+  const auto& options = node.options;
+  const auto applied = node.node->state_machine()->applied().index;
+  std::uint64_t bytes = 0;
+  for (const auto& entry : node.disk.durable_state().entries())
+    bytes += entry.index <= applied ? raft::approximate_entry_bytes(entry) : 0;
+  const auto retained = std::max(
+    {options.log_memory_bytes_min, largest_snapshot_bytes_ / 4, options.snapshot_log_bytes / 2});
+  const auto due = std::max(options.snapshot_log_bytes,
+                            options.snapshot_log_ratio * largest_snapshot_bytes_);
+  const auto meanwhile = largest_snapshot_bytes_ / 4 + 2 * options.consensus.uncommitted_bytes_max;
+  require(bytes <= retained + due + meanwhile, "the log is bounded in bytes", options.name, "has",
+          bytes, "retained", retained, "due at", due, "meanwhile", meanwhile);
+}
+
+} // namespace quorate::sim
