@@ -27,6 +27,11 @@ struct leader_state {
   std::uint64_t job_result_budget_bytes = std::numeric_limits<std::uint64_t>::max();
 };
 
+/// The dispatcher measures its work in units of about one step of a `cron_search`. A dispatcher
+/// step starts no further queue or schedule once it has done this much work, which takes a few
+/// milliseconds.
+inline constexpr std::size_t work_per_step_max = 20'000;
+
 class dispatch_entry {
 public:
   /// `done_lease` is the lease to which the records of completed jobs are attached.
@@ -60,6 +65,16 @@ public:
     return true;
   }
 
+  /// Records work that the entry's size doesn't reflect.
+  void add_work(std::size_t units) noexcept {
+    work_ += units;
+  }
+  /// Returns the work of assembling the entry.
+  std::size_t work() const noexcept {
+    constexpr std::size_t bytes_per_unit = 32;
+    return work_ + bytes_ / bytes_per_unit;
+  }
+
   std::size_t completed_job_count() const noexcept {
     return completed_job_count_;
   }
@@ -70,6 +85,7 @@ public:
 private:
   std::vector<kv::txn> transactions_;
   std::size_t bytes_ = 0;
+  std::size_t work_ = 0;
   lease_id result_lease_;
   std::size_t completed_job_count_ = 0;
   std::uint64_t job_result_budget_bytes_;

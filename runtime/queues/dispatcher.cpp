@@ -19,6 +19,8 @@ constexpr std::uint64_t worker_sweep_interval_ms = 1'000;
 /// If the wall clock moves back by more than this, it counts as a clock correction instead of
 /// jitter.
 constexpr std::uint64_t clock_jitter_tolerance_ms = 1'000;
+/// The work of visiting a queue, in addition to one unit for each of the queue's workers.
+constexpr std::size_t work_per_queue = 10;
 
 } // namespace
 
@@ -87,7 +89,8 @@ void dispatcher::update_index(const leader_state& leader) {
 bool dispatcher::has_work(const kv::store& store) const {
   return !replies_.empty()
          || (!store.has_unfinished_txn()
-             && (!changed_queues_.empty() || !key_feed_.is_caught_up(store)));
+             && (!changed_queues_.empty() || !queues_in_round_.empty() || tick_pass_
+                 || !key_feed_.is_caught_up(store)));
 }
 
 void dispatcher::step(const leader_state& leader, const propose_function& propose) {
@@ -99,26 +102,38 @@ void dispatcher::step(const leader_state& leader, const propose_function& propos
     if (key_feed_.is_scan_complete())
       index_build_ms_ = leader.now_ms - scan_started_ms_;
   }
-  if (std::exchange(last_tick_ms_, leader.now_ms) != leader.now_ms)
-    tick(leader);
+  if (!tick_pass_ && last_tick_ms_ != leader.now_ms)
+    start_tick(leader);
+  if (tick_pass_)
+    continue_tick(leader);
   if (!key_feed_.is_caught_up(leader.store))
     return;
   for (; !unapplied_entries_.empty() && unapplied_entries_.front().first <= leader.applied_index;
        unapplied_entries_.pop_front())
     changed_queues_.insert(std::move(unapplied_entries_.front().second));
-  for (const auto& name : std::exchange(changed_queues_, {}))
-    step_queue(name, leader, propose);
+  if (queues_in_round_.empty())
+    queues_in_round_.swap(changed_queues_);
+  for (std::size_t work = 0; work < work_per_step_max && !queues_in_round_.empty();)
+    work += step_queue(queues_in_round_.extract(queues_in_round_.begin()).value(), leader, propose);
 }
 
-void dispatcher::tick(const leader_state& leader) {
+void dispatcher::start_tick(const leader_state& leader) {
+  last_tick_ms_ = leader.now_ms;
   const bool clock_was_set_back = leader.wall_ms + clock_jitter_tolerance_ms
                                   < std::exchange(last_tick_wall_ms_, leader.wall_ms);
   const bool sweeps = leader.now_ms - last_worker_sweep_ms_ >= worker_sweep_interval_ms;
   if (sweeps)
     last_worker_sweep_ms_ = leader.now_ms;
-  for (auto next = queues_.begin(); next != queues_.end();) {
+  tick_pass_ = tick_pass{{}, clock_was_set_back, sweeps};
+}
+
+void dispatcher::continue_tick(const leader_state& leader) {
+  const bool sweeps = tick_pass_->sweeps_workers;
+  auto next = queues_.lower_bound(tick_pass_->next_queue);
+  for (std::size_t work = 0; work < work_per_step_max && next != queues_.end();) {
     auto& [name, entry] = *next;
-    if (clock_was_set_back)
+    work += work_per_queue + entry.worker_count();
+    if (tick_pass_->rechecks_schedules)
       entry.state().recheck_schedules();
     if (sweeps) {
       worker_count_ -= entry.worker_count();
@@ -131,6 +146,10 @@ void dispatcher::tick(const leader_state& leader) {
       changed_queues_.insert(name);
     next = sweeps && entry.empty() ? queues_.erase(next) : std::next(next);
   }
+  if (next == queues_.end())
+    tick_pass_.reset();
+  else
+    tick_pass_->next_queue = next->first;
 }
 
 void dispatcher::rotate_result_lease(const leader_state& leader) {
@@ -145,11 +164,11 @@ void dispatcher::rotate_result_lease(const leader_state& leader) {
                      leader.now_ms + options_.result_retention_ms / result_lease_window_divisor};
 }
 
-void dispatcher::step_queue(const std::string& name, const leader_state& leader,
-                            const propose_function& propose) {
+std::size_t dispatcher::step_queue(const std::string& name, const leader_state& leader,
+                                   const propose_function& propose) {
   const auto found = queues_.find(name);
   if (found == queues_.end())
-    return;
+    return work_per_queue;
   auto& stepped = found->second;
   rotate_result_lease(leader);
   dispatch_entry entry{leader, result_lease_.id};
@@ -173,6 +192,7 @@ void dispatcher::step_queue(const std::string& name, const leader_state& leader,
   // If the proposal was refused, the next tick retries instead.
   if (index && stepped.has_pending_work(leader))
     changed_queues_.insert(name);
+  return work_per_queue + stepped.worker_count() + entry.work();
 }
 
 // -- observers ------------------------------------------------------------------------------------

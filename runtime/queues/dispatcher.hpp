@@ -2,7 +2,7 @@
 // and derives all its knowledge of jobs from the store.
 //
 // Thread safety: not thread-safe. Complexity: O(changed keys) per applied entry, and O(queues +
-// open polls) per tick.
+// open polls) per tick. Ticks and changed queues are worked off in bounded steps.
 #pragma once
 
 #include "runtime/queues/key_feed.hpp"
@@ -11,6 +11,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -72,12 +73,21 @@ private:
     std::uint64_t usable_until_ms = 0;
   };
 
+  /// A check of all queues for expired timers, which may take several steps.
+  struct tick_pass {
+    std::string next_queue;
+    bool rechecks_schedules = false;
+    bool sweeps_workers = false;
+  };
+
   queue_dispatcher& get_queue_and_mark_changed(const std::string& name);
   key_feed::key_receiver make_index_updater(const leader_state& leader);
-  void tick(const leader_state& leader);
+  void start_tick(const leader_state& leader);
+  void continue_tick(const leader_state& leader);
   void rotate_result_lease(const leader_state& leader);
-  void step_queue(const std::string& name, const leader_state& leader,
-                  const propose_function& propose);
+  /// Returns the work that the queue has done.
+  std::size_t step_queue(const std::string& name, const leader_state& leader,
+                         const propose_function& propose);
 
   const dispatcher_options options_;
   base::random rng_;
@@ -86,7 +96,11 @@ private:
   std::uint64_t index_build_ms_ = 0;
   std::vector<completed_poll> replies_;
   std::map<std::string, queue_dispatcher> queues_;
-  std::set<std::string> changed_queues_; ///< The queues that the next step visits.
+  std::set<std::string> changed_queues_; ///< The queues that the next round visits.
+  /// The queues that the current round has yet to visit. A round takes several steps if its work
+  /// exceeds `work_per_step_max`, and visits each queue once, so that no queue starves.
+  std::set<std::string> queues_in_round_;
+  std::optional<tick_pass> tick_pass_;
   /// The log index and queue name of each proposed entry that is not applied yet.
   std::deque<std::pair<log_index, std::string>> unapplied_entries_;
   result_lease result_lease_;

@@ -104,12 +104,14 @@ bool queue_index::is_delayed_job_due(std::uint64_t wall_ms) const noexcept {
   return !delayed_jobs_.empty() && (*delayed_jobs_.begin())->second.due_ms <= wall_ms;
 }
 
-void queue_index::make_due_jobs_ready(std::uint64_t wall_ms, std::size_t count_max) {
-  for (; count_max > 0 && is_delayed_job_due(wall_ms); --count_max) {
+std::size_t queue_index::make_due_jobs_ready(std::uint64_t wall_ms, std::size_t count_max) {
+  std::size_t count = 0;
+  for (; count < count_max && is_delayed_job_due(wall_ms); ++count) {
     auto& woken = **delayed_jobs_.begin();
     dequeue_job(woken);
     enqueue_job(woken, wall_ms);
   }
+  return count;
 }
 
 const std::string* queue_index::next_ready_job() const noexcept {

@@ -40,8 +40,8 @@ public:
 
   // -- dispatching --------------------------------------------------------------------------------
 
-  /// Moves up to `count_max` delayed jobs that are now due to the ready set.
-  void make_due_jobs_ready(std::uint64_t wall_ms, std::size_t count_max);
+  /// Moves up to `count_max` delayed jobs that are now due to the ready set. Returns their number.
+  std::size_t make_due_jobs_ready(std::uint64_t wall_ms, std::size_t count_max);
   bool is_delayed_job_due(std::uint64_t wall_ms) const noexcept;
 
   /// Returns the name of the oldest ready job with the highest priority, or null if no job is

@@ -12,6 +12,11 @@ constexpr std::size_t delayed_jobs_per_step_max = 2'000;
 constexpr std::size_t schedule_checks_per_step_max = 50;
 constexpr std::size_t details_checks_per_step_max = 1'000;
 
+/// The work of updating or looking up one job.
+constexpr std::size_t work_per_job = 5;
+/// The work of parsing a schedule and looking up its time zone.
+constexpr std::size_t work_per_schedule = 100;
+
 /// After this time, a removal whose write was lost is proposed again.
 constexpr std::uint64_t removal_retry_ms = 1'000;
 /// While the store is full, a failed job's error text is truncated to this size.
@@ -73,11 +78,13 @@ void queue_state::run_maintenance(const leader_state& leader, base::random& rng,
                                   dispatch_entry& entry, std::vector<std::string>& reserved) {
   if (!is_maintenance_due(leader.wall_ms, has_worker))
     return;
-  index_.make_due_jobs_ready(leader.wall_ms, delayed_jobs_per_step_max);
+  entry.add_work(work_per_job
+                 * index_.make_due_jobs_ready(leader.wall_ms, delayed_jobs_per_step_max));
   txn_builder batch;
   for (std::size_t i = 0; i < limits::jobs_per_batch_max && !unrecorded_crashes_.empty()
                           && entry.has_capacity(batch.estimated_bytes());
        ++i) {
+    entry.add_work(work_per_job);
     auto crash = unrecorded_crashes_.extract(unrecorded_crashes_.begin());
     if (const auto job = find_job(leader.store, crash.key()))
       batch.add(record_worker_crash(make_write_context(leader, rng), *job, crash.mapped()));
@@ -88,26 +95,35 @@ void queue_state::run_maintenance(const leader_state& leader, base::random& rng,
   for (std::size_t i = 0;
        i < details_checks_per_step_max && details_check_times_.has_due_entry(leader.wall_ms)
        && entry.has_capacity(batch.estimated_bytes());
-       ++i)
+       ++i) {
+    entry.add_work(work_per_job);
     clean_up_job_details(leader, batch);
+  }
   entry.add(std::exchange(batch, txn_builder{}));
   for (std::size_t i = 0; i < schedule_checks_per_step_max && has_worker
                           && schedule_check_times_.has_due_entry(leader.wall_ms)
                           && entry.has_capacity(batch.estimated_bytes());
-       ++i)
-    fire_schedule(leader, batch);
+       ++i) {
+    entry.add_work(fire_schedule(leader, batch));
+    if (entry.work() >= work_per_step_max)
+      break;
+  }
   entry.add(std::move(batch));
 }
 
-void queue_state::fire_schedule(const leader_state& leader, txn_builder& batch) {
+std::size_t queue_state::fire_schedule(const leader_state& leader, txn_builder& batch) {
   const auto name = schedule_check_times_.earliest_name();
   const auto* stored = leader.store.find_content(keys_.schedule_key(name));
-  if (stored == nullptr)
-    return schedule_check_times_.erase(name);
+  if (stored == nullptr) {
+    schedule_check_times_.erase(name);
+    return work_per_schedule;
+  }
+  const auto steps_before = schedule_firing_.search_step_count();
   const schedule_state schedule{name, stored->value.view(), stored->mod_revision,
                                 index_.has_job_from_schedule(name), leader.is_store_full};
   schedule_check_times_.set_due_time(
     name, schedule_firing_.fire_if_due(keys_, schedule, leader.wall_ms, batch));
+  return work_per_schedule + schedule_firing_.search_step_count() - steps_before;
 }
 
 /// Checks the next due job details record. Deletes it if its job no longer exists, or together with

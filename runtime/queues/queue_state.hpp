@@ -64,7 +64,8 @@ public:
   void summarize(kv::queue_summary& summary, std::uint64_t wall_ms) const;
 
 private:
-  void fire_schedule(const leader_state& leader, txn_builder& batch);
+  /// Checks the schedule that is due first, and returns the work of the check.
+  std::size_t fire_schedule(const leader_state& leader, txn_builder& batch);
   void clean_up_job_details(const leader_state& leader, txn_builder& batch);
 
   queue_keys keys_;

@@ -30,7 +30,7 @@ std::uint64_t schedule_firing::fire_if_due(const queue_keys& keys, const schedul
   if (!record)
     return record_problem(name, "doesn't fire: its key is malformed.",
                           wall_ms + invalid_schedule_retry_ms);
-  const auto rule = schedule_rule::parse(record->rule, time_zones_);
+  const auto rule = schedule_rule::parse(record->rule, time_zones_, &search_step_count_);
   if (!rule)
     return record_problem(name, "doesn't fire: " + rule.error().message,
                           wall_ms + invalid_schedule_retry_ms);
@@ -45,8 +45,8 @@ std::uint64_t schedule_firing::fire_if_due(const queue_keys& keys, const schedul
 
   const auto due_ms = record->runs_missed_occurrences
                         ? first_due_ms
-                        : rule->last_missed_occurrence(first_due_ms, wall_ms);
-  const auto next_ms = rule->next_occurrence_after(due_ms);
+                        : rule->last_missed_occurrence(first_due_ms, wall_ms, &search_step_count_);
+  const auto next_ms = rule->next_occurrence_after(due_ms, &search_step_count_);
   const auto key = keys.schedule_key(name);
   kv::txn_block advance;
   if (!mutated(mutant::occurrence_fired_unchecked))
@@ -68,7 +68,8 @@ std::uint64_t schedule_firing::fire_if_due(const queue_keys& keys, const schedul
 std::uint64_t schedule_firing::effective_due_ms(const std::string& name, const schedule_rule& rule,
                                                 std::uint64_t stored_ms, std::uint64_t wall_ms) {
   const auto interval_ms = rule.interval_ms();
-  const auto expected_ms = rule.next_occurrence_after(wall_ms).value_or(stored_ms);
+  const auto expected_ms = rule.next_occurrence_after(wall_ms, &search_step_count_)
+                             .value_or(stored_ms);
   if (stored_ms <= expected_ms + (interval_ms != 0 ? interval_skew_ms_max : cron_skew_ms_max)) {
     due_time_overrides_ms_.erase(name);
     return stored_ms;

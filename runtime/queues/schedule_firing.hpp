@@ -13,6 +13,7 @@
 #include "runtime/queues/schedule_rule.hpp"
 #include "runtime/queues/transitions.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -45,6 +46,10 @@ public:
 
   /// Describes why a schedule doesn't fire as declared. Empty if there is no problem.
   std::string describe_problem() const;
+  /// Returns the steps of all calendar searches so far.
+  std::size_t search_step_count() const noexcept {
+    return search_step_count_;
+  }
 
 private:
   std::uint64_t record_problem(const std::string& name, const std::string& problem,
@@ -55,6 +60,7 @@ private:
   time_zone_lookup time_zones_;
   std::map<std::string, std::string> problems_by_schedule_;
   std::map<std::string, std::uint64_t> due_time_overrides_ms_;
+  std::size_t search_step_count_ = 0;
 };
 
 } // namespace quorate::queues

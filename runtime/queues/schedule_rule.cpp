@@ -1,8 +1,8 @@
 #include "runtime/queues/schedule_rule.hpp"
 
 #include "quorate/option_list.hpp"
+#include "runtime/queues/cron_search.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace quorate::queues {
@@ -17,7 +17,8 @@ constexpr std::chrono::milliseconds interval_min{1'000};
 
 } // namespace
 
-result<schedule_rule> schedule_rule::parse(std::string_view text, const time_zone_lookup& zones) {
+result<schedule_rule> schedule_rule::parse(std::string_view text, const time_zone_lookup& zones,
+                                           std::size_t* step_count) {
   auto canonical = normalize_schedule_rule(text);
   if (!canonical)
     return canonical.error();
@@ -44,99 +45,31 @@ result<schedule_rule> schedule_rule::parse(std::string_view text, const time_zon
                       "The time zone '" + zone
                         + "' is unknown: use a name such as Europe/Berlin, and install tzdata on "
                           "this machine and on all members.");
-  if (!out.next_occurrence_after(0))
+  if (!out.next_occurrence_after(0, step_count))
     return make_error(errc::invalid_argument, "No date ever matches this schedule.");
   return out;
 }
 
-bool schedule_rule::matches_day(const cctz::civil_second& date) const {
-  if (!cron_.months[static_cast<std::size_t>(date.month())])
-    return false;
-  const cctz::civil_day today{date};
-  const auto day = static_cast<std::size_t>(date.day());
-  const auto weekday = static_cast<std::size_t>(weekday_of(date));
-  const bool is_day = cron_.days[day]
-                      || (cron_.matches_last_day_of_month && (today + 1).day() == 1);
-  const bool is_weekday = cron_.weekdays[weekday] || cron_.nth_weekdays[(day - 1) / 7 * 7 + weekday]
-                          || (cron_.last_weekdays[weekday] && (today + 7).month() != date.month());
-  return cron_.is_day_wildcard || cron_.is_weekday_wildcard ? is_day && is_weekday
-                                                            : is_day || is_weekday;
-}
-
-/// Finds the next occurrence of a fixed-hour rule by scanning days in local time.
-std::optional<std::int64_t> schedule_rule::next_fixed_hour_occurrence(std::int64_t after_s) const {
-  const auto local = after_s + zone_->utc_offset_at(after_s);
-  const cctz::civil_day day{to_civil_time(local)};
-  auto start = to_epoch_seconds(day) - seconds_per_day; // Start a day early, in case the clocks
-                                                        // were set back.
-  for (int i = 0; i < search_days_max; ++i, start += seconds_per_day) {
-    if (!matches_day(to_civil_time(start)))
-      continue;
-    std::optional<std::int64_t> earliest;
-    for (std::size_t hour = 0; hour < 24; ++hour)
-      for (std::size_t minute = 0; cron_.hours[hour] && minute < 60; ++minute) {
-        if (!cron_.minutes[minute])
-          continue;
-        const auto at = zone_->local_to_utc(
-          start + static_cast<std::int64_t>(hour * 3'600 + minute * 60));
-        if (at > after_s && (!earliest || at < *earliest))
-          earliest = at;
-      }
-    if (earliest)
-      return earliest;
-  }
-  return std::nullopt;
-}
-
-/// Finds the next occurrence by stepping through UTC minutes, skipping days that don't match.
-std::optional<std::int64_t> schedule_rule::next_wildcard_hour_occurrence(
-  std::int64_t after_s) const {
-  const auto until = after_s + std::int64_t{search_days_max} * seconds_per_day;
-  for (auto candidate_s = after_s / 60 * 60 + 60; candidate_s < until;) {
-    const auto local = candidate_s + zone_->utc_offset_at(candidate_s);
-    const auto local_time = to_civil_time(local);
-    if (!matches_day(local_time)) {
-      candidate_s = std::max(candidate_s + 60,
-                             zone_->local_to_utc((local / seconds_per_day + 1) * seconds_per_day));
-      continue;
-    }
-    if (cron_.hours[static_cast<std::size_t>(local_time.hour())]
-        && cron_.minutes[static_cast<std::size_t>(local_time.minute())])
-      return candidate_s;
-    candidate_s += 60;
-  }
-  return std::nullopt;
-}
-
-std::optional<std::uint64_t> schedule_rule::next_occurrence_after(std::uint64_t ms) const {
+std::optional<std::uint64_t> schedule_rule::next_occurrence_after(std::uint64_t ms,
+                                                                  std::size_t* step_count) const {
   if (interval_ms_ > 0)
     return ms + interval_ms_;
   const auto after_s = static_cast<std::int64_t>(ms / 1'000);
-  const auto next = cron_.is_hour_wildcard ? next_wildcard_hour_occurrence(after_s)
-                                           : next_fixed_hour_occurrence(after_s);
+  cron_search search{cron_, *zone_, step_count};
+  const auto next = search.first_between(after_s, after_s + search_days_max * seconds_per_day);
   return next ? std::optional{static_cast<std::uint64_t>(*next) * 1'000} : std::nullopt;
 }
 
-std::uint64_t schedule_rule::last_missed_occurrence(std::uint64_t due_ms,
-                                                    std::uint64_t now_ms) const {
+std::uint64_t schedule_rule::last_missed_occurrence(std::uint64_t due_ms, std::uint64_t now_ms,
+                                                    std::size_t* step_count) const {
   if (now_ms <= due_ms)
     return due_ms;
   if (interval_ms_ > 0)
     return due_ms + (now_ms - due_ms) / interval_ms_ * interval_ms_;
-  // Searches a growing window before now, so that few occurrences are enumerated.
-  for (std::uint64_t back_ms = 60'000; back_ms < now_ms - due_ms; back_ms *= 8) {
-    auto last = next_occurrence_after(now_ms - back_ms);
-    if (!last || *last > now_ms)
-      continue;
-    for (auto next = last; next && *next <= now_ms; next = next_occurrence_after(*next))
-      last = next;
-    return *last;
-  }
-  auto last = due_ms;
-  for (auto next = next_occurrence_after(last); next && *next <= now_ms;
-       next = next_occurrence_after(*next))
-    last = *next;
-  return last;
+  cron_search search{cron_, *zone_, step_count};
+  const auto last = search.last_between(static_cast<std::int64_t>(due_ms / 1'000),
+                                        static_cast<std::int64_t>(now_ms / 1'000));
+  return last ? static_cast<std::uint64_t>(*last) * 1'000 : due_ms;
 }
 
 } // namespace quorate::queues

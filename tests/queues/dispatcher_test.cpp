@@ -25,6 +25,41 @@ TEST(the_dispatcher, assigns_the_highest_priority_first_and_then_the_oldest) {
   EXPECT_EQ(assigned_job_names(leader.poll_and_wait(worker)), "delayed");
 }
 
+TEST(the_dispatcher, spreads_the_overdue_schedules_of_many_queues_over_steps) {
+  constexpr std::size_t queue_count = 400;
+  fake_leader leader;
+  auto worker = leader.new_worker("w", 0);
+  for (std::size_t i = 0; i < queue_count; ++i) {
+    worker.queue = "q" + std::to_string(i);
+    leader.write({{},
+                  {put(queue_keys{worker.queue}.schedule_key("s"),
+                       to_text(schedule_record{60'000, "cron * * * 6 *", false, false, 0, "x"}))},
+                  {}});
+    leader.send_poll(worker);
+  }
+  leader.step();
+  EXPECT_GT(leader.proposed_entry_count, 0U);
+  EXPECT_LT(leader.proposed_entry_count, queue_count / 4);
+  leader.run_for(0);
+  for (std::size_t i = 0; i < queue_count; ++i) // The job is that of 2026-06-30 23:59.
+    ASSERT_TRUE(leader.has_key(queue_keys{"q" + std::to_string(i)}.waiting_key("s@1782863940000")))
+      << i;
+}
+
+TEST(the_dispatcher, reaches_every_queue_in_a_tick_that_takes_several_steps) {
+  fake_leader leader;
+  for (int i = 0; i < 5'000; ++i)
+    leader.write(add_job(queue_keys{"a" + std::to_string(i)}, "job", {0, 0, 0, "x"}, 0));
+  auto worker = leader.new_worker("w", 1);
+  const auto poll = leader.send_poll(worker);
+  leader.run_for(1);
+  leader.now_ms += worker.wait_ms;
+  leader.step();
+  EXPECT_EQ(leader.replies.count(poll), 0U) << "one step doesn't visit all queues";
+  leader.run_for(0);
+  EXPECT_EQ(leader.replies.count(poll), 1U);
+}
+
 TEST(the_dispatcher, records_results_and_claims_the_next_jobs_in_one_entry) {
   fake_leader leader;
   for (int i = 0; i < 400; ++i)
