@@ -10,8 +10,12 @@
 #include "storage/rocksdb/store.hpp"
 #endif
 
+#include <algorithm>
 #include <chrono>
+#include <cstdint>
+#include <filesystem>
 #include <optional>
+#include <system_error>
 #include <utility>
 
 namespace quorate::backup {
@@ -35,6 +39,11 @@ result<loaded_backup> load(const std::string& file, const restore_options& optio
     return loaded_backup{std::move(found->header), {}, std::move(found->state_machine)};
   }
   loaded_backup out;
+  // Growing the image would copy it. The size of a pipe is unknown.
+  std::error_code size_error;
+  if (const auto file_bytes = std::filesystem::file_size(file, size_error);
+      !size_error && read_backup(file, {}, true))
+    out.image.reserve(std::min<std::uintmax_t>(file_bytes, limits::snapshot_bytes_max));
   auto about = read_backup(
     file, [&out](std::string_view part) { out.image += part; }, false);
   if (!about)

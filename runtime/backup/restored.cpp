@@ -4,6 +4,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/base/succession.hpp"
 #include "runtime/machine/machine.hpp"
+#include "runtime/machine/whole_snapshot.hpp"
 #include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/plan.hpp"
 #include "runtime/storage/recovery.hpp"
@@ -133,7 +134,7 @@ result<storage::write_batch> make_restore_batch(const file_header& header, machi
   state.reset_for_new_cluster(std::move(*nodes), snapshot->last,
                               revision_after_restore(header, node).value
                                 - header.source_metadata.store_revision.value);
-  snapshot->image = shared_bytes{state.encode_snapshot()};
+  snapshot->image = shared_bytes{machine::take_whole_snapshot(state)};
 
   storage::write_batch out;
   out.sequence = storage::write_sequence{1};

@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <fstream>
 #include <string>
 #include <utility>
 
@@ -47,6 +48,38 @@ kv::record read_key_record(const machine::machine& in, const std::string& key) {
   const auto found = in.store().range(query);
   EXPECT_TRUE(found && found->records.size() == 1) << key;
   return found && !found->records.empty() ? found->records[0] : kv::record{};
+}
+
+/// Returns the process's peak resident memory since the last reset.
+std::size_t peak_resident_bytes() {
+  std::ifstream status{"/proc/self/status"};
+  std::string word;
+  while (status >> word && word != "VmHWM:") {}
+  std::size_t kibibytes = 0;
+  status >> kibibytes;
+  return kibibytes << 10;
+}
+
+TEST(a_restore, holds_its_new_snapshot_only_once) {
+  constexpr std::size_t value_bytes = std::size_t{1} << 20;
+  constexpr std::size_t value_count = 48;
+  kv::store store;
+  store.enable_history();
+  for (std::size_t i = 0; i < value_count; ++i) {
+    kv::put_step put;
+    put.key = std::to_string(i);
+    put.value = shared_bytes{std::string(value_bytes, 'x')};
+    store.execute(kv::change{kv::txn{{kv::txn_block{{}, {std::move(put)}, {}}}}});
+  }
+  machine::machine state{std::move(store), {}};
+  const auto header = sample_backup{}.header();
+  if (!(std::ofstream{"/proc/self/clear_refs"} << '5' << std::flush))
+    GTEST_SKIP() << "the peak of resident memory can't be reset";
+  const auto before = peak_resident_bytes();
+  const auto batch = make_restore_batch(header, std::move(state), make_first_node());
+  ASSERT_TRUE(batch) << to_string(batch.error());
+  EXPECT_GT(batch->image->image.size(), value_count * value_bytes);
+  EXPECT_LT(peak_resident_bytes(), before + value_count * value_bytes * 3 / 2);
 }
 
 TEST(a_restored_cluster, has_the_same_keys_revisions_versions_and_leases) {
