@@ -49,6 +49,8 @@ result<durable_mark> durable_mark::load(rocksdb_engine& from, bool fresh) {
     out.newest_ = second_counts ? *second : *first;
     out.kept_slot_ = second_counts ? 1 : 0;
   }
+  if (from.is_read_only())
+    return out;
   // It may never have been synced.
   if (auto kept = out.write(true); !kept)
     return kept.error();

@@ -47,6 +47,8 @@ public:
     std::size_t buffer_bytes = std::size_t{8} << 20;
     /// Null: it has its own.
     std::shared_ptr<rocksdb_threads> threads = nullptr;
+    /// Locks and reads an existing directory without changing any file. Writes fail.
+    bool is_read_only = false;
   };
 
   /// Locks the directory, and opens or makes what is in it. Errors: `storage_locked`,
@@ -56,6 +58,8 @@ public:
   rocksdb_engine(const rocksdb_engine&) = delete;
   rocksdb_engine& operator=(const rocksdb_engine&) = delete;
   ~rocksdb_engine();
+
+  bool is_read_only() const noexcept;
 
   // -- the table ----------------------------------------------------------------------------------
 

@@ -24,7 +24,7 @@ result<recovered> rocksdb_store::life::load() {
   if (!what)
     return what.error();
   auto out = recover(std::move(what).value());
-  if (out.damage.code != errc::none)
+  if (out.damage.code != errc::none || engine_->is_read_only())
     return out; // Nothing is changed any more.
   rules_ = write_rules{out};
   if (auto looked = look_for_files(); !looked)
