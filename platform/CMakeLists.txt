@@ -2,7 +2,7 @@
 # are also available in builds without actors.
 find_package(Threads REQUIRED)
 
-add_library(quorate_platform OBJECT crash_hook.cpp descriptor.cpp file_limit.cpp signal_blocker.cpp process_memory.cpp sockets.cpp task_thread.cpp)
+add_library(quorate_platform OBJECT crash_hook.cpp descriptor.cpp file_limit.cpp isolated_call.cpp signal_blocker.cpp process_memory.cpp sockets.cpp task_thread.cpp)
 quorate_compile_settings(quorate_platform)
 quorate_even_parts(quorate_platform 1)
 target_include_directories(quorate_platform PRIVATE "${PROJECT_SOURCE_DIR}/include" "${PROJECT_SOURCE_DIR}")
