@@ -1,11 +1,18 @@
-// The shell of runtime/recover: opens directories, draws a fingerprint, makes a copy.
+// The shell of runtime/recover: opens directories, draws a fingerprint, makes a copy, and tries
+// replays in a child process.
 #include "quorate/recover.hpp"
 
+#include "api/backup/output_file.hpp"
 #include "api/process/directory_copy.hpp"
 #include "api/process/seed.hpp"
+#include "platform/isolated_call.hpp"
+#include "runtime/backup/file_format.hpp"
 #include "runtime/base/succession.hpp"
+#include "runtime/machine/whole_snapshot.hpp"
 #include "runtime/recover/comparison.hpp"
+#include "runtime/recover/failed_entry.hpp"
 #include "runtime/recover/forced.hpp"
+#include "runtime/recover/losses.hpp"
 
 #ifdef QUORATE_ROCKSDB
 #include "storage/rocksdb/store.hpp"
@@ -15,7 +22,9 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <system_error>
 #include <utility>
@@ -71,38 +80,130 @@ result<void> require_data(const std::string& directory) {
   return {};
 }
 
-result<opened> open(const std::string& directory) {
-  if (auto there = require_data(directory); !there)
-    return there.error();
+std::unique_ptr<storage::rocksdb_store> make_offline_store(const std::string& directory,
+                                                           bool is_read_only) {
   storage::rocksdb_store::options options;
   options.engine.directory = directory;
+  options.engine.is_read_only = is_read_only;
   options.reserve_bytes = 0; // It is written once; whether that fits is found out before.
-  opened out;
-  out.store = std::make_unique<storage::rocksdb_store>(std::move(options));
-  auto disk = out.store->load();
-  if (!disk)
-    return disk.error();
-  out.what = examine_disk(directory, *disk);
-  return result<opened>{std::move(out)};
+  return std::make_unique<storage::rocksdb_store>(std::move(options));
 }
 
-/// Read and released.
-survivor look_at(const std::string& directory) {
-  auto at = open(directory);
-  if (at)
-    return std::move(at->what.summary);
-  survivor out;
-  out.directory = directory;
-  out.unusable = at.error();
+/// Reads a directory without changing it, and releases its lock and the engine's threads.
+result<storage::recovered> read_disk(const std::string& directory) {
+  if (auto there = require_data(directory); !there)
+    return there.error();
+  return make_offline_store(directory, true)->load();
+}
+
+replay_scope scope_up_to(log_index to_index) {
+  replay_scope out;
+  if (to_index)
+    out.to_index = to_index;
   return out;
 }
 
-result<examined_disk> require_usable(result<opened> from) {
-  if (!from)
-    return from.error();
-  if (from->what.summary.unusable.code != errc::none)
-    return from->what.summary.unusable;
-  return std::move(from->what);
+result<opened> open(const std::string& directory, log_index to_index) {
+  if (auto there = require_data(directory); !there)
+    return there.error();
+  opened out;
+  out.store = make_offline_store(directory, false);
+  auto disk = out.store->load();
+  if (!disk)
+    return disk.error();
+  out.what = examine_disk(directory, *disk, scope_up_to(to_index));
+  return result<opened>{std::move(out)};
+}
+
+std::optional<failure_cause> failure_cause_of(platform::call_outcome::kind ending) {
+  using kind = platform::call_outcome::kind;
+  switch (ending) {
+  case kind::returned:
+    return std::nullopt;
+  case kind::exception:
+    return failure_cause::exception;
+  case kind::out_of_memory:
+    return failure_cause::out_of_memory;
+  case kind::aborted:
+    return failure_cause::aborted;
+  case kind::killed:
+    return failure_cause::killed;
+  case kind::timeout:
+    return failure_cause::timeout;
+  case kind::crashed:
+    break;
+  }
+  return failure_cause::crashed;
+}
+
+result<replay_trial> replay_in_child(const storage::recovered& disk,
+                                     const replay_options& options) {
+  replay_trial out;
+  auto ended = platform::call_isolated(out.progress, [&](replay_progress& shared) {
+    auto scope = scope_up_to(options.to_index);
+    scope.on_progress = [&](const machine::machine& state) {
+      shared = progress_of(state);
+      platform::limit_isolated_call(options.entry_cpu_limit);
+    };
+    const auto replayed = replay_disk({}, disk, scope);
+    platform::limit_isolated_call({}); // Freeing the state isn't part of the last entry.
+  });
+  if (!ended)
+    return ended.error();
+  out.cause = failure_cause_of(ended->ending);
+  out.detail = std::move(ended->detail);
+  return out;
+}
+
+/// If `options` ask for isolation, fails unless a child process survives the replay.
+result<void> check_replay_is_safe(const storage::recovered& disk, const replay_options& options) {
+  if (!options.isolate)
+    return {};
+  const auto trial = replay_in_child(disk, options);
+  if (!trial)
+    return trial.error();
+  return trial->cause ? result<void>{trial_error(disk, *trial)} : result<void>{};
+}
+
+/// Reads and replays a directory with `replay`, which is `examine_disk` or `replay_disk`. The
+/// result may be unusable.
+result<examined_disk> read_and_replay(const std::string& directory, const replay_options& options,
+                                      decltype(&replay_disk) replay) {
+  const auto disk = read_disk(directory);
+  if (!disk)
+    return disk.error();
+  if (auto safe = check_replay_is_safe(*disk, options); !safe)
+    return safe.error();
+  return replay(directory, *disk, scope_up_to(options.to_index));
+}
+
+using disk_summarizer = std::function<result<survivor>(const std::string& directory,
+                                                       const storage::recovered& disk)>;
+
+result<report> inspect_each(const std::vector<std::string>& directories,
+                            const disk_summarizer& summarize) {
+  if (directories.empty() || directories.size() > directories_max)
+    return make_error(errc::invalid_argument,
+                      "name 1 to " + std::to_string(directories_max) + " directories.");
+  std::vector<survivor> all(directories.size());
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const auto directory = plain(directories[i]);
+    const auto disk = read_disk(directory);
+    auto summary = disk ? summarize(directory, *disk) : disk.error();
+    if (summary) {
+      all[i] = std::move(*summary);
+    } else {
+      all[i].directory = directory;
+      all[i].unusable = summary.error();
+    }
+  }
+  return compare_survivors(std::move(all));
+}
+
+result<examined_disk> require_usable(result<examined_disk> from) {
+  if (from && from->summary.unusable.code != errc::none)
+    return from->summary.unusable;
+  return from;
 }
 
 result<void> require_lost_majority(const report& what) {
@@ -117,6 +218,12 @@ result<void> require_lost_majority(const report& what) {
         "needed: start their nodes.");
 }
 
+/// Dropping entries is the way out of a log that no majority can apply, so it needs no lost disks.
+result<void> require_reason_for_recovery(const examined_disk& from) {
+  return from.dropped.first ? result<void>{}
+                            : require_lost_majority(compare_survivors({from.summary}));
+}
+
 error another_phrase(const std::string& directory) {
   return make_error(errc::invalid_argument,
                     "the confirmation phrase doesn't match the current state of " + directory
@@ -124,10 +231,11 @@ error another_phrase(const std::string& directory) {
 }
 
 /// A copy that was made before a crash is as good as a new one, if it has the same in it.
-result<std::string> keep_copy(const std::string& directory, const std::string& phrase) {
+result<std::string> keep_copy(const std::string& directory, const std::string& phrase,
+                              log_index to_index) {
   const auto to = directory + backup_suffix;
-  const auto same = [&phrase](const std::string& copy) -> result<void> {
-    const auto read = require_usable(open(copy));
+  const auto same = [&phrase, to_index](const std::string& copy) -> result<void> {
+    const auto read = require_usable(read_and_replay(copy, {to_index}, examine_disk));
     if (!read)
       return read.error();
     return confirmation_phrase(*read) == phrase
@@ -150,8 +258,9 @@ result<std::string> keep_copy(const std::string& directory, const std::string& p
 }
 
 /// The directory is as it was until the last sync is through.
-result<outcome> write_forced(const std::string& directory, const std::string& phrase) {
-  auto at = open(directory);
+result<outcome> write_forced(const std::string& directory, const std::string& phrase,
+                             log_index to_index) {
+  auto at = open(directory, to_index);
   if (!at)
     return at.error();
   const auto& before = at->what;
@@ -173,57 +282,144 @@ result<outcome> write_forced(const std::string& directory, const std::string& ph
   return outcome{true, fresh, version, {}};
 }
 
+/// Returns the outcome of an earlier `apply` with the same phrase, or nullopt if the recovery is
+/// confirmed and still to be done.
+result<std::optional<outcome>> check_confirmation(const std::string& directory,
+                                                  const apply_options& options) {
+  auto examined = read_and_replay(directory, options.replay, examine_disk);
+  if (!examined)
+    return examined.error();
+  const auto refusal = examined->summary.unusable;
+  // An earlier recovery has written a snapshot beyond the index, and is recorded in that snapshot.
+  if (const auto snapshot = examined->summary.snapshot;
+      options.replay.to_index && options.replay.to_index < snapshot) {
+    auto at_snapshot = options.replay;
+    at_snapshot.to_index = snapshot;
+    examined = read_and_replay(directory, at_snapshot, examine_disk);
+  }
+  if (examined && examined->replayed_state)
+    if (const auto version = find_earlier_recovery(*examined, options.confirm))
+      return std::optional{outcome{false, examined->identity.cluster, *version, {}}};
+  if (refusal.code != errc::none)
+    return refusal;
+  if (auto needed = require_reason_for_recovery(*examined); !needed)
+    return needed.error();
+  if (confirmation_phrase(*examined) != options.confirm)
+    return another_phrase(directory);
+  return std::optional<outcome>{};
+}
+
+result<void> write_state_as_backup(machine::machine& state, backup::output_file& output) {
+  constexpr std::size_t part_bytes = std::size_t{1} << 20;
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  const auto image = machine::take_whole_snapshot(state);
+  backup::file_header header;
+  header.created_ms = static_cast<std::uint64_t>(
+    std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+  header.image_bytes = image.size();
+  header.source_metadata = state.snapshot_metadata();
+  backup::part_writer parts;
+  auto written = output.write(parts.encode_header(header));
+  for (std::size_t offset = 0; written && offset < image.size(); offset += part_bytes)
+    written = output.write(parts.encode_part(std::string_view{image}.substr(offset, part_bytes)));
+  if (written)
+    written = output.write(parts.encode_end_marker());
+  return written ? output.finish() : written;
+}
+
 } // namespace
 
 result<report> inspect(const std::vector<std::string>& directories) {
-  if (directories.empty() || directories.size() > directories_max)
-    return make_error(errc::invalid_argument,
-                      "name 1 to " + std::to_string(directories_max) + " directories.");
-  std::vector<survivor> all;
-  all.reserve(directories.size());
-  for (const auto& each : directories)
-    all.push_back(look_at(plain(each)));
-  return compare_survivors(std::move(all));
+  return inspect_each(directories,
+                      [](const std::string& directory, const storage::recovered& disk) {
+                        return examine_disk(directory, disk).summary;
+                      });
+}
+
+result<report> inspect_without_replay(const std::vector<std::string>& directories) {
+  return inspect_each(directories,
+                      [](const std::string& directory, const storage::recovered& disk) {
+                        replay_scope scope;
+                        scope.skips_commands = true;
+                        return examine_disk(directory, disk, scope).summary;
+                      });
+}
+
+result<report> inspect_isolated(const std::vector<std::string>& directories,
+                                std::chrono::milliseconds entry_cpu_limit) {
+  const replay_options options{{}, true, entry_cpu_limit};
+  return inspect_each(
+    directories,
+    [&options](const std::string& directory, const storage::recovered& disk) -> result<survivor> {
+      const auto trial = replay_in_child(disk, options);
+      if (!trial)
+        return trial.error();
+      return summarize_trial(directory, disk, *trial);
+    });
 }
 
 result<plan> plan_for(const std::vector<std::string>& directories) {
-  const auto found = inspect(directories);
+  return plan_with(directories, {});
+}
+
+result<plan> plan_with(const std::vector<std::string>& directories, const replay_options& options) {
+  if (options.to_index && directories.size() != 1)
+    return make_error(errc::invalid_argument,
+                      "an index refers to the log of one directory. Name only the directory that "
+                      "`recover inspect` calls the newest.");
+  const auto found = options.to_index ? report{{survivor{plain(directories.front())}}, 0, {}}
+                                      : inspect_without_replay(directories);
   if (!found)
     return found.error();
   if (!found->objections.empty())
     return make_error(errc::invalid_argument, found->objections.front());
   if (!found->newest)
     return found->survivors.front().unusable;
-  if (auto lost = require_lost_majority(*found); !lost)
-    return lost.error();
-  const auto newest = require_usable(open(found->survivors[*found->newest].directory));
+  const auto& directory = found->survivors[*found->newest].directory;
+  const auto newest = require_usable(read_and_replay(directory, options, examine_disk));
   if (!newest)
     return newest.error();
+  if (auto needed = options.to_index ? require_reason_for_recovery(*newest)
+                                     : require_lost_majority(*found);
+      !needed)
+    return needed.error();
   return make_recovery_plan(*newest);
 }
 
 result<outcome> apply(const std::string& given, const apply_options& options) {
   const auto directory = plain(given);
-  const auto before = require_usable(open(directory));
-  if (!before)
-    return before.error();
-  if (const auto version = find_earlier_recovery(*before, options.confirm))
-    return outcome{false, before->identity.cluster, *version, {}};
-  if (auto lost = require_lost_majority(compare_survivors({before->summary})); !lost)
-    return lost.error();
-  if (confirmation_phrase(*before) != options.confirm)
-    return another_phrase(directory);
+  const auto earlier = check_confirmation(directory, options);
+  if (!earlier)
+    return earlier.error();
+  if (*earlier)
+    return **earlier;
   std::string copy;
   if (options.backup) {
-    auto kept = keep_copy(directory, options.confirm);
+    auto kept = keep_copy(directory, options.confirm, options.replay.to_index);
     if (!kept)
       return kept.error();
     copy = std::move(kept).value();
   }
-  auto out = write_forced(directory, options.confirm);
+  auto out = write_forced(directory, options.confirm, options.replay.to_index);
   if (out)
     out->backup = std::move(copy);
   return out;
+}
+
+result<exported_backup> export_backup(const std::string& directory, const std::string& file,
+                                      const replay_options& options) {
+  auto from = require_usable(read_and_replay(plain(directory), options, replay_disk));
+  if (!from)
+    return from.error();
+  if (!from->replayed_state->store().has_history())
+    return make_error(errc::feature_level_too_low,
+                      "the cluster was below feature level 3 at that point, which has no backups. "
+                      "Use `recover plan` instead.");
+  backup::output_file output{file};
+  if (auto written = write_state_as_backup(*from->replayed_state, output); !written)
+    return written.error();
+  return exported_backup{from->summary, from->dropped, describe_export_losses(*from),
+                         output.durability_warning()};
 }
 
 #else
@@ -245,6 +441,23 @@ result<plan> plan_for(const std::vector<std::string>&) {
 }
 
 result<outcome> apply(const std::string&, const apply_options&) {
+  return without_disks();
+}
+
+result<report> inspect_without_replay(const std::vector<std::string>&) {
+  return without_disks();
+}
+
+result<report> inspect_isolated(const std::vector<std::string>&, std::chrono::milliseconds) {
+  return without_disks();
+}
+
+result<plan> plan_with(const std::vector<std::string>&, const replay_options&) {
+  return without_disks();
+}
+
+result<exported_backup> export_backup(const std::string&, const std::string&,
+                                      const replay_options&) {
   return without_disks();
 }
 

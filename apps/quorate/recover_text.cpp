@@ -6,6 +6,7 @@
 #include <cctype>
 #include <cstddef>
 #include <string_view>
+#include <tuple>
 
 namespace quorate::app {
 
@@ -48,8 +49,30 @@ void add_state(const survivor& disk, lines& to) {
                + disk.position + "; voters " + named(disk.voters));
   if (!disk.outgoing.empty())
     to.push_back("            in a joint change away from " + named(disk.outgoing));
-  to.push_back("  store     " + number(disk.keys) + " keys at revision "
-               + number(disk.store.value));
+  to.push_back("  store     " + number(disk.keys) + " keys at revision " + number(disk.store.value)
+               + (disk.store_index ? ", as of entry " + number(disk.store_index->value) : ""));
+}
+
+void add_failure(const recover::failed_entry& entry, lines& to) {
+  to.push_back("  FAILS     entry " + number(entry.index.value) + " of term "
+               + number(entry.entry_term.value) + " (" + entry.kind + ", " + number(entry.bytes)
+               + " bytes): " + entry.detail);
+}
+
+/// Names the ways past the entry that fails in `disk`.
+void add_failure_advice(const survivor& disk, lines& to) {
+  const auto& entry = *disk.failure;
+  const auto directory = shell_word(disk.directory);
+  const auto to_index = " --to-index " + number(entry.index.value - 1);
+  to.emplace_back();
+  to.push_back(
+    "Entry " + number(entry.index.value)
+    + " fails on replay. If more memory or a newer release can apply it, nothing is lost.");
+  to.emplace_back(
+    "Otherwise, see what dropping it and all later entries costs, or export the data before it:");
+  to.emplace_back();
+  to.push_back("  quorate recover plan " + directory + to_index);
+  to.push_back("  quorate recover export " + directory + " FILE" + to_index);
 }
 
 void add_survivor(const survivor& disk, bool newest, lines& to) {
@@ -70,6 +93,8 @@ void add_survivor(const survivor& disk, bool newest, lines& to) {
     add_log(disk, to);
   if (disk.version)
     add_state(disk, to);
+  if (disk.failure)
+    add_failure(*disk.failure, to);
 }
 
 void add_list(const std::string& heading, const std::vector<std::string>& sentences, lines& to) {
@@ -97,6 +122,46 @@ ordered_json as_json(const std::vector<named_node>& nodes) {
   return out;
 }
 
+const char* failure_cause_name(recover::failure_cause cause) {
+  using recover::failure_cause;
+  switch (cause) {
+  case failure_cause::invalid_entry:
+    return "invalid_entry";
+  case failure_cause::exception:
+    return "exception";
+  case failure_cause::out_of_memory:
+    return "out_of_memory";
+  case failure_cause::aborted:
+    return "aborted";
+  case failure_cause::killed:
+    return "killed";
+  case failure_cause::timeout:
+    return "timeout";
+  case failure_cause::crashed:
+    break;
+  }
+  return "crashed";
+}
+
+ordered_json as_json(const recover::failed_entry& entry) {
+  return {{"index", entry.index.value},
+          {"term", entry.entry_term.value},
+          {"kind", entry.kind},
+          {"bytes", entry.bytes},
+          {"cause", failure_cause_name(entry.cause)},
+          {"detail", entry.detail}};
+}
+
+ordered_json as_json(const recover::dropped_entries& dropped) {
+  if (!dropped.first)
+    return nullptr;
+  return {{"first", dropped.first.value},
+          {"last", dropped.last.value},
+          {"committed", dropped.committed},
+          {"membership_changes", dropped.membership_changes},
+          {"auth_changes", dropped.auth_changes}};
+}
+
 ordered_json as_json(const survivor& disk) {
   return {{"directory", disk.directory},
           {"unusable", disk.unusable.code != errc::none ? as_json(disk.unusable) : ordered_json{}},
@@ -119,7 +184,9 @@ ordered_json as_json(const survivor& disk) {
           {"outgoing", as_json(disk.outgoing)},
           {"keys", disk.keys},
           {"revision", disk.store.value},
-          {"log_time_ms", disk.log_time_ms}};
+          {"log_time_ms", disk.log_time_ms},
+          {"store_index", disk.store_index.value_or(disk.last).value},
+          {"failure", disk.failure ? as_json(*disk.failure) : ordered_json{}}};
 }
 
 } // namespace
@@ -143,6 +210,18 @@ std::vector<std::string> text_of(const recover::report& what) {
     add_survivor(what.survivors[i], what.newest == i, out);
   if (!what.objections.empty())
     add_list("These don't belong together:", what.objections, out);
+  // An invalid entry makes its directory unusable as a whole, so there may be no newest directory.
+  const auto advised = what.newest
+                         ? what.survivors.begin() + static_cast<std::ptrdiff_t>(*what.newest)
+                         : std::max_element(
+                           what.survivors.begin(), what.survivors.end(),
+                           [](const survivor& a, const survivor& b) {
+                             return std::tuple{a.failure.has_value(), a.last_term, a.last}
+                                    < std::tuple{b.failure.has_value(), b.last_term, b.last};
+                           });
+  if (what.objections.empty() && advised != what.survivors.end() && advised->failure
+      && advised->failure->index.value > 1)
+    add_failure_advice(*advised, out);
   return out;
 }
 
@@ -157,8 +236,10 @@ std::vector<std::string> text_of(const recover::plan& what) {
     "such nodes");
   out.emplace_back("would continue as a second cluster. When you have ruled that out, run:");
   out.emplace_back();
-  out.push_back("  quorate recover apply " + shell_word(what.from.directory) + " --confirm "
-                + shell_word(what.phrase));
+  out.push_back(
+    "  quorate recover apply " + shell_word(what.from.directory) + " --confirm "
+    + shell_word(what.phrase)
+    + (what.dropped.first ? " --to-index " + number(what.dropped.first.value - 1) : ""));
   return out;
 }
 
@@ -175,6 +256,24 @@ std::vector<std::string> text_of(const recover::outcome& what, const std::string
     out.emplace_back(
       "Start this node, then the others with empty directories: they join automatically.");
   return out;
+}
+
+std::vector<std::string> text_of(const recover::exported_backup& exported,
+                                 const std::string& file) {
+  lines out;
+  add_survivor(exported.from, false, out);
+  add_list("What the backup lacks:", exported.losses, out);
+  out.emplace_back();
+  out.push_back("Saved " + file + ". 'quorate backup restore' starts a new cluster from it.");
+  return out;
+}
+
+std::string json_of(const recover::exported_backup& exported, const std::string& file) {
+  const ordered_json out{{"file", file},
+                         {"from", as_json(exported.from)},
+                         {"dropped", as_json(exported.dropped)},
+                         {"losses", exported.losses}};
+  return line(out);
 }
 
 std::string json_of(const recover::report& what) {
@@ -197,7 +296,8 @@ std::string json_of(const recover::plan& what) {
                          {"forced_first", what.forced_first.value},
                          {"forced_last", what.forced_last.value},
                          {"losses", what.losses},
-                         {"steps", what.steps}};
+                         {"steps", what.steps},
+                         {"dropped", as_json(what.dropped)}};
   return line(out);
 }
 

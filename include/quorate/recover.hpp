@@ -5,6 +5,9 @@
 //   // A person reads it, and decides.
 //   auto done = quorate::recover::apply("data/n3", {plan->phrase});
 //
+// The same functions find a log entry that fails on replay, and recover or export the state before
+// that entry.
+//
 // Thread safety: free functions without shared state; a directory is locked while one of them reads
 // it. Errors: `storage_locked` if a process uses a directory; `storage_unreadable`;
 // `invalid_argument`, also where quorate was built without storage on disk.
@@ -15,6 +18,7 @@
 #include <quorate/result.hpp>
 #include <quorate/types.hpp>
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -34,6 +38,49 @@ struct named_node {
   friend bool operator==(const named_node& a, const named_node& b) {
     return a.id == b.id && a.name == b.name;
   }
+};
+
+/// Why applying an entry failed.
+enum class failure_cause : std::uint8_t {
+  invalid_entry = 1, ///< The entry can't be decoded, or contradicts the earlier entries.
+  exception,
+  out_of_memory, ///< An allocation failed.
+  aborted,       ///< SIGABRT, as after a broken invariant.
+  crashed,       ///< Another fatal signal, or an unexpected exit.
+  killed,        ///< SIGKILL, which the kernel sends when memory runs out.
+  timeout,       ///< The entry exceeded `replay_options::entry_cpu_limit`.
+};
+
+/// A log entry that fails on replay.
+struct failed_entry {
+  log_index index{};
+  term entry_term{};
+  std::string kind{};      ///< For example `transaction`, `put` or `membership change`.
+  std::uint64_t bytes = 0; ///< The size of the payload.
+  failure_cause cause = failure_cause::crashed;
+  std::string detail{}; ///< A human-readable description of the cause.
+};
+
+/// The end of a log that a recovery or an export leaves out.
+struct dropped_entries {
+  log_index first{}; ///< Zero if no entry is dropped.
+  log_index last{};
+  /// How many of the entries the node knew to be committed. The others may be committed, too.
+  std::uint64_t committed = 0;
+  std::uint64_t membership_changes = 0;
+  std::uint64_t auth_changes = 0;
+};
+
+/// Options for reading a directory's log.
+struct replay_options {
+  /// The last entry to keep; zero keeps the whole log. The index must lie between the snapshot's
+  /// index and the end of the log.
+  log_index to_index{};
+  /// Tries the replay in a forked child process first, so that an entry that fails is reported
+  /// instead of ending the caller. Don't set this while the process runs a node or a client.
+  bool isolate = false;
+  /// With `isolate`, the processor time after which an entry counts as failed. Zero: no limit.
+  std::chrono::milliseconds entry_cpu_limit{0};
 };
 
 /// What one data directory holds. All of its log is read as if it were committed.
@@ -69,6 +116,11 @@ struct survivor {
   std::uint64_t keys = 0;
   revision store{};
   std::uint64_t log_time_ms = 0;
+
+  /// Set if `keys` and `store` describe the state at this index instead of at `last`.
+  std::optional<log_index> store_index{};
+  /// The first entry that fails on replay. The fields above then describe the state before it.
+  std::optional<failed_entry> failure{};
 };
 
 /// What several directories hold together.
@@ -94,12 +146,14 @@ struct plan {
   log_index forced_last{};
   std::vector<std::string> losses{}; ///< What may be lost, in sentences; never empty.
   std::vector<std::string> steps{};  ///< What will be done, in sentences.
+  dropped_entries dropped{};
 };
 
 struct apply_options {
   std::string confirm{}; ///< The plan's phrase.
   /// Keep a copy of the directory as it was, beside it: its name and `~before-recover`.
   bool backup = true;
+  replay_options replay{}; ///< `to_index` must be that of the plan.
 };
 
 /// What has become of a directory.
@@ -108,6 +162,14 @@ struct outcome {
   fingerprint cluster{};    ///< The new one.
   config_version version{}; ///< Of the nodes config from there on.
   std::string backup{};     ///< Where the copy is; empty: none was made now.
+};
+
+/// The result of `export_backup`.
+struct exported_backup {
+  survivor from{};
+  dropped_entries dropped{};
+  std::vector<std::string> losses{}; ///< What the file lacks, in sentences; never empty.
+  std::string warning{};             ///< Why the file's name might not survive a power loss.
 };
 
 /// Reads each directory. One that can't be read is in the report, with the reason. Errors:
@@ -124,5 +186,28 @@ QUORATE_EXPORT result<plan> plan_for(const std::vector<std::string>& directories
 /// is so already. Errors: those of `plan_for`; `invalid_argument` for another phrase, or if the
 /// place of the copy is taken; `storage_failed`, after which it is one or the other.
 QUORATE_EXPORT result<outcome> apply(const std::string& directory, const apply_options& how);
+
+/// Like `inspect`, but applies no command of the store, so `keys` and `store` are those of the
+/// snapshot.
+QUORATE_EXPORT result<report> inspect_without_replay(const std::vector<std::string>& directories);
+
+/// Like `inspect`, but applies the store's commands only in a forked child process, and reports an
+/// entry that fails there in `survivor::failure`. Don't call this while the process runs a node or
+/// a client. `entry_cpu_limit` is that of `replay_options`.
+QUORATE_EXPORT result<report> inspect_isolated(const std::vector<std::string>& directories,
+                                               std::chrono::milliseconds entry_cpu_limit);
+
+/// Like `plan_for`, with options. `to_index` needs exactly one directory; if it drops entries, the
+/// cluster need not have lost its majority. Additional errors: `invalid_argument` for an index
+/// outside the log; `malformed` if an entry fails in the child process.
+QUORATE_EXPORT result<plan> plan_with(const std::vector<std::string>& directories,
+                                      const replay_options& options);
+
+/// Writes the state of a stopped node to a file that `backup::restore` accepts. Changes no file of
+/// the directory. Errors: those of `plan_with` for a directory that can't be read or replayed;
+/// `feature_level_too_low` below level 3; `storage_unreadable` if the file can't be written.
+QUORATE_EXPORT result<exported_backup> export_backup(const std::string& directory,
+                                                     const std::string& file,
+                                                     const replay_options& options);
 
 } // namespace quorate::recover

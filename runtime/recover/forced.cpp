@@ -3,6 +3,8 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/hash.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/machine/whole_snapshot.hpp"
+#include "runtime/recover/losses.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -50,10 +52,11 @@ bool is_node_kept_in_recovery(const node_record& row, node_id survivor_id) {
 
 /// Returns the config version after the recovery. A node rejects configs from before it last
 /// dropped its log, so the result also exceeds the version recorded at that time in `log_floor`
-/// (docs/adr/0003).
+/// (docs/adr/0003). The versions of dropped entries aren't reused.
 config_version version_after_recovery(const examined_disk& from) {
-  return config_version{
-    std::max(from.replayed_state->nodes().version(), from.log_floor.version).value + 1};
+  const auto last_in_log = from.replayed_state->nodes().version().value
+                           + from.dropped.membership_changes;
+  return config_version{std::max(last_in_log, from.log_floor.version.value) + 1};
 }
 
 /// Returns the next term, so that the new snapshot is newer than any entry that this disk could
@@ -81,7 +84,10 @@ transition recovery_transition(const examined_disk& from, config_version version
   out.event = lifecycle_event::reconfigure;
   out.by = initiator::operator_;
   out.op = recovery_op_id(from);
-  out.why = "a majority was lost for good: recovered by force from " + from.summary.name;
+  const auto reason = from.dropped.first ? "the log was dropped from entry "
+                                             + std::to_string(from.dropped.first.value)
+                                         : "a majority was lost for good";
+  out.why = reason + ": recovered by force from " + from.summary.name;
   out.log_time_ms = from.replayed_state->log_time_ms();
   for (const auto& each : removed)
     out.nodes.push_back(each.id);
@@ -109,6 +115,7 @@ membership::nodes_table nodes_table_after_recovery(const examined_disk& from,
   auto done = recovery_transition(from, version_after_recovery(from));
   table.version = done.version;
   table.identity.cluster = fresh;
+  table.next_id = std::max(table.next_id, from.next_id_after_dropped);
   table.outgoing.clear();
   table.log_time_ms = std::max(table.log_time_ms, done.log_time_ms);
   for (const auto& each : nodes_to_remove(from))
@@ -142,45 +149,20 @@ std::string format_nodes(const std::vector<named_node>& nodes) {
   return out;
 }
 
-std::string format_entry_range(log_index first, log_index last) {
-  return first == last
-           ? "entry " + std::to_string(first.value)
-           : "entries " + std::to_string(first.value) + " to " + std::to_string(last.value);
-}
-
-std::vector<std::string> describe_data_loss(const plan& planned) {
-  const auto& from = planned.from;
-  std::vector<std::string> out;
-  out.push_back("Writes that only the lost nodes acknowledged, after entry "
-                + std::to_string(from.last.value) + " of term "
-                + std::to_string(from.last_term.value)
-                + ", are lost. No surviving node can tell whether there were any.");
-  if (planned.forced_first)
-    out.push_back("This node knew that everything up to entry " + std::to_string(from.commit.value)
-                  + " was committed. The rest, "
-                  + format_entry_range(planned.forced_first, planned.forced_last)
-                  + ", is committed by force: some of these writes may have been acknowledged, and "
-                    "others may have been reported as failed or unknown.");
-  if (from.floor > from.last)
-    out.push_back("This node had once applied entry " + std::to_string(from.floor.value)
-                  + ", dropped its log and got a new one up to entry "
-                  + std::to_string(from.last.value) + " only: the entries in between are lost.");
-  if (from.position != "member/voter")
-    out.push_back("This node was " + from.position
-                  + ": acknowledged writes may be missing from its disk.");
-  return out;
-}
-
 std::vector<std::string> describe_recovery_steps(const plan& planned) {
   const auto& from = planned.from;
   std::vector<std::string> out;
   out.push_back("Cluster " + from.cluster_name
                 + " gets a new fingerprint: surviving nodes of the old cluster, "
                 + to_string(from.cluster) + ", are rejected as foreign from then on.");
-  out.push_back(from.name + " (" + to_string(from.id) + ") becomes its only voter, with "
-                + std::to_string(from.keys) + " keys at revision "
-                + std::to_string(from.store.value) + ", all sessions, and everything up to "
-                + "entry " + std::to_string(from.last.value) + '.');
+  out.push_back(
+    from.name + " (" + to_string(from.id) + ") becomes its only voter, with "
+    + std::to_string(from.keys) + " keys at revision " + std::to_string(from.store.value)
+    + (planned.dropped.first ? ", no sessions" : ", all sessions") + ", and everything up to entry "
+    + std::to_string(from.store_index.value_or(from.last).value) + '.');
+  if (planned.dropped.first)
+    out.emplace_back("Sessions and auth tokens are discarded, so that no client retries a dropped "
+                     "write automatically. Node ids that dropped entries assigned aren't reused.");
   if (!planned.removed.empty())
     out.push_back("Removed: " + format_nodes(planned.removed)
                   + ". They rejoin with empty directories and new ids.");
@@ -212,11 +194,13 @@ plan make_recovery_plan(const examined_disk& from) {
   for (const auto& [id, row] : from.replayed_state->nodes().rows())
     if (row.state == node_state::standby && id != from.summary.id)
       out.parked.push_back({id, row.name});
-  if (from.summary.commit < from.summary.last) {
+  out.dropped = from.dropped;
+  if (const auto last_kept = from.replayed_state->applied().index;
+      from.summary.commit < last_kept) {
     out.forced_first = log_index{from.summary.commit.value + 1};
-    out.forced_last = from.summary.last;
+    out.forced_last = last_kept;
   }
-  out.losses = describe_data_loss(out);
+  out.losses = describe_recovery_losses(from);
   out.steps = describe_recovery_steps(out);
   if (from.replayed_state->store().has_history())
     out.steps.push_back(
@@ -250,8 +234,13 @@ result<storage::write_batch> make_recovery_batch(examined_disk from, const finge
   snapshot->last = {log_index{from.summary.last.value + 1}, term_after_recovery(from)};
   snapshot->config = nodes->configuration();
   auto& state = *from.replayed_state;
-  state.force_nodes_config(std::move(nodes).value(), snapshot->last);
-  snapshot->image = shared_bytes{state.encode_snapshot()};
+  // A retained session would let its client retry the very write that failed.
+  if (from.dropped.first)
+    state.reset_for_new_cluster(std::move(nodes).value(), snapshot->last,
+                                machine::recovery_revision_jump);
+  else
+    state.force_nodes_config(std::move(nodes).value(), snapshot->last);
+  snapshot->image = shared_bytes{machine::take_whole_snapshot(state)};
 
   storage::write_batch out;
   out.sequence = storage::write_sequence{1};

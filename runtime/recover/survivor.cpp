@@ -3,6 +3,7 @@
 #include "runtime/base/codec.hpp"
 #include "runtime/base/retirement.hpp"
 #include "runtime/kv/commands.hpp"
+#include "runtime/recover/failed_entry.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -48,7 +49,9 @@ result<void> dry_run_entry(const raft::entry& entry, membership::nodes_config& t
   return invalid_entry_error(entry, "its kind is unknown.");
 }
 
-result<machine::machine> replay_log(const storage::recovered& disk) {
+/// Records an invalid entry in `summary`.
+result<machine::machine> replay_log(const storage::recovered& disk, const replay_scope& scope,
+                                    survivor& summary) {
   machine::machine out;
   if (disk.image != nullptr) {
     auto loaded = machine::machine::load(disk.image->image.view(), disk.image->last);
@@ -56,15 +59,64 @@ result<machine::machine> replay_log(const storage::recovered& disk) {
       return loaded.error();
     out = std::move(loaded).value();
   }
+  const auto report_progress = [&] {
+    if (scope.on_progress)
+      scope.on_progress(out);
+  };
+  report_progress();
   auto trial = out.nodes();
   for (const auto& entry : disk.entries) {
     if (entry.index <= out.applied().index)
       continue; // Retained for lagging followers; already in the snapshot.
-    if (const auto fits = dry_run_entry(entry, trial); !fits)
+    if (scope.to_index && entry.index > *scope.to_index)
+      break;
+    if (const auto fits = dry_run_entry(entry, trial); !fits) {
+      if (fits.error().code == errc::malformed)
+        summary.failure = describe_failed_entry(entry, failure_cause::invalid_entry,
+                                                "it is invalid");
       return fits.error();
-    out.apply(entry);
+    }
+    if (scope.skips_commands && entry.kind == raft::entry_kind::command)
+      out.apply(raft::entry{entry.index, entry.entry_term});
+    else
+      out.apply(entry);
+    report_progress();
   }
   return out;
+}
+
+error check_index_in_log(log_index index, const survivor& disk) {
+  const auto number = std::to_string(index.value);
+  if (index < disk.snapshot)
+    return make_error(errc::invalid_argument,
+                      "entry " + number + " is before the snapshot of " + disk.directory
+                        + ", which includes everything up to entry "
+                        + std::to_string(disk.snapshot.value)
+                        + " and can't be taken apart. Choose that index or a later index, or use a "
+                          "directory with an older snapshot, or a backup.");
+  if (index > disk.last)
+    return make_error(errc::invalid_argument,
+                      "the log of " + disk.directory + " ends at entry "
+                        + std::to_string(disk.last.value) + ", before entry " + number
+                        + ". Choose an index in the log, or use a newer directory.");
+  return {};
+}
+
+void count_dropped_entries(examined_disk& out, const storage::recovered& disk, log_index to_index) {
+  for (const auto& entry : disk.entries) {
+    if (entry.index <= to_index)
+      continue;
+    out.dropped.first = log_index{to_index.value + 1};
+    out.dropped.last = entry.index;
+    out.dropped.committed += entry.index <= out.summary.commit ? 1U : 0U;
+    if (entry.kind == raft::entry_kind::command && kv::is_auth_change(entry.payload))
+      ++out.dropped.auth_changes;
+    if (entry.kind != raft::entry_kind::membership)
+      continue;
+    ++out.dropped.membership_changes;
+    if (const auto change = base::decode<membership::delta>(entry.payload.view()))
+      out.next_id_after_dropped = std::max(out.next_id_after_dropped, change->next_id);
+  }
 }
 
 void fill_log_summary(survivor& summary, const storage::recovered& disk) {
@@ -109,13 +161,29 @@ void fill_state_summary(survivor& summary, const machine::machine& state) {
   summary.log_time_ms = state.log_time_ms();
 }
 
-/// Returns an error if the disk's own log shows that it must not vote again.
-error check_usable_for_recovery(const survivor& disk, const membership::nodes_config& nodes) {
+/// Returns an error if the state isn't that of the disk's cluster, or is too new for this build.
+error check_state_is_readable(const survivor& disk, const membership::nodes_config& nodes) {
   if (nodes.identity().cluster != disk.cluster)
     return make_error(errc::malformed, "the nodes config is of cluster "
                                          + to_string(nodes.identity().cluster)
                                          + ", and the storage of another one.");
+  if (nodes.feature_level() > membership::this_build.feature_level)
+    return make_error(errc::feature_level_too_low, "the cluster is at feature level "
+                                                     + std::to_string(nodes.feature_level())
+                                                     + ": use a newer build.");
+  return {};
+}
+
+/// Returns an error if the disk's own log shows that it must not vote again.
+error check_usable_for_recovery(const examined_disk& from) {
+  const auto& disk = from.summary;
+  const auto& nodes = from.replayed_state->nodes();
   const auto* row = nodes.find(disk.id);
+  if (from.dropped.first && disk.id >= nodes.next_id())
+    return make_error(errc::invalid_argument,
+                      to_string(disk.id) + " joined the cluster after entry "
+                        + std::to_string(from.dropped.first.value - 1)
+                        + ". Use the directory of an older member, or `recover export`.");
   if (row == nullptr)
     return make_error(errc::node_removed,
                       "by its own log, " + to_string(disk.id) + " was removed from the cluster.");
@@ -128,10 +196,6 @@ error check_usable_for_recovery(const survivor& disk, const membership::nodes_co
       "by its own log, the name of " + to_string(disk.id)
         + " was taken over by a node with an empty disk, so this storage can never vote "
           "again.");
-  if (nodes.feature_level() > membership::this_build.feature_level)
-    return make_error(errc::feature_level_too_low, "the cluster is at feature level "
-                                                     + std::to_string(nodes.feature_level())
-                                                     + ": use a newer build.");
   return {};
 }
 
@@ -147,16 +211,14 @@ error check_usable_for_recovery(errc retirement_reason) {
 
 } // namespace
 
-examined_disk examine_disk(std::string directory, const storage::recovered& disk) {
+examined_disk describe_log(std::string directory, const storage::recovered& disk) {
   examined_disk out;
   auto& about = out.summary;
-  errc retirement_reason = errc::none;
   about.directory = std::move(directory);
   if (disk.identity) {
     const auto marked = base::parse_marker_name(disk.identity->name);
     out.identity = *disk.identity;
     out.identity.name = marked.node_name;
-    retirement_reason = marked.retirement_reason;
     about.name = disk.identity->name;
     about.id = disk.identity->id;
     about.storage = disk.identity->storage;
@@ -178,19 +240,46 @@ examined_disk examine_disk(std::string directory, const storage::recovered& disk
       errc::invalid_argument,
       "this node has no log, because it wasn't part of consensus: it holds none of the "
       "cluster's data.");
-    return out;
   }
-  auto state = replay_log(disk);
+  return out;
+}
+
+examined_disk replay_disk(std::string directory, const storage::recovered& disk,
+                          const replay_scope& scope) {
+  auto out = describe_log(std::move(directory), disk);
+  auto& summary = out.summary;
+  if (summary.unusable.code == errc::none && scope.to_index)
+    summary.unusable = check_index_in_log(*scope.to_index, summary);
+  if (summary.unusable.code != errc::none)
+    return out;
+  auto state = replay_log(disk, scope, summary);
   if (!state) {
-    about.unusable = state.error();
+    summary.unusable = state.error();
     return out;
   }
-  about.unusable = check_usable_for_recovery(about, state->nodes());
-  if (about.unusable.code == errc::none)
-    about.unusable = check_usable_for_recovery(retirement_reason);
-  fill_state_summary(about, *state);
-  if (about.unusable.code == errc::none)
+  count_dropped_entries(out, disk, state->applied().index);
+  fill_state_summary(summary, *state);
+  if (const auto index = scope.skips_commands ? summary.snapshot : state->applied().index;
+      index != summary.last)
+    summary.store_index = index;
+  summary.unusable = check_state_is_readable(summary, state->nodes());
+  if (summary.unusable.code == errc::none)
     out.replayed_state = std::move(state).value();
+  return out;
+}
+
+examined_disk examine_disk(std::string directory, const storage::recovered& disk,
+                           const replay_scope& scope) {
+  auto out = replay_disk(std::move(directory), disk, scope);
+  if (!out.replayed_state)
+    return out;
+  auto& unusable = out.summary.unusable;
+  unusable = check_usable_for_recovery(out);
+  if (unusable.code == errc::none)
+    unusable = check_usable_for_recovery(
+      base::parse_marker_name(disk.identity->name).retirement_reason);
+  if (unusable.code != errc::none)
+    out.replayed_state.reset();
   return out;
 }
 

@@ -1,14 +1,16 @@
 // Examines one disk of a cluster that has lost its majority. Treats the whole log as committed,
 // because no quorum remains to decide otherwise.
 //
-// Thread safety: pure functions. Complexity: one replay of the log. Accepts any disk content: an
-// entry that can't be applied yields an error instead of an abort.
+// Thread safety: pure functions. Complexity: one replay of the log. An invalid entry yields an
+// error instead of an abort. A valid command can still exhaust the memory or hit a bug, as on a
+// node.
 #pragma once
 
 #include "quorate/recover.hpp"
 #include "quorate/storage.hpp"
 #include "runtime/machine/machine.hpp"
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -21,9 +23,33 @@ struct examined_disk {
   storage::floor log_floor;
   /// The state after replaying the log. Empty if and only if `summary.unusable` is set.
   std::optional<machine::machine> replayed_state;
+  dropped_entries dropped;
+  /// The lowest node id that no dropped entry has assigned.
+  node_id next_id_after_dropped{};
 };
 
-/// Replays and summarizes `disk`, the storage loaded from `directory`.
-examined_disk examine_disk(std::string directory, const storage::recovered& disk);
+/// Which part of a log is replayed.
+struct replay_scope {
+  /// The last entry to apply. Empty: the end of the log.
+  std::optional<log_index> to_index;
+  /// If true, commands are only validated, so the resulting store is that of the snapshot.
+  bool skips_commands = false;
+  /// Optional. Called once the snapshot is loaded, and after each entry.
+  std::function<void(const machine::machine& state)> on_progress;
+};
+
+/// Summarizes the identity and the log of `disk`, without loading its snapshot. Unlike in the
+/// results of the other functions, `replayed_state` is always empty.
+examined_disk describe_log(std::string directory, const storage::recovered& disk);
+
+/// Replays and summarizes `disk`, the storage loaded from `directory`, whether or not its node may
+/// vote again.
+examined_disk replay_disk(std::string directory, const storage::recovered& disk,
+                          const replay_scope& scope);
+
+/// Like `replay_disk`, but the result is usable only if the node may become the voter of a
+/// recovered cluster.
+examined_disk examine_disk(std::string directory, const storage::recovered& disk,
+                           const replay_scope& scope = {});
 
 } // namespace quorate::recover

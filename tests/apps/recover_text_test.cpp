@@ -89,6 +89,22 @@ TEST(a_recovered_directory, is_told_with_its_copy_and_what_to_do_next) {
               HasSubstr("was already recovered"));
 }
 
+TEST(inspected_directories, name_the_failing_entry_and_the_ways_past_it) {
+  auto disk = third();
+  disk.store_index = log_index{508};
+  disk.failure = {
+    log_index{509}, term{5}, "transaction", 4'100, recover::failure_cause::out_of_memory,
+    "no memory"};
+  const recover::report found{{disk}, 0, {}};
+  for (const auto* line : {"  store     500 keys at revision 507, as of entry 508",
+                           "  FAILS     entry 509 of term 5 (transaction, 4100 bytes): no memory",
+                           "  quorate recover plan data/n3 --to-index 508"})
+    EXPECT_THAT(text_of(found), Contains(line));
+  EXPECT_THAT(json_of(found),
+              HasSubstr(R"("failure":{"index":509,"term":5,"kind":"transaction","bytes":4100,)"
+                        R"("cause":"out_of_memory")"));
+}
+
 TEST(recovery_as_json, is_one_line_whatever_bytes_are_in_the_names) {
   auto x = third();
   x.name = "n\xff\n3";

@@ -6,14 +6,14 @@ endif()
 
 quorate_test(
   NAME recover_tests
-  SOURCES comparison_test.cpp forced_test.cpp left_disk.cpp survivor_test.cpp
+  SOURCES comparison_test.cpp failed_entry_test.cpp forced_test.cpp left_disk.cpp survivor_test.cpp
           "${PROJECT_SOURCE_DIR}/tests/membership/situations.cpp" ${disk_sources})
 
 # On directories that real nodes have written.
 if(QUORATE_BUILD_ROCKSDB)
   quorate_test(
     NAME recover_directory_tests
-    SOURCES directories_test.cpp refusals_test.cpp
+    SOURCES aborting_entry_test.cpp directories_test.cpp refusals_test.cpp
     ACTORS
     TIMEOUT 300)
 endif()

@@ -34,10 +34,12 @@ void add_cert_subcommand(verb_table& to, own_main entry_point) {
 
 void add_recover_subcommand(verb_table& to, own_main entry_point) {
   add_local_subcommand(
-    to, "recover", entry_point, "recover a cluster that has permanently lost its quorum",
-    "'quorate recover --help' describes its subcommands: inspect, plan and apply. "
+    to, "recover", entry_point, "recover from a lost quorum, or from an entry that fails on replay",
+    "'quorate recover --help' describes its subcommands: inspect, plan, apply and export. "
     "docs/recovery.md has the procedure.",
-    {{"recover inspect /var/lib/n1 /var/lib/n2", "find the newest surviving directory"}});
+    {{"recover inspect /var/lib/n1 /var/lib/n2", "find the newest surviving directory"},
+     {"recover export /var/lib/n1 n1.backup --to-index 850",
+      "save the data up to that log entry"}});
 }
 
 void add_dev_subcommand(verb_table& to, own_main entry_point) {

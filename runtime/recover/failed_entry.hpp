@@ -1,0 +1,46 @@
+// Finds and describes the entry at which a trial replay failed. The trial runs in another process,
+// and leaves only its progress and the cause of its failure.
+//
+// Thread safety: pure functions. Complexity: `summarize_trial` loads the snapshot and validates the
+// log, but applies no command.
+#pragma once
+
+#include "quorate/recover.hpp"
+#include "quorate/storage.hpp"
+#include "runtime/machine/machine.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace quorate::recover {
+
+/// The state of a replay after its last successful step. Trivially copyable, for shared memory.
+struct replay_progress {
+  bool is_snapshot_loaded = false;
+  log_index applied{};
+  std::uint64_t keys = 0;
+  revision store{};
+  std::uint64_t log_time_ms = 0;
+};
+
+replay_progress progress_of(const machine::machine& state);
+
+struct replay_trial {
+  replay_progress progress;
+  std::optional<failure_cause> cause; ///< Empty if the replay returned, even with an error.
+  std::string detail;
+};
+
+failed_entry describe_failed_entry(const raft::entry& entry, failure_cause cause,
+                                   std::string detail);
+
+/// Returns why the replay of `disk` must not be repeated in this process, or no error if the trial
+/// returned.
+error trial_error(const storage::recovered& disk, const replay_trial& trial);
+
+/// Summarizes `disk` as of the last entry that the trial applied.
+survivor summarize_trial(std::string directory, const storage::recovered& disk,
+                         const replay_trial& trial);
+
+} // namespace quorate::recover
