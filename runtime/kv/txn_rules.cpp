@@ -5,6 +5,7 @@
 #include "runtime/kv/validation.hpp"
 
 #include <algorithm>
+#include <bitset>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -39,6 +40,7 @@ public:
     erased_ranges_.emplace_back(&x.keys, step_index_);
   }
   void add(const write_set& inner) {
+    nested_steps_.set(step_index_);
     for (const auto key : inner.put_keys)
       put_keys_.emplace_back(key, step_index_);
     for (const auto key : inner.must_exist_keys)
@@ -67,7 +69,7 @@ public:
       auto next = std::lower_bound(conflicting.begin(), conflicting.end(),
                                    std::pair{std::string_view{keys->from}, std::size_t{0}});
       for (; next != conflicting.end() && in_range(*keys, next->first); ++next)
-        if (next->second != step)
+        if (!may_overlap(next->second, step, *keys))
           return duplicate_key_error(next->first);
       out.erased_ranges.push_back(keys);
     }
@@ -75,6 +77,15 @@ public:
   }
 
 private:
+  /// Returns whether a deletion may cover the key of a put. A deletion that runs after the put
+  /// can't remove a key that the put needs.
+  bool may_overlap(std::size_t put_index, std::size_t erase_index, const key_range& erased) const {
+    if (put_index == erase_index)
+      return true; // Both are in one nested block, which has been checked.
+    return put_index < erase_index
+           && (erased.to.empty() || (nested_steps_[put_index] && nested_steps_[erase_index]));
+  }
+
   static error duplicate_key_error(std::string_view key) {
     constexpr std::size_t shown_max = 100;
     return make_error(errc::duplicate_key, "the transaction changes the key "
@@ -83,6 +94,7 @@ private:
   }
 
   std::size_t step_index_ = 0;
+  std::bitset<limits::txn_steps_max> nested_steps_;                ///< The steps that are blocks.
   std::vector<std::pair<std::string_view, std::size_t>> put_keys_; ///< Key and step index.
   std::vector<std::pair<std::string_view, std::size_t>> must_exist_keys_;
   std::vector<std::pair<const key_range*, std::size_t>> erased_ranges_;

@@ -21,8 +21,9 @@ bool any_step_matches(const txn& transaction, Predicate predicate) {
 bool has_writes(const txn& transaction);
 
 /// Enforces etcd's rule that a transaction changes a key at most once: steps that can both execute
-/// must not put the same key, or put and delete it. As in etcd, a deletion without an upper bound
-/// may cover a put, unless the put keeps the key's value or lease.
+/// must not put the same key, or put and delete it. There are two exceptions, as in etcd. A
+/// deletion without an upper bound may cover a put, except for a later put that keeps the key's
+/// value or lease. A deletion in a nested block may cover a put in an earlier nested block.
 ///
 /// Errors: `duplicate_key`; `invalid_argument` for too many steps or comparisons (counting
 /// enclosing blocks), or if the blocks don't form a tree; key and value errors; `value_too_large`

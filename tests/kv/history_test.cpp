@@ -264,6 +264,31 @@ TEST(a_txn, changes_a_key_once_at_most) {
   EXPECT_EQ(check_txn(both).error().code, errc::duplicate_key);
 }
 
+TEST(a_txn, may_delete_an_open_range_only_after_a_put_that_needs_its_key) {
+  auto update = make_plain_put("a", "1");
+  update.keep_lease = true;
+  EXPECT_TRUE(check_txn(make_txn({update, erase_step{all_keys, false}})));
+  EXPECT_EQ(check_txn(make_txn({erase_step{all_keys, false}, update})).error().code,
+            errc::duplicate_key);
+}
+
+TEST(a_txn, may_delete_in_a_nested_block_what_an_earlier_nested_block_puts) {
+  const auto check = [](const txn_step& first, const txn_step& second, const txn_step& third) {
+    txn nested;
+    nested.blocks = {
+      {{}, {block_step{1}, block_step{2}, third}, {}}, {{}, {first}, {}}, {{}, {second}, {}}};
+    const auto valid = check_txn(nested);
+    return valid ? errc::none : valid.error().code;
+  };
+  const txn_step put = make_plain_put("a", "1");
+  const txn_step erasure = erase_step{single_key("a"), false};
+  const txn_step read = range_query{};
+  EXPECT_EQ(check(put, erasure, read), errc::none);
+  EXPECT_EQ(check(erasure, put, read), errc::duplicate_key);
+  EXPECT_EQ(check(put, read, erasure), errc::duplicate_key);
+  EXPECT_EQ(check(read, erasure, put), errc::duplicate_key);
+}
+
 TEST(a_txn, has_blocks_that_form_a_tree) {
   txn transaction;
   EXPECT_FALSE(check_txn(transaction));
