@@ -34,46 +34,70 @@ outcome check_request_size(const Request& x) {
   return {};
 }
 
-/// A transaction awaiting validation, with the operation budget left by its parents.
-struct unvalidated_txn {
-  const pb::TxnRequest* request;
-  int operations_left;
-};
-
-outcome check_operation(const pb::RequestOp& operation, int operations_left,
-                        std::deque<unvalidated_txn>& inner) {
-  switch (operation.request_case()) {
-  case pb::RequestOp::kRequestRange:
-    return validate_request(operation.request_range());
-  case pb::RequestOp::kRequestPut:
-    return validate_request(operation.request_put());
-  case pb::RequestOp::kRequestDeleteRange:
-    return validate_request(operation.request_delete_range());
-  case pb::RequestOp::kRequestTxn:
-    inner.push_back({&operation.request_txn(), operations_left});
-    return {};
-  case pb::RequestOp::REQUEST_NOT_SET:
-    break;
-  }
-  return error_outcome(status_code::invalid_argument, texts::key_not_found);
-}
-
-outcome check_compares_and_branches(const unvalidated_txn& transaction,
-                                    std::deque<unvalidated_txn>& inner) {
-  const auto count = std::max({transaction.request->compare_size(),
-                               transaction.request->success_size(),
-                               transaction.request->failure_size()});
-  if (count > transaction.operations_left)
-    return error_outcome(status_code::invalid_argument, texts::too_many_operations);
-  for (const auto& each : transaction.request->compare())
-    if (each.key().empty())
-      return error_outcome(status_code::invalid_argument, texts::key_not_provided);
-  for (const auto* branch : {&transaction.request->success(), &transaction.request->failure()})
-    for (const auto& each : *branch)
-      if (auto valid = check_operation(each, transaction.operations_left - count, inner); !valid)
-        return valid;
+outcome check_put_fields(const pb::PutRequest& request) {
+  if (request.key().empty())
+    return error_outcome(status_code::invalid_argument, texts::key_not_provided);
+  if (request.ignore_value() && !request.value().empty())
+    return error_outcome(status_code::invalid_argument, texts::unexpected_value);
+  if (request.ignore_lease() && request.lease() != 0)
+    return error_outcome(status_code::invalid_argument, texts::unexpected_lease);
   return {};
 }
+
+/// Checks a transaction's operations depth first, so that the first error is the same as in etcd.
+class txn_validator {
+public:
+  outcome check(const pb::TxnRequest& request) {
+    auto valid = enter(request, txn_operations_max);
+    while (valid && !unchecked_.empty()) {
+      const auto next = unchecked_.back();
+      unchecked_.pop_back();
+      valid = check_operation(*next.operation, next.operations_left);
+    }
+    return valid;
+  }
+
+private:
+  struct unchecked_operation {
+    const pb::RequestOp* operation;
+    int operations_left; ///< The budget that the enclosing transactions leave.
+  };
+
+  /// Checks the transaction's size and comparisons, and schedules its operations.
+  outcome enter(const pb::TxnRequest& request, int operations_left) {
+    const auto count = std::max(
+      {request.compare_size(), request.success_size(), request.failure_size()});
+    total_operations_ += request.compare_size() + request.success_size() + request.failure_size();
+    if (count > operations_left || total_operations_ > nested_operations_max)
+      return error_outcome(status_code::invalid_argument, texts::too_many_operations);
+    for (const auto& each : request.compare())
+      if (each.key().empty())
+        return error_outcome(status_code::invalid_argument, texts::key_not_provided);
+    for (const auto* branch : {&request.failure(), &request.success()})
+      for (auto each = branch->rbegin(); each != branch->rend(); ++each)
+        unchecked_.push_back({&*each, operations_left - count});
+    return {};
+  }
+
+  outcome check_operation(const pb::RequestOp& operation, int operations_left) {
+    switch (operation.request_case()) {
+    case pb::RequestOp::kRequestRange:
+      return validate_request(operation.request_range());
+    case pb::RequestOp::kRequestPut:
+      return check_put_fields(operation.request_put());
+    case pb::RequestOp::kRequestDeleteRange:
+      return validate_request(operation.request_delete_range());
+    case pb::RequestOp::kRequestTxn:
+      return enter(operation.request_txn(), operations_left);
+    case pb::RequestOp::REQUEST_NOT_SET:
+      break;
+    }
+    return error_outcome(status_code::invalid_argument, texts::key_not_found);
+  }
+
+  std::vector<unchecked_operation> unchecked_; ///< The next operation is at the back.
+  int total_operations_ = 0;
+};
 
 bool may_contain_writes(const pb::TxnRequest& x) {
   const auto is_write = [](const pb::RequestOp& each) { return !each.has_request_range(); };
@@ -184,12 +208,8 @@ struct response_cursor {
 // -- checks ---------------------------------------------------------------------------------------
 
 outcome validate_request(const pb::PutRequest& request) {
-  if (request.key().empty())
-    return error_outcome(status_code::invalid_argument, texts::key_not_provided);
-  if (request.ignore_value() && !request.value().empty())
-    return error_outcome(status_code::invalid_argument, texts::unexpected_value);
-  if (request.ignore_lease() && request.lease() != 0)
-    return error_outcome(status_code::invalid_argument, texts::unexpected_lease);
+  if (auto valid = check_put_fields(request); !valid)
+    return valid;
   return check_request_size(request);
 }
 
@@ -200,17 +220,8 @@ outcome validate_request(const pb::DeleteRangeRequest& request) {
 }
 
 outcome validate_request(const pb::TxnRequest& request) {
-  std::deque<unvalidated_txn> waiting{{&request, txn_operations_max}};
-  int operations = 0;
-  for (; !waiting.empty(); waiting.pop_front()) {
-    const auto next = waiting.front();
-    operations += next.request->compare_size() + next.request->success_size()
-                  + next.request->failure_size();
-    if (operations > nested_operations_max)
-      return error_outcome(status_code::invalid_argument, texts::too_many_operations);
-    if (auto valid = check_compares_and_branches(next, waiting); !valid)
-      return valid;
-  }
+  if (auto valid = txn_validator{}.check(request); !valid)
+    return valid;
   return may_contain_writes(request) ? check_request_size(request) : outcome{};
 }
 

@@ -101,6 +101,13 @@ TEST(etcd_transactions, reject_an_empty_operation) {
   EXPECT_EQ(validate_request(x).message, "etcdserver: key not found");
 }
 
+TEST(etcd_transactions, report_an_error_in_a_nested_transaction_before_a_later_error) {
+  pb::TxnRequest request;
+  request.add_success()->mutable_request_txn()->add_success()->mutable_request_put();
+  request.add_success();
+  EXPECT_EQ(validate_request(request).message, texts::key_not_provided);
+}
+
 TEST(etcd_transactions, tell_the_revision_that_each_operation_saw) {
   pb::TxnRequest request;
   request.add_success()->mutable_request_range()->set_key("a");
