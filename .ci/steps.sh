@@ -26,6 +26,8 @@ slow-sanitizers      long        all-sanitizers-build     the slow ones
 tsan                 long        .                        the runtime's threads, with TSan
 slow-tests           long        build                    the tests with the label `slow`, with five times the seeds
 etcd-clients         long        build                    Patroni, Restate, Node.js, migration from etcd, Kubernetes
+differential         long        build                    100 seeds of random requests to etcd and to quorate
+soak                 long        build                    20 minutes of load and kills under caps on memory and disk
 ledger               long        build                    durable entities under 20 minutes of faults
 leases               long        build                    leases under 50 leader failures
 simulated-stack      long        build                    quorate::simulation: many seeds of the API's tests
@@ -120,7 +122,7 @@ declare -A long_tests=(
 long_tests_of() { unity_tests --label-regex '^long$' --tests-regex "${long_tests[$1]}"; }
 
 step_etcd_clients() {
-  scripts/install-packages etcd-server patroni postgresql
+  scripts/install-packages patroni postgresql
   command -v npm >/dev/null || scripts/install-packages nodejs npm
   long_tests_of etcd-clients
 }
@@ -130,6 +132,18 @@ step_simulated_stack() { long_tests_of simulated-stack; }
 step_simulated_examples() { long_tests_of simulated-examples; }
 step_simulated_hour() { long_tests_of simulated-hour; }
 step_long_tests() { unity_tests --label-regex '^long$' --exclude-regex "$(IFS='|' && echo "${long_tests[*]}")"; }
+
+step_differential() {
+  local checksum
+  checksum=$(git ls-files -z etcd runtime/kv tests/etcd/differential | xargs -0 cat | cksum | cut -d ' ' -f 1)
+  tests/isolated python3 -B tests/etcd/differential/differential.py build/unity/apps/quorate/quorate \
+    --seed $((checksum * 1000)) --seeds 100
+}
+
+step_soak() {
+  tests/isolated python3 -B tests/soak/soak.py build/unity --seconds "${QUORATE_SOAK_SECONDS:-1200}" \
+    ${QUORATE_SOAK_SEED:+--seed "$QUORATE_SOAK_SEED"}
+}
 
 step_released() {
   scripts/build-release 0.4.0

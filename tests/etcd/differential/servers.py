@@ -1,0 +1,107 @@
+"""Starts etcd and quorate, and sends requests to their JSON gateways."""
+
+import base64
+import http.client
+import json
+import subprocess
+import time
+from contextlib import closing
+from pathlib import Path
+from typing import Any, Callable, Generator
+
+Json = dict[str, Any]
+
+TIMEOUT_SECONDS = 120  # Only catches a hang.
+FIRST_PORT = 7700
+DEADLINE_EXCEEDED, UNAVAILABLE = 4, 14
+
+
+class Failure(Exception):
+    """The test has failed."""
+
+
+class OutcomeUnknown(Exception):
+    """A server has timed out, as on an overloaded machine, so the two states may differ."""
+
+
+def encode(data: bytes) -> str:
+    return base64.b64encode(data).decode()
+
+
+def decode(text: str) -> bytes:
+    return base64.b64decode(text)
+
+
+def wait_until(holds: Callable[[], bool], goal: str) -> None:
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    while not holds():
+        if time.monotonic() > deadline:
+            raise Failure(f"timed out waiting until {goal}")
+        time.sleep(0.05)
+
+
+class Server:
+    """One process with an etcd endpoint."""
+
+    def __init__(self, name: str, command: list[str], port: int, directory: Path) -> None:
+        self.name, self.command, self.port = name, command, port
+        self.log = directory / f"{name}.log"
+        self.start()
+
+    def start(self) -> None:
+        with open(self.log, "ab") as log:
+            self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
+
+    def kill(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+    def require_running(self) -> None:
+        if self.process.poll() is not None:
+            last_lines = "\n".join(self.log.read_text(errors="replace").splitlines()[-20:])
+            raise Failure(f"{self.name} has exited with {self.process.returncode}:\n{last_lines}")
+
+    def is_ready(self) -> bool:
+        try:
+            return "header" in self.call("kv/range", {"key": encode(b"ready")})
+        except OutcomeUnknown:
+            return False
+
+    def call(self, path: str, request: Json) -> Json:
+        """Returns the response, or the code and the message of an error."""
+        with closing(self.stream(path, request)) as responses:
+            response = next(responses)
+        if "code" not in response:
+            return response
+        if response["code"] in (DEADLINE_EXCEEDED, UNAVAILABLE):
+            raise OutcomeUnknown(f"{self.name}: {response['message']}")
+        return {"code": response["code"], "message": response["message"]}
+
+    def stream(self, path: str, request: Json) -> Generator[Json, None, None]:
+        """Sends the request when the first response is read."""
+        try:
+            with closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=TIMEOUT_SECONDS)) as connection:
+                connection.request("POST", "/v3/" + path, json.dumps(request).encode())
+                for line in connection.getresponse():
+                    yield json.loads(line)
+            raise ConnectionError("the stream has ended")
+        except (OSError, http.client.HTTPException) as error:
+            self.require_running()
+            raise OutcomeUnknown(f"{self.name}: {error!r}") from error
+
+
+def start_etcd(program: str, directory: Path) -> Server:
+    client, peer = f"http://127.0.0.1:{FIRST_PORT}", f"http://127.0.0.1:{FIRST_PORT + 10}"
+    return Server("etcd", [
+        program, "--data-dir", str(directory / "etcd"), "--logger", "zap", "--log-level", "error",
+        "--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer,
+        "--initial-advertise-peer-urls", peer, "--initial-cluster", f"default={peer}",
+        "--heartbeat-interval", "20", "--election-timeout", "200"], FIRST_PORT, directory)
+
+
+def start_member(program: str, number: int, members: int, directory: Path) -> Server:
+    nodes = ",".join(f"n{each}=127.0.0.1:{FIRST_PORT + 10 + each}" for each in range(1, members + 1))
+    name, port = f"n{number}", FIRST_PORT + number
+    return Server(name, [
+        program, "serve", "--name", name, "--initial-nodes", nodes, "--data-dir", str(directory / name),
+        "--etcd", f"127.0.0.1:{port}", "--http", "off", "--snapshot-entries", "100"], port, directory)
