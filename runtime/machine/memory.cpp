@@ -73,41 +73,40 @@ bool deletions_free_enough(const kv::store& store, std::vector<const kv::key_ran
   std::uint64_t freed = 0;
   std::string next; // Lower keys are already counted.
   for (const auto* range : ranges) {
-    kv::range_query rest;
-    rest.keys = {std::max(range->from, next), range->to};
-    if (kv::is_empty(rest.keys))
-      continue;
-    // Deleting a key frees more memory than its record takes in a reply, so reading `enough -
-    // freed` bytes of records suffices.
-    const auto found = store.range(rest, enough - freed);
-    if (!found)
-      return false;
-    for (const auto& each : found->records)
-      freed += estimate_memory(1, each.key.size() + each.value.size());
-    if (freed >= enough)
-      return true;
+    for (auto [key, end] = store.live_entries_in({std::max(range->from, next), range->to});
+         key != end; ++key) {
+      freed += estimate_memory(1, key->first.size() + key->second.current.value.size());
+      if (freed >= enough)
+        return true;
+    }
     if (range->to.empty())
       return false; // An unbounded range covers all remaining ranges.
-    next = range->to;
+    next = std::max(next, range->to);
   }
   return false;
 }
 
 /// Returns true if the transaction would increase the memory use, or if its comparisons are too
 /// expensive to find out.
-bool increases_memory(const kv::store& store, const kv::txn& transaction) {
-  constexpr std::size_t compared_keys_max = 10'000;
+bool increases_memory(const kv::store& store, const kv::txn& transaction,
+                      std::size_t compared_keys_max) {
   base::work_budget budget{compared_keys_max};
   const auto steps = kv::txn_executor{store, transaction}.plan(store, transaction, budget);
   if (!steps)
     return true;
-  std::int64_t added = 0;
   std::vector<const kv::key_range*> erased;
   for (const auto* step : *steps)
-    if (const auto* put = std::get_if<kv::put_step>(step))
-      added += memory_delta_of_put(store, *put);
-    else if (const auto* erasure = std::get_if<kv::erase_step>(step))
+    if (const auto* erasure = std::get_if<kv::erase_step>(step))
       erased.push_back(&erasure->keys);
+  std::int64_t added = 0;
+  for (const auto* step : *steps) {
+    const auto* put = std::get_if<kv::put_step>(step);
+    const auto delta = put != nullptr ? memory_delta_of_put(store, *put) : 0;
+    // A key that is also deleted gets its credit only once, for the deletion.
+    const auto deletes_key = [put](const auto* keys) { return kv::in_range(*keys, put->key); };
+    if (delta >= 0 || std::none_of(erased.begin(), erased.end(), deletes_key))
+      added += delta;
+  }
   return added > 0
          && !deletions_free_enough(store, std::move(erased), static_cast<std::uint64_t>(added));
 }
@@ -122,7 +121,7 @@ bool any_put_matches(const kv::txn& transaction, Predicate is) {
 
 /// Returns true if the transaction may be proposed while the data is `excess` bytes above `limit`.
 bool is_allowed_over_memory_limit(std::uint64_t limit, std::uint64_t excess, const kv::store& store,
-                                  const kv::txn& transaction) {
+                                  const kv::txn& transaction, std::size_t compared_keys_max) {
   if (!any_put_matches(transaction,
                        [&](const kv::put_step& x) { return memory_delta_of_put(store, x) > 0; }))
     return true;
@@ -130,7 +129,8 @@ bool is_allowed_over_memory_limit(std::uint64_t limit, std::uint64_t excess, con
     transaction, [](const kv::put_step& x) { return !kv::may_use_memory_reserve(x.key); });
   if (is_internal && excess < internal_keys_reserve_bytes(limit))
     return true;
-  return excess < limits::memory_overshoot_bytes_max && !increases_memory(store, transaction);
+  return excess < limits::memory_overshoot_bytes_max
+         && !increases_memory(store, transaction, compared_keys_max);
 }
 
 /// Memory set aside for the program and its log. An empty node needs a third of this amount, and a
@@ -168,13 +168,16 @@ std::uint64_t history_bytes_to_retain(const machine& state, std::uint64_t limit,
   return scarce ? 0 : cap_history_bytes(limit, wanted);
 }
 
-error check_memory_limit(const machine& state, const shared_bytes& command, std::uint64_t limit) {
+error check_memory_limit(const machine& state, const shared_bytes& command, std::uint64_t limit,
+                         std::size_t compared_keys_max) {
   const auto used_bytes = memory_bytes(state);
   if (limit == 0 || used_bytes < limit)
     return {};
   auto content = kv::read_command(command);
   const auto puts = content ? writes_as_transaction(std::move(*content)) : std::nullopt;
-  if (!puts || is_allowed_over_memory_limit(limit, used_bytes - limit, state.store(), *puts))
+  if (!puts
+      || is_allowed_over_memory_limit(limit, used_bytes - limit, state.store(), *puts,
+                                      compared_keys_max))
     return {};
   return make_error(errc::memory_full, "the data uses " + std::to_string(used_bytes)
                                          + " bytes of memory, and the limit is "

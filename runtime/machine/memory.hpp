@@ -5,6 +5,7 @@
 #include "quorate/result.hpp"
 #include "runtime/machine/machine.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
@@ -28,8 +29,10 @@ std::uint64_t memory_bytes(const kv::store& state) noexcept;
 ///   the limit.
 ///
 /// O(1) below the limit, else O(size of the command + keys compared); deleted keys are scanned only
-/// until they offset the puts. A `limit` of zero means unlimited.
-error check_memory_limit(const machine& state, const shared_bytes& command, std::uint64_t limit);
+/// until they offset the puts. A transaction whose comparisons visit more than `compared_keys_max`
+/// keys counts as adding data. A `limit` of zero means unlimited.
+error check_memory_limit(const machine& state, const shared_bytes& command, std::uint64_t limit,
+                         std::size_t compared_keys_max = SIZE_MAX);
 
 /// Returns an upper bound of what applying `command` adds to the store's `memory_bytes`. O(steps).
 std::uint64_t memory_growth_max(const shared_bytes& command);

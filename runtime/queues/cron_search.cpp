@@ -1,11 +1,14 @@
 #include "runtime/queues/cron_search.hpp"
 
+#include "runtime/base/work_meter.hpp"
+
 #include <algorithm>
 
 namespace quorate::queues {
 
 /// Every iteration of a search loop passes through this function.
 void cron_search::count_step() noexcept {
+  base::measure_work({0, 0, 1});
   if (step_count_ != nullptr)
     ++*step_count_;
 }

@@ -39,7 +39,9 @@ error proposer::check_resources(const shared_bytes& command) const {
   if (std::min(machine::memory_bytes(node_.state()), limit) + pending_growth > limit + overshoot_max
       && !mutated(mutant::memory_limit_ignores_pending_writes))
     return make_error(errc::overloaded, "The pending writes may reach the memory limit.");
-  return machine::check_memory_limit(node_.state(), command, limit);
+  constexpr std::size_t checks_per_step = 8;
+  return machine::check_memory_limit(
+    node_.state(), command, limit, 1 + node_.settings().keys_per_loop_iteration / checks_per_step);
 }
 
 result<log_index> proposer::append(request_token token, const std::optional<kv::write_id>& id,

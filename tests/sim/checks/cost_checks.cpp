@@ -12,6 +12,9 @@ namespace {
 
 /// Applying entries, new reads and unfinished reads each have a budget.
 constexpr std::uint64_t budgets_per_step = 3;
+/// The searches for one schedule can't be split. The longest search is for a rule that never
+/// matches.
+constexpr std::uint64_t steps_of_one_schedule_max = 50'000;
 
 } // namespace
 
@@ -26,6 +29,9 @@ void cost_checks::check_step(const process& node, const base::measured_work& wor
   require(work.bytes <= budget * base::work_budget::bytes_per_key + largest_.bytes,
           "a step produces no more bytes than its budget allows", options.name, "produced",
           work.bytes);
+  require(work.schedule_steps <= queues::work_per_step_max + steps_of_one_schedule_max,
+          "a step computes no more occurrences than its budget allows", options.name, "steps",
+          work.schedule_steps);
   require(node.node->divergence().code == errc::none, "equal replicas raise no alarm",
           node.node->divergence().message);
   if (largest_.write_memory_bytes != 0 && node.node->state_machine() != nullptr)
