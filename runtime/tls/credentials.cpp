@@ -75,7 +75,7 @@ result<void> check_validity_period(const certificate_info& leaf, std::int64_t no
 }
 
 result<void> trust_client_authorities(SSL_CTX* context, const std::string& pem) {
-  const auto authorities = read_certificates(pem);
+  const auto authorities = read_ca_bundle(pem);
   if (!authorities)
     return unusable_file_error("ca", authorities.error().message);
   auto* store = SSL_CTX_get_cert_store(context);
@@ -85,6 +85,12 @@ result<void> trust_client_authorities(SSL_CTX* context, const std::string& pem) 
         || SSL_CTX_add_client_CA(context, authority.get()) != 1)
       return unusable_file_error("ca", last_openssl_error() + '.');
   return {};
+}
+
+/// Keeps a higher minimum version that OpenSSL's configuration file has set.
+bool raise_min_version(SSL_CTX* context, int version) {
+  return SSL_CTX_get_min_proto_version(context) >= version
+         || SSL_CTX_set_min_proto_version(context, version) == 1;
 }
 
 } // namespace
@@ -108,7 +114,8 @@ bool credentials::accepts_protocol(std::string_view protocol) const {
 
 result<void> credentials::create_ssl_context() {
   context_ = SSL_CTX_new(TLS_method());
-  if (context_ == nullptr || SSL_CTX_set_min_proto_version(context_, TLS1_3_VERSION) != 1
+  const int version_min = protocol_options_.uses_external_ca ? TLS1_2_VERSION : TLS1_3_VERSION;
+  if (context_ == nullptr || !raise_min_version(context_, version_min)
       || SSL_CTX_set_max_proto_version(context_, TLS1_3_VERSION) != 1
       || SSL_CTX_set_num_tickets(context_, 0) != 1
       || SSL_CTX_set_alpn_protos(context_, as_unsigned_bytes(alpn_list_),
@@ -141,7 +148,7 @@ result<std::shared_ptr<const credentials>> credentials::make(const pem_files& fr
     return unusable_file_error("certificate", "The certificate and key files are swapped.");
   if (supported.uses_external_ca)
     return make_with_external_ca(from, now_s, supported);
-  const auto authorities = read_certificates(from.ca);
+  const auto authorities = read_ca_bundle(from.ca);
   if (!authorities)
     return unusable_file_error("ca", authorities.error().message);
   const auto certificates = read_certificates(from.certificate);
@@ -212,8 +219,7 @@ result<std::shared_ptr<const credentials>> credentials::make_with_external_ca(
     return configured.error();
   auto* context = out->context_;
   // HTTP/2 requires forward secrecy and AEAD (RFC 9113, section 9.2.2).
-  if (SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) != 1
-      || SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1)
+  if (SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1)
     return make_error(errc::tls_unusable, "TLS 1.2 isn't available: " + last_openssl_error() + '.');
   SSL_CTX_set_cert_verify_callback(context, verify_external_client, nullptr);
   if (from.ca.empty() && supported.allow_anonymous_clients)

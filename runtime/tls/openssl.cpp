@@ -68,6 +68,13 @@ std::string last_openssl_error() {
 }
 
 result<std::vector<certificate_ptr>> read_certificates(std::string_view pem) {
+  auto out = read_ca_bundle(pem);
+  if (out && out->size() > limits::pem_certificates_max)
+    return make_error(errc::malformed, "It contains more than 16 certificates.");
+  return out;
+}
+
+result<std::vector<certificate_ptr>> read_ca_bundle(std::string_view pem) {
   const error_queue_guard queue;
   const auto reader = make_pem_reader(pem);
   if (!reader)
@@ -78,8 +85,6 @@ result<std::vector<certificate_ptr>> read_certificates(std::string_view pem) {
       PEM_read_bio_X509(reader->get(), nullptr, refuse_password_prompt, nullptr)};
     if (!next)
       break;
-    if (out.size() == limits::pem_certificates_max)
-      return make_error(errc::malformed, "It contains more than 16 certificates.");
     out.push_back(std::move(next));
   }
   // OpenSSL reports the normal end of input as a missing start line.

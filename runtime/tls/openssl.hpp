@@ -49,6 +49,9 @@ std::string last_openssl_error();
 /// Returns all certificates in `pem`; there must be at least one. Errors: `malformed`.
 result<std::vector<certificate_ptr>> read_certificates(std::string_view pem);
 
+/// Like `read_certificates`, for a bundle of trusted CAs, which is limited only in bytes.
+result<std::vector<certificate_ptr>> read_ca_bundle(std::string_view pem);
+
 /// Parses the private key in `pem`. Errors: `malformed` if the key is invalid or encrypted; there
 /// is no way to prompt for a password.
 result<key_ptr> read_key(std::string_view pem);

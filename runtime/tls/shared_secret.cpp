@@ -55,10 +55,13 @@ result<std::vector<std::string_view>> split_secrets(std::string_view text) {
 key_ptr derive_ca_key(std::string_view secret) {
   std::string digest = "SHA256";
   std::string label = "quorate shared secret CA v1";
+  // OpenSSL's manual requires a salt. These zeros are the default of RFC 5869, section 2.2.
+  std::array<unsigned char, 32> salt{};
   const std::array parameters{
     OSSL_PARAM_construct_utf8_string(OSSL_KDF_PARAM_DIGEST, digest.data(), 0),
     OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_KEY, const_cast<char*>(secret.data()),
                                       secret.size()),
+    OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_SALT, salt.data(), salt.size()),
     OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_INFO, label.data(), label.size()),
     OSSL_PARAM_construct_end()};
   const std::unique_ptr<EVP_KDF, openssl_deleter<EVP_KDF_free>> hkdf{

@@ -119,10 +119,24 @@ bool verify_chain(X509_STORE_CTX* chain, peer_check& verification) {
   return true;
 }
 
+/// Replaces OpenSSL's check of a client certificate's purpose by etcd's, which accepts
+/// `anyExtendedKeyUsage`, and ignores the key usage. All other errors remain errors.
+int accept_etcd_client_purposes(int is_valid, X509_STORE_CTX* chain) {
+  if (is_valid != 0 || X509_STORE_CTX_get_error(chain) != X509_V_ERR_INVALID_PURPOSE)
+    return is_valid;
+  // A certificate without the extension has all bits set.
+  const auto usages = X509_get_extended_key_usage(X509_STORE_CTX_get_current_cert(chain));
+  if ((usages & (XKU_SSL_CLIENT | XKU_ANYEKU)) == 0)
+    return 0;
+  X509_STORE_CTX_set_error(chain, X509_V_OK);
+  return 1;
+}
+
 } // namespace
 
 int verify_external_client(X509_STORE_CTX* chain, void*) {
   auto& verification = peer_check_of(chain);
+  X509_STORE_CTX_set_verify_cb(chain, accept_etcd_client_purposes);
   if (!verify_chain(chain, verification))
     return 0;
   auto name = common_name_of(X509_STORE_CTX_get0_cert(chain));
