@@ -55,8 +55,9 @@ protected:
 
   /// Takes ownership of the socket.
   void take_socket(int socket, bool connecting);
-  /// Starts the handshake. The socket must be connected.
-  void start_handshake(bool dialed);
+  /// Starts the handshake. The socket must be connected. An accepted connection charges its
+  /// buffers to `memory`.
+  void start_handshake(bool dialed, std::shared_ptr<wire::port_memory> memory = nullptr);
   bool has_socket() const noexcept {
     return socket_ != nullptr;
   }

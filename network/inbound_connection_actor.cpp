@@ -87,6 +87,15 @@ std::size_t value_bytes(const client_side::reply_content& x) {
   return written != nullptr && written->current ? written->current->size() : 0;
 }
 
+/// Returns whether the reply is the result of a read, which the client can repeat without effect.
+bool is_reply_to_read(const client_side::reply_content& x) {
+  if (const auto* store = std::get_if<kv::store_reply>(&x))
+    return std::holds_alternative<kv::range_reply>(*store)
+           || std::holds_alternative<kv::txn_read_reply>(*store);
+  const auto* reply = std::get_if<kv::reply>(&x);
+  return reply != nullptr && std::holds_alternative<kv::read_result>(*reply);
+}
+
 } // namespace
 
 // NOLINTNEXTLINE(readability-function-size): CAF adds the first parameter.
@@ -116,7 +125,7 @@ const char* inbound_connection_actor::name() const {
 caf::behavior inbound_connection_actor::make_behavior() {
   local_address_ = network_->own_hello->get().address;
   take_socket(std::exchange(socket_, -1), false);
-  start_handshake(false);
+  start_handshake(false, limits_->memory);
   return {
     [this](actors::client_replies& replies) { handle(replies); },
     [this](actors::watch_replies& x) { handle(x); },
@@ -316,8 +325,12 @@ void inbound_connection_actor::handle(actors::client_replies& replies) {
   for (auto& reply : replies.all) {
     const wire::call_id id{reply.attempt};
     const auto bytes = value_bytes(reply.content);
-    if (bytes < small_reply_bytes_max || !is_open()
-        || (has_send_capacity() && queued_replies_.empty())) {
+    if (bytes > platform::byte_budget::small_message_bytes_max && is_reply_to_read(reply.content)
+        && limits_->memory->is_output_exhausted()) {
+      limits_->memory->count_refusal();
+      send_reply(id, make_error(errc::overloaded, "Other clients haven't read their replies yet."));
+    } else if (bytes < small_reply_bytes_max || !is_open()
+               || (has_send_capacity() && queued_replies_.empty())) {
       std::visit([&](auto& content) { send_reply(id, std::move(content)); }, reply.content);
     } else if (queued_reply_bytes_ + bytes > queued_reply_bytes_max) {
       send_reply(id,
@@ -325,6 +338,7 @@ void inbound_connection_actor::handle(actors::client_replies& replies) {
     } else {
       queued_reply_bytes_ += bytes;
       queued_replies_.push_back({id, std::move(reply.content)});
+      link()->set_queued_bytes(queued_reply_bytes_);
     }
   }
 }
@@ -338,6 +352,7 @@ void inbound_connection_actor::on_send_capacity() {
     auto x = std::move(queued_replies_.front());
     queued_replies_.pop_front();
     queued_reply_bytes_ -= value_bytes(x.content);
+    link()->set_queued_bytes(queued_reply_bytes_);
     std::visit([&](auto& content) { send_reply(x.id, std::move(content)); }, x.content);
   }
   send_watch_updates();

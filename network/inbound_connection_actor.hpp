@@ -25,7 +25,8 @@ namespace quorate::network {
 ///
 /// At most `requests_in_flight_max` requests are in flight; more are refused as `overloaded`. Large
 /// replies queue here, sharing memory with the store, until earlier replies have been written.
-/// Reading stops while the peer doesn't read its replies, which bounds memory use.
+/// Reading stops while the peer doesn't read its replies. `port_budgets` bound the memory of all
+/// connections together.
 ///
 /// A connection for shard calls is handed to the `call_network`. This actor holds the connection's
 /// inbound slot until the connection closes.

@@ -2,12 +2,15 @@
 #pragma once
 
 #include "quorate/port_places.hpp"
+#include "network/port_budgets.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/wire/connection_quota.hpp"
 #include "runtime/wire/pending_handshakes.hpp"
 
 #include <algorithm>
 #include <cstddef>
+#include <memory>
+#include <utility>
 
 namespace quorate::network {
 
@@ -16,8 +19,9 @@ namespace quorate::network {
 /// Thread safety: not thread-safe; the acceptor and the connections all run on the multiplexer's
 /// thread.
 struct inbound_limits {
-  explicit inbound_limits(std::size_t connections_max)
-    : connection_slots(port_use::cluster),
+  inbound_limits(std::size_t connections_max, std::shared_ptr<actors::refused_peer_counts> refusals)
+    : memory(std::make_shared<port_budgets>(std::move(refusals))),
+      connection_slots(port_use::cluster),
       slot_limits(wire::connection_limits_for(connections_max, connection_slots.own())),
       handshakes(slot_limits.handshake_slots),
       quota(slot_limits, [this](std::size_t count) {
@@ -44,6 +48,7 @@ struct inbound_limits {
     handshakes.resize(can_grow ? next : handshakes.size());
   }
 
+  const std::shared_ptr<port_budgets> memory;
   port_places connection_slots;
   const wire::connection_limits slot_limits;
   /// The number of connection slots that handshakes and clients, respectively, have borrowed from

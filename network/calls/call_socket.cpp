@@ -127,6 +127,7 @@ bool call_socket::enqueue(const T& message) {
       && link_.send(message))
     return true;
   send_queue_bytes_ += call_payload_bytes(message);
+  link_.set_queued_bytes(send_queue_bytes_);
   send_queue_.emplace_back(message);
   return true;
 }
@@ -138,6 +139,7 @@ void call_socket::encode_queued_messages() {
     std::visit(
       [this](const auto& x) {
         send_queue_bytes_ -= call_payload_bytes(x);
+        link_.set_queued_bytes(send_queue_bytes_);
         if (const auto sent = link_.send(x); !sent)
           link_.close(sent.error()); // Otherwise the caller would wait for a lost message.
       },

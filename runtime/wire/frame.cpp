@@ -19,6 +19,8 @@ constexpr std::size_t flags_offset = 7;
 /// Payloads up to this size are copied out of the read buffer, which is cheaper than handing the
 /// buffer over and allocating a new one.
 constexpr std::size_t copied_payload_bytes_max = 4'096;
+/// The part of a refused payload that is kept: enough for the id of a call.
+constexpr std::size_t refused_payload_prefix_bytes = 16;
 
 static_assert(limits::frame_payload_bytes_max <= UINT32_MAX, "a length has 32 bits");
 
@@ -59,7 +61,8 @@ result<void> frame_writer::finish() {
 
 // -- reading --------------------------------------------------------------------------------------
 
-result<std::optional<frame>> frame_reader::feed(std::string_view& bytes) {
+result<std::optional<frame>> frame_reader::feed(std::string_view& bytes,
+                                                frame_admission* admission) {
   if (failure_.code != errc::none)
     return failure_;
   for (;;) {
@@ -70,12 +73,15 @@ result<std::optional<frame>> frame_reader::feed(std::string_view& bytes) {
       bytes.remove_prefix(taken);
       if (header_bytes_received_ < frame_header_bytes)
         return std::optional<frame>{};
-      failure_ = start_payload();
+      failure_ = start_payload(admission);
       if (failure_.code != errc::none)
         return failure_;
     }
     const auto taken = std::min(payload_bytes_remaining_, bytes.size());
-    if (!is_skipping_payload_)
+    if (is_frame_refused_)
+      payload_.append(
+        bytes.substr(0, std::min(taken, refused_payload_prefix_bytes - payload_.size())));
+    else if (!is_skipping_payload_)
       payload_.append(bytes.substr(0, taken));
     payload_bytes_remaining_ -= taken;
     bytes.remove_prefix(taken);
@@ -88,7 +94,7 @@ result<std::optional<frame>> frame_reader::feed(std::string_view& bytes) {
   }
 }
 
-error frame_reader::start_payload() {
+error frame_reader::start_payload(frame_admission* admission) {
   std::uint64_t length = 0;
   for (std::size_t i = 0; i < length_field_bytes; ++i)
     length |= std::uint64_t{header_[i]} << (8 * i);
@@ -96,8 +102,11 @@ error frame_reader::start_payload() {
   if (refusal.code != errc::none)
     return refusal;
   payload_bytes_remaining_ = length;
-  is_skipping_payload_ = to_string(static_cast<kind>(header_[kind_offset])).empty();
-  if (!is_skipping_payload_)
+  const auto type = static_cast<kind>(header_[kind_offset]);
+  is_skipping_payload_ = to_string(type).empty();
+  is_frame_refused_ = !is_skipping_payload_ && admission != nullptr
+                      && !admission->admit_frame(type, length);
+  if (!is_skipping_payload_ && !is_frame_refused_)
     payload_.reserve(length);
   return {};
 }
@@ -133,7 +142,8 @@ error frame_reader::check_header(std::uint64_t length) const {
 }
 
 frame frame_reader::finish_frame() {
-  frame out{static_cast<kind>(header_[kind_offset]), header_[minor_version_offset], {}};
+  frame out{
+    static_cast<kind>(header_[kind_offset]), header_[minor_version_offset], {}, is_frame_refused_};
   if (payload_.size() <= copied_payload_bytes_max) {
     out.payload = shared_bytes::copy_of(payload_);
     payload_.clear(); // Reuse the buffer for the next frame.

@@ -33,6 +33,18 @@ struct frame {
   kind type = kind::heartbeat;
   std::uint8_t minor = version_minor; ///< The minor version in the frame's header.
   shared_bytes payload;
+  /// True if the frame wasn't admitted. `payload` then has only the first bytes, which include the
+  /// id of a call.
+  bool is_refused = false;
+};
+
+/// Decides from a frame's header whether the frame may be buffered.
+class frame_admission {
+public:
+  virtual bool admit_frame(kind type, std::size_t payload_bytes) = 0;
+
+protected:
+  ~frame_admission() = default;
 };
 
 /// Appends frames to a buffer; payloads are encoded in place.
@@ -92,13 +104,14 @@ public:
   }
 
   /// Consumes `bytes` until a frame is complete, and returns the frame, leaving the rest in
-  /// `bytes`. Returns `nullopt` if more input is needed.
+  /// `bytes`. Returns `nullopt` if more input is needed. Without `admission`, all frames are
+  /// admitted.
   ///
   /// Errors are final: `malformed` for an oversized payload, a set flag, or an unknown kind in a
   /// known version; `protocol_unsupported` for a different major version.
   ///
   /// Complexity: linear in the bytes taken.
-  result<std::optional<frame>> feed(std::string_view& bytes);
+  result<std::optional<frame>> feed(std::string_view& bytes, frame_admission* admission = nullptr);
 
   /// Returns how many frames were skipped because their kind is from a newer minor version.
   std::uint64_t skipped_frame_count() const noexcept {
@@ -117,7 +130,7 @@ public:
 
 private:
   // Checks the header, and gets ready for its payload.
-  error start_payload();
+  error start_payload(frame_admission* admission);
   error check_header(std::uint64_t length) const;
   frame finish_frame();
 
@@ -127,6 +140,7 @@ private:
   std::string payload_;
   std::size_t payload_bytes_remaining_ = 0;
   bool is_skipping_payload_ = false; ///< The current payload is being discarded.
+  bool is_frame_refused_ = false;    ///< Only the start of the current payload is kept.
   std::uint64_t skipped_frame_count_ = 0;
   error failure_;
 };

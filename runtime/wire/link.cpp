@@ -1,6 +1,7 @@
 #include "runtime/wire/link.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/base/decoder.hpp"
 #include "runtime/base/tables/status_rows.hpp"
 #include "runtime/wire/forwarding.hpp"
 #include "runtime/wire/handshake.hpp"
@@ -41,10 +42,21 @@ struct call_id_extractor<call<Content>> {
   }
 };
 
+template <>
+struct call_id_extractor<call_refused> {
+  static std::optional<call_id> get(const call_refused& x) {
+    return x.id;
+  }
+};
+
 /// Returns the call id, or `nullopt` if the message isn't a call.
 std::optional<call_id> call_id_of(const message& x) {
   return std::visit(
     [](const auto& each) { return call_id_extractor<std::decay_t<decltype(each)>>::get(each); }, x);
+}
+
+error exhausted_budget_error() {
+  return make_error(errc::overloaded, "The node's memory for requests and replies is exhausted.");
 }
 
 } // namespace
@@ -71,6 +83,7 @@ void link::on_bytes_received(std::string_view bytes, std::uint64_t now_ms) {
   if (phase_ == link_phase::closed || bytes.empty())
     return;
   now_ms_ = last_received_ms_ = now_ms;
+  memory_.on_bytes_received(bytes.size());
   if (tls_)
     return receive_ciphertext(bytes);
   if (phase_ == link_phase::handshake && !options_.dialed && !reader_.has_partial_frame()
@@ -101,17 +114,32 @@ void link::receive_ciphertext(std::string_view bytes) {
 
 void link::receive_plaintext(std::string_view plain) {
   while (phase_ != link_phase::closed) {
-    auto next = reader_.feed(plain);
+    auto next = reader_.feed(plain, &memory_);
     if (!next)
       return close_with_error(next.error());
     if (!*next)
       return;
-    on_frame(**next);
+    if ((*next)->is_refused)
+      on_refused_frame(**next);
+    else
+      on_frame(**next);
+    memory_.on_frame_complete(std::nullopt);
   }
 }
 
-void link::on_bytes_written(std::size_t bytes) noexcept {
+void link::on_bytes_written(std::size_t bytes) {
   bytes_being_written_ -= std::min(bytes, bytes_being_written_);
+  memory_.on_bytes_written(bytes);
+  charge_output();
+}
+
+void link::set_queued_bytes(std::size_t bytes) {
+  queued_bytes_ = bytes;
+  charge_output();
+}
+
+void link::charge_output() {
+  memory_.set_output_bytes(unwritten_bytes() + queued_bytes_);
 }
 
 void link::on_connection_lost() {
@@ -145,6 +173,10 @@ void link::tick(std::uint64_t now_ms) {
                        make_error(errc::unreachable, "Nothing was received from the peer for "
                                                        + std::to_string(options_.timeout_ms)
                                                        + " ms."));
+  if (memory_.check_stalled(now_ms))
+    return close_with_error(
+      make_error(errc::overloaded, "The peer sends or reads too slowly, and the node's memory for "
+                                   "requests and replies is exhausted."));
   // Skip the heartbeat while output is pending: it couldn't reach the peer sooner, and heartbeats
   // would pile up.
   if (now_ms >= last_sent_ms_ + options_.heartbeat_ms) {
@@ -199,6 +231,26 @@ void link::on_frame(const frame& incoming) {
     messages_.push_back(std::move(*parsed));
 }
 
+/// Refuses a request. Any other frame has no reply, so refusing that frame closes the link.
+void link::on_refused_frame(const frame& incoming) {
+  call_id id{};
+  base::decoder prefix{incoming.payload.view()};
+  if (phase_ == link_phase::open && is_request(incoming.type) && prefix.value(id))
+    refuse_over_budget(id, incoming.type);
+  else
+    close_with_error(exhausted_budget_error());
+}
+
+/// A shard call fails, as it does at a full queue. After `call_refused` the caller would send the
+/// call again, and later calls for the same key would have overtaken it.
+void link::refuse_over_budget(call_id id, kind type) {
+  if (type != kind::shard_request)
+    return write_frame(call_refused{id, exhausted_budget_error()});
+  call<calls::reply> failure{id, {}};
+  failure.content.content = exhausted_budget_error();
+  write_frame(failure);
+}
+
 /// Authorizes a request. A forwarded request is checked against its original caller's role, and
 /// then treated as a direct request.
 void link::on_request(call_id id, message& request) {
@@ -213,8 +265,14 @@ void link::on_request(call_id id, message& request) {
   } else {
     refusal = check_permission(request, peer_.role, peer_.name);
   }
-  if (refusal.code == errc::none)
+  if (refusal.code == errc::none && memory_.refuses_requests())
+    return refuse_over_budget(id, kind_of(request));
+  if (refusal.code == errc::none) {
+    // The shard's owner has its own budget for the calls that it has accepted.
+    if (!std::holds_alternative<call<calls::request>>(request))
+      memory_.on_frame_complete(id);
     return messages_.push_back(std::move(request));
+  }
   unauthorised_frame_count_ += refusal.code == errc::not_authorised ? 1 : 0;
   write_frame(call_refused{id, std::move(refusal)});
 }
@@ -308,6 +366,8 @@ void link::write_frame(const T& x) {
 
 template <class T>
 result<void> link::send(const T& outgoing) {
+  if (const auto id = call_id_extractor<T>::get(outgoing))
+    memory_.on_reply(*id);
   if (phase_ != link_phase::open)
     return make_error(errc::unreachable);
   if (auto refusal = check_peer_feature_level(outgoing, peer_); refusal.code != errc::none)
@@ -335,6 +395,7 @@ result<void> link::send(const T& outgoing) {
     return too_much();
   }
   last_sent_ms_ = now_ms_;
+  charge_output();
   return {};
 }
 

@@ -19,6 +19,7 @@
 #include "runtime/tls/credentials.hpp"
 #include "runtime/tls/session.hpp"
 #include "runtime/wire/frame.hpp"
+#include "runtime/wire/link_memory.hpp"
 #include "runtime/wire/messages.hpp"
 
 #include <cstddef>
@@ -43,6 +44,8 @@ struct link_options {
   /// Called with the peer's `hello`. Returns `errc::none` to admit the peer, or the reason for
   /// refusing it. Null admits every peer.
   std::function<error(const hello& remote)> admit_peer;
+  /// The byte budgets of the port that accepted the connection. Null for a dialed connection.
+  std::shared_ptr<port_memory> memory;
 };
 
 enum class link_phase {
@@ -69,7 +72,9 @@ public:
 
   void on_bytes_received(std::string_view bytes, std::uint64_t now_ms);
   /// Reports that `bytes` bytes from `take_output` have been written to the socket.
-  void on_bytes_written(std::size_t bytes) noexcept;
+  void on_bytes_written(std::size_t bytes);
+  /// Reports how much output the owner has queued for a later `send`, to charge the port's budget.
+  void set_queued_bytes(std::size_t bytes);
   /// Reports that the socket has closed.
   void on_connection_lost();
   void tick(std::uint64_t now_ms);
@@ -143,6 +148,9 @@ private:
   void receive_ciphertext(std::string_view bytes);
   error check_handshake(const hello& remote) const;
   void on_frame(const frame& incoming);
+  void on_refused_frame(const frame& incoming);
+  void refuse_over_budget(call_id id, kind type);
+  void charge_output();
   bool peer_may_send(kind type) const noexcept;
   void on_request(call_id id, message& request);
   void on_unauthorised(const frame& incoming);
@@ -154,6 +162,8 @@ private:
   void write_frame(const T& x);
 
   link_options options_;
+  link_memory memory_{options_.memory};
+  std::size_t queued_bytes_ = 0; ///< See `set_queued_bytes`.
   link_phase phase_ = link_phase::handshake;
   bool handshake_completed_ = false;
   close_cause close_cause_ = close_cause::none;

@@ -233,6 +233,18 @@ TEST_F(a_plain_node, holds_little_for_a_peer_that_never_reads) {
   EXPECT_LT(resident_bytes(), before + (std::size_t{200} << 20));
 }
 
+TEST_F(a_plain_node, bounds_the_partial_frames_of_all_clients_together) {
+  auto frame = frame_with(
+    wire::call<kv::request>{wire::call_id{1}, kv::read_request{std::string(15 << 20, 'k')}});
+  frame.pop_back();
+  const auto before = resident_bytes();
+  std::vector<raw_peer> clients;
+  for (int i = 0; i < 40; ++i)
+    clients.emplace_back(greeted(wire::peer_role::client)).say(frame);
+  EXPECT_LT(resident_bytes(), before + (std::size_t{400} << 20));
+  EXPECT_TRUE(node_.client().put("good", "1"));
+}
+
 TEST_F(a_plain_node, gives_up_a_peer_that_falls_silent) {
   auto x = greeted(wire::peer_role::client);
   EXPECT_TRUE(x.is_closed());
