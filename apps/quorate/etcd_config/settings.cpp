@@ -15,12 +15,6 @@ namespace quorate::app::etcd_config {
 
 namespace {
 
-std::string lower_case(std::string text) {
-  for (auto& c : text)
-    c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return text;
-}
-
 result<void> read_environment_variables(settings& target) {
   for (const auto& variable : etcd_env_variable_names()) {
     auto name = lower_case(variable.substr(variable.find('_') + 1));
@@ -94,6 +88,12 @@ error settings::invalid_setting_error(const std::string& name, const std::string
   const auto found = values.find(name);
   return make_error(errc::invalid_argument,
                     (found == values.end() ? "--" + name : found->second.origin) + ": " + message);
+}
+
+std::string lower_case(std::string text) {
+  for (auto& c : text)
+    c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return text;
 }
 
 std::string canonical_flag_name(const std::string& name) {

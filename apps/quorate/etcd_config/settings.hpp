@@ -28,6 +28,8 @@ struct settings {
   error invalid_setting_error(const std::string& name, const std::string& message) const;
 };
 
+std::string lower_case(std::string text);
+
 /// Returns the key of the flag in `all_flags`, which has no `experimental-` prefix. Returns an
 /// empty string if the flag is unknown.
 std::string canonical_flag_name(const std::string& name);

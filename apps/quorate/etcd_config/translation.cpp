@@ -6,6 +6,9 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
+#include <locale>
+#include <optional>
 #include <sstream>
 #include <utility>
 
@@ -13,14 +16,39 @@ namespace quorate::app::etcd_config {
 
 namespace {
 
+/// Parses a whole number as etcd does: with underscores, a prefix for its base (`010` is octal), or
+/// a fraction and an exponent.
+std::optional<std::uint64_t> parse_etcd_number(std::string text) {
+  text.erase(std::remove(text.begin(), text.end(), '_'), text.end());
+  if (text.rfind('+', 0) == 0)
+    text.erase(0, 1);
+  static const std::map<std::string, int> bases{{"0x", 16}, {"0X", 16}, {"0o", 8},
+                                                {"0O", 8},  {"0b", 2},  {"0B", 2}};
+  const auto prefix = bases.find(text.substr(0, 2));
+  const bool has_prefix = prefix != bases.end();
+  const int base = has_prefix ? prefix->second : text.rfind('0', 0) == 0 ? 8 : 10;
+  const auto* const end = text.data() + text.size();
+  std::uint64_t number = 0;
+  const auto parsed = std::from_chars(text.data() + (has_prefix ? 2 : 0), end, number, base);
+  if (parsed.ec == std::errc{} && parsed.ptr == end)
+    return number;
+  std::istringstream stream{text};
+  stream.imbue(std::locale::classic());
+  double real = 0;
+  constexpr double exact_integer_max = 0x1p53;
+  if (has_prefix || !(stream >> real) || !stream.eof() || real < 0 || real > exact_integer_max
+      || std::floor(real) != real)
+    return std::nullopt;
+  return static_cast<std::uint64_t>(real);
+}
+
 result<std::uint64_t> parse_number_setting(const settings& given, const std::string& name,
                                            std::uint64_t fallback) {
   const auto text = given.get(name, "0");
-  std::uint64_t number = 0;
-  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size())
+  const auto number = parse_etcd_number(text);
+  if (!number)
     return given.invalid_setting_error(name, "'" + text + "' isn't a whole number.");
-  return number == 0 ? fallback : number;
+  return *number == 0 ? fallback : *number;
 }
 
 /// Sets and validates a quorate option, if the etcd setting `name` is given.

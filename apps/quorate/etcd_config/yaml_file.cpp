@@ -6,15 +6,18 @@
 #include <algorithm>
 #include <cerrno>
 #include <fstream>
-#include <set>
+#include <map>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 namespace quorate::app::etcd_config {
 
 namespace {
 
 constexpr std::size_t yaml_bytes_max = std::size_t{256} << 10;
+/// Bounds the work for merge keys, which can form cycles. etcd has about 150 settings.
+constexpr std::size_t mapping_entries_max = 10'000;
 
 error error_at_location(const std::string& location, const std::string& message) {
   return make_error(errc::invalid_argument, location + ": " + message);
@@ -35,6 +38,18 @@ result<std::string> read_yaml_text(const std::string& path) {
   for (std::size_t i = 0; i < text.size(); ++i)
     if (text[i] == '\r' && text[i + 1] != '\n' && text.compare(i + 1, 2, "\0\n", 2) != 0)
       text[i] = '\n';
+  return text;
+}
+
+/// Appends a document marker, in the file's encoding. yaml-cpp accepts a quote that is still open
+/// at the end of the input, but not at a marker.
+std::string with_document_marker(std::string text) {
+  const bool is_utf16_le = text.rfind("\xFF\xFE", 0) == 0 || (text.size() > 1 && text[1] == '\0');
+  const bool is_utf16_be = text.rfind("\xFE\xFF", 0) == 0 || (!text.empty() && text[0] == '\0');
+  for (const char c : std::string_view{"\n---\n"})
+    text += is_utf16_be   ? std::string{'\0', c}
+            : is_utf16_le ? std::string{c, '\0'}
+                          : std::string{c};
   return text;
 }
 
@@ -68,6 +83,13 @@ error with_whitespace_hint(error failure, const std::string& text) {
   return failure;
 }
 
+/// A key and its value. Assigning to a `YAML::Node` changes the document, so entries are constant.
+struct mapping_entry {
+  const YAML::Node key;
+  const YAML::Node value;
+  const bool is_merged = false; ///< The entry comes from a merge key, `<<`.
+};
+
 class yaml_reader {
 public:
   explicit yaml_reader(std::string path) : path_(std::move(path)) {
@@ -79,9 +101,16 @@ public:
       return error_at_location(path_, "the file must contain lines of the form 'key: value'.");
     if (root.IsNull())
       settings_.warnings.push_back({path_, "The file has no settings, so the defaults apply."});
-    for (const auto& entry : root)
-      if (auto valid = read_entry(entry.first, entry.second); !valid)
+    const auto entries = entries_of(root);
+    if (!entries)
+      return entries.error();
+    for (const auto& entry : *entries)
+      if (auto valid = read_entry(entry); !valid)
         return valid.error();
+    // An unknown section may be a misspelt security section, unless it only defines an anchor.
+    for (const auto& section : unknown_sections_)
+      if (!only_defines_anchor(section))
+        return error_at_location(origin_of(section.key), "this section isn't supported.");
     return settings_;
   }
 
@@ -91,51 +120,121 @@ private:
            + ')';
   }
 
-  result<void> read_entry(const YAML::Node& key, const YAML::Node& value) {
-    const auto& text = key.Scalar();
-    if (text == "client-transport-security" || text == "peer-transport-security")
-      return read_security_section(key, value);
-    if (const auto name = canonical_flag_name(text); !name.empty())
-      return read_value(name, key, value);
-    // An unknown section or a malformed key may be a misspelt security setting, so both are errors.
-    if (value.IsMap() && text != "socket-options")
-      return error_at_location(origin_of(key), "this section isn't supported.");
-    if (!std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c <= '~'; }))
-      return error_at_location(origin_of(key),
-                               "the key contains a blank or a character that isn't ASCII.");
-    settings_.warnings.push_back({origin_of(key), "Ignored: this key is unknown."});
+  /// Returns a mapping's entries with merge keys expanded, in an order in which the last entry for
+  /// a key is the one that etcd uses.
+  result<std::vector<mapping_entry>> entries_of(const YAML::Node& mapping) {
+    std::vector<mapping_entry> reversed;
+    std::vector<mapping_entry> pending;
+    for (const auto& entry : mapping)
+      pending.push_back({entry.first, entry.second, false});
+    while (!pending.empty()) {
+      const auto next = pending.back();
+      pending.pop_back();
+      // yaml-cpp reads a last line without ': ' as a key, and gives its value the key's position.
+      if (next.value.IsNull() && next.value.Mark().pos == next.key.Mark().pos)
+        return error_at_location(origin_of(next.key), "invalid YAML: write 'key: value', with a "
+                                                      "blank after the colon.");
+      if (next.key.Scalar() != "<<")
+        reversed.push_back(next);
+      else if (auto merged = expand_merge_key(next, pending); !merged)
+        return merged.error();
+    }
+    return std::vector<mapping_entry>{reversed.rbegin(), reversed.rend()};
+  }
+
+  /// Of several merged mappings, the first has priority, so its entries are appended last.
+  result<void> expand_merge_key(const mapping_entry& merge, std::vector<mapping_entry>& entries) {
+    const bool is_list = merge.value.IsSequence();
+    for (auto i = is_list ? merge.value.size() : 1; i > 0; --i) {
+      const auto source = is_list ? merge.value[i - 1] : merge.value;
+      if (!source.IsMap())
+        return error_at_location(origin_of(merge.key), "only mappings can be merged.");
+      merged_entry_count_ += source.size() + 1;
+      if (merged_entry_count_ > mapping_entries_max)
+        return error_at_location(origin_of(merge.key), "too many entries are merged.");
+      merged_mappings_.push_back(source);
+      for (const auto& entry : source)
+        entries.push_back({entry.first, entry.second, true});
+    }
     return {};
   }
 
-  result<void> read_security_section(const YAML::Node& key, const YAML::Node& section) {
-    if (!section.IsMap() && !section.IsNull())
-      return error_at_location(origin_of(key),
+  bool only_defines_anchor(const mapping_entry& section) const {
+    const auto name = lower_case(section.key.Scalar());
+    return name.rfind("client", 0) != 0 && name.rfind("peer", 0) != 0
+           && std::any_of(merged_mappings_.begin(), merged_mappings_.end(),
+                          [&](const YAML::Node& merged) { return merged.is(section.value); });
+  }
+
+  result<void> read_entry(const mapping_entry& entry) {
+    const auto text = lower_case(entry.key.Scalar());
+    if (text == "client-transport-security" || text == "peer-transport-security")
+      return read_security_section(entry, text == "peer-transport-security");
+    if (const auto name = canonical_flag_name(text); !name.empty())
+      return read_value(name, entry, false);
+    // A malformed key may be a misspelt security setting.
+    const auto is_key_character = [](char c) { return c > ' ' && c <= '~' && c != ':'; };
+    if (!std::all_of(text.begin(), text.end(), is_key_character))
+      return error_at_location(
+        origin_of(entry.key), "the key contains a blank, a colon or a character that isn't ASCII.");
+    if (entry.value.IsMap() && text != "socket-options")
+      unknown_sections_.push_back(entry);
+    else
+      settings_.warnings.push_back({origin_of(entry.key), "Ignored: this key is unknown."});
+    return {};
+  }
+
+  result<void> read_security_section(const mapping_entry& section, bool is_peer) {
+    if (!section.value.IsMap() && !section.value.IsNull())
+      return error_at_location(origin_of(section.key),
                                "indented lines of the form 'key: value' are expected.");
-    for (const auto& entry : section) {
-      const auto name = flag_for_security_key(key.Scalar() == "peer-transport-security",
-                                              entry.first.Scalar());
-      if (name.empty() && entry.second.IsNull())
+    const auto entries = entries_of(section.value);
+    if (!entries)
+      return entries.error();
+    for (const auto& entry : *entries) {
+      const auto key = lower_case(entry.key.Scalar());
+      const auto name = flag_for_security_key(is_peer, key);
+      if (name.empty() && entry.value.IsNull() && key.find_first_of(": =") == std::string::npos)
         continue;
       if (name.empty())
-        return error_at_location(origin_of(entry.first), "this security setting is unknown.");
-      if (auto valid = read_value(name, entry.first, entry.second); !valid)
+        return error_at_location(origin_of(entry.key), "this security setting is unknown.");
+      if (auto valid = read_value(
+            name, {entry.key, entry.value, entry.is_merged || section.is_merged}, true);
+          !valid)
         return valid;
     }
     return {};
   }
 
-  result<void> read_value(const std::string& name, const YAML::Node& key, const YAML::Node& value) {
-    auto text = yaml_value_to_string(value, origin_of(key));
+  /// As in etcd, the last value of a repeated key applies. A security setting with two values is an
+  /// error, because the second value could turn off a check.
+  result<void> read_value(const std::string& name, const mapping_entry& entry, bool is_security) {
+    const auto origin = origin_of(entry.key);
+    auto text = yaml_value_to_string(entry.value, origin);
     if (!text)
       return text.error();
-    if (!seen_keys_.insert(name).second)
-      return error_at_location(origin_of(key), "this key appears twice.");
-    return settings_.set(name, {std::move(*text), origin_of(key)});
+    if (!entry.is_merged) {
+      auto& first = seen_keys_.try_emplace(name, seen_key{*text, is_security}).first->second;
+      if (first.value != *text && (is_security || first.is_security))
+        return error_at_location(origin, "this key appears twice, with different values.");
+      if (first.value != *text)
+        settings_.warnings.push_back({origin, "This key appears twice; the last value applies."});
+      first = {*text, is_security || first.is_security};
+    }
+    return settings_.set(name, {std::move(*text), origin});
   }
+
+  struct seen_key {
+    std::string value;
+    bool is_security = false;
+  };
 
   const std::string path_;
   settings settings_;
-  std::set<std::string> seen_keys_;
+  std::map<std::string, seen_key> seen_keys_;
+  std::vector<mapping_entry> unknown_sections_;
+  std::vector<YAML::Node> merged_mappings_;
+  std::size_t merged_entry_count_ = 0;
 };
 
 } // namespace
@@ -145,11 +244,13 @@ result<settings> read_yaml_file(const std::string& path) {
   if (!text)
     return text.error();
   try {
-    auto parsed = yaml_reader{path}.read(YAML::Load(*text));
+    auto parsed = yaml_reader{path}.read(YAML::Load(with_document_marker(*text)));
     if (!parsed)
       return with_whitespace_hint(parsed.error(), *text);
     return parsed;
   } catch (const YAML::Exception& failure) {
+    if (failure.msg == YAML::ErrorMsg::DOC_IN_SCALAR)
+      return error_at_location(path, "invalid YAML: a quote isn't closed.");
     return with_whitespace_hint(
       error_at_location(path + ':' + std::to_string(failure.mark.line + 1),
                         "invalid YAML: " + failure.msg + '.'),
