@@ -18,7 +18,10 @@ groups:
           summary: A process is down or stuck
           description: "Restart it. After `replace_after` (default 5 min) a spare replaces it."
       - alert: QuorateNoLeader
-        expr: max by (job) (quorate_has_leader) == 0
+        # The second part covers a cluster in which no node reports its status.
+        expr: >-
+          max by (job) (quorate_has_leader) == 0
+          or (max by (job) (up{job=~".*quorate.*"}) unless max by (job) (quorate_has_leader))
         for: 30s
         labels:
           severity: critical

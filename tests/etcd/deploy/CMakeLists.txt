@@ -9,3 +9,8 @@ foreach(name IN ITEMS compose_forms_a_cluster pods_form_a_cluster api_server_acc
   set_tests_properties(deploy.${name} PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
 endforeach()
 set_tests_properties(deploy.api_server_accepts_the_manifests PROPERTIES LABELS long)
+
+find_program(QUORATE_PROMTOOL promtool)
+if(QUORATE_PROMTOOL)
+  quorate_add_test(NAME deploy.alerts_fire COMMAND "${QUORATE_PROMTOOL}" test rules "${CMAKE_CURRENT_SOURCE_DIR}/alerts_test.yml")
+endif()
