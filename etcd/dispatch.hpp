@@ -2,6 +2,7 @@
 #pragma once
 
 #include "etcd/rpc/rpc_service.hpp"
+#include "web/ascii.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -32,7 +33,7 @@ inline outcome request_too_long_error(std::size_t bytes) {
 /// for other schemes, such as a proxy's Basic credentials.
 inline std::string extract_token(std::string_view value) {
   constexpr std::string_view bearer = "Bearer ";
-  if (value.substr(0, bearer.size()) == bearer)
+  if (web::starts_with_ignoring_case(value, bearer))
     value.remove_prefix(bearer.size());
   return std::string{value.find(' ') == std::string_view::npos ? value : std::string_view{}};
 }

@@ -110,6 +110,8 @@ public:
   ~state() {
     stop();
     streams_.clear();
+    if (status_pages_)
+      status_pages_->stop();
     task_thread_.reset();
     service_.reset(); // Completes pending RPCs, which requires a live gateway.
   }
@@ -131,7 +133,7 @@ public:
                                      options_.metrics, nullptr};
     if (!options_.metrics_without_auth)
       pages.metrics_authorizer = std::make_shared<web::http_authorizer>(
-        access_control{backend.clients.front()});
+        access_control{web::with_login_timeout(backend.clients.front())});
     service_.emplace(std::move(backend));
     task_thread_.emplace();
     gateway_.emplace(*service_, streams_, *task_thread_, pending_rpcs_);
@@ -181,6 +183,8 @@ private:
     out.reserve_slots_for_streams = false; // The gateway decides which streams are long-lived.
     out.tls = options_.tls;
     out.on_tls_failure = options_.on_tls_failure;
+    out.on_tls_recovery = options_.on_tls_recovery;
+    out.on_overload = options_.on_overload;
     out.allows_anonymous = options_.certificate_optional;
     if (options_.external_ca)
       out.external_ca = web::external_ca_policy{

@@ -72,6 +72,11 @@ struct front_options {
   /// Called when the TLS files have changed but cannot be loaded; the previous files then stay in
   /// use. The callback must not block.
   std::function<void(const error&)> on_tls_failure{};
+  /// Called when the TLS files are usable again after `on_tls_failure`. Must not block.
+  std::function<void()> on_tls_recovery{};
+  /// Called after the port's memory for requests or responses was exhausted, at most twice a
+  /// minute. Must not block.
+  std::function<void(const error&)> on_overload{};
 
   /// Returns `invalid_argument`, with the option's name and allowed values, if an option is
   /// invalid.

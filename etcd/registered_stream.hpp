@@ -2,10 +2,12 @@
 // owns it.
 #pragma once
 
+#include "etcd/dispatch.hpp"
 #include "etcd/open_streams.hpp"
 #include "etcd/stream_sender.hpp"
 #include "platform/task_thread.hpp"
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -39,6 +41,8 @@ public:
 protected:
   /// Sends the final status to the client. Called by `finish`.
   virtual void send_final_status(const outcome& result) = 0;
+  /// Returns false while the port's response budget is exhausted.
+  virtual bool has_response_budget() const = 0;
 
   /// Returns the callback to invoke when sending a response has succeeded or failed.
   std::function<void(bool arrived)> make_on_sent_callback() {
@@ -46,6 +50,16 @@ protected:
   }
 
 private:
+  /// Streams that carry values wait for the response budget. Keep-alives and locks never wait.
+  bool postpone_next_response() final {
+    constexpr std::chrono::milliseconds retry_delay{100};
+    if (!is_one_of<Request, pb::WatchRequest, pb::SnapshotRequest,
+                   elections::LeaderRequest> || has_response_budget())
+      return false;
+    task_thread_.run_after(retry_delay, [self = this->shared_from_this()] { self->on_sent(true); });
+    return true;
+  }
+
   void finish(outcome result) final {
     send_final_status(result);
     // Unregister on another thread: this thread may be inside a method of the stream being

@@ -39,7 +39,7 @@ bool status_pages::handle(const web::exchange_ptr& exchange) {
   else if (path == "/livez")
     exchange->respond({200, plain_text_content_type, "ok", {}});
   else if (path == "/metrics")
-    task_thread_.run([this, exchange] { send_metrics(exchange); });
+    metrics_thread_.run([this, exchange] { send_metrics(exchange); });
   else
     return false;
   return true;
@@ -100,11 +100,13 @@ void status_pages::send_health(const web::exchange_ptr& exchange, std::string_vi
 }
 
 void status_pages::send_metrics(const web::exchange_ptr& exchange) {
-  if (auto refused = sources_.metrics_authorizer ? sources_.metrics_authorizer->check_access(
-                       exchange->request(), clearance::any_user)
-                                                 : std::nullopt)
-    return exchange->respond(std::move(*refused));
-  auto body = metrics_text(sources_.status().value_or(node_status{}),
+  const auto status = sources_.status();
+  if (const auto& authorizer = sources_.metrics_authorizer; authorizer != nullptr) {
+    authorizer->set_has_cluster(!status || status->cluster != fingerprint{});
+    if (auto refused = authorizer->check_access(exchange->request(), clearance::any_user))
+      return exchange->respond(std::move(*refused));
+  }
+  auto body = metrics_text(status.value_or(node_status{}),
                            {rpc_counts_, pending_rpcs_.count(),
                             service_.cached_cluster_state().leader_changes, health_successes_,
                             health_failures_});

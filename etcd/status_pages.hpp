@@ -46,6 +46,10 @@ public:
 
   /// Handles the request. Returns false if the path is unknown.
   bool handle(const web::exchange_ptr& exchange);
+  /// Waits for the `/metrics` request in progress, and drops the others.
+  void stop() {
+    metrics_thread_.stop();
+  }
 
 private:
   static void send_version(const web::exchange_ptr& exchange);
@@ -62,6 +66,8 @@ private:
   const pending_rpcs& pending_rpcs_;
   std::atomic<std::uint64_t> health_successes_{0};
   std::atomic<std::uint64_t> health_failures_{0};
+  /// Serves `/metrics`, whose logins may block and must not delay health checks.
+  platform::task_thread metrics_thread_;
 };
 
 } // namespace quorate::etcd

@@ -51,6 +51,11 @@ protected:
   /// Completes the RPC. No write is in flight, and no further calls follow.
   virtual void finish(outcome result) = 0;
 
+  /// Returns true to postpone the next response; the subclass must then call `on_sent` later.
+  virtual bool postpone_next_response() {
+    return false;
+  }
+
   void on_sent(bool arrived) {
     if (!arrived)
       cancel(client_disconnected_error()); // `busy_` is set, so this only records the reason.
@@ -78,6 +83,8 @@ private:
     do {
       if (auto reason = begin_poll())
         return finish(std::move(*reason));
+      if (postpone_next_response())
+        return;
       if (auto response = source_->take())
         return write(std::move(*response));
       if (auto result = source_->final_outcome())

@@ -1,5 +1,6 @@
 #include "service/http_server.hpp"
 
+#include "platform/task_thread.hpp"
 #include "service/render.hpp"
 #include "web/server.hpp"
 
@@ -19,6 +20,8 @@
 namespace quorate::service {
 
 namespace {
+
+constexpr std::chrono::seconds stream_check_interval{1};
 
 template <class T>
 error out_of_range(const std::string& name, T lowest, T highest) {
@@ -76,8 +79,14 @@ public:
     stop();
   }
 
-  result<void> start(const std::string& address, const http_limits& limits) {
+  result<void> start(const std::string& address, const http_limits& limits,
+                     http_server_options extra) {
+    for (const auto& path : extra.health_paths)
+      health_threads_.try_emplace(path);
+    queued_requests_max_ = health_threads_.empty() ? limits.connections_max
+                                                   : (limits.connections_max + 1) / 2;
     web::server_options options;
+    options.on_overload = std::move(extra.on_overload);
     options.listen = address;
     options.limits.connections_max = limits.connections_max;
     options.limits.head_bytes_max = limits.head_bytes_max;
@@ -109,6 +118,9 @@ public:
     for (auto& thread : threads_)
       thread.join();
     threads_.clear();
+    stream_checker_.stop();
+    for (auto& [path, thread] : health_threads_)
+      thread.stop();
   }
 
   const web::server& server() const noexcept {
@@ -116,10 +128,15 @@ public:
   }
 
 private:
-  /// The queue is bounded by the number of connections: each has one request.
   void enqueue(const web::exchange_ptr& exchange) {
+    if (const auto found = health_threads_.find(exchange->request().path);
+        found != health_threads_.end())
+      return found->second.run(
+        [this, exchange] { exchange->respond(answer_to(exchange->request())); });
     {
       const std::lock_guard<std::mutex> guard{mutex_};
+      if (requests_.size() >= queued_requests_max_)
+        return exchange->respond(error_response(503, "Too many requests are queued at this node."));
       requests_.push_back(exchange);
     }
     changed_.notify_one();
@@ -139,15 +156,28 @@ private:
     }
   }
 
-  void answer(const web::exchange_ptr& exchange) const {
+  void answer(const web::exchange_ptr& exchange) {
     const auto& request = exchange->request();
     if (auto refused = guard_ ? guard_(request) : std::nullopt)
       return exchange->respond(uncached(std::move(*refused)));
     const auto found = streams_.find(request.path);
-    if (found != streams_.end() && request.method == "GET")
-      found->second(exchange);
-    else
-      exchange->respond(answer_to(request));
+    if (found == streams_.end() || request.method != "GET")
+      return exchange->respond(answer_to(request));
+    found->second(exchange);
+    if (guard_)
+      schedule_stream_check(exchange);
+  }
+
+  /// Authorizes the stream again and again, until its handler has released the exchange.
+  void schedule_stream_check(std::weak_ptr<web::exchange> stream) {
+    stream_checker_.run_after(stream_check_interval, [this, stream = std::move(stream)] {
+      const auto exchange = stream.lock();
+      if (exchange == nullptr)
+        return;
+      if (guard_(exchange->request()))
+        exchange->end_stream();
+      schedule_stream_check(stream);
+    });
   }
 
   http_response answer_to(const web::request& request) const {
@@ -171,6 +201,9 @@ private:
   const std::map<std::string, http_handler> routes_;
   const std::map<std::string, http_stream> streams_;
   const http_guard guard_;
+  std::map<std::string, platform::task_thread> health_threads_; ///< Keyed by path.
+  platform::task_thread stream_checker_;
+  std::size_t queued_requests_max_ = 0;
   std::optional<web::server> server_;
   std::mutex stopping_;
   std::mutex mutex_; ///< Guards the next three.
@@ -189,11 +222,12 @@ result<http_server> http_server::start(const std::string& address,
 result<http_server> http_server::start(const std::string& address,
                                        std::map<std::string, http_handler> routes,
                                        std::map<std::string, http_stream> streams,
-                                       const http_limits& limits, http_guard guard) {
+                                       const http_limits& limits, http_guard guard,
+                                       http_server_options options) {
   if (auto valid = limits.validate(); !valid)
     return valid.error();
   auto made = std::make_unique<state>(std::move(routes), std::move(streams), std::move(guard));
-  if (auto started = made->start(address, limits); !started)
+  if (auto started = made->start(address, limits, std::move(options)); !started)
     return started.error();
   return http_server{std::move(made)};
 }

@@ -16,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace quorate::web {
@@ -36,7 +37,17 @@ using http_handler = std::function<http_response()>;
 using http_stream = std::function<void(const std::shared_ptr<web::exchange>&)>;
 
 /// The answer in place of any other; none: the request may go on. It may block for a moment.
+/// An open stream is checked again every second, and is closed when the check fails.
 using http_guard = std::function<std::optional<http_response>(const web::request&)>;
+
+struct http_server_options {
+  /// The paths of health checks. They bypass the guard, and each has a dedicated thread, so other
+  /// requests never delay them. To leave them connection slots, other requests get status 503 while
+  /// half of `http_limits::connections_max` are queued.
+  std::set<std::string> health_paths{};
+  /// Reports that the budget for unsent responses was exhausted. Must not block.
+  std::function<void(const error&)> on_overload{};
+};
 
 struct http_limits {
   /// Beyond so many, the one that has been silent for longest gives way to the next; 1 to 4,096.
@@ -68,7 +79,8 @@ public:
   static result<http_server> start(const std::string& address,
                                    std::map<std::string, http_handler> routes,
                                    std::map<std::string, http_stream> streams,
-                                   const http_limits& limits = {}, http_guard guard = {});
+                                   const http_limits& limits = {}, http_guard guard = {},
+                                   http_server_options options = {});
 
   http_server(http_server&&) noexcept;
   http_server& operator=(http_server&&) noexcept;

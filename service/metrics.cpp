@@ -218,12 +218,12 @@ std::string metrics_text(const node_status* status, const nodes_view* nodes,
   add(family(out, "leader_changes_total", "Changes of the leader that this node saw.",
              MetricType::Counter),
       static_cast<double>(numbers.leader_changes));
-  if (numbers.certificate_expires_seconds) {
+  if (numbers.certificate_expires_seconds)
     gauge(out, "certificate_expires_seconds", "Seconds until the node's certificate expires.",
           *numbers.certificate_expires_seconds);
+  if (numbers.certificate_expires_seconds || numbers.certificate_renewal_fails)
     gauge(out, "certificate_renewal_fails", "1 while renewed certificate files are unusable.",
           numbers.certificate_renewal_fails);
-  }
   if (status != nullptr) {
     add_status(out, *status);
     add_counters(out, status->counters);

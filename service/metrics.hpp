@@ -18,7 +18,7 @@ namespace quorate::service {
 struct service_numbers {
   std::uint64_t leader_changes = 0; ///< Seen by looking at the status once a second.
   std::optional<double> certificate_expires_seconds; ///< From now; negative if it has.
-  bool certificate_renewal_fails = false;            ///< With the above only.
+  bool certificate_renewal_fails = false;
   /// Which members have just written what their leader sent them; none: nobody was asked.
   std::optional<health_report> health;
 };

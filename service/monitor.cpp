@@ -103,6 +103,8 @@ public:
     if (sources_.members)
       health_.emplace([this] { return sources_.members->check_health(options_.patience / 2); },
                       sampler_options{{}, options_.patience});
+    if (sources_.rights && !options_.http.empty())
+      authorizer_.emplace(*sources_.rights);
     if (!options_.http.empty())
       live_.emplace(sources_of_page());
     status_.emplace([this] { return sample_status(); },
@@ -114,10 +116,14 @@ public:
     const std::lock_guard guard{mutex_};
     if (options_.http.empty() || http_ || stopped_)
       return {};
+    http_server_options extra;
+    extra.health_paths = {"/livez", "/readyz"};
+    if (log_ != nullptr)
+      extra.on_overload = [this](const error& cause) { log_->failed("http", cause); };
     auto made = http_server::start(
       options_.http, routes(),
       {{"/live", [this](const auto& exchange) { live_->open_event_stream(exchange); }}},
-      options_.limits, guard_of_pages());
+      options_.limits, guard_of_pages(), std::move(extra));
     if (!made) {
       if (!options_.waits_for_address || platform::is_local_address(options_.http))
         return made.error();
@@ -219,17 +225,15 @@ private:
     return waits_for_;
   }
 
-  /// Health is for everybody, this node's own numbers for any user, and the cluster's for root.
-  http_guard guard_of_pages() const {
-    if (!sources_.rights)
+  /// Any user may read this node's status and metrics; only root may read the cluster's pages.
+  http_guard guard_of_pages() {
+    if (!authorizer_)
       return {};
-    return [guard = std::make_shared<web::http_authorizer>(*sources_.rights),
-            has_open_metrics = options_.metrics_without_auth](
-             const web::request& x) -> std::optional<http_response> {
-      if (x.path == "/livez" || x.path == "/readyz" || (has_open_metrics && x.path == "/metrics"))
+    return [this](const web::request& x) -> std::optional<http_response> {
+      if (options_.metrics_without_auth && x.path == "/metrics")
         return std::nullopt;
       const bool is_own = x.path == "/status" || x.path == "/metrics";
-      return guard->check_access(x, is_own ? clearance::any_user : clearance::root);
+      return authorizer_->check_access(x, is_own ? clearance::any_user : clearance::root);
     };
   }
 
@@ -272,6 +276,7 @@ private:
     if (!status)
       return;
     leaders_.update(status->leader);
+    update_authorizer(*status);
     if (live_)
       live_->add_sample(*status);
     if (log_ != nullptr)
@@ -279,6 +284,18 @@ private:
     if (status->halted.code != errc::none && options_.on_halt
         && !std::exchange(halt_reported_, true))
       options_.on_halt(status->halted);
+  }
+
+  void update_authorizer(const node_status& status) {
+    if (!authorizer_)
+      return;
+    authorizer_->set_has_cluster(status.cluster != fingerprint{});
+    // Clients trigger samples more often than the period.
+    const auto now = std::chrono::steady_clock::now();
+    if (status.leader && now >= next_auth_refresh_at_) {
+      next_auth_refresh_at_ = now + status_period / 2;
+      authorizer_->refresh_auth_state();
+    }
   }
 
   /// The address may be there by now. Fails if another process has taken it meanwhile.
@@ -332,6 +349,9 @@ private:
   shard_overview shards_; ///< Used by the thread of the page only.
   service_log* const log_;
   leader_counter leaders_;
+  std::optional<web::http_authorizer> authorizer_;
+  std::chrono::steady_clock::time_point next_auth_refresh_at_; ///< Used by the sampler's thread
+                                                               ///< only.
   bool halt_reported_ = false; ///< Used by the sampler's thread only, as the next one.
   bool http_failure_logged_ = false;
   std::atomic<bool> http_waits_{false}; ///< The address wasn't there when the monitor started.

@@ -170,7 +170,9 @@ result<std::shared_ptr<void>> start_queue_server(const node_process& config, nod
                         + "; use certificates, or listen on 127.0.0.1, or add --insecure.");
   }
   return start_server("queue_http", address, log, shutdown, [&]() -> result<std::shared_ptr<void>> {
-    auto started = queue_server::start(address, config.node.tls, self.client());
+    auto started = queue_server::start(
+      address, config.node.tls, self.client(),
+      [&log](const error& cause) { log.failed("queue_http", cause); });
     if (!started)
       return started.error();
     log.serves_queues((config.node.tls.wanted() ? "https://" : "http://") + started->address());

@@ -1,5 +1,7 @@
 #include "service/node_service.hpp"
 
+#include "web/http_authorizer.hpp"
+
 #include <quorate/endpoint.hpp>
 
 #include <chrono>
@@ -32,7 +34,7 @@ service_sources sources_of(node& of) {
   out.status = [&of] { return of.status(); };
   out.members = std::make_shared<membership_client>(of.membership());
   out.store = std::make_shared<client>(of.client());
-  out.rights.emplace(*out.store);
+  out.rights.emplace(web::with_login_timeout(*out.store));
   out.nodes = [asker = out.members] { return asker->nodes(); };
   out.certificate_expires_s = [&of] { return of.certificate_expires_s(); };
   out.certificate_failure = [&of] { return of.certificate_failure(); };
@@ -97,6 +99,11 @@ public:
   }
 
   result<void> watch(const monitor_options& options, service_sources sources) {
+    sources.certificate_failure = [this, of_node = std::move(sources.certificate_failure)] {
+      auto failure = of_node();
+      const std::lock_guard guard{mutex_};
+      return failure.code != errc::none ? failure : port_certificate_failure_;
+    };
     auto made = monitor::start(options, std::move(sources), &log_);
     if (!made)
       return made.error();
@@ -118,10 +125,16 @@ public:
     if (monitor_)
       monitor_->sample_now();
   }
+  void set_port_certificate_failure(error failure) {
+    const std::lock_guard guard{mutex_};
+    port_certificate_failure_ = std::move(failure);
+  }
 
 private:
   service_log log_;
   const std::shared_ptr<log_gate> gate_;
+  std::mutex mutex_; ///< Guards `port_certificate_failure_`.
+  error port_certificate_failure_;
   std::optional<membership_subscription> changes_;
   std::optional<monitor> monitor_;
 };
@@ -163,6 +176,10 @@ const std::string& node_service::http_address() const noexcept {
 
 void node_service::sample_now() {
   state_->sample_now();
+}
+
+void node_service::set_port_certificate_failure(error failure) {
+  state_->set_port_certificate_failure(std::move(failure));
 }
 
 std::string node_service::metrics() const {

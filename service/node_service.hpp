@@ -52,6 +52,9 @@ public:
   /// Logs recent events, such as audit records, without waiting for the next periodic sample. Call
   /// it before stopping the node. Blocks for up to `monitor_options::patience`.
   void sample_now();
+  /// Reports why another port of the process, such as the etcd port, can't use its renewed
+  /// certificate files, for the log and the metrics. Pass `errc::none` when the files are usable.
+  void set_port_certificate_failure(error failure);
 
 private:
   class state;

@@ -67,8 +67,17 @@ bool channel::fall_back_to_plaintext() {
   return true;
 }
 
-void channel::send(std::string bytes, on_sent callback) {
-  write_queue_.push_back({std::move(bytes), std::move(callback)});
+void channel::send(std::string bytes, on_sent callback, platform::byte_reservation reserved) {
+  if (write_queue_.empty())
+    output_progress_.restart();
+  output_progress_.extend(bytes.size());
+  write_queue_.push_back({std::move(bytes), std::move(callback), std::move(reserved)});
+}
+
+bool channel::is_output_stalled(std::chrono::steady_clock::time_point cutoff) const noexcept {
+  return output_progress_.is_stalled(cutoff)
+         && std::any_of(write_queue_.begin(), write_queue_.end(),
+                        [](const queued_write& write) { return write.reserved != nullptr; });
 }
 
 channel::io_progress channel::flush() {
@@ -100,6 +109,7 @@ channel::io_progress channel::flush_plaintext() {
     if (sent < 0)
       return platform::is_retryable_errno(errno) ? made : io_progress::connection_failed;
     made = io_progress::made_progress;
+    output_progress_.add(static_cast<std::size_t>(sent));
     unsent_offset_ += static_cast<std::size_t>(sent);
     while (!write_queue_.empty() && unsent_offset_ >= write_queue_.front().bytes.size()) {
       const auto beyond = unsent_offset_ - write_queue_.front().bytes.size();
@@ -142,6 +152,7 @@ channel::io_progress channel::flush_encrypted() {
     if (sent < 0)
       return platform::is_retryable_errno(errno) ? made : io_progress::connection_failed;
     made = io_progress::made_progress;
+    output_progress_.add(static_cast<std::size_t>(sent));
     encrypted_offset_ += static_cast<std::size_t>(sent);
     if (encrypted_offset_ < encrypted_output_.size())
       continue;

@@ -2,9 +2,13 @@
 // for readiness.
 #pragma once
 
+#include "platform/byte_budget.hpp"
+#include "web/transfer_progress.hpp"
+
 #include <quorate/result.hpp>
 #include <quorate/secure_server.hpp>
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -37,14 +41,17 @@ public:
     return input_closed_;
   }
 
-  /// Queues the bytes; `flush` sends them.
-  void send(std::string bytes, on_sent callback = {});
+  /// Queues the bytes; `flush` sends them. `reserved` is held for as long as the bytes are queued.
+  void send(std::string bytes, on_sent callback = {}, platform::byte_reservation reserved = {});
   /// Writes as much queued output as the socket accepts, and calls the callbacks of completed
   /// writes.
   io_progress flush();
   bool has_output() const noexcept {
     return !write_queue_.empty() || encrypted_offset_ < encrypted_output_.size();
   }
+
+  /// Returns whether queued output holds a reservation, and has made no progress since `cutoff`.
+  bool is_output_stalled(std::chrono::steady_clock::time_point cutoff) const noexcept;
 
   /// Shuts down the sending side. Call only after all output is flushed.
   void shutdown_output();
@@ -71,6 +78,7 @@ private:
   struct queued_write {
     std::string bytes;
     on_sent callback;
+    platform::byte_reservation reserved;
   };
 
   io_progress flush_plaintext();
@@ -87,6 +95,7 @@ private:
   std::size_t encrypted_offset_ = 0;
   /// The callbacks of the writes whose last bytes are in `encrypted_output_`.
   std::list<on_sent> callbacks_awaiting_send_;
+  transfer_progress output_progress_;
   char first_received_byte_ = 0; ///< The client's first byte; 0 until it arrives.
   bool input_closed_ = false;
 };

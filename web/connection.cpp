@@ -19,6 +19,11 @@ constexpr const char* connection_limit_message =
   "The server can't keep another connection open: the process has reached its limit "
   "of open files.";
 
+constexpr const char* request_budget_message =
+  "Too many large requests are in progress at this node. Retry after a backoff.";
+constexpr const char* response_budget_message =
+  "Too many large responses are unsent at this node. The request may have taken effect.";
+
 constexpr std::chrono::milliseconds no_timeout = std::chrono::milliseconds::max();
 
 } // namespace
@@ -52,6 +57,8 @@ void connection::set_state(connection_state state, std::chrono::milliseconds tim
 }
 
 void connection::on_timeout() {
+  if (budget_wait_ != nullptr)
+    return send_error_and_close(503, request_budget_message);
   // An idle keep-alive connection that has had a response doesn't count as timed out.
   if (state() != connection_state::closing
       && (state() != connection_state::idle || request_number_ == 0))
@@ -68,8 +75,14 @@ void connection::close() {
   deadline_.clear();
   socket_.close();
   channel_.discard_output();
+  discard_partial_request();
   if (is_handling_request())
     report_disconnect();
+}
+
+bool connection::is_stalled(const stall_cutoffs& cutoffs) const {
+  return (body_reservation_ != nullptr && body_progress_.is_stalled(cutoffs.request))
+         || channel_.is_output_stalled(cutoffs.response);
 }
 
 void connection::report_disconnect() {
@@ -83,7 +96,7 @@ void connection::report_disconnect() {
 void connection::wait_to_read() {
   const bool has_room = (!is_handling_request() && state() != connection_state::writing)
                         || input_.size() < pipelined_bytes_max;
-  if (!is_closed_ && !channel_.is_input_closed() && has_room)
+  if (!is_closed_ && !channel_.is_input_closed() && has_room && budget_wait_ == nullptr)
     socket_.when_readable([me = self()] { me->read_available(); });
 }
 
@@ -99,7 +112,7 @@ void connection::wait_to_write() {
 // -- input
 
 void connection::read_available() {
-  if (is_closed_)
+  if (is_closed_ || budget_wait_ != nullptr)
     return;
   if (!is_http1_ && !channel_.tls_session() && channel_.is_established()) {
     const auto protocol = context_.options.accept_http2 ? detect_protocol(socket_.get())
@@ -173,16 +186,50 @@ void connection::read_request() {
     else
       context_.connections.set_state(*this, connection_state::reading);
   }
-  input_.erase(0, reader_->consume(input_));
+  const auto consumed = reader_->consume(input_);
+  input_.erase(0, consumed);
+  body_progress_.add(consumed);
   switch (reader_->state()) {
   case request_reader::progress::complete:
     return dispatch_request();
   case request_reader::progress::invalid:
     return send_error_and_close(reader_->error_status(), reader_->error_message());
   case request_reader::progress::incomplete:
-    if (reader_->should_send_100_continue())
+    if (reserve_body() && reader_->should_send_100_continue())
       channel_.send("HTTP/1.1 100 Continue\r\n\r\n");
   }
+}
+
+/// Charges the whole body to the request budget. Returns false if the request must wait, or has
+/// been refused.
+bool connection::reserve_body() {
+  const auto bytes = reader_->expected_body_bytes();
+  if (bytes <= unbudgeted_body_bytes_max || body_reservation_ != nullptr)
+    return true;
+  body_progress_.restart();
+  body_reservation_ = context_.memory->try_reserve_request(bytes);
+  if (body_reservation_ != nullptr)
+    return true;
+  budget_wait_ = context_.memory->wait_for_request_budget(
+    bytes, [this](byte_reservation reserved) { on_body_reserved(std::move(reserved)); });
+  if (budget_wait_ == nullptr)
+    send_error_and_close(503, request_budget_message);
+  return false;
+}
+
+void connection::on_body_reserved(byte_reservation reserved) {
+  const auto alive = self();
+  budget_wait_ = nullptr;
+  body_reservation_ = std::move(reserved);
+  body_progress_.restart();
+  set_state(connection_state::reading, context_.options.limits.request_timeout);
+  read_available();
+}
+
+void connection::discard_partial_request() {
+  reader_.reset();
+  body_reservation_ = nullptr;
+  budget_wait_ = nullptr;
 }
 
 void connection::dispatch_request() {
@@ -191,7 +238,10 @@ void connection::dispatch_request() {
   framing_ = reader_->supports_chunks() ? body_framing::by_chunks
                                         : body_framing::by_connection_close;
   auto request = reader_->take_request();
-  reader_.reset();
+  // The size of a chunked body is known only now.
+  if (request.body.size() > unbudgeted_body_bytes_max)
+    request.body_reservation = context_.memory->requests().reserve(request.body.size());
+  discard_partial_request();
   sends_response_body_ = request.method != "HEAD";
   is_streaming_ = false;
   is_disconnected_ = false;
@@ -199,8 +249,8 @@ void connection::dispatch_request() {
     request.from = peer_from_certificate(secure->peer(), context_.options.external_ca);
   set_state(connection_state::handling, no_timeout);
   try {
-    context_.options.on_request(
-      std::make_shared<exchange>(context_.tasks, self(), request_number_, std::move(request)));
+    context_.options.on_request(std::make_shared<exchange>(context_.tasks, context_.memory, self(),
+                                                           request_number_, std::move(request)));
   } catch (...) { // NOLINT(bugprone-empty-catch)
     // The exchange is destroyed without a response, so the client gets status 500.
   }
@@ -213,7 +263,7 @@ void connection::send_error_and_close(int status, const std::string& message) {
   auto response = context_.make_error_response(status, message);
   ++request_number_;
   is_http1_ = true;
-  reader_.reset();
+  discard_partial_request();
   keeps_alive_ = false;
   sends_response_body_ = true;
   context_.connections.set_state(*this, connection_state::handling);
@@ -230,16 +280,20 @@ bool connection::try_reserve_long_lived_slot(std::uint64_t number) {
   return is_kept;
 }
 
-void connection::respond(std::uint64_t number, response whole) {
+void connection::respond(std::uint64_t number, response whole, byte_reservation reserved) {
   if (is_closed_ || number != request_number_ || !is_handling_request() || is_streaming_)
     return;
   channel_.send(
     format_response_head(whole, body_framing::by_length, whole.body.size(), keeps_alive_));
   if (sends_response_body_ && status_allows_body(whole.status) && !whole.body.empty())
-    channel_.send(std::move(whole.body));
+    channel_.send(std::move(whole.body), {}, std::move(reserved));
   on_disconnect_.clear();
   set_state(connection_state::writing, context_.options.limits.write_timeout);
   flush();
+}
+
+void connection::refuse_response(std::uint64_t number) {
+  respond(number, context_.make_error_response(503, response_budget_message));
 }
 
 void connection::begin_stream(std::uint64_t number, response first) {
@@ -256,13 +310,14 @@ void connection::begin_stream(std::uint64_t number, response first) {
   send_chunk(number, std::move(first.body), {});
 }
 
-void connection::send_chunk(std::uint64_t number, std::string chunk, channel::on_sent callback) {
+void connection::send_chunk(std::uint64_t number, std::string chunk, channel::on_sent callback,
+                            byte_reservation reserved) {
   const bool is_expected = !is_closed_ && number == request_number_ && is_handling_request()
                            && is_streaming_;
   // An empty chunk would end the body.
   if (is_expected && sends_response_body_ && !chunk.empty()) {
     channel_.send(framing_ == body_framing::by_chunks ? encode_chunk(chunk) : std::move(chunk),
-                  std::move(callback));
+                  std::move(callback), std::move(reserved));
     callback = {};
   }
   if (callback)

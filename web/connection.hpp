@@ -29,13 +29,16 @@ public:
   void start();
   void read_available() override;
   void close() override;
+  bool is_stalled(const stall_cutoffs& cutoffs) const override;
 
   // `exchange` calls these methods to respond to request `number`. Late or repeated calls do
   // nothing.
   bool try_reserve_long_lived_slot(std::uint64_t number);
-  void respond(std::uint64_t number, response whole);
+  void respond(std::uint64_t number, response whole, byte_reservation reserved = {});
+  void refuse_response(std::uint64_t number);
   void begin_stream(std::uint64_t number, response first);
-  void send_chunk(std::uint64_t number, std::string chunk, channel::on_sent callback);
+  void send_chunk(std::uint64_t number, std::string chunk, channel::on_sent callback,
+                  byte_reservation reserved = {});
   void end_stream(std::uint64_t number);
   void abandon_request(std::uint64_t number);
   void on_disconnect(std::uint64_t number, std::function<void()> callback);
@@ -55,6 +58,9 @@ private:
   void receive();
   void process_input();
   void read_request();
+  bool reserve_body();
+  void on_body_reserved(byte_reservation reserved);
+  void discard_partial_request();
   void dispatch_request();
   void send_error_and_close(int status, const std::string& message);
   void flush();
@@ -72,6 +78,9 @@ private:
 
   // The state of the current request.
   std::optional<request_reader> reader_;
+  byte_reservation body_reservation_;
+  port_memory::wait_ticket budget_wait_; ///< While set, the socket isn't read.
+  transfer_progress body_progress_;
   std::uint64_t request_number_ = 0;
   bool keeps_alive_ = false;
   bool sends_response_body_ = true; ///< False for HEAD.

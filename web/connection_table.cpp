@@ -117,6 +117,17 @@ void connection_table::enforce_limits() {
   }
 }
 
+std::size_t connection_table::close_stalled(const stall_cutoffs& cutoffs) {
+  std::vector<std::shared_ptr<connection_base>> stalled;
+  for (const auto& list : connections_by_state_)
+    for (const auto& connection : list)
+      if (connection->is_stalled(cutoffs))
+        stalled.push_back(connection);
+  for (const auto& connection : stalled)
+    connection->close();
+  return stalled.size();
+}
+
 void connection_table::close_all() {
   for (auto& list : connections_by_state_)
     while (!list.empty()) {

@@ -1,6 +1,8 @@
 // Tracks a server's connections, and chooses which to evict when the server is full.
 #pragma once
 
+#include "web/transfer_progress.hpp"
+
 #include <quorate/port_places.hpp>
 
 #include <array>
@@ -37,6 +39,10 @@ public:
   virtual void read_available() = 0;
   /// Closes the connection, and removes it from the table. Idempotent.
   virtual void close() = 0;
+  /// Returns whether the connection holds a share of a byte budget for a transfer that has stalled.
+  virtual bool is_stalled(const stall_cutoffs&) const {
+    return false;
+  }
 
   connection_state state() const noexcept {
     return state_;
@@ -81,6 +87,9 @@ public:
   /// Call once per second. Moves slow requests to long-lived slots, and closes connections if the
   /// process has run out of slots.
   void enforce_limits();
+
+  /// Closes the connections whose `is_stalled` returns true, and returns their number.
+  std::size_t close_stalled(const stall_cutoffs& cutoffs);
 
   void close_all();
 

@@ -1,15 +1,18 @@
 #include "web/exchange.hpp"
 
 #include "web/connection.hpp"
+#include "web/port_memory.hpp"
 #include "web/task_queue.hpp"
 
 #include <utility>
 
 namespace quorate::web {
 
-exchange::exchange(std::shared_ptr<task_queue> tasks, std::weak_ptr<web::connection> connection,
-                   std::uint64_t number, web::request request)
+exchange::exchange(std::shared_ptr<task_queue> tasks, std::shared_ptr<port_memory> memory,
+                   std::weak_ptr<web::connection> connection, std::uint64_t number,
+                   web::request request)
   : tasks_(std::move(tasks)),
+    memory_(std::move(memory)),
     connection_(std::move(connection)),
     request_number_(number),
     request_(std::move(request)) {
@@ -29,11 +32,24 @@ bool exchange::try_reserve_long_lived_slot() {
   return open && open->try_reserve_long_lived_slot(request_number_);
 }
 
+void exchange::discard_request_body() {
+  std::string{}.swap(request_.body);
+  request_.body_reservation = nullptr;
+}
+
 void exchange::respond(response whole) {
   is_response_complete_ = true;
-  tasks_->post([to = connection_, number = request_number_, whole = std::move(whole)]() mutable {
+  const bool is_large = whole.body.size() > unbudgeted_body_bytes_max;
+  auto reserved = is_large ? memory_->try_reserve_response(whole.body.capacity()) : nullptr;
+  if (is_large && reserved == nullptr)
+    return tasks_->post([to = connection_, number = request_number_] {
+      if (const auto open = to.lock())
+        open->refuse_response(number);
+    });
+  tasks_->post([to = connection_, number = request_number_, whole = std::move(whole),
+                reserved = std::move(reserved)]() mutable {
     if (const auto open = to.lock())
-      open->respond(number, std::move(whole));
+      open->respond(number, std::move(whole), std::move(reserved));
   });
 }
 
@@ -45,10 +61,13 @@ void exchange::begin_stream(response first) {
 }
 
 void exchange::send_chunk(std::string chunk, std::function<void(bool sent)> on_sent) {
+  auto reserved = chunk.size() > unbudgeted_body_bytes_max
+                    ? memory_->responses().reserve(chunk.size())
+                    : nullptr;
   tasks_->post([to = connection_, number = request_number_, chunk = std::move(chunk),
-                on_sent = std::move(on_sent)]() mutable {
+                on_sent = std::move(on_sent), reserved = std::move(reserved)]() mutable {
     if (const auto open = to.lock())
-      open->send_chunk(number, std::move(chunk), std::move(on_sent));
+      open->send_chunk(number, std::move(chunk), std::move(on_sent), std::move(reserved));
     else if (on_sent)
       on_sent(false);
   });
@@ -60,6 +79,10 @@ void exchange::end_stream() {
     if (const auto open = to.lock())
       open->end_stream(number);
   });
+}
+
+bool exchange::has_response_budget() const noexcept {
+  return !memory_->responses().is_exhausted();
 }
 
 void exchange::on_disconnect(std::function<void()> callback) {

@@ -1,6 +1,7 @@
 // An HTTP request, and the handle for sending its response.
 #pragma once
 
+#include "platform/byte_budget.hpp"
 #include "web/http_types.hpp"
 #include "web/identity.hpp"
 
@@ -15,6 +16,11 @@ namespace quorate::web {
 
 class task_queue;
 class connection;
+class port_memory;
+
+/// Bodies up to this size aren't charged to a byte budget, so health checks and small requests are
+/// always served. Like its read buffer, such a body is part of the fixed cost of a connection.
+inline constexpr std::size_t unbudgeted_body_bytes_max = std::size_t{16} << 10;
 
 struct request {
   std::string method;
@@ -23,6 +29,7 @@ struct request {
   headers fields;
   std::string body;
   peer from;
+  platform::byte_reservation body_reservation{}; ///< The body's share of the request budget.
 
   /// Returns the first header with this case-insensitive name, or an empty string.
   std::string_view field(std::string_view name) const noexcept;
@@ -39,8 +46,8 @@ struct request {
 /// on the server's thread; after `server::stop` they are dropped.
 class exchange {
 public:
-  exchange(std::shared_ptr<task_queue> tasks, std::weak_ptr<web::connection> connection,
-           std::uint64_t number, web::request request);
+  exchange(std::shared_ptr<task_queue> tasks, std::shared_ptr<port_memory> memory,
+           std::weak_ptr<web::connection> connection, std::uint64_t number, web::request request);
   exchange(const exchange&) = delete;
   exchange& operator=(const exchange&) = delete;
   ~exchange();
@@ -53,6 +60,11 @@ public:
   /// from `server_options::on_request`.
   bool try_reserve_long_lived_slot();
 
+  /// Frees the request's body, so that a long-lived request doesn't hold its share of the budget.
+  /// Call only from `server_options::on_request`.
+  void discard_request_body();
+
+  /// Sends the response, or status 503 if the response is large and the budget is exhausted.
   void respond(response whole);
 
   /// Starts a streaming response. A non-empty body is sent as the first chunk.
@@ -62,6 +74,9 @@ public:
   /// more.
   void send_chunk(std::string chunk, std::function<void(bool sent)> on_sent);
   void end_stream();
+  /// Returns false while the response budget is exhausted. Chunks are never refused, so a stream of
+  /// large chunks should wait before it builds the next chunk.
+  bool has_response_budget() const noexcept;
 
   /// Calls `callback` once if the client disconnects, or has disconnected, before the response is
   /// complete. A half-close also triggers the callback, but that client still gets its response.
@@ -69,9 +84,10 @@ public:
 
 private:
   const std::shared_ptr<task_queue> tasks_;
+  const std::shared_ptr<port_memory> memory_;
   const std::weak_ptr<web::connection> connection_;
   const std::uint64_t request_number_;
-  const web::request request_;
+  web::request request_;
   std::atomic<bool> is_response_complete_{false};
 };
 

@@ -30,6 +30,10 @@ public:
 
   progress state() const noexcept;
 
+  /// Returns the size of the body, or 0 before the end of the headers. A chunked body that has
+  /// outgrown `unbudgeted_body_bytes_max` is expected to have the maximum size.
+  std::size_t expected_body_bytes() const;
+
   /// Returns true, once, if the client waits for `100 Continue` before it sends the body.
   bool should_send_100_continue();
 

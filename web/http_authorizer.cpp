@@ -1,5 +1,6 @@
 #include "web/http_authorizer.hpp"
 
+#include "web/ascii.hpp"
 #include "web/base64.hpp"
 
 #include <quorate/error_kind.hpp>
@@ -11,70 +12,135 @@ namespace {
 /// The capacity of the login cache. A node is not expected to have this many HTTP users.
 constexpr std::size_t login_cache_capacity = 256;
 
-response access_error_response(const error& failure) {
-  const bool is_unauthenticated = kind_of(failure.code) == error_kind::unauthorised
-                                  && failure.code != errc::not_authorised;
-  response out{is_unauthenticated                     ? 401
-               : failure.code == errc::not_authorised ? 403
-                                                      : 503,
-               "text/plain; charset=utf-8",
-               to_string(failure) + '\n',
-               {}};
-  if (is_unauthenticated)
-    out.fields.emplace_back("WWW-Authenticate", R"(Basic realm="quorate", charset="UTF-8")");
-  return out;
+constexpr std::chrono::seconds login_timeout{3};
+constexpr std::chrono::seconds login_backoff{1};
+
+bool is_access_denial(const error& failure) {
+  return kind_of(failure.code) == error_kind::unauthorised;
 }
 
 } // namespace
 
-principal http_authorizer::identify(const request& incoming) {
-  constexpr std::string_view scheme = "Basic ";
-  const std::string authorization{incoming.field("Authorization")};
-  auto identity = principal_of(incoming.from);
-  if (authorization.compare(0, scheme.size(), scheme) == 0) {
-    const bool needs_rights = identity.needs_rights;
-    // A wrong password yields an invalid principal rather than an error, so that the request still
-    // succeeds while auth is disabled.
-    identity = log_in(authorization).value_or(principal{proof::invalid, {}, 0, false});
-    identity.needs_rights = needs_rights;
-  }
-  return identity;
+client with_login_timeout(const client& store) {
+  call_limits limits;
+  limits.each = login_timeout;
+  return store.within(std::move(limits));
+}
+
+response access_error_response(const error& failure) {
+  const int status = !is_access_denial(failure)             ? 503
+                     : failure.code == errc::not_authorised ? 403
+                                                            : 401;
+  const std::string cause = status == 503 ? "The cluster can't authorize the request now: " : "";
+  response out{status, "text/plain; charset=utf-8", cause + to_string(failure) + '\n', {}};
+  if (status == 401)
+    out.fields.emplace_back("WWW-Authenticate", R"(Basic realm="quorate", charset="UTF-8")");
+  return out;
 }
 
 std::optional<response> http_authorizer::check_access(const request& incoming, clearance needed) {
-  auto identity = identify(incoming);
+  const auto identity = authorize(incoming, needed);
+  return identity ? std::nullopt : std::optional{access_error_response(identity.error())};
+}
+
+result<principal> http_authorizer::authorize(const request& incoming, clearance needed) {
+  auto identity = principal_of(incoming.from);
+  if (const auto authorization = incoming.field("Authorization");
+      starts_with_ignoring_case(authorization, "Basic "))
+    return authorize_by_password(std::string{authorization}, identity.needs_rights, needed);
   if (identity.by == proof::trusted)
-    return std::nullopt;
-  const auto decision = auth_.admit(std::move(identity), needed, read_level::local);
-  if (decision)
-    return std::nullopt;
-  if (decision.error().code == errc::invalid_token) {
-    const std::lock_guard guard{mutex_};
-    login_cache_.erase(std::string{incoming.field("Authorization")});
-    return access_error_response(make_error(errc::wrong_password));
+    return identity;
+  if (const auto admitted = admit(identity, needed); !admitted)
+    return admitted.error();
+  return identity;
+}
+
+result<principal> http_authorizer::authorize_by_password(const std::string& authorization,
+                                                         bool needs_rights, clearance needed) {
+  if (auto cached = find_cached_login(authorization)) {
+    cached->needs_rights = needs_rights;
+    const auto admitted = admit(*cached, needed);
+    if (admitted)
+      return std::move(*cached);
+    if (admitted.error().code != errc::invalid_token)
+      return admitted.error();
+    const std::lock_guard guard{mutex_}; // The password was set again, perhaps to the same value.
+    login_cache_.erase(authorization);
   }
-  return access_error_response(decision.error());
+  // A login needs a quorum. While auth is disabled, the password is ignored.
+  principal identity{proof::invalid, {}, 0, needs_rights};
+  const auto auth = admit({}, clearance::any_user);
+  if (!auth)
+    return auth.error();
+  if (auth->enabled) {
+    auto user = log_in(authorization);
+    if (user)
+      identity = {user->by, std::move(user->user), user->revision, needs_rights};
+    else if (user.error().code != errc::rights_disabled)
+      return user;
+  } else if (!needs_rights) {
+    return identity;
+  }
+  const auto admitted = admit(identity, needed);
+  if (admitted)
+    return identity;
+  return admitted.error().code == errc::invalid_token ? make_error(errc::wrong_password)
+                                                      : admitted.error();
+}
+
+result<access_status> http_authorizer::admit(const principal& identity, clearance needed) {
+  auto decision = auth_.admit(identity, needed, read_level::local);
+  const bool is_decided = decision || is_access_denial(decision.error());
+  if (identity.needs_rights && !decision) // Such a client is also refused while auth is disabled.
+    return decision;
+  if (is_decided) {
+    if (!decision || decision->enabled)
+      *last_auth_state_ = auth_state::enabled;
+    return decision;
+  }
+  const auto last = last_auth_state_->load();
+  if (last == auth_state::disabled || (last == auth_state::unknown && !has_cluster_))
+    return access_status{};
+  return decision;
+}
+
+void http_authorizer::refresh_auth_state() {
+  auth_.admit({}, clearance::any_user, read_level::local,
+              [state = last_auth_state_](const result<access_status>& auth) {
+                if (auth)
+                  *state = auth->enabled ? auth_state::enabled : auth_state::disabled;
+              });
+}
+
+std::optional<principal> http_authorizer::find_cached_login(const std::string& authorization) {
+  const std::lock_guard guard{mutex_};
+  const auto found = login_cache_.find(authorization);
+  return found != login_cache_.end() ? std::optional{found->second} : std::nullopt;
 }
 
 result<principal> http_authorizer::log_in(const std::string& authorization) {
-  {
-    const std::lock_guard guard{mutex_};
-    if (const auto found = login_cache_.find(authorization); found != login_cache_.end())
-      return found->second;
-  }
   const auto credentials = from_base64(
-    std::string_view{authorization}.substr(authorization.find(' ') + 1));
+    std::string_view{authorization}.substr(authorization.rfind(' ') + 1));
   const auto colon = credentials.find(':');
   if (colon == std::string::npos)
     return make_error(errc::wrong_password);
+  {
+    const std::lock_guard guard{mutex_};
+    if (std::chrono::steady_clock::now() < logins_fail_until_)
+      return login_failure_;
+  }
   auto identity = auth_.check_password(credentials.substr(0, colon),
                                        std::string_view{credentials}.substr(colon + 1));
-  if (!identity)
-    return identity;
   const std::lock_guard guard{mutex_};
-  if (login_cache_.size() >= login_cache_capacity)
-    login_cache_.clear();
-  login_cache_.emplace(authorization, *identity);
+  if (identity) {
+    if (login_cache_.size() >= login_cache_capacity)
+      login_cache_.clear();
+    login_cache_.emplace(authorization, *identity);
+  } else if (const auto kind = kind_of(identity.error().code);
+             kind == error_kind::unreachable || kind == error_kind::undecided) {
+    logins_fail_until_ = std::chrono::steady_clock::now() + login_backoff;
+    login_failure_ = identity.error();
+  }
   return identity;
 }
 

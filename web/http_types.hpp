@@ -23,6 +23,8 @@ struct server_counts {
   std::uint64_t answered = 0;    ///< Requests whose response was sent.
   std::uint64_t timed_out = 0;   ///< Connections that timed out during a request or a response.
   std::uint64_t crowded_out = 0; ///< Connections that were closed because the server was full.
+  /// Requests and responses that were delayed or refused because a byte budget was exhausted.
+  std::uint64_t over_budget = 0;
 };
 
 } // namespace quorate::web

@@ -34,6 +34,8 @@ constexpr std::chrono::milliseconds accept_backoff_when_full{20};
 constexpr std::chrono::milliseconds eviction_delay{1};
 
 constexpr std::chrono::seconds limits_check_interval{1}; // The interval of `enforce_limits`.
+constexpr std::chrono::seconds overload_report_interval{30};
+constexpr std::chrono::seconds tls_check_interval{1};
 
 result<void> validate(const server_options& options) {
   const auto refused = [](const char* reason) {
@@ -49,6 +51,8 @@ result<void> validate(const server_options& options) {
     return refused("server_limits.request_timeout and write_timeout are 1 ms or more.");
   if (options.limits.idle_timeout.count() < 0 || options.limits.linger.count() < 0)
     return refused("server_limits.idle_timeout and linger aren't negative.");
+  if (options.limits.request_budget_bytes < 1 || options.limits.response_budget_bytes < 1)
+    return refused("server_limits.request_budget_bytes and response_budget_bytes are 1 or more.");
   return {};
 }
 
@@ -64,11 +68,14 @@ public:
       tasks_(std::make_shared<task_queue>(
         [this] { boost::asio::post(loop_, [this] { tasks_->run(); }); })),
       context_{std::move(options), loop_, tasks_},
-      limits_timer_(loop_, [this] { enforce_limits(); }) {
+      limits_timer_(loop_, [this] { enforce_limits(); }),
+      tls_timer_(loop_, [this] { check_tls_files(); }) {
     for (std::size_t i = 0; i < sockets.size(); ++i) {
       const bool plaintext = !tls_ || (i > 0 && context_.options.extra_listeners[i - 1].plaintext);
       wait_for_clients(listeners_.emplace_back(*this, sockets[i].release(), plaintext));
     }
+    if (tls_ && context_.options.on_tls_failure)
+      tls_timer_.set(tls_check_interval);
     thread_ = std::thread{[this] { loop_.run(); }};
   }
 
@@ -100,7 +107,7 @@ public:
   }
   server_counts counts() const {
     return {context_.accepted_connections, context_.responses_sent, context_.timed_out_connections,
-            context_.evicted_connections};
+            context_.evicted_connections, context_.memory->over_budget_count()};
   }
 
 private:
@@ -170,8 +177,37 @@ private:
 
   void enforce_limits() {
     context_.connections.enforce_limits();
+    close_stalled_connections();
+    report_overload();
     if (context_.connections.size() > 0)
       limits_timer_.set(limits_check_interval);
+  }
+
+  void close_stalled_connections() {
+    const auto cutoff = deadline::clock::now() - context_.options.limits.stall_timeout;
+    const auto& memory = *context_.memory;
+    stall_cutoffs cutoffs;
+    if (memory.requests().is_exhausted())
+      cutoffs.request = cutoff;
+    if (memory.responses().is_exhausted())
+      cutoffs.response = cutoff;
+    if (cutoffs.request == cutoff || cutoffs.response == cutoff)
+      context_.timed_out_connections += context_.connections.close_stalled(cutoffs);
+  }
+
+  void report_overload() {
+    const auto count = context_.memory->over_budget_count();
+    const auto now = deadline::clock::now();
+    if (count == reported_over_budget_ || now < next_overload_report_at_
+        || !context_.options.on_overload)
+      return;
+    next_overload_report_at_ = now + overload_report_interval;
+    const auto added = count - std::exchange(reported_over_budget_, count);
+    context_.options.on_overload(
+      make_error(errc::overloaded, "The port's memory for requests or responses was exhausted, so "
+                                     + std::to_string(added)
+                                     + " of them were delayed or refused. Send fewer large "
+                                       "requests concurrently, or use more nodes."));
   }
 
   void accept(platform::descriptor socket, bool plaintext) {
@@ -188,11 +224,20 @@ private:
     next->start();
   }
 
+  /// Notices unusable TLS files even if no client connects. `accept` reloads changed files.
+  void check_tls_files() {
+    static_cast<void>(tls_->accept());
+    report_tls_failure();
+    tls_timer_.set(tls_check_interval);
+  }
+
   void report_tls_failure() {
     const auto failure = tls_->failure();
     const bool is_new = std::exchange(last_tls_error_, failure.message) != failure.message;
     if (is_new && failure.code != errc::none && context_.options.on_tls_failure)
       context_.options.on_tls_failure(failure);
+    if (is_new && failure.code == errc::none && context_.options.on_tls_recovery)
+      context_.options.on_tls_recovery();
   }
 
   const endpoint endpoint_;
@@ -204,6 +249,9 @@ private:
   server_context context_;
   std::list<listener> listeners_;
   deadline limits_timer_;
+  deadline tls_timer_;
+  std::uint64_t reported_over_budget_ = 0;
+  deadline::clock::time_point next_overload_report_at_;
   std::mutex stop_mutex_;
   std::thread thread_; ///< Declared last, because it uses all other members.
 };

@@ -50,6 +50,15 @@ struct server_limits {
   /// How long to wait for the client to close after the last response. Closing immediately could
   /// make the client lose unread data.
   std::chrono::milliseconds linger{1'000};
+  /// The budget for the requests of all connections that are being received or handled. Handling a
+  /// request takes several times its size. Further requests wait unread; over HTTP/1.1 they get
+  /// status 503 after `request_timeout`.
+  std::size_t request_budget_bytes = std::size_t{32} << 20;
+  /// The budget for unsent responses. Further large responses are replaced by status 503.
+  std::size_t response_budget_bytes = std::size_t{256} << 20;
+  /// While a budget is exhausted, a connection that holds a share of that budget is closed if its
+  /// client transfers less than 64 KiB, or less than an eighth of a response, in this time.
+  std::chrono::milliseconds stall_timeout{5'000};
 };
 
 struct extra_listener {
@@ -84,6 +93,10 @@ struct server_options {
   /// Called on the server's thread if the TLS files have changed and can't be loaded. Repeats of
   /// the same error are not reported.
   std::function<void(const error&)> on_tls_failure;
+  /// Called on the server's thread when the TLS files are usable again.
+  std::function<void()> on_tls_recovery;
+  /// Called on the server's thread after a byte budget was exhausted, at most twice a minute.
+  std::function<void(const error&)> on_overload;
 };
 
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "web/connection_table.hpp"
+#include "web/port_memory.hpp"
 #include "web/server.hpp"
 #include "web/task_queue.hpp"
 
@@ -20,6 +21,8 @@ struct server_context {
   const server_options options;
   boost::asio::io_context& loop;
   const std::shared_ptr<task_queue> tasks;
+  const std::shared_ptr<port_memory> memory = std::make_shared<port_memory>(
+    options.limits.request_budget_bytes, options.limits.response_budget_bytes, tasks);
   connection_table connections{options.limits.connections_max};
 
   std::atomic<std::uint64_t> accepted_connections{0};

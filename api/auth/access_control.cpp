@@ -90,7 +90,7 @@ public:
 
   /// Converts the reply to an `admit` query into an access decision.
   result<access_status> to_access_decision(const result<auth::report>& found,
-                                           const principal& requester, read_level level) {
+                                           const principal& requester) {
     if (found) {
       auth_was_enabled_ = found->enabled;
       return access_status{found->enabled, found->revision};
@@ -98,9 +98,8 @@ public:
     const auto code = found.error().code;
     if (is_auth_denial(code) && !requester.needs_rights)
       auth_was_enabled_ = true;
-    const bool is_inconclusive = code == errc::feature_level_too_low
-                                 || (level == read_level::local && !is_auth_denial(code));
-    return is_inconclusive && !auth_was_enabled_ && !requester.needs_rights
+    // A cluster below feature level 4 has no auth. After any other error, auth may be enabled.
+    return code == errc::feature_level_too_low && !auth_was_enabled_ && !requester.needs_rights
              ? result<access_status>{access_status{}}
              : found.error();
   }
@@ -253,10 +252,9 @@ void access_control::admit(principal requester, clearance needed, read_level lev
                              {},
                              api::to_message(level)};
   api::client_handle handle{client::state::handle_of(state_->store_client), requester, {}};
-  const auto to_verdict = [self = state_, identity = std::move(requester),
-                           level](client_side::client_reply from) {
-    return self->to_access_decision(api::extract_reply<auth::report>(std::move(from)), identity,
-                                    level);
+  const auto to_verdict = [self = state_,
+                           identity = std::move(requester)](client_side::client_reply from) {
+    return self->to_access_decision(api::extract_reply<auth::report>(std::move(from)), identity);
   };
   handle.submit(kv::store_request{query}, api::make_reply_callback(std::move(done), to_verdict),
                 level == read_level::local ? local_ms_max : actors::never);

@@ -126,8 +126,9 @@ tls_options serve_options::etcd_tls_files() const {
 
 int report_start_failure(const std::string& subcommand, const error& failure) {
   std::cerr << "quorate " << subcommand << ": " << failure.message << '\n';
+  const bool has_advice = failure.message.find(etcd_tls_advice) != std::string::npos;
   if (const auto next = advice_for(failure.code);
-      !next.empty() && failure.code != errc::invalid_argument)
+      !next.empty() && !has_advice && failure.code != errc::invalid_argument)
     std::cerr << next << '\n';
   return failure.code == errc::invalid_argument ? exit_usage : exit_code_of(failure.code);
 }

@@ -17,6 +17,11 @@
 
 namespace quorate::app {
 
+/// Replaces the general advice for `tls_unusable` if the files belong to the etcd port.
+inline constexpr const char* etcd_tls_advice =
+  "Check --etcd-ca, --etcd-cert and --etcd-key, which etcd calls trusted-ca-file, cert-file and "
+  "key-file.";
+
 /// A warning about a setting, which is logged at the start.
 struct setting_warning {
   std::string name;

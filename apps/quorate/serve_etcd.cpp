@@ -53,11 +53,21 @@ quorate::result<std::shared_ptr<void>> start_etcd_server(quorate::node& node,
   options.metrics = [&services] { return services.metrics(); };
   // Log TLS failures only if the etcd port has its own certificate. The node already reports
   // problems with the node certificate.
-  if (options.external_ca)
+  const bool has_own_certificate = options.external_ca;
+  if (has_own_certificate) {
     options.on_tls_failure = [&services](const quorate::error& failure) {
       services.log().failed("etcd_certificate", failure);
+      services.set_port_certificate_failure(failure);
     };
+    options.on_tls_recovery = [&services] { services.set_port_certificate_failure({}); };
+  }
+  options.on_overload = [&services](const quorate::error& cause) {
+    services.log().failed("etcd", cause);
+  };
   auto server = quorate::etcd::front::start(node, std::move(options));
+  if (!server && has_own_certificate && server.error().code == quorate::errc::tls_unusable)
+    return quorate::make_error(quorate::errc::tls_unusable,
+                               server.error().message + '\n' + app::etcd_tls_advice);
   if (!server)
     return server.error();
   const auto& url = server->url();

@@ -78,6 +78,10 @@ private:
       respond_with_error(exchange_, result);
   }
 
+  bool has_response_budget() const override {
+    return exchange_->has_response_budget();
+  }
+
   void finish_chunked_response(const outcome& result) {
     if (!result) {
       send_headers_once(http_status_of(result.code));
@@ -172,6 +176,7 @@ void gateway::add_stream(const char*, const char* path,
     Request request;
     if (const auto read = read_json(exchange->request().body, request); !read)
       return respond_with_error(exchange, read);
+    exchange->discard_request_body();
     if (is_long_lived<Request> && !exchange->try_reserve_long_lived_slot())
       return respond_with_error(exchange, too_many_streams_error());
     const auto make = [&](ready_callback on_ready) {

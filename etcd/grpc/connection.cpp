@@ -36,8 +36,8 @@ std::shared_ptr<grpc_listener> grpc_connection::start_rpc(std::int32_t stream_id
                                                           grpc_request request) {
   if (const auto* secure = channel_.tls_session(); secure != nullptr)
     request.sender = web::peer_from_certificate(secure->peer(), server_.options.external_ca);
-  return on_rpc_(
-    std::make_shared<grpc_exchange>(server_.tasks, self(), stream_id, std::move(request)));
+  return on_rpc_(std::make_shared<grpc_exchange>(server_.tasks, server_.memory, self(), stream_id,
+                                                 std::move(request)));
 }
 
 void grpc_connection::read_available() {
@@ -92,6 +92,10 @@ void grpc_connection::close() {
   session_.close();
 }
 
+bool grpc_connection::is_stalled(const web::stall_cutoffs& cutoffs) const {
+  return session_.has_stalled_rpc(cutoffs);
+}
+
 void grpc_connection::wait_to_read() {
   if (!is_closed_)
     socket_.when_readable([me = self()] { me->read_available(); });
@@ -103,8 +107,9 @@ void grpc_connection::wait_to_write() {
 }
 
 void grpc_connection::send(std::int32_t stream_id, std::string message,
-                           std::function<void(bool arrived)> on_sent) {
-  session_.send(stream_id, std::move(message), std::move(on_sent));
+                           std::function<void(bool arrived)> on_sent,
+                           web::byte_reservation reserved) {
+  session_.send(stream_id, std::move(message), std::move(on_sent), std::move(reserved));
   schedule_flush();
 }
 
@@ -115,6 +120,11 @@ void grpc_connection::finish(std::int32_t stream_id, const outcome& result) {
 
 void grpc_connection::reset_stream(std::int32_t stream_id) {
   session_.reset_stream(stream_id);
+  schedule_flush();
+}
+
+void grpc_connection::resume_input(std::int32_t stream_id) {
+  session_.resume_input(stream_id);
   schedule_flush();
 }
 

@@ -22,11 +22,14 @@ public:
 
   void read_available() override;
   void close() override;
+  bool is_stalled(const web::stall_cutoffs& cutoffs) const override;
 
   // These methods queue output for one RPC; the output of all RPCs is flushed together.
-  void send(std::int32_t stream_id, std::string message, std::function<void(bool arrived)> on_sent);
+  void send(std::int32_t stream_id, std::string message, std::function<void(bool arrived)> on_sent,
+            web::byte_reservation reserved);
   void finish(std::int32_t stream_id, const outcome& result);
   void reset_stream(std::int32_t stream_id);
+  void resume_input(std::int32_t stream_id);
   bool try_reserve_long_lived_slot();
 
 private:

@@ -4,6 +4,7 @@
 
 #include "etcd/rpc/outcome.hpp"
 #include "web/identity.hpp"
+#include "web/port_memory.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -12,12 +13,6 @@
 #include <memory>
 #include <string>
 #include <string_view>
-
-namespace quorate::web {
-
-class task_queue;
-
-} // namespace quorate::web
 
 namespace quorate::etcd {
 
@@ -41,8 +36,8 @@ struct grpc_request {
 class grpc_exchange {
 public:
   grpc_exchange(std::shared_ptr<web::task_queue> server_tasks,
-                std::weak_ptr<grpc_connection> connection, std::int32_t stream_id,
-                grpc_request request);
+                std::shared_ptr<web::port_memory> memory, std::weak_ptr<grpc_connection> connection,
+                std::int32_t stream_id, grpc_request request);
   grpc_exchange(const grpc_exchange&) = delete;
   grpc_exchange& operator=(const grpc_exchange&) = delete;
   ~grpc_exchange();
@@ -59,8 +54,16 @@ public:
   /// a slow client causes backpressure. `on_sent(false)` means that the client disconnected.
   void send(std::string message, std::function<void(bool arrived)> on_sent);
   void finish(outcome result);
-  /// Sends a single response and completes the RPC.
+  /// Sends a single response and completes the RPC. If the response budget is exhausted, fails the
+  /// RPC with `unavailable` instead.
   void respond(std::string message);
+
+  const std::shared_ptr<web::port_memory>& memory() const noexcept {
+    return memory_;
+  }
+  /// Lets the client send the rest of a large request. Call only on the server's thread, after the
+  /// listener's `input_state` has changed from `waiting`.
+  void resume_input();
 
   /// Runs `task` on the server's thread once the input received so far has been processed, so that
   /// requests reach the store in batches.
@@ -68,6 +71,7 @@ public:
 
 private:
   const std::shared_ptr<web::task_queue> server_tasks_;
+  const std::shared_ptr<web::port_memory> memory_;
   const std::weak_ptr<grpc_connection> connection_;
   const std::int32_t stream_id_;
   const grpc_request request_;
@@ -75,6 +79,13 @@ private:
 };
 
 using grpc_exchange_ptr = std::shared_ptr<grpc_exchange>;
+
+/// How an RPC's input uses the port's request budget.
+enum class grpc_input_state : std::uint8_t {
+  idle,     ///< No share of the budget depends on further input.
+  waiting,  ///< A message waits for the budget, so the stream's flow-control window stays closed.
+  receiving ///< The RPC holds a share of the budget, and needs further input to release that share.
+};
 
 /// Receives the client's side of an RPC, on the server's thread.
 class grpc_listener {
@@ -87,6 +98,15 @@ public:
   virtual void on_half_close() = 0;
   /// Called last, when the RPC has completed or the client has cancelled it.
   virtual void on_closed() = 0;
+
+  virtual grpc_input_state input_state() const {
+    return grpc_input_state::idle;
+  }
+  /// Returns whether the request is a single message that is charged to the budget as a whole, so
+  /// that the stream's window may grow to the size of that message.
+  virtual bool is_unary() const {
+    return false;
+  }
 };
 
 /// Called for each new RPC. Returns null for an unknown method.

@@ -45,8 +45,6 @@ private:
   open_streams& streams_;
   platform::task_thread& task_thread_;
   pending_rpcs& pending_rpcs_;
-  const std::shared_ptr<reassembly_budget>
-    reassembly_budget_ = std::make_shared<reassembly_budget>();
   rpc_counts rpc_counters_;
   std::unordered_map<std::string, grpc_handler> handlers_by_method_;
 };

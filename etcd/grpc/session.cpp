@@ -24,8 +24,11 @@ constexpr std::uint32_t concurrent_streams_max = 100'000;
 /// Rate limit for stream resets, high enough for a client to cancel RPCs as fast as they could be
 /// served. By default, nghttp2 closes the connection after a burst of 1,000 resets.
 [[maybe_unused]] constexpr std::uint64_t resets_per_second_max = 100'000;
-/// Flow-control windows per stream and per connection. The largest request must fit.
-constexpr std::uint32_t stream_window_bytes = 2U << 20;
+/// The flow-control window of a new stream, which bounds the input of a request that waits for the
+/// budget. This is HTTP/2's default, which also applies until the client has received the settings.
+constexpr std::uint32_t stream_window_bytes = 65'535;
+/// The window of a unary RPC whose request is charged to the budget. The largest request must fit.
+constexpr std::int32_t admitted_stream_window_bytes = 2 << 20;
 constexpr std::int32_t connection_window_bytes = 16 << 20;
 /// Header size limit per RPC; clients typically send a few hundred bytes.
 constexpr std::uint32_t headers_bytes_max = 16U << 10;
@@ -83,6 +86,7 @@ std::chrono::steady_clock::time_point parse_deadline(std::string_view timeout) {
 struct queued_message {
   std::string bytes;
   std::function<void(bool arrived)> on_sent;
+  web::byte_reservation reserved;
 };
 
 struct rpc_state {
@@ -90,6 +94,9 @@ struct rpc_state {
   std::size_t header_bytes = 0;
   bool has_grpc_content_type = false;
   std::shared_ptr<grpc_listener> listener;
+  std::size_t unacknowledged_bytes = 0; ///< Input for which the stream's window stays closed.
+  web::transfer_progress input_progress;
+  web::transfer_progress output_progress;
 
   bool headers_submitted = false; ///< True once the response headers were passed to nghttp2.
   /// True while nghttp2 has paused the stream to wait for more messages.
@@ -118,6 +125,7 @@ public:
     nghttp2_option_set_no_closed_streams(options, 1);
     // Some clients send a whole URL as `:authority`, which nghttp2 would refuse.
     nghttp2_option_set_no_http_messaging(options, 1);
+    nghttp2_option_set_no_auto_window_update(options, 1);
 #ifdef QUORATE_NGHTTP2_LIMITS_RESETS
     nghttp2_option_set_stream_reset_rate_limit(options, concurrent_streams_max,
                                                resets_per_second_max);
@@ -167,15 +175,36 @@ public:
     return rpcs_.size();
   }
 
-  void send(std::int32_t stream_id, std::string message,
-            std::function<void(bool arrived)> on_sent) {
+  bool has_stalled_rpc(const web::stall_cutoffs& cutoffs) const {
+    return std::any_of(rpcs_.begin(), rpcs_.end(), [&cutoffs](const auto& entry) {
+      const auto& rpc = entry.second;
+      return (input_state_of(rpc) == grpc_input_state::receiving
+              && rpc.input_progress.is_stalled(cutoffs.request))
+             || (!rpc.outgoing_messages.empty()
+                 && rpc.output_progress.is_stalled(cutoffs.response));
+    });
+  }
+
+  void resume_input(std::int32_t stream_id) {
+    if (auto* found = find_rpc(stream_id)) {
+      found->input_progress.restart();
+      open_stream_window(stream_id, *found);
+    }
+  }
+
+  void send(std::int32_t stream_id, std::string message, std::function<void(bool arrived)> on_sent,
+            web::byte_reservation reserved) {
     auto* found = find_rpc(stream_id);
     if (found == nullptr || found->final_status) {
       if (on_sent)
         on_sent(false);
       return;
     }
-    found->outgoing_messages.push_back({std::move(message), std::move(on_sent)});
+    if (found->outgoing_messages.empty())
+      found->output_progress.restart();
+    found->output_progress.extend(message.size());
+    found->outgoing_messages.push_back(
+      {std::move(message), std::move(on_sent), std::move(reserved)});
     resume_output(stream_id, *found);
   }
 
@@ -270,6 +299,7 @@ private:
       // NOLINTNEXTLINE(bugprone-not-null-terminated-result): the bytes are not a C string.
       std::memcpy(buffer + out, first.bytes.data() + opened.front_message_sent_bytes, some);
       out += some;
+      opened.output_progress.add(some);
       opened.front_message_sent_bytes += some;
       if (opened.front_message_sent_bytes < first.bytes.size())
         break;
@@ -292,6 +322,24 @@ private:
   }
 
   // -- input
+
+  static grpc_input_state input_state_of(const rpc_state& rpc) {
+    return rpc.listener ? rpc.listener->input_state() : grpc_input_state::idle;
+  }
+
+  void open_stream_window(std::int32_t stream_id, rpc_state& rpc) {
+    const auto input = input_state_of(rpc);
+    if (input == grpc_input_state::waiting)
+      return;
+    // Only a request that has filled a DATA frame of the default size is likely to need more.
+    constexpr std::size_t large_input_bytes_min = 16'000;
+    const auto bytes = std::exchange(rpc.unacknowledged_bytes, 0);
+    nghttp2_session_consume_stream(session_, stream_id, bytes);
+    if (input == grpc_input_state::receiving && bytes >= large_input_bytes_min
+        && rpc.listener->is_unary())
+      nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, stream_id,
+                                            admitted_stream_window_bytes);
+  }
 
   static bool starts_rpc(const nghttp2_frame* frame) {
     return frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST;
@@ -358,11 +406,21 @@ private:
     finish(stream_id, unknown_method_error(method));
   }
 
-  static int on_data_chunk(nghttp2_session*, std::uint8_t, std::int32_t stream_id,
+  static int on_data_chunk(nghttp2_session* session, std::uint8_t, std::int32_t stream_id,
                            const std::uint8_t* bytes, std::size_t length, void* user_data) {
-    auto* found = from_user_data(user_data).find_rpc(stream_id);
-    if (found != nullptr && found->listener)
+    // The connection's window stays open, so that a waiting request doesn't block other streams.
+    nghttp2_session_consume_connection(session, length);
+    auto& self = from_user_data(user_data);
+    auto* found = self.find_rpc(stream_id);
+    if (found == nullptr)
+      return 0;
+    if (input_state_of(*found) == grpc_input_state::idle)
+      found->input_progress.restart();
+    found->input_progress.add(length);
+    if (found->listener)
       found->listener->on_data({reinterpret_cast<const char*>(bytes), length});
+    found->unacknowledged_bytes += length;
+    self.open_stream_window(stream_id, *found);
     return 0;
   }
 
@@ -411,8 +469,16 @@ std::size_t grpc_session::open_rpc_count() const noexcept {
 }
 
 void grpc_session::send(std::int32_t stream_id, std::string message,
-                        std::function<void(bool arrived)> on_sent) {
-  state_->send(stream_id, std::move(message), std::move(on_sent));
+                        std::function<void(bool arrived)> on_sent, web::byte_reservation reserved) {
+  state_->send(stream_id, std::move(message), std::move(on_sent), std::move(reserved));
+}
+
+bool grpc_session::has_stalled_rpc(const web::stall_cutoffs& cutoffs) const {
+  return state_->has_stalled_rpc(cutoffs);
+}
+
+void grpc_session::resume_input(std::int32_t stream_id) {
+  state_->resume_input(stream_id);
 }
 
 void grpc_session::finish(std::int32_t stream_id, const outcome& result) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "etcd/grpc/exchange.hpp"
+#include "web/transfer_progress.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -34,11 +35,16 @@ public:
   /// Returns whether both sides have finished sending.
   bool is_finished() const noexcept;
   std::size_t open_rpc_count() const noexcept;
+  /// Returns whether an RPC holds a share of a byte budget for a transfer that has stalled.
+  bool has_stalled_rpc(const web::stall_cutoffs& cutoffs) const;
 
   // These methods queue output for an RPC, and have no effect once it is closed.
-  void send(std::int32_t stream_id, std::string message, std::function<void(bool arrived)> on_sent);
+  void send(std::int32_t stream_id, std::string message, std::function<void(bool arrived)> on_sent,
+            web::byte_reservation reserved = {});
   void finish(std::int32_t stream_id, const outcome& result);
   void reset_stream(std::int32_t stream_id);
+  /// Opens the stream's flow-control window after its listener has stopped waiting for the budget.
+  void resume_input(std::int32_t stream_id);
 
   /// Tells the client that no new calls are accepted.
   void send_goaway();

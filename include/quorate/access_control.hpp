@@ -154,8 +154,8 @@ public:
   void find_token(std::string_view token, callback<token_state> done) const;
 
   /// Checks whether `user` has the privilege `needed`. A `local` check times out after one second.
-  /// After such a timeout, auth is assumed to be disabled, unless this object or a copy of it last
-  /// saw auth enabled.
+  /// A timeout, like any other failure to read the auth state, is returned as an error, because
+  /// auth may be enabled.
   void admit(principal user, clearance needed, read_level level,
              callback<access_status> done) const;
   result<access_status> admit(principal user, clearance needed, read_level level) const;

@@ -3,8 +3,11 @@
 #include "platform/signal_blocker.hpp"
 #include "service/queues/queue_api.hpp"
 #include "service/render.hpp"
+#include "web/ascii.hpp"
 #include "web/http_authorizer.hpp"
 #include "web/server.hpp"
+
+#include <quorate/error_kind.hpp>
 
 #include <atomic>
 #include <future>
@@ -43,7 +46,8 @@ public:
     requests_.clear(); // Waits for the threads.
   }
 
-  result<void> listen(const std::string& address, const tls_options& tls) {
+  result<void> listen(const std::string& address, const tls_options& tls,
+                      std::function<void(const error&)> on_overload) {
     web::server_options options;
     options.listen = address;
     options.tls = tls;
@@ -52,6 +56,7 @@ public:
     options.limits.body_bytes_max = queue_body_bytes_max;
     options.limits.request_timeout = std::chrono::seconds{30};
     options.make_error_response = json_error_response;
+    options.on_overload = std::move(on_overload);
     options.on_request = [this](const web::exchange_ptr& exchange) { accept(exchange); };
     auto started = web::server::start(std::move(options));
     if (!started)
@@ -75,8 +80,7 @@ private:
     }
     // Requiring JSON prevents cross-site request forgery, because a web page of another origin
     // can't send this content type.
-    constexpr std::string_view json_type = "application/json";
-    if (request.field("Content-Type").substr(0, json_type.size()) != json_type)
+    if (!web::starts_with_ignoring_case(request.field("Content-Type"), "application/json"))
       return exchange->respond(json_error_response(415, "Send Content-Type: application/json."));
     requests_.remove_if([](const std::future<void>& each) {
       return each.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
@@ -96,12 +100,15 @@ private:
 
   void handle(const web::exchange_ptr& exchange) {
     const auto& request = exchange->request();
-    if (auto refusal = authorizer_.check_access(request, clearance::any_user))
-      return exchange->respond(std::move(*refusal));
+    auto identity = authorizer_.authorize(request, clearance::any_user);
+    if (!identity && kind_of(identity.error().code) != error_kind::unauthorised)
+      return exchange->respond({503, "application/json", error_json(identity.error()), {}});
+    if (!identity)
+      return exchange->respond(web::access_error_response(identity.error()));
     const auto is_disconnected = std::make_shared<std::atomic<bool>>(false);
     exchange->on_disconnect([is_disconnected] { *is_disconnected = true; });
-    exchange->respond(handle_queue_request(store_.on_behalf_of(authorizer_.identify(request)),
-                                           request.path, request.body,
+    exchange->respond(handle_queue_request(store_.on_behalf_of(std::move(*identity)), request.path,
+                                           request.body,
                                            [&] { return !*is_disconnected && !is_stopping_; }));
   }
 
@@ -113,10 +120,11 @@ private:
 };
 
 result<queue_server> queue_server::start(const std::string& address, const tls_options& tls,
-                                         client store) {
+                                         client store,
+                                         std::function<void(const error&)> on_overload) {
   const platform::signal_blocker held;
   auto started = std::make_unique<state>(std::move(store));
-  if (auto listening = started->listen(address, tls); !listening)
+  if (auto listening = started->listen(address, tls, std::move(on_overload)); !listening)
     return listening.error();
   return queue_server{std::move(started)};
 }

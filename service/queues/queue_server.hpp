@@ -6,6 +6,7 @@
 #include <quorate/result.hpp>
 #include <quorate/tls.hpp>
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -16,9 +17,11 @@ class queue_server {
 public:
   /// Starts the server. `store` must be a client obtained from a node. With `tls`, callers must
   /// present a certificate of the cluster, or a password if auth is enabled. Errors:
-  /// `invalid_argument`, `address_unusable`, `tls_unusable`.
+  /// `invalid_argument`, `address_unusable`, `tls_unusable`. `on_overload` reports that the port's
+  /// byte budget was exhausted, and must not block.
   static result<queue_server> start(const std::string& address, const tls_options& tls,
-                                    client store);
+                                    client store,
+                                    std::function<void(const error&)> on_overload = {});
 
   queue_server(queue_server&&) noexcept;
   queue_server& operator=(queue_server&&) noexcept;

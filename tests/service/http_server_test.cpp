@@ -1,6 +1,7 @@
 // The HTTP server over loopback, with clients as they should be.
 #include "service/http_server.hpp"
 
+#include "tests/base/wait_until.hpp"
 #include "tests/service/situations.hpp"
 #include "tests/web/http_client.hpp"
 
@@ -187,6 +188,29 @@ TEST(http_server, waits_for_the_answer_that_is_being_made_when_it_stops) {
   server->stop();
   EXPECT_TRUE(made);
   client.get();
+}
+
+TEST(http_server, answers_health_checks_while_the_guard_blocks_all_other_requests) {
+  std::promise<void> release;
+  const http_guard guard = [released = release.get_future().share()](const web::request&) {
+    released.wait();
+    return std::optional<http_response>{};
+  };
+  http_limits limits;
+  limits.connections_max = 16;
+  http_server_options options;
+  options.health_paths = {"/hello"};
+  const auto server = http_server::start("127.0.0.1:0", greeting_and_more(), {}, limits, guard,
+                                         options);
+  ASSERT_TRUE(server);
+  std::vector<http_client> blocked;
+  for (std::size_t i = 0; i < 2 * limits.connections_max; ++i)
+    blocked.emplace_back(server->address()).send("GET /unwell HTTP/1.1\r\n\r\n");
+  EXPECT_TRUE(wait_until([&] {
+    const auto reply = get(*server, "/hello");
+    return reply && reply->status == 200;
+  }));
+  release.set_value();
 }
 
 TEST(http_server, answers_many_clients_at_once) {

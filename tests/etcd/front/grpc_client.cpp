@@ -71,12 +71,13 @@ bool grpc_client::call(const std::string& path, const google::protobuf::MessageL
     return static_cast<ssize_t>(length);
   };
   stream_id_ = nghttp2_submit_request(session_, nullptr, head.data(), head.size(), &body, nullptr);
-  message_reader reader{std::make_shared<reassembly_budget>()};
+  message_reader reader{std::make_shared<web::port_memory>(SIZE_MAX, SIZE_MAX, nullptr)};
   bool is_answered = false;
   while (!is_closed_ && !(is_stream && is_answered) && exchange_bytes()) {
-    const auto read = reader.read(received_bytes_, [&](std::string_view x) {
-      is_answered = is_answered || response.ParseFromArray(x.data(), static_cast<int>(x.size()));
-    });
+    const auto read = reader.read(
+      received_bytes_, [&](std::string_view x, const web::byte_reservation&) {
+        is_answered = is_answered || response.ParseFromArray(x.data(), static_cast<int>(x.size()));
+      });
     received_bytes_.clear();
     if (!read)
       return false;

@@ -33,7 +33,11 @@ struct recording_listener final : grpc_listener {
   void on_closed() override {
     is_closed = true;
   }
+  grpc_input_state input_state() const override {
+    return input;
+  }
 
+  grpc_input_state input = grpc_input_state::idle;
   std::int32_t stream_id = 0;
   grpc_request request;
   std::string received_bytes;
@@ -142,12 +146,14 @@ public:
 
   std::vector<std::shared_ptr<recording_listener>> listeners;
   std::map<std::int32_t, received_response> responses;
+  grpc_input_state input_of_next_rpc = grpc_input_state::idle;
   grpc_session server{
     [this](std::int32_t call, grpc_request request) -> std::shared_ptr<grpc_listener> {
       if (request.method != "/a.B/C")
         return nullptr;
       listeners.push_back(std::make_shared<recording_listener>());
       listeners.back()->stream_id = call;
+      listeners.back()->input = input_of_next_rpc;
       listeners.back()->request = std::move(request);
       return listeners.back();
     }};
@@ -240,6 +246,33 @@ TEST_F(grpc_sessions, notify_the_listener_when_a_client_cancels) {
   EXPECT_FALSE(there);
 }
 
+TEST_F(grpc_sessions, hold_back_a_waiting_request_but_no_other_streams) {
+  const std::string large(1'000'000, 'x');
+  input_of_next_rpc = grpc_input_state::waiting;
+  const auto waiting = start_rpc("/a.B/C", large);
+  input_of_next_rpc = grpc_input_state::idle;
+  start_rpc("/a.B/C", large);
+  EXPECT_EQ(listeners[0]->received_bytes.size(), 65'535U);
+  EXPECT_EQ(listeners[1]->received_bytes.size(), large.size() + 1);
+  listeners[0]->input = grpc_input_state::receiving;
+  server.resume_input(waiting);
+  exchange_until_idle();
+  EXPECT_EQ(listeners[0]->received_bytes.size(), large.size() + 1);
+}
+
+TEST_F(grpc_sessions, report_stalls_only_of_transfers_that_wait_for_the_client) {
+  const auto never = std::chrono::steady_clock::time_point::min();
+  const auto always = std::chrono::steady_clock::time_point::max();
+  const auto call = start_rpc("/a.B/C", "x");
+  listeners[0]->input = grpc_input_state::waiting;
+  EXPECT_FALSE(server.has_stalled_rpc({always, always}));
+  listeners[0]->input = grpc_input_state::receiving;
+  EXPECT_TRUE(server.has_stalled_rpc({always, never}));
+  EXPECT_FALSE(server.has_stalled_rpc({never, always}));
+  server.send(call, "unread", {});
+  EXPECT_TRUE(server.has_stalled_rpc({never, always}));
+}
+
 /// Returns the bytes that a client sends for a single RPC.
 std::string encode_single_rpc() {
   nghttp2_session_callbacks* callbacks = nullptr;
@@ -284,8 +317,8 @@ TEST(a_grpc_connection, is_evicted_for_a_new_connection_once_idle) {
   EXPECT_TRUE(wait_until([&] { return web::get(server.address(), "/").has_value(); }));
 }
 
-std::shared_ptr<reassembly_budget> make_message_budget() {
-  return std::make_shared<reassembly_budget>();
+std::shared_ptr<web::port_memory> make_message_budget() {
+  return std::make_shared<web::port_memory>(SIZE_MAX, SIZE_MAX, nullptr);
 }
 
 TEST(grpc_messages, are_reassembled_from_chunks_of_any_size) {
@@ -297,14 +330,15 @@ TEST(grpc_messages, are_reassembled_from_chunks_of_any_size) {
     message_reader reader{make_message_budget()};
     std::vector<std::size_t> lengths;
     for (std::size_t i = 0; i < input.size(); i += size)
-      EXPECT_TRUE(reader.read(std::string_view{input}.substr(i, size),
-                              [&](std::string_view x) { lengths.push_back(x.size()); }));
+      EXPECT_TRUE(
+        reader.read(std::string_view{input}.substr(i, size),
+                    [&](std::string_view x, const auto&) { lengths.push_back(x.size()); }));
     ASSERT_THAT(lengths, ElementsAre(frame.size() - 5, 0, frame.size() - 5)) << size;
   }
 }
 
 TEST(grpc_messages, are_refused_if_compressed_or_too_long) {
-  const auto nobody = [](std::string_view) { ADD_FAILURE(); };
+  const auto nobody = [](std::string_view, const auto&) { ADD_FAILURE(); };
   EXPECT_EQ(message_reader{make_message_budget()}.read({"\1\0\0\0\1x", 6}, nobody).code,
             status_code::unimplemented);
   const auto status = message_reader{make_message_budget()}.read({"\0\1\0\0\0", 5}, nobody);
@@ -312,22 +346,30 @@ TEST(grpc_messages, are_refused_if_compressed_or_too_long) {
   EXPECT_THAT(status.message, HasSubstr("16777216"));
 }
 
-TEST(grpc_messages, share_a_memory_budget_while_incomplete) {
-  const auto budget = make_message_budget();
-  budget->bytes_max = 1'000;
-  const auto take = [](message_reader& by, std::size_t bytes) {
-    return by.read(std::string(bytes, '\0').replace(0, 5, std::string_view{"\0\0\0\3\xE8", 5}),
-                   [](std::string_view) {});
-  };
-  std::optional<message_reader> first{budget};
-  message_reader second{budget};
-  EXPECT_TRUE(take(*first, 600));
-  const auto status = take(second, 600);
-  EXPECT_EQ(status.code, status_code::resource_exhausted);
-  first.reset();
-  EXPECT_EQ(budget->used_bytes, 600U);
-  EXPECT_TRUE(second.read(std::string(405, 'x'), [](std::string_view) {})) << "it is whole";
-  EXPECT_EQ(budget->used_bytes, 0U);
+TEST(grpc_messages, share_a_memory_budget_from_their_header_until_they_are_released) {
+  const auto tasks = std::make_shared<web::task_queue>([] {});
+  const auto memory = std::make_shared<web::port_memory>(100'000, 1, tasks);
+  etcdserverpb::PutRequest put;
+  put.set_key(std::string(100'000, 'k'));
+  const auto frame = frame_message(put);
+  web::byte_reservation held;
+  const auto hold = [&](std::string_view, web::byte_reservation share) { held = std::move(share); };
+  const auto ignore = [](std::string_view, const auto&) {};
+  message_reader first{memory};
+  EXPECT_TRUE(first.read(frame.substr(0, 5), hold));
+  EXPECT_EQ(message_reader{memory}.read(frame, ignore).code, status_code::resource_exhausted);
+  EXPECT_TRUE(message_reader{memory}.read(frame_message(etcdserverpb::PutRequest{}), ignore));
+  bool is_admitted = false;
+  message_reader second{memory, [&] { is_admitted = true; }};
+  EXPECT_TRUE(second.read(frame.substr(0, 5), ignore));
+  EXPECT_TRUE(first.read(frame.substr(5), hold));
+  tasks->run();
+  EXPECT_EQ(second.input_state(), grpc_input_state::waiting);
+  held = nullptr;
+  tasks->run();
+  EXPECT_TRUE(is_admitted);
+  EXPECT_TRUE(second.read(frame.substr(5), ignore));
+  tasks->close();
 }
 
 } // namespace
