@@ -107,6 +107,9 @@ def leave_responses_unread() -> None:
         each.sendall(b"POST /v3/kv/range HTTP/1.1\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
         each.recv(1)
     assert post("/v3/kv/range", b'{"key": "aw=="}') == 200, "a small request isn't served"
+    watch = http.client.HTTPConnection(address, timeout=120)
+    watch.request("POST", "/v3/watch", b'{"create_request": {"key": "aw=="}}')
+    assert b'"created":true' in watch.getresponse().readline(), "a watch doesn't wait for the budget"
     retry(lambda: post("/v3/kv/range", body) == 200)
 
 
