@@ -6,6 +6,7 @@
 #include "actors/signals.hpp"
 #include "api/callbacks/callback_queue.hpp"
 #include "api/common_deadline.hpp"
+#include "api/list_scheduler.hpp"
 
 #include <caf/actor.hpp>
 
@@ -72,6 +73,9 @@ public:
   void close();
 
   bool closed() const;
+  list_scheduler& lists() const noexcept {
+    return connection_->lists;
+  }
   const principal& identity() const noexcept {
     return identity_;
   }
@@ -90,6 +94,7 @@ private:
     actors::client_id id;
     std::shared_ptr<user_threads> callback_threads;
     std::shared_ptr<const common_deadline> deadline;
+    list_scheduler lists;
   };
 
   const std::shared_ptr<shared_connection> connection_;

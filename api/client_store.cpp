@@ -77,6 +77,13 @@ kv::change make_single_step_txn(Step request) {
 
 // -- paged range reads ----------------------------------------------------------------------------
 
+std::size_t memory_bytes_of(const std::vector<key_value>& entries) {
+  auto bytes = entries.size() * sizeof(key_value);
+  for (const auto& entry : entries)
+    bytes += entry.key.size() + entry.value.size();
+  return bytes;
+}
+
 /// Reads a range in pages. All pages are read at the first page's revision, on any node.
 class paged_range_reader : public std::enable_shared_from_this<paged_range_reader> {
 public:
@@ -115,6 +122,7 @@ private:
       result_.count = page->range.count;
     auto found = api::to_public(std::move(page->range), result_.at);
     const auto received = found.entries.size();
+    const auto page_bytes = memory_bytes_of(found.entries);
     std::move(found.entries.begin(), found.entries.end(), std::back_inserter(result_.entries));
     result_.more = found.more;
     const bool enough = query_.limit != 0 && received >= query_.limit;
@@ -123,6 +131,15 @@ private:
         result_.count = result_.entries.size();
       return finish(std::move(result_));
     }
+    if (first)
+      first_query_ = query_;
+    const auto discard_pages = [this] {
+      query_ = first_query_;
+      result_ = {};
+    };
+    if (!handle_->lists().add_page(list_id_, page_bytes, discard_pages,
+                                   [self = shared_from_this()] { self->request_page(); }))
+      return;
     advance_query_past_key(result_.entries.back().key, received);
     request_page();
   }
@@ -138,15 +155,20 @@ private:
   }
 
   void finish(result<range_result> x) {
+    const bool has_timed_out = !x && x.error().code == errc::deadline_exceeded;
     if (on_done_)
       api::invoke_user_callback(api::callback_kind::must_not_block, [&] {
         const auto once = std::exchange(on_done_, nullptr);
         once(std::move(x));
       });
+    if (list_id_ != 0)
+      handle_->lists().finish(list_id_, has_timed_out);
   }
 
   const std::shared_ptr<api::client_handle> handle_;
   kv::range_query query_;
+  kv::range_query first_query_;
+  api::list_scheduler::list_id list_id_ = 0; ///< Zero while the range fits into one page.
   kv::consistency consistency_;
   client::callback<range_result> on_done_;
   const bool needs_count_;

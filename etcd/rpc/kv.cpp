@@ -10,13 +10,14 @@ void rpc_service::handle(const pb::RangeRequest& request, pb::RangeResponse& res
   if (auto valid = validate_request(request); !valid)
     return on_done(std::move(valid));
   auto range = to_store_request(request);
-  requester_client().range(std::move(range.keys), range.how,
-                           make_response_callback<range_result>(
-                             state_, std::move(on_done), [&](auto& context, range_result found) {
-                               context.headers.fill_and_record_revision(*response.mutable_header(),
-                                                                        found.newest);
-                               fill_proto(response, request, std::move(found));
-                             }));
+  // All ranges use one client, so that they share that client's memory budget for lists.
+  requester_client(state_->context->backend().clients.front())
+    .range(std::move(range.keys), range.how,
+           make_response_callback<range_result>(
+             state_, std::move(on_done), [&](auto& context, range_result found) {
+               context.headers.fill_and_record_revision(*response.mutable_header(), found.newest);
+               fill_proto(response, request, std::move(found));
+             }));
 }
 
 void rpc_service::handle(const pb::PutRequest& request, pb::PutResponse& response,

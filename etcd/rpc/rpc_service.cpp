@@ -17,8 +17,11 @@ rpc_service::rpc_service(std::shared_ptr<state> source, principal requester)
 }
 
 client rpc_service::requester_client() const {
-  auto& next = state_->context->next_client();
-  auto out = requester_.by == proof::trusted ? next : next.on_behalf_of(requester_);
+  return requester_client(state_->context->next_client());
+}
+
+client rpc_service::requester_client(const client& base) const {
+  auto out = requester_.by == proof::trusted ? base : base.on_behalf_of(requester_);
   return call_limits_ ? out.within(*call_limits_) : out;
 }
 

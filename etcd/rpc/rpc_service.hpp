@@ -207,6 +207,7 @@ private:
 
   /// Returns a store client that acts on behalf of the requesting user.
   client requester_client() const;
+  client requester_client(const client& base) const;
   /// Called for writes that add data. Returns true if the request was deferred to check for a
   /// NOSPACE alarm; it is then resumed or refused.
   template <class Request, class Response>

@@ -113,10 +113,31 @@ def leave_responses_unread() -> None:
     retry(lambda: post("/v3/kv/range", body) == 200)
 
 
+def list_concurrently() -> None:
+    """Sends 100 concurrent requests for the same 16 MiB."""
+    value = base64.b64encode(b"v" * (MIB // 4)).decode()
+    for number in range(64):
+        body = json.dumps({"key": base64.b64encode(b"l%d" % number).decode(), "value": value}).encode()
+        assert post("/v3/kv/put", body) == 200
+    channel = grpc.insecure_channel(address, [("grpc.max_receive_message_length", -1)])
+    call = channel.unary_unary("/etcdserverpb.KV/Range")
+
+    def attempt() -> bool:
+        try:
+            return len(call(b"\x0a\x01l\x12\x01m", timeout=120)) > 16 * MIB  # The fields `key` and `range_end`.
+        except grpc.RpcError:
+            return False
+
+    with ThreadPoolExecutor(100) as pool:
+        for result in [pool.submit(retry, attempt) for _ in range(100)]:
+            result.result()
+
+
 scenarios: dict[str, Callable[[], None]] = {
     "grpc": send_grpc_requests,
     "gateway": send_json_requests,
     "queue": send_partial_bodies,
+    "lists": list_concurrently,
     "unread": leave_responses_unread,
 }
 Path(f"/proc/{pid}/clear_refs").write_text("5")  # Resets the peak.
