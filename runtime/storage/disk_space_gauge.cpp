@@ -14,6 +14,8 @@ disk_room disk_space_gauge::update_level(std::uint64_t free_bytes, std::uint64_t
     level_ = disk_room::low;
   else
     level_ = disk_room::enough;
+  constexpr std::uint64_t scarce_reserves = 3;
+  is_scarce_ = reserve_bytes_ != 0 && free_bytes < scarce_reserves * reserve_bytes_ + wanted_bytes;
   return level_;
 }
 

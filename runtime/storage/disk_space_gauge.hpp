@@ -25,10 +25,15 @@ public:
   disk_room level() const noexcept {
     return level_;
   }
+  /// Returns whether the space that the engine frees late could make the level `low`.
+  bool is_scarce() const noexcept {
+    return is_scarce_;
+  }
 
 private:
   std::uint64_t reserve_bytes_;
   disk_room level_ = disk_room::enough;
+  bool is_scarce_ = false;
 };
 
 } // namespace quorate::storage

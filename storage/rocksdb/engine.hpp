@@ -75,9 +75,11 @@ public:
   void erase(std::string_view key);
   /// O(1), however many there are.
   void erase_range(std::string_view from, std::string_view to);
-  /// Rewrites the table, which frees the disk space of erased records. Blocks for O(live records).
-  /// Best effort: after a failure, the next `commit` reports it.
-  void reclaim_space();
+  /// Returns the approximate disk space of the records in [`from`, `to`).
+  std::uint64_t approximate_bytes(std::string_view from, std::string_view to) const;
+  /// Starts a background compaction, which frees the disk space of erased records. Returns false if
+  /// the previous compaction is still running. After a failure, the next `commit` reports it.
+  bool start_reclaiming_space();
   bool gathered() const;
   /// All that was gathered is durable, by one write and one sync; or none of it is for certain, and
   /// it is still gathered.

@@ -16,6 +16,7 @@
 #include <array>
 #include <cerrno>
 #include <cstdint>
+#include <future>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -110,7 +111,7 @@ public:
   ~parts() {
     file_being_written.reset();
     durable_mark_file.reset();
-    db.reset();
+    close_database();
     if (lock != nullptr)
       file_system->UnlockFile(lock, default_io_options, nullptr).PermitUncheckedError();
   }
@@ -135,6 +136,15 @@ public:
   /// loss, whereas the file without a database only indicates an interrupted first start.
   result<void> open_durable_mark_file();
   rocksdb::Status open_database();
+  void close_database() {
+    if (reclamation.valid()) {
+      db->DisableManualCompaction();
+      std::exchange(reclamation, {}).wait();
+    }
+    db.reset();
+  }
+
+  std::future<void> reclamation; ///< The last compaction that `start_reclaiming_space` has started.
 
   const settings config;
   const std::string directory;

@@ -358,13 +358,15 @@ bool rocksdb_store::life::has_room_for_image() const {
   return free && needed < *free / 2;
 }
 
-/// The engine frees erased entries when further writes trigger a compaction, but a node that is low
-/// on space refuses writes. The compaction blocks appends, so it runs only if the log is short.
+/// The engine frees erased entries only when further writes trigger a compaction, and a node that
+/// is low on space refuses writes. A compaction needs space for a copy of the remaining log.
 void rocksdb_store::life::reclaim_space_if_scarce() {
-  constexpr std::size_t live_runs_max = 64;
-  if (room_.level() != disk_room::enough && lack_.code == errc::none && !engine_->gathered()
-      && runs_.size() <= live_runs_max && std::exchange(may_have_erased_entries_, false))
-    engine_->reclaim_space();
+  if (!may_have_erased_entries_ || !room_.is_scarce() || lack_.code != errc::none
+      || engine_->gathered())
+    return;
+  const auto log_bytes = engine_->approximate_bytes(entry_key(begin_), entry_keys_upper_bound);
+  if (log_bytes < engine_->free_bytes().value_or(0) / 2 && engine_->start_reclaiming_space())
+    may_have_erased_entries_ = false;
 }
 
 /// Whether that was the last one. Each is synced: one large sync at the end would hold up every

@@ -34,12 +34,14 @@ class Monitor:
         self.peak_disk: Counter[str] = Counter()
         self.peak_file_pages: Counter[int] = Counter()
         self.excused_elections = 0
+        self.low_disk_events = 0
         self.lock = threading.Lock()
         self.expected_term: Optional[int] = None  # None during a fault, until the cluster has recovered.
 
     def expect_term(self, term: Optional[int]) -> None:
         with self.lock:
             self.expected_term = term
+            self.low_disk_events = self.count_low_disk_events()
 
     def watch_resources(self, stop: threading.Event) -> None:
         last_sample = asleep_since = time.monotonic()
@@ -91,11 +93,24 @@ class Monitor:
             if self.expected_term is None or term <= self.expected_term:
                 return
             is_overload, evidence = self.overload.judge()
+            if not is_overload and self.has_new_low_disk():
+                print(f"A low disk explains the leadership transfer to term {term}.", flush=True)
+                self.expected_term = term
+                return
             if not is_overload:
                 raise Failure(f"an election without a fault has started term {term}: {evidence}")
             print(f"The machine is overloaded, which explains the election of term {term}: {evidence}", flush=True)
             self.expected_term = term
             self.excused_elections += 1
+
+    def has_new_low_disk(self) -> bool:
+        """Returns whether a member has logged a low disk since the last expected change of the term."""
+        time.sleep(1)  # The log line may follow the transfer.
+        before, self.low_disk_events = self.low_disk_events, self.count_low_disk_events()
+        return self.low_disk_events > before
+
+    def count_low_disk_events(self) -> int:
+        return sum(member.log.read_bytes().count(b"event=disk room=low") for member in self.cluster.members)
 
     def summary(self) -> str:
         return (f"peak memory {max(self.peak_memory.values(), default=0) // MIB} MiB, "

@@ -39,6 +39,14 @@ TEST(a_room_gauge, counts_what_will_be_wanted_at_once) {
   EXPECT_EQ(gauge.update_level(600, 3'000), disk_room::low) << "nothing is lost yet";
 }
 
+TEST(a_room_gauge, reports_scarce_space_before_the_level_is_low) {
+  disk_space_gauge gauge{1'000};
+  EXPECT_EQ(gauge.update_level(3'500, 500), disk_room::enough);
+  EXPECT_FALSE(gauge.is_scarce());
+  EXPECT_EQ(gauge.update_level(3'499, 500), disk_room::enough);
+  EXPECT_TRUE(gauge.is_scarce());
+}
+
 TEST(a_room_gauge, without_a_reserve_has_always_enough) {
   disk_space_gauge gauge{0};
   EXPECT_EQ(gauge.update_level(0, 1'000), disk_room::enough);
