@@ -3,6 +3,7 @@ import os
 import time
 from typing import NamedTuple
 
+from peers.etcd_protocol import LoadedLikeEtcd
 from peers.system import System
 
 MORE, LESS = "more", "less"
@@ -40,6 +41,7 @@ _LATENCY_FIRST = (_P50, _P99, _PER_SECOND)
 
 PEAK_CLIENTS = 256
 FILLED_PUTS = 100_000
+LISTED_KEYS = 1_000_000
 
 _PUT = "each put is answered when a majority of three has it synced to disk"
 _GET = (
@@ -90,6 +92,14 @@ ALL = (
         True,
         "100 watchers of all keys, each with a stream of its own, hear of the puts of 64 clients, by "
         "etcd's protocol",
+    ),
+    Scenario(
+        "pages-64",
+        "pages",
+        (_P50, Figure("put_p99_us", "us p99 of puts", LESS), Figure("elections", "elections", LESS)),
+        False,
+        f"one client reads a page of 10 keys with its count, out of {LISTED_KEYS:,}; then one "
+        "writer runs next to 64 such readers, by etcd's protocol",
     ),
     Scenario(
         "failover",
@@ -167,6 +177,12 @@ def _watch(system, name, cell):
     return system.watch(int(name.split("-")[1]), cell.seconds, cell.warmup)
 
 
+def _pages(system: LoadedLikeEtcd, name: str, cell: Cell) -> dict[str, float]:
+    system.fill(LISTED_KEYS, 4 * PEAK_CLIENTS)
+    time.sleep(5)  # Lets the snapshots that the fill has triggered finish.
+    return system.pages(int(name.split("-")[1]), cell.seconds, cell.warmup)
+
+
 def _memory(system, *_):
     idle = system.resident_mb()
     system.fill(FILLED_PUTS)
@@ -190,6 +206,7 @@ def measure(scenario, system, cell):
         "busy-get-1": _beside_busy_loops,
         "open-loop": _open_loop,
         "watch-100": _watch,
+        "pages-64": _pages,
         "failover": lambda system, *_: system.failover(),
         "grow": lambda system, *_: system.grow(),
         "new-member": _new_member,

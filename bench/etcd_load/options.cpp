@@ -17,15 +17,17 @@ constexpr const char* usage_text =
   "Loads whatever speaks etcd's v3 protocol, and prints one line of JSON.\n\n"
   "  put, get, txn  each client starts its next operation when the one before is answered; a txn\n"
   "                 writes a key if it is there, and makes it otherwise\n"
+  "  page           like get, but reads the first 10 keys and the count of all keys\n"
   "  fill           each key is written once\n"
   "  watch          watchers of all keys hear of the clients' puts\n"
   "  gap            one writer, whose tries are bounded and repeated at the next endpoint: the\n"
   "                 longest time between two writes that were answered\n\n";
 
 const std::map<std::string, etcd_operation> operations_by_name{
-  {"put", etcd_operation::put},     {"get", etcd_operation::get},
-  {"txn", etcd_operation::txn},     {"fill", etcd_operation::fill_keys},
-  {"watch", etcd_operation::watch}, {"gap", etcd_operation::write_gap}};
+  {"put", etcd_operation::put},       {"get", etcd_operation::get},
+  {"txn", etcd_operation::txn},       {"fill", etcd_operation::fill_keys},
+  {"watch", etcd_operation::watch},   {"gap", etcd_operation::write_gap},
+  {"page", etcd_operation::list_page}};
 
 struct option_range {
   const char* option;

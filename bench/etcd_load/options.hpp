@@ -9,7 +9,7 @@
 
 namespace quorate::bench {
 
-enum class etcd_operation { put, get, txn, fill_keys, watch, write_gap };
+enum class etcd_operation { put, get, txn, fill_keys, watch, write_gap, list_page };
 
 struct etcd_load_options {
   std::vector<std::string> endpoints{"127.0.0.1:2379"};

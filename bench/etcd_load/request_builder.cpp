@@ -16,12 +16,14 @@ namespace {
 namespace pb = ::etcdserverpb;
 
 constexpr std::size_t timestamp_size = 16;
+constexpr std::int64_t keys_per_page = 10;
 
 std::string grpc_method_name(etcd_operation x, bool use_restate) {
   if (use_restate)
     return std::string{x == etcd_operation::get ? restate::get_method : restate::put_method};
   switch (x) {
   case etcd_operation::get:
+  case etcd_operation::list_page:
     return "/etcdserverpb.KV/Range";
   case etcd_operation::txn:
     return "/etcdserverpb.KV/Txn";
@@ -90,6 +92,13 @@ request_builder::request_builder(const etcd_load_options& options)
   if (operation_ == etcd_operation::get) {
     pb::RangeRequest x;
     x.set_key(key_name(key));
+    return serialize_to_buffer(x);
+  }
+  if (operation_ == etcd_operation::list_page) {
+    pb::RangeRequest x;
+    x.set_key("k");
+    x.set_range_end("l");
+    x.set_limit(keys_per_page);
     return serialize_to_buffer(x);
   }
   auto value = to_hex(sent_at_ns) + padding_;

@@ -1,6 +1,8 @@
 """Servers of etcd's protocol that share one load generator: etcd, quorate, and a bare gRPC server."""
+import json
 import pathlib
 import subprocess
+import urllib.request
 from typing import Union
 
 from peers.load import LOAD_NAMES, figures_of, seconds_allowed
@@ -16,7 +18,7 @@ _WRITERS = 64
 class LoadedLikeEtcd(System):
     """Subclasses start the servers and store the client addresses in self.endpoints."""
 
-    groups = System.groups | {"protocol"}
+    groups = System.groups | {"protocol", "pages"}
 
     def __init__(self, stage: Stage, binaries: pathlib.Path | None = None) -> None:
         super().__init__(stage, binaries)
@@ -54,8 +56,31 @@ class LoadedLikeEtcd(System):
         names = ("events_per_second", "event_p50_us", "ops_per_second", "errors")
         return self._load("watch", _WRITERS, seconds, warmup, ["--watchers", watchers], names)
 
-    def fill(self, puts: int) -> None:
-        said = self.stage.run(self._words("fill", "--keys", puts), 600)
+    def pages(self, readers: int, seconds: float, warmup: float) -> dict[str, float]:
+        """Measures one reader of pages alone, and then one writer next to `readers` readers."""
+        alone = self.load("page", 1, seconds, warmup)
+        term = self._raft_term()
+        # The readers outlast the writer, which may wait long for its last response.
+        words = self._words("page", "--clients", readers, "--seconds", 3600)
+        running = self.stage.begin(words)
+        try:
+            puts = self.load("put", 1, 4 * seconds, 2 * warmup)
+        finally:
+            self.stage.end(running)
+        elections = self._raft_term() - term
+        return {"p50_us": alone["p50_us"], "put_p99_us": puts["p99_us"], "elections": elections}
+
+    def _raft_term(self) -> int:
+        request = urllib.request.Request(f"http://{self.endpoints[0]}/v3/maintenance/status", b"{}")
+        without_proxy = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        try:
+            with without_proxy.open(request, timeout=60) as response:
+                return int(json.load(response)["raftTerm"])
+        except OSError as error:
+            raise Failure(f"{self.name} didn't report its status: {error}") from error
+
+    def fill(self, puts: int, clients: int = _WRITERS) -> None:
+        said = self.stage.run(self._words("fill", "--keys", puts, "--clients", clients), 600)
         figures_of("etcd_load", said, ("errors",))
 
     def begin_writer(self, seconds: float) -> subprocess.Popen:
