@@ -3,6 +3,7 @@
 // Include this only from source files, because it measures work (runtime/base/work_meter.hpp).
 #pragma once
 
+#include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/base/work_meter.hpp"
 #include "runtime/kv/key_ranges.hpp"
@@ -78,6 +79,7 @@ template <class Visit>
 bool walk_keys(const store& source, const key_range& keys, bool descending, walk_position& position,
                base::work_budget& budget, Visit visit) {
   const auto& events = source.events();
+  QUORATE_CHECK(position.first_undone_event >= events.first_event_number());
   const auto& remaining = position.remaining_keys ? *position.remaining_keys : keys;
   const bool has_later_events = position.first_undone_event != events.end_event_number();
   merging_key_iterator entries{source.live_entries_in(remaining),

@@ -52,6 +52,55 @@ protected:
     return state_of(cluster_.leader()).store().leases().find(id) != nullptr;
   }
 
+  /// Sends ten times the memory limit at once, and returns the memory that the data then uses.
+  std::uint64_t memory_after_concurrent_puts(std::uint64_t limit) {
+    cluster_.defaults.memory_limit_bytes = limit;
+    cluster_.defaults.consensus.uncommitted_bytes_max = 2 * limit;
+    cluster_.found(3);
+    const auto session = open_session();
+    for (int i = 0; i < 100; ++i) {
+      kv::put_step put;
+      put.key = "key" + std::to_string(i);
+      put.value = std::string(limit / 10, 'x');
+      submit(session, kv::txn{{{{}, {put}, {}}}});
+    }
+    cluster_.world.run_for(sim::seconds(2));
+    return machine::memory_bytes(state_of(cluster_.leader()).store());
+  }
+
+  /// Changes a key and compacts the history while a range read is on its way to that key. Returns
+  /// the value that the read finds.
+  std::string read_during_compaction() {
+    cluster_.defaults.keys_per_loop_iteration = 2;
+    cluster_.found(1);
+    const auto session = open_session();
+    for (int batch = 0; batch < 60; ++batch) {
+      kv::txn puts{{{}}};
+      for (int i = 0; i < 100; ++i) {
+        kv::put_step put;
+        put.key = "key" + std::to_string(100 * batch + i);
+        puts.blocks.front().then.emplace_back(std::move(put));
+      }
+      submit(session, std::move(puts));
+    }
+    cluster_.put("last", "before");
+    cluster_.world.run_for(sim::seconds(1));
+    cluster_.world.conditions().work_step_max = sim::ms(10);
+    kv::range_request request;
+    request.query.keys = {"key", "m"};
+    std::optional<kv::store_reply> reply;
+    cluster_.world.ask(0, kv::store_request{request},
+                       [&](const reply_body& body) { reply = std::get<kv::store_reply>(body); });
+    cluster_.world.run_for(sim::ms(1));
+    cluster_.put("last", "after");
+    cluster_.put("newer", "v"); // A compaction keeps the events of its own revision.
+    submit(session, kv::compaction{state_of(0).store().current_revision()});
+    cluster_.world.run_for(sim::ms(2 * cluster_.defaults.tick_ms));
+    EXPECT_FALSE(reply) << "the read is too short";
+    EXPECT_TRUE(cluster_.comes_true([&] { return reply.has_value(); }));
+    return std::string{std::get<kv::range_reply>(reply.value()).range.records.back().value.view()};
+  }
+
   cluster cluster_;
   std::uint64_t sequence_ = 0;
 };
@@ -107,6 +156,28 @@ TEST_F(bounded_cost, failed_preconditions_of_many_sessions_dont_fill_the_store) 
   EXPECT_LE(state_of(0).sessions().memory_bytes(), machine::sessions_memory_limit(400'000));
   const auto reply = write(open_session(), kv::put{"new", "v", {}});
   EXPECT_EQ(std::get<kv::write_result>(reply).outcome, errc::none);
+}
+
+TEST_F(bounded_cost, concurrent_writes_exceed_the_memory_limit_by_a_bounded_amount) {
+  const auto used = memory_after_concurrent_puts(100'000);
+  EXPECT_GT(used, 100'000U);
+  EXPECT_LT(used, 250'000U);
+}
+
+TEST_F(bounded_cost, detects_the_mutant_that_ignores_pending_writes) {
+  const planted bug{base::mutant::memory_limit_ignores_pending_writes};
+  EXPECT_GT(memory_after_concurrent_puts(100'000), 250'000U);
+}
+
+// -- large reads ----------------------------------------------------------------------------------
+
+TEST_F(bounded_cost, a_large_read_keeps_its_revision_despite_a_compaction) {
+  EXPECT_EQ(read_during_compaction(), "before");
+}
+
+TEST_F(bounded_cost, detects_the_mutant_that_frees_the_events_of_a_read) {
+  const planted bug{base::mutant::sliced_read_pins_nothing};
+  EXPECT_DEATH(read_during_compaction(), "broken invariant");
 }
 
 // -- leases ---------------------------------------------------------------------------------------
@@ -166,7 +237,7 @@ TEST_F(state_hashes, that_differ_are_reported_until_they_agree_again) {
   EXPECT_GT(counter_of_leader("state_hash_comparisons_total").value().value, 0U);
   EXPECT_FALSE(counter_of_leader("state_diverged"));
 
-  cluster_.world.checks().watch_no_more();
+  cluster_.world.watch_no_more();
   auto& leader = cluster_.world.at(cluster_.leader());
   const auto& follower = cluster_.world.at(cluster_.follower());
   const auto& state = state_of(follower.index);

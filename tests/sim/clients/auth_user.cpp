@@ -108,7 +108,8 @@ void auth_user::read_at_every_node() {
       node,
       draw_.chance(50) ? world::question{kv::store_request{range}}
                        : world::question{kv::request{kv::read_request{key, range.level}}},
-      [this, node, user, key, request_index = world_.at(node).core()->current_status().applied](
+      [this, node, user, key,
+       request_index = world_.at(node).node->state_machine()->applied().index](
         const driver::reply_body& reply) {
         const auto* refusal = find_error_in_reply(reply);
         check_read_authorization(node, request_index, user, key,

@@ -27,7 +27,7 @@ void store_client::start_next_operation() {
   if (workload_.archive && draw_.chance(5))
     return send_change(kv::history_limit{draw_.between(200, 5'000)},
                        [this](const auto*) { schedule_next_operation(); });
-  if (draw_.chance(workload_.archive ? 1 : 3))
+  if (draw_.chance(workload_.archive ? 1 : workload_.bulk_keys ? 10 : 3))
     return compact();
   if (draw_.chance(45))
     return write();
@@ -66,7 +66,9 @@ void store_client::delete_bulk_keys() {
 
 void store_client::compact() {
   const auto& store = world_.log().store();
-  const auto back = draw_.below(draw_.chance(50) ? 10 : 300);
+  const auto back = workload_.bulk_keys && draw_.chance(50)
+                      ? 0
+                      : draw_.below(draw_.chance(50) ? 10 : 300);
   const revision to{std::max<std::uint64_t>(store.current_revision().value, back + 1) - back};
   send_change(kv::compaction{to}, [this](const kv::change_result* result) {
     if (result != nullptr && result->outcome == errc::none)

@@ -208,7 +208,7 @@ void user::call_finished(const asked& what, const client_side::client_reply& ans
 
 /// Of a write that has failed, for a reason that it may have.
 bool user::may_have_happened(const asked& what, const error& refusal) const {
-  const bool full = refusal.code == errc::storage_full;
+  const bool full = refusal.code == errc::storage_full || refusal.code == errc::memory_full;
   require(full || refusal.code == errc::outcome_unknown || refusal.code == errc::deadline_exceeded,
           "a write fails for lack of time or room only", name_, to_string(refusal));
   // What may have been done in a session that ended since can't be repeated.

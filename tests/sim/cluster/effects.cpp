@@ -26,7 +26,7 @@ void world::touch(process& p) {
   if (p.running() && p.node->stopped())
     end_in_order(p);
   if (p.running() && p.node->has_pending_work())
-    later(p, p.actor_draw.between(1, 100), [this](process& x) { touch(x); });
+    later(p, p.actor_draw.between(1, conditions_.work_step_max), [this](process& x) { touch(x); });
 }
 
 /// Whether the process lives on to do one more effect.

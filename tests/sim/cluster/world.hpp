@@ -45,6 +45,7 @@ struct world_conditions {
   std::uint64_t peer_down_percent = 0;  ///< How often a peer notices at once that a process died.
   bool watched = true; ///< Else no promise is checked: for tests of what callers notice.
   indivisible_work largest_work;
+  micros work_step_max = 100; ///< The longest time between two steps of pending work.
 };
 
 /// The wall clocks show this when the world begins, plus their skew.

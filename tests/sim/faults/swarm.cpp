@@ -147,7 +147,8 @@ void draw_archive(base::random& draw, swarm& out) {
 /// Scales the budgets and limits down, so that a few hundred keys and a few seconds reach them.
 void draw_scaled_limits(base::random draw, swarm& out) {
   auto& options = out.options;
-  options.keys_per_loop_iteration = draw.between(4, 32);
+  options.keys_per_loop_iteration = draw.chance(70) ? draw.between(4, 32) : draw.between(128, 256);
+  out.world.work_step_max = draw.between(100, 5'000); // Other events happen during a large read.
   options.hash_report_interval_ms = draw.between(200, 2'000);
   options.memory_limit_bytes = draw.between(60'000, 120'000);
   options.consensus.uncommitted_bytes_max = draw.between(8'000, 16'000);

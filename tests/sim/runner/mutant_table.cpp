@@ -261,6 +261,8 @@ std::vector<base::mutant> quickly_found_mutants() {
     mutant::image_wipes_longer_log,
     mutant::late_write_counts,
     mutant::lost_voter_counts_live,
+    mutant::memory_limit_ignores_pending_writes,
+    mutant::sliced_read_pins_nothing,
     // Covered by tests/scenarios/mutants_test.cpp.
     mutant::commit_beyond_verified,
     mutant::old_answers_count,
