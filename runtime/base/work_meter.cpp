@@ -8,19 +8,19 @@ namespace quorate::base {
 
 namespace {
 
-thread_local measured_work work_of_this_thread;
+thread_local measured_work thread_work;
 
 } // namespace
 
 void measure_work(const measured_work& more) noexcept {
-  auto& total = work_of_this_thread;
+  auto& total = thread_work;
   total.keys += more.keys;
   total.bytes += more.bytes;
   total.schedule_steps += more.schedule_steps;
 }
 
 measured_work take_measured_work() noexcept {
-  return std::exchange(work_of_this_thread, {});
+  return std::exchange(thread_work, {});
 }
 
 } // namespace quorate::base

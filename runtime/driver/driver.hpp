@@ -264,7 +264,6 @@ private:
   void check_disk_stall();
   void process_raft_ready();
   void handle_raft_ready(raft::ready& ready);
-  bool may_have_been_readmitted(const membership::join_reply& confirmed) const;
   void drop_log(const membership::join_reply& confirmed);
 
   // -- the state machine (driver_applying.cpp) ----------------------------------------------------
@@ -339,7 +338,6 @@ private:
 
   // -- leadership transfer and shutdown (driver_stopping.cpp) -------------------------------------
   bool transfer_leadership(const std::vector<node_id>& successors);
-  result<node_id> choose_successor(node_id wanted) const;
   void fail_timed_out_leader_transfer();
   void update_entry_acceptance();
   void transfer_leader_if_disk_full();

@@ -36,6 +36,26 @@ bool is_storage_lost(const membership::nodes_config& nodes, node_id id) {
   return row != nullptr && row->lost && !mutated(mutant::lost_storage_votes);
 }
 
+/// Returns whether a leader may have re-admitted this node after `confirmed` was produced. If so,
+/// the leader relies on the node's log, which must not be dropped. A re-admission since the node
+/// started shows in leader messages, as a newer config in the same term or as a newer term. A
+/// re-admission before the start shows as a newer config in the log, written in the reply's term or
+/// later. A newer config from an *earlier* term can never commit, because the replying leader has
+/// applied an entry of its own term.
+bool may_have_been_readmitted(const local_node& node, const membership::join_reply& confirmed) {
+  const auto& core = node.replica->core;
+  const auto version = confirmed.current.version;
+  if (mutated(mutant::outdated_answer_retires))
+    return false;
+  if (version < node.floor.version || confirmed.leader_term < node.last_leader_contact.leader_term)
+    return true;
+  if (confirmed.leader_term == node.last_leader_contact.leader_term
+      && version < node.last_leader_contact.highest_config_version)
+    return true;
+  return version < core.active_config().version
+         && core.current_status().last_log_position.entry_term >= confirmed.leader_term;
+}
+
 } // namespace
 
 void driver::start_replica(raft::boot_state from, machine::machine state) {
@@ -190,32 +210,11 @@ void driver::handle_raft_ready(raft::ready& ready) {
 
 // -- dropping the log -----------------------------------------------------------------------------
 
-/// Returns whether a leader may have re-admitted this node after `confirmed` was produced. If so,
-/// the leader relies on the node's log, which must not be dropped. A re-admission since the node
-/// started shows in leader messages, as a newer config in the same term or as a newer term. A
-/// re-admission before the start shows as a newer config in the log, written in the reply's term or
-/// later. A newer config from an *earlier* term can never commit, because the replying leader has
-/// applied an entry of its own term.
-bool driver::may_have_been_readmitted(const membership::join_reply& confirmed) const {
-  const auto& core = node_.replica->core;
-  const auto version = confirmed.current.version;
-  if (mutated(mutant::outdated_answer_retires))
-    return false;
-  if (version < node_.floor.version
-      || confirmed.leader_term < node_.last_leader_contact.leader_term)
-    return true;
-  if (confirmed.leader_term == node_.last_leader_contact.leader_term
-      && version < node_.last_leader_contact.highest_config_version)
-    return true;
-  return version < core.active_config().version
-         && core.current_status().last_log_position.entry_term >= confirmed.leader_term;
-}
-
 /// Drops the log because the node is no longer a replica. `confirmed` is the proof: a
 /// quorum-confirmed reply to a request that this process sent.
 void driver::drop_log(const membership::join_reply& confirmed) {
   QUORATE_CHECK(confirmed.confirmed && node_.replica != nullptr);
-  if (may_have_been_readmitted(confirmed))
+  if (may_have_been_readmitted(node_, confirmed))
     return;
   process_raft_ready(); // Flush pending writes and messages first.
   if (!is_active())

@@ -16,6 +16,24 @@ namespace {
 /// without them is safe, because it is equivalent to a crash.
 constexpr std::uint64_t flush_wait_election_timeouts = 2;
 
+/// Returns the transfer target: `wanted` if it is set, otherwise the best candidate. Errors:
+/// `unknown_node`, `no_successor`.
+result<node_id> choose_successor(const local_node& node, node_id wanted) {
+  const auto& nodes = node.replica->state.nodes();
+  const auto votes = [&](node_id id) { return nodes.members().count(id) != 0; };
+  const auto* row = nodes.find(wanted);
+  if (wanted && row == nullptr)
+    return make_error(errc::unknown_node);
+  if (wanted && !votes(wanted))
+    return make_error(errc::no_successor, row->name + " isn't a member: only a member can lead.");
+  for (auto id : node.successors(false))
+    if (votes(id) && (!wanted || id == wanted))
+      return id;
+  return make_error(errc::no_successor,
+                    (wanted ? row->name + " hasn't" : std::string{"No other member has"})
+                      + " responded for an election timeout.");
+}
+
 } // namespace
 
 /// Transfers leadership to the first candidate that is a voter. Returns false if there is none.
@@ -46,7 +64,7 @@ void driver::request(request_token token, ops::transfer_request wanted, const pr
   if (wanted.to ? wanted.to == node_.marker.id : wanted.from != node_.marker.id)
     return outbox_.respond(token, ops::transfer_reply{{}, node_.marker.id}); // Leadership has
                                                                              // already moved.
-  const auto target = choose_successor(wanted.to);
+  const auto target = choose_successor(node_, wanted.to);
   if (!target)
     return refuse(target.error());
   if (wanted.dry_run)
@@ -59,24 +77,6 @@ void driver::request(request_token token, ops::transfer_request wanted, const pr
                     ? make_error(errc::transition_in_flight)
                     : begun.error());
   node_.replica->leader_transfer = pending_leader_transfer{token, *target};
-}
-
-/// Returns the transfer target: `wanted` if it is set, otherwise the best candidate. Errors:
-/// `unknown_node`, `no_successor`.
-result<node_id> driver::choose_successor(node_id wanted) const {
-  const auto& nodes = node_.replica->state.nodes();
-  const auto votes = [&](node_id id) { return nodes.members().count(id) != 0; };
-  const auto* row = nodes.find(wanted);
-  if (wanted && row == nullptr)
-    return make_error(errc::unknown_node);
-  if (wanted && !votes(wanted))
-    return make_error(errc::no_successor, row->name + " isn't a member: only a member can lead.");
-  for (auto id : node_.successors(false))
-    if (votes(id) && (!wanted || id == wanted))
-      return id;
-  return make_error(errc::no_successor,
-                    (wanted ? row->name + " hasn't" : std::string{"No other member has"})
-                      + " responded for an election timeout.");
 }
 
 /// Fails a transfer that has timed out. A successful transfer gets its reply in

@@ -195,6 +195,15 @@ TEST(health, of_data_that_has_almost_filled_its_memory_is_degraded_before_writes
               ElementsAre("The data of n2 m2 uses 85 % of its memory limit."));
 }
 
+TEST(health, is_degraded_while_the_leader_reports_a_diverged_member) {
+  three_members seen;
+  seen.of(1).counters = {{"state_diverged", "n2", 0}};
+  EXPECT_TRUE(seen.health().reasons.empty());
+  seen.of(1).counters.front().value = 1;
+  EXPECT_THAT(seen.health().reasons,
+              ElementsAre("The data of n2 differs from the data of the leader n1 m1."));
+}
+
 TEST(health, warns_of_a_member_in_memory_among_others_on_disk) {
   three_members seen;
   const auto say = [&](std::uint32_t id, std::uint64_t in_memory) {

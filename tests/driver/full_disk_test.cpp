@@ -19,6 +19,8 @@ public:
     c.defaults.snapshot_log_ratio = 0; // However small the log is.
     c.found(3);
     c.put("before", "1");
+    const auto opened = c.ask<kv::reply>(c.leader(), kv::request{kv::open_session_request{}});
+    session = std::get<kv::session_opened>(opened.value()).session;
   }
   void set_room(std::size_t node, disk_room now) {
     c.world.set_room(node, now);
@@ -40,9 +42,10 @@ public:
   std::string name(std::size_t node) {
     return c.world.at(node).options.name;
   }
-  /// Of opening a session at the leader; none: it is open.
+  /// Returns the leader's error for a put, or `none`.
   error refusal() {
-    const auto said = c.ask<kv::reply>(c.leader(), kv::request{kv::open_session_request{}});
+    const auto put = kv::make_write_request({session, ++sequence, 1, kv::put{"probe", "v", {}}});
+    const auto said = c.ask<kv::reply>(c.leader(), kv::request{put});
     if (!said)
       return make_error(errc::deadline_exceeded);
     const auto* why = std::get_if<error>(&*said);
@@ -53,6 +56,8 @@ public:
   }
 
   cluster c;
+  kv::session_id session;
+  std::uint64_t sequence = 0;
 };
 
 TEST_F(a_crowded_disk, of_the_leader_makes_it_hand_over) {

@@ -208,9 +208,10 @@ void write_much_during_a_snapshot() {
   c.defaults.snapshot_log_ratio = 0;
   c.defaults.snapshot_step_bytes = 50;
   c.defaults.log_memory_bytes_min = 50;
+  c.defaults.memory_limit_bytes = 20'000; // A full node retains only the minimum of its log.
   c.found(1);
   const auto& state = *c.world.at(0).node->state_machine();
-  const auto put = [&](int i) { c.put("key " + std::to_string(i % 60), std::string(100, 'x')); };
+  const auto put = [&](int i) { c.put("key " + std::to_string(i % 20), std::string(100, 'x')); };
   int written = 0;
   while (!state.is_snapshotting() && written < 200)
     put(written++);

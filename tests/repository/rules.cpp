@@ -331,15 +331,20 @@ findings check_purity(const std::string& path, std::string_view text) {
 }
 
 findings check_one_layout(const std::string& path, std::string_view text) {
-  // The planted bugs' switch is a function, constant outside checked builds.
-  if (!is_header(path) || first_folder(path) == "tests" || path == "runtime/base/mutants.hpp")
+  // These headers define no type that differs in checked builds, and only sources may include them.
+  static constexpr std::array source_only{"runtime/base/mutants.hpp", "runtime/base/work_meter.hpp",
+                                          "runtime/kv/key_walk.hpp"};
+  if (!is_header(path) || first_folder(path) == "tests"
+      || std::find(source_only.begin(), source_only.end(), path) != source_only.end())
     return {};
   findings result;
   for_each_line(without_comments(text), [&](const std::string& line, int number) {
     if (line.find("QUORATE_CHECKED") != std::string::npos)
       result.push_back({path, number, "a header may not depend on QUORATE_CHECKED"});
-    if (line.find("runtime/base/mutants.hpp") != std::string::npos)
-      result.push_back({path, number, "a header may not include what depends on QUORATE_CHECKED"});
+    for (const auto* header : source_only)
+      if (line.find(header) != std::string::npos)
+        result.push_back(
+          {path, number, "a header may not include what depends on QUORATE_CHECKED"});
   });
   return result;
 }

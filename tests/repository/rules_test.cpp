@@ -233,6 +233,9 @@ TEST(one_layout, finds_a_header_that_differs_in_checked_builds) {
   const std::string planted_bugs = "#include \"runtime/base/mutants.hpp\"\n";
   EXPECT_EQ(check_one_layout("runtime/raft/core.hpp", planted_bugs).size(), 1u);
   EXPECT_EQ(check_one_layout("runtime/raft/core.cpp", planted_bugs).size(), 0u);
+  EXPECT_EQ(check_one_layout("runtime/kv/key_walk.hpp", planted_bugs).size(), 0u);
+  EXPECT_EQ(
+    check_one_layout("runtime/kv/store.hpp", "#include \"runtime/kv/key_walk.hpp\"\n").size(), 1u);
 }
 
 TEST(header, needs_pragma_once_outside_of_comments) {

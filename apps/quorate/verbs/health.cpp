@@ -132,7 +132,8 @@ void add_diverged_replicas(cluster_health& summary, const nodes_view& view,
   for (const auto& counter : leader->counters)
     if (counter.name == "state_diverged" && counter.value != 0)
       summary.reasons.push_back("The data of " + counter.label
-                                + " differs from the data of the leader " + leader->name + '.');
+                                + " differs from the data of the leader "
+                                + label_of(view, view.leader) + '.');
 }
 
 /// Returns whether the node has no data directory, or nullopt if its version doesn't report that.

@@ -21,6 +21,7 @@ namespace quorate::driver {
 
 class read_service {
 public:
+  // NOLINTNEXTLINE(readability-function-size): one parameter for each service that it uses.
   read_service(store_context node, const auth_service& auth, const lease_service& leases,
                watch_service& watches, scan_service& scans, archive_service& archive,
                const housekeeper& housekeeping)

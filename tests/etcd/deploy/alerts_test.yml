@@ -16,3 +16,14 @@ tests:
             exp_annotations:
               summary: No leader
               description: Start the members that are down, to restore the quorum.
+  - name: a member whose data differs from the leader's is reported
+    input_series:
+      - {series: 'quorate_state_diverged{job="quorate", instance="a", member="n3"}', values: 1+0x5}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: QuorateStateDiverged
+        exp_alerts:
+          - exp_labels: {job: quorate, member: n3, severity: critical}
+            exp_annotations:
+              summary: Members have different data
+              description: Find and replace the minority.
