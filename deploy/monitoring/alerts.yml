@@ -60,6 +60,13 @@ groups:
         annotations:
           summary: A member's disk is lost
           description: "Start a spare to replace the member."
+      - alert: QuorateStateDiverged
+        expr: max by (job, member) (quorate_state_diverged) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: Members have different data
+          description: "Find and replace the minority."
       - alert: QuorateDiskAlmostFull
         expr: quorate_disk_room{room="enough"} == 0
         labels:

@@ -29,8 +29,7 @@ constexpr flag_group flag_groups[] = {
    "socket-reuse-address? raft-read-timeout raft-write-timeout feature-gates enable-pprof? "
    "metrics enable-distributed-tracing? distributed-tracing-address "
    "distributed-tracing-service-name distributed-tracing-instance-id "
-   "distributed-tracing-sampling-rate initial-corrupt-check? corrupt-check-time "
-   "compact-hash-check-enabled? compact-hash-check-time compaction-batch-limit "
+   "distributed-tracing-sampling-rate compaction-batch-limit "
    "compaction-sleep-interval warning-apply-duration bootstrap-defrag-threshold-megabytes "
    "max-learners downgrade-check-time snapshot-catchup-entries unsafe-no-fsync? "
    "enable-lease-checkpoint? enable-lease-checkpoint-persist? "
@@ -41,6 +40,9 @@ constexpr flag_group flag_groups[] = {
    "quorate has no such setting"},
   {flag_handling::ignored, "max-txn-ops max-request-bytes max-concurrent-streams",
    "quorate's own limits apply"},
+  {flag_handling::ignored,
+   "initial-corrupt-check? corrupt-check-time compact-hash-check-enabled? compact-hash-check-time",
+   "quorate always compares the members' state hashes"},
   {flag_handling::ignored, "quota-backend-bytes",
    "the data is limited by memory; see QUORATE_MEMORY_LIMIT"},
   {flag_handling::ignored, "auto-compaction-mode auto-compaction-retention",
