@@ -137,20 +137,23 @@ void range_scan::fail(error reason) {
 void range_scan::scan(const store& source, const range_query& query, base::work_budget& budget) {
   const bool counts = query.with_count || options_.always_counts;
   const auto visited_count_max = record_count_ + keys_counted_without_index(source, budget);
+  bool only_counts = query.count_only || result_.has_more;
+  const bool has_filters = has_revision_filters(query);
+  const auto record_count_max = query.limit != 0 ? query.limit : ~std::uint64_t{0};
   record_collector found{result_.records, !query.keys_only};
   const auto visit = [&](const key_entry& key, const key_version& content) {
-    const bool only_counts = query.count_only || result_.has_more;
     if (only_counts && may_count_by_index_ && result_.count > visited_count_max) {
       phase_ = phase::counting_live_keys;
       return walk_action::pause;
     }
     ++result_.count;
-    if (only_counts || !passes_revision_filters(query, content))
+    if (only_counts || (has_filters && !passes_revision_filters(query, content)))
       return walk_action::proceed;
-    result_.has_more = reply_bytes_ >= options_.page_bytes
-                       || (query.limit != 0 && record_count_ == query.limit);
-    if (result_.has_more)
+    if (reply_bytes_ >= options_.page_bytes || record_count_ == record_count_max) {
+      result_.has_more = true;
+      only_counts = true;
       return counts ? walk_action::proceed : walk_action::finish;
+    }
     const auto bytes = reply_bytes_of(query, key, content);
     reply_bytes_ += bytes;
     ++record_count_;

@@ -30,6 +30,11 @@ inline std::size_t size_of(const record& x) {
   return record_bytes(x.key.size(), x.value.size());
 }
 
+inline bool has_revision_filters(const range_query& query) {
+  return query.min_create_revision || query.max_create_revision || query.min_mod_revision
+         || query.max_mod_revision;
+}
+
 /// Returns true if `item` satisfies the query's bounds on the create and modification revisions.
 template <class Content>
 bool passes_revision_filters(const range_query& query, const Content& item) {

@@ -23,9 +23,7 @@ constexpr std::size_t built_reply_bytes_max = limits::frame_payload_bytes_max;
 
 /// Returns true if the query may visit many more keys than it returns.
 bool scans_whole_range(const range_query& query) {
-  return !query.count_only
-         && (query.sort_by != sort_target::key || query.min_create_revision
-             || query.max_create_revision || query.min_mod_revision || query.max_mod_revision);
+  return !query.count_only && (query.sort_by != sort_target::key || has_revision_filters(query));
 }
 
 } // namespace
