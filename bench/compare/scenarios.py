@@ -96,7 +96,13 @@ ALL = (
     Scenario(
         "pages-64",
         "pages",
-        (_P50, Figure("put_p99_us", "us p99 of puts", LESS), Figure("elections", "elections", LESS)),
+        (
+            _P50,
+            Figure("put_p99_us", "us p99 of puts", LESS),
+            Figure("puts", "puts", MORE),
+            Figure("failed_puts", "failed puts", LESS),
+            Figure("elections", "elections", LESS),
+        ),
         False,
         f"one client reads a page of 10 keys with its count, out of {LISTED_KEYS:,}; then one "
         "writer runs next to 64 such readers, by etcd's protocol",
@@ -178,7 +184,7 @@ def _watch(system, name, cell):
 
 
 def _pages(system: LoadedLikeEtcd, name: str, cell: Cell) -> dict[str, float]:
-    system.fill(LISTED_KEYS, 4 * PEAK_CLIENTS)
+    system.fill(LISTED_KEYS, batch=100)
     time.sleep(5)  # Lets the snapshots that the fill has triggered finish.
     return system.pages(int(name.split("-")[1]), cell.seconds, cell.warmup)
 

@@ -73,7 +73,8 @@ private:
     const auto keys = std::uint64_t(shared_.options.keys);
     if (fills ? shared_.filled_key_count == keys : send_due_ns_ >= shared_.window.end_ns)
       return loop_.remove_active_handler();
-    const auto key = fills ? shared_.filled_key_count++ : random_() % keys;
+    const auto key = fills ? shared_.filled_key_count : random_() % keys;
+    shared_.filled_key_count += std::uint64_t(shared_.options.keys_per_request);
     context_.emplace();
     context_->set_deadline(std::chrono::system_clock::now() + rpc_timeout);
     response_.emplace();

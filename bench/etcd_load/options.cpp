@@ -42,6 +42,7 @@ std::optional<std::string> check_limits(const etcd_load_options& options) {
     {"connections", double(options.connections), 1, 10'000},
     {"watchers", double(options.watchers), 1, 100'000},
     {"keys", double(options.keys), 1, 100'000'000},
+    {"batch", double(options.keys_per_request), 1, 128},
     {"value-bytes", double(options.value_bytes), 16, 1'000'000},
     {"rate", options.requests_per_second, 0, 1e9},
     {"seconds", options.seconds, 0.1, 3'600},
@@ -92,6 +93,7 @@ std::variant<etcd_load_options, early_exit> parse_etcd_load_options(int argc, ch
   add("connections", number(options.connections), "that clients share, at most");
   add("watchers", number(options.watchers), "streams with one watch each");
   add("keys", number(options.keys), "how many keys are used, each as often");
+  add("batch", number(options.keys_per_request), "with fill: the keys of one transaction");
   add("value-bytes", number(options.value_bytes), "size of every value");
   add("rate", number(options.requests_per_second),
       "operations a second that are due, whatever is answered; latencies count from then. 0: each "
@@ -132,6 +134,10 @@ std::variant<etcd_load_options, early_exit> parse_etcd_load_options(int argc, ch
     return usage_error("--endpoints names none.");
   if (const auto why = check_limits(options))
     return usage_error(*why);
+  if (options.keys_per_request != 1
+      && (operation != "fill" || options.use_restate_protocol
+          || options.keys % options.keys_per_request != 0))
+    return usage_error("--batch needs fill and etcd's protocol, and must divide --keys.");
   return options;
 }
 

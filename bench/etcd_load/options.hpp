@@ -20,6 +20,7 @@ struct etcd_load_options {
   std::int64_t connections = 16;
   std::int64_t watchers = 100;
   std::int64_t keys = 10'000;
+  std::int64_t keys_per_request = 1; ///< Only for `fill_keys`.
   std::int64_t value_bytes = 256;
   double requests_per_second = 0;
   double seconds = 4;

@@ -79,7 +79,9 @@ pb::TxnRequest make_upsert_txn(const std::string& key, const std::string& value)
 request_builder::request_builder(const etcd_load_options& options)
   : operation_(options.operation),
     use_restate_protocol_(options.use_restate_protocol),
-    method_(grpc_method_name(options.operation, options.use_restate_protocol)),
+    keys_per_request_(std::uint64_t(options.keys_per_request)),
+    method_(grpc_method_name(keys_per_request_ > 1 ? etcd_operation::txn : options.operation,
+                             options.use_restate_protocol)),
     padding_(std::size_t(options.value_bytes) - timestamp_size, 'v') {
   // nop
 }
@@ -102,6 +104,12 @@ request_builder::request_builder(const etcd_load_options& options)
     return serialize_to_buffer(x);
   }
   auto value = to_hex(sent_at_ns) + padding_;
+  if (keys_per_request_ > 1) {
+    pb::TxnRequest puts;
+    for (std::uint64_t i = 0; i < keys_per_request_; ++i)
+      *puts.add_success()->mutable_request_put() = make_put_request(key_name(key + i), value);
+    return serialize_to_buffer(puts);
+  }
   if (operation_ == etcd_operation::txn)
     return serialize_to_buffer(make_upsert_txn(key_name(key), value));
   return serialize_to_buffer(make_put_request(key_name(key), std::move(value)));

@@ -29,6 +29,7 @@ public:
 private:
   const etcd_operation operation_;
   const bool use_restate_protocol_;
+  const std::uint64_t keys_per_request_;
   const std::string method_;
   const std::string padding_; ///< Filler bytes that follow the timestamp in each value.
 };

@@ -5,7 +5,7 @@ import subprocess
 import urllib.request
 from typing import Union
 
-from peers.load import LOAD_NAMES, figures_of, seconds_allowed
+from peers.load import LOAD_NAMES, figures_of, last_object, seconds_allowed
 from peers.quorate import Quorate
 from peers.system import KEYS, VALUE_BYTES, System
 from stage import Failure, Stage, wait_for
@@ -64,11 +64,18 @@ class LoadedLikeEtcd(System):
         words = self._words("page", "--clients", readers, "--seconds", 3600)
         running = self.stage.begin(words)
         try:
-            puts = self.load("put", 1, 4 * seconds, 2 * warmup)
+            words = self._words("put", "--clients", 1, "--seconds", 10 * seconds)
+            # Failed puts are a result here, and the percentile covers only the other puts.
+            puts = last_object("etcd_load", self.stage.run(words, seconds_allowed(10 * seconds, 1)))
         finally:
             self.stage.end(running)
-        elections = self._raft_term() - term
-        return {"p50_us": alone["p50_us"], "put_p99_us": puts["p99_us"], "elections": elections}
+        return {
+            "p50_us": alone["p50_us"],
+            "put_p99_us": puts["p99_us"],
+            "puts": puts["operations"],
+            "failed_puts": puts["errors"],
+            "elections": self._raft_term() - term,
+        }
 
     def _raft_term(self) -> int:
         request = urllib.request.Request(f"http://{self.endpoints[0]}/v3/maintenance/status", b"{}")
@@ -79,8 +86,8 @@ class LoadedLikeEtcd(System):
         except OSError as error:
             raise Failure(f"{self.name} didn't report its status: {error}") from error
 
-    def fill(self, puts: int, clients: int = _WRITERS) -> None:
-        said = self.stage.run(self._words("fill", "--keys", puts, "--clients", clients), 600)
+    def fill(self, puts: int, batch: int = 1) -> None:
+        said = self.stage.run(self._words("fill", "--keys", puts, "--batch", batch), 600)
         figures_of("etcd_load", said, ("errors",))
 
     def begin_writer(self, seconds: float) -> subprocess.Popen:
