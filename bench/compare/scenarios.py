@@ -186,7 +186,7 @@ def _watch(system, name, cell):
 def _pages(system: LoadedLikeEtcd, name: str, cell: Cell) -> dict[str, float]:
     system.fill(LISTED_KEYS, batch=100)
     time.sleep(5)  # Lets the snapshots that the fill has triggered finish.
-    return system.pages(int(name.split("-")[1]), cell.seconds, cell.warmup)
+    return system.measure_pages(int(name.split("-")[1]), cell.seconds, cell.warmup)
 
 
 def _memory(system, *_):

@@ -56,7 +56,7 @@ class LoadedLikeEtcd(System):
         names = ("events_per_second", "event_p50_us", "ops_per_second", "errors")
         return self._load("watch", _WRITERS, seconds, warmup, ["--watchers", watchers], names)
 
-    def pages(self, readers: int, seconds: float, warmup: float) -> dict[str, float]:
+    def measure_pages(self, readers: int, seconds: float, warmup: float) -> dict[str, float]:
         """Measures one reader of pages alone, and then one writer next to `readers` readers."""
         alone = self.load("page", 1, seconds, warmup)
         term = self._raft_term()
