@@ -12,6 +12,7 @@
 
 #include <quorate/endpoint.hpp>
 #include <quorate/errc.hpp>
+#include <quorate/rollout.hpp>
 
 #include <atomic>
 #include <map>
@@ -62,6 +63,31 @@ double seconds_since_1970() {
   return std::chrono::duration<double>(now).count();
 }
 
+std::uint64_t steady_clock_ms() {
+  const auto now = std::chrono::steady_clock::now().time_since_epoch();
+  return static_cast<std::uint64_t>(
+    std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+}
+
+result<std::string> fetch_rollout_blocker(membership_client& members, node_id self,
+                                          std::chrono::milliseconds timeout) {
+  nodes_filter own_row;
+  own_row.ids = {self};
+  auto page = members.find_nodes(own_row);
+  // The health check writes to the log, so skip it for nodes that don't need it, such as workers.
+  if (page && rollout_blocker(self, page->nodes, {}).empty())
+    return std::string{};
+  const auto health = page ? members.check_health(timeout) : page.error();
+  if (!health && health.error().code == errc::feature_level_too_low)
+    return std::string{}; // A leader of 0.1.0 doesn't know the request.
+  if (!health)
+    return health.error();
+  page = members.find_nodes(own_row);
+  if (!page)
+    return page.error();
+  return rollout_blocker(self, page->nodes, *health);
+}
+
 /// Counts how often the leader has changed.
 class leader_counter {
 public:
@@ -97,12 +123,17 @@ public:
   state(const monitor_options& options, service_sources sources, service_log* log)
     : options_(options),
       sources_(std::move(sources)),
-      log_(log) {
+      log_(log),
+      readiness_({sources_.parked, options_.applied_lag_max}) {
     if (sources_.nodes)
       nodes_.emplace(sources_.nodes, sampler_options{{}, options_.patience});
     if (sources_.members)
       health_.emplace([this] { return sources_.members->check_health(options_.patience / 2); },
                       sampler_options{{}, options_.patience});
+    if (sources_.members && !options_.http.empty())
+      rollout_blocker_.emplace(
+        [this] { return fetch_rollout_blocker(*sources_.members, own_id_, options_.patience / 2); },
+        sampler_options{{}, options_.patience});
     if (sources_.rights && !options_.http.empty())
       authorizer_.emplace(*sources_.rights);
     if (!options_.http.empty())
@@ -276,6 +307,8 @@ private:
     if (!status)
       return;
     leaders_.update(status->leader);
+    own_id_ = status->id;
+    readiness_.observe(*status, steady_clock_ms());
     update_authorizer(*status);
     if (live_)
       live_->add_sample(*status);
@@ -314,11 +347,10 @@ private:
   }
 
   http_response ready() {
-    readiness_options options;
-    options.parked = sources_.parked;
-    options.applied_lag_max = options_.applied_lag_max;
     const auto status = status_->get(options_.age_max);
-    const auto health = readiness_of(*status, options, waits_for());
+    const auto health = readiness_.evaluate(*status, waits_for(), steady_clock_ms(), [this] {
+      return rollout_blocker_ ? *rollout_blocker_->get(options_.age_max) : std::string{};
+    });
     return {health.ok ? 200 : 503, "application/json", health_json(health)};
   }
 
@@ -349,6 +381,8 @@ private:
   shard_overview shards_; ///< Used by the thread of the page only.
   service_log* const log_;
   leader_counter leaders_;
+  readiness_tracker readiness_;
+  std::atomic<node_id> own_id_{};
   std::optional<web::http_authorizer> authorizer_;
   std::chrono::steady_clock::time_point next_auth_refresh_at_; ///< Used by the sampler's thread
                                                                ///< only.
@@ -362,6 +396,7 @@ private:
   std::optional<http_server> http_; ///< Stopped first: its threads use what follows.
   std::optional<sampler<nodes_view>> nodes_;
   std::optional<sampler<health_report>> health_;
+  std::optional<sampler<std::string>> rollout_blocker_;
   std::optional<live_feed> live_;
   std::optional<sampler<node_status>> status_;
 };

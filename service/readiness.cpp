@@ -1,8 +1,5 @@
 #include "service/readiness.hpp"
 
-#include "service/json.hpp"
-#include "service/render.hpp"
-
 #include <quorate/errc.hpp>
 
 #include <algorithm>
@@ -90,16 +87,31 @@ health readiness_of(const result<node_status>& status, const readiness_options& 
                     not_parked(*status, options.parked)});
 }
 
-std::string health_json(const health& health) {
-  auto checks = json::array();
-  auto failed = json::array();
-  for (const auto& check : health.checks) {
-    checks.push_back({{"name", check.name}, {"ok", check.ok}, {"detail", check.detail}});
-    if (!check.ok)
-      failed.push_back(check.name);
+void readiness_tracker::observe(const node_status& status, std::uint64_t now_ms) {
+  if (status.leader)
+    grace_end_ms_ = now_ms + election_grace_ms;
+}
+
+health readiness_tracker::evaluate(const result<node_status>& status, const error& waits_for,
+                                   std::uint64_t now_ms, const blocker_source& ask_leader) {
+  if (status)
+    observe(*status, now_ms);
+  auto out = readiness_of(status, options_, waits_for);
+  std::string blocker = "unknown";
+  if (out.ok && !was_ready_) {
+    const auto answer = ask_leader();
+    blocker = answer ? *answer : with_reason("the leader hasn't confirmed it", answer.error());
+    if (blocker.empty())
+      was_ready_ = true;
   }
-  return written(json{
-    {"schema", schema_name("health")}, {"ok", health.ok}, {"failed", failed}, {"checks", checks}});
+  const bool was_ready = was_ready_;
+  if (status && was_ready && now_ms < grace_end_ms_)
+    for (auto& each : out.checks)
+      if (each.name == "knows_leader" && !each.ok)
+        each = {each.name, true, "an election is in progress"};
+  out.checks.push_back(
+    {"next_may_stop", was_ready, was_ready ? "confirmed since this process started" : blocker});
+  return health_of(std::move(out.checks));
 }
 
 } // namespace quorate::service

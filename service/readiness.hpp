@@ -1,12 +1,14 @@
 // Checks whether a node is alive, and whether it is ready for work, by its status.
 //
-// Thread safety: pure functions and plain values.
+// Thread safety: pure functions and plain values, except where noted.
 #pragma once
 
 #include <quorate/result.hpp>
 #include <quorate/status.hpp>
 
+#include <atomic>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -40,6 +42,35 @@ health liveness_of(const result<node_status>& status);
 /// `waits_for`, as in `node_troubles`, is in the details of the checks that fail because of it.
 health readiness_of(const result<node_status>& status, const readiness_options& options,
                     const error& waits_for = {});
+
+/// Decides the readiness of one process. In addition to `readiness_of`:
+/// - The check `next_may_stop` fails until `quorate::rollout_blocker` has found nothing once.
+/// - After that, `knows_leader` tolerates an election of up to `election_grace_ms`.
+///
+/// Thread safety: all methods may be called from any thread.
+class readiness_tracker {
+public:
+  static constexpr std::uint64_t election_grace_ms = 5'000;
+
+  /// Asks the leader, and returns `quorate::rollout_blocker` for this node.
+  using blocker_source = std::function<result<std::string>()>;
+
+  explicit readiness_tracker(readiness_options options) : options_(options) {
+    // nop
+  }
+
+  /// Records whether the node knows a leader. Call it at least every second.
+  void observe(const node_status& status, std::uint64_t now_ms);
+
+  /// Calls `ask_leader` only while `next_may_stop` is the one check that fails.
+  health evaluate(const result<node_status>& status, const error& waits_for, std::uint64_t now_ms,
+                  const blocker_source& ask_leader);
+
+private:
+  const readiness_options options_;
+  std::atomic<bool> was_ready_{false};
+  std::atomic<std::uint64_t> grace_end_ms_{0};
+};
 
 /// docs/schemas/http-health.json.
 std::string health_json(const health& x);

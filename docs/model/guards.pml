@@ -16,8 +16,13 @@
 
 #define GUARD_NAMED_BY_OPERATOR(n, members, learners) HAS(named, n)
 #define GUARD_ONE_FOR_ONE(n, members, learners) (COUNT(members) == COUNT(member))
-#define GUARD_ROOM(n, members, learners) \
-  (COUNT(members) + COUNT(learners) <= target + WARM_SPARES)
+#ifdef LOST_VOTER_TAKES_ROOM
+#define CAPACITY (target + WARM_SPARES)
+#else
+#define CAPACITY (target + WARM_SPARES + COUNT(member & lost))
+#endif
+/* An operator's one extra place isn't modelled: the operator gives up a spare first. */
+#define GUARD_ROOM(n, members, learners) (COUNT(members) + COUNT(learners) <= CAPACITY)
 #define GUARD_WITHIN_TARGET(n, members, learners) (COUNT(members) <= target)
 #define GUARD_BEYOND_TARGET(n, members, learners) (COUNT(members) >= target)
 #ifdef LAST_MEMBER_UNGUARDED
@@ -45,7 +50,8 @@
 #define GUARD_NOT_THE_LEADER(n, members, learners) ((n) != leader)
 #define GUARD_NOT_A_WORKER(n, members, learners) true /* All nodes are durable servers here. */
 #define GUARD_DURABILITY_KEPT(n, members, learners) true
-#define GUARD_DISK_LOST(n, members, learners) false /* No disk is lost here. */
+#define GUARD_KIND_MATCHES(n, members, learners) true
+#define GUARD_DISK_LOST(n, members, learners) HAS(lost, n)
 
 /* Time passes as far as it has to, and each node is who it says it is. */
 #define GUARD_LEADER_SETTLED(n, members, learners) true

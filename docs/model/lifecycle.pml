@@ -15,7 +15,8 @@
 #ifndef WARM_SPARES
 #define WARM_SPARES 1
 #endif
-#define FEATURE_LEVEL 1
+#define FEATURE_LEVEL 6
+#define lost 0 /* Disks are lost in rollout.pml only. */
 #define NONE NODES
 
 /* -- sets of nodes ----------------------------------------------------------------------------- */

@@ -79,6 +79,19 @@ inline intent_replace() {
           LEGAL_REPLACE(OPERATOR, POSITION(b), MEMBER_VOTER, b, next_member, next_learner)
 }
 
+/* The two steps by which a replacement makes a waiting node a learner. */
+inline intent_prepare_replacement() {
+  named = BIT(a);
+  if
+  :: write(a, AUTO_JOIN_OUTSIDER);
+     wish = GIVE_UP;
+     legal = LEGAL_GIVE_UP(OPERATOR, POSITION(a), AUTO_JOIN_OUTSIDER, a, next_member, next_learner)
+  :: write(a, AUTO_JOIN_LEARNER);
+     wish = ADMIT;
+     legal = LEGAL_ADMIT(OPERATOR, POSITION(a), AUTO_JOIN_LEARNER, a, next_member, next_learner)
+  fi
+}
+
 #define RECONFIGURED(n) \
   (HAS(named, n) \
      -> HAS(member, n) || LEGAL_RECONFIGURE(OPERATOR, POSITION(n), MEMBER_VOTER, n, next_member, \
@@ -168,6 +181,7 @@ inline ask() {
   :: intent_remove()
   :: intent_activate()
   :: intent_replace()
+  :: intent_prepare_replacement()
   :: intent_reconfigure()
   :: intent_set_target()
   fi;

@@ -74,6 +74,14 @@
       && GUARD_STABLE(n, members, learners) \
       && GUARD_RECORD_CURRENT(n, members, learners) \
       && GUARD_NOT_PAUSED(n, members, learners)) \
+  || ((from) == AUTO_JOIN_OUTSIDER && (to) == AUTO_JOIN_LEARNER && ((by) == OPERATOR) \
+      && FEATURE_LEVEL >= 6 \
+      && GUARD_NAMED_BY_OPERATOR(n, members, learners) \
+      && GUARD_NOT_A_WORKER(n, members, learners) \
+      && GUARD_FEATURE_LEVEL(n, members, learners) \
+      && GUARD_STABLE(n, members, learners) \
+      && GUARD_RECORD_CURRENT(n, members, learners) \
+      && GUARD_ROOM(n, members, learners)) \
   )
 
 #define LEGAL_PROMOTE(by, from, to, n, members, learners) \
@@ -93,6 +101,9 @@
       && FEATURE_LEVEL >= 1 \
       && GUARD_STUCK(n, members, learners) \
       && GUARD_NOT_PAUSED(n, members, learners)) \
+  || ((from) == AUTO_JOIN_LEARNER && (to) == AUTO_JOIN_OUTSIDER && ((by) == OPERATOR) \
+      && FEATURE_LEVEL >= 6 \
+      && GUARD_NAMED_BY_OPERATOR(n, members, learners)) \
   )
 
 #define LEGAL_REPLACE(by, from, to, n, members, learners) \
@@ -130,7 +141,6 @@
       && GUARD_ONE_FOR_ONE(n, members, learners) \
       && GUARD_REPLACEMENT_ON(n, members, learners) \
       && GUARD_DISK_LOST(n, members, learners) \
-      && GUARD_LEADER_SETTLED(n, members, learners) \
       && GUARD_BUDGET_LEFT(n, members, learners) \
       && GUARD_LIVE_QUORUM(n, members, learners) \
       && GUARD_NOT_PAUSED(n, members, learners) \
@@ -261,16 +271,20 @@
   || ((from) == MEMBER_VOTER && (to) == MEMBER_VOTER && ((by) == NODE) \
       && FEATURE_LEVEL >= 2 \
       && GUARD_DISK_LOST(n, members, learners) \
+      && GUARD_KIND_MATCHES(n, members, learners) \
       && GUARD_IDENTITY_SILENT(n, members, learners) \
       && GUARD_LIVE_QUORUM(n, members, learners)) \
   || ((from) == AUTO_JOIN_OUTSIDER && (to) == REMOVED && ((by) == NODE) \
       && FEATURE_LEVEL >= 2 \
+      && GUARD_KIND_MATCHES(n, members, learners) \
       && GUARD_IDENTITY_SILENT(n, members, learners)) \
   || ((from) == AUTO_JOIN_LEARNER && (to) == REMOVED && ((by) == NODE) \
       && FEATURE_LEVEL >= 2 \
+      && GUARD_KIND_MATCHES(n, members, learners) \
       && GUARD_IDENTITY_SILENT(n, members, learners)) \
   || ((from) == STANDBY_OUTSIDER && (to) == REMOVED && ((by) == NODE) \
       && FEATURE_LEVEL >= 2 \
+      && GUARD_KIND_MATCHES(n, members, learners) \
       && GUARD_IDENTITY_SILENT(n, members, learners)) \
   )
 

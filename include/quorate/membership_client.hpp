@@ -58,7 +58,9 @@ public:
   result<membership_change> activate(node_id node, op_id op = {});
   /// Takes a node out for good; its id is never used again.
   result<membership_change> remove(node_id node, bool force = false, op_id op = {});
-  /// Puts a caught-up learner in a member's place, in one change.
+  /// Puts a caught-up learner in a member's place, in one change. From feature level 6 on, a
+  /// waiting `new_member` first becomes a learner, if necessary in the place of a warm spare. The
+  /// call fails with `not_caught_up` until that learner has the data; retry it with the same `op`.
   result<membership_change> replace(node_id old_member, node_id new_member,
                                     replaced_becomes fate = replaced_becomes::standby,
                                     op_id op = {});

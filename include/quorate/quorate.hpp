@@ -42,6 +42,7 @@
 #include <quorate/recover.hpp>
 #include <quorate/remote_cluster.hpp>
 #include <quorate/result.hpp>
+#include <quorate/rollout.hpp>
 #include <quorate/secure_server.hpp>
 #include <quorate/shards.hpp>
 #include <quorate/status.hpp>

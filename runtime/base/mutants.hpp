@@ -217,6 +217,10 @@ enum class mutant : std::uint8_t {
   sliced_read_pins_nothing,
   snapshot_ignores_log_bytes,
   memory_limit_ignores_pending_writes,
+  ready_once_registered,
+  lost_vote_waits_for_budget,
+  rebalancing_spends_budget,
+  other_kind_takes_name,
   count, ///< The number of enumerators.
 };
 

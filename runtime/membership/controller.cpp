@@ -182,6 +182,10 @@ bool controller::process_next_intent(outputs& out) {
   auto decision = evaluate_intent(config_, observations_, operator_requests_.front().request);
   if (decision.deferred)
     return false;
+  if (decision.is_preparation) {
+    propose({std::move(decision.change), {}, {}, {}}, out);
+    return true;
+  }
   if (!decision.reply && !leader_transfer_timed_out_
       && transfer_leadership_if_needed(decision.change, out))
     return true; // The intent stays queued until leadership is lost or the transfer times out.

@@ -18,6 +18,14 @@ const node_record* find_row_by_id(const std::vector<node_record>& rows, node_id 
 
 } // namespace
 
+bool may_expire(const node_record& row, std::uint16_t cluster_level) noexcept {
+  // Members of earlier releases refuse to apply the removal of a row below the cluster's level.
+  constexpr std::uint16_t older_rows_expire_level = 6;
+  return cluster_level >= older_rows_expire_level
+           ? supported_feature_level(row.versions) >= outsider_expiry_feature_level
+           : row.versions.feature_level >= cluster_level;
+}
+
 node_versions versions_to_report(const node_versions& build) {
   auto out = build;
   out.format = build.feature_level > first_release_feature_level ? build.feature_level

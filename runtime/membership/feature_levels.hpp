@@ -28,6 +28,10 @@ namespace quorate::membership {
 /// `node_forgotten`.
 inline constexpr std::uint16_t outsider_expiry_feature_level = 4;
 
+/// Returns whether the policy may remove the row of a long-absent outsider, given the cluster's
+/// feature level.
+bool may_expire(const node_record& row, std::uint16_t cluster_level) noexcept;
+
 /// Returns the versions that a node of this build reports to the leader.
 node_versions versions_to_report(const node_versions& build);
 

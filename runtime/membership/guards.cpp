@@ -2,9 +2,11 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/node_kinds.hpp"
 #include "runtime/membership/plan.hpp"
 #include "runtime/membership/policy.hpp"
+#include "runtime/membership/repair.hpp"
 #include "runtime/membership/zones.hpp"
 
 #include <algorithm>
@@ -154,9 +156,12 @@ bool structural_guard_holds(guard g, const move& subject, const guard_context& c
   case guard::member_count_unchanged:
     return after == config.members().size();
   case guard::room_for_learner:
-    return after + context.learners_after.size() <= policy.target_members + policy.warm_spares;
+    return after + context.learners_after.size()
+           <= replica_capacity(config) + (context.op->by == initiator::operator_ ? 1U : 0U);
   case guard::feature_level: {
     const auto* row = row_after_change(context, subject.id);
+    if (row != nullptr && context.op->event == lifecycle_event::remove)
+      return may_expire(*row, config.feature_level());
     return row != nullptr && row->versions.feature_level >= config.feature_level();
   }
   case guard::at_most_target_size:
@@ -206,6 +211,14 @@ bool improves_zone_balance(const move& subject, const guard_context& context) {
   });
 }
 
+/// Returns the learner that the change promotes, if any.
+node_id promoted_learner(const guard_context& context) {
+  for (const auto& other : *context.moves)
+    if (other.to == position::member_voter)
+      return other.id;
+  return {};
+}
+
 bool observation_guard_holds(guard g, const move& subject, const guard_context& context) {
   const auto& config = *context.config;
   const auto& policy = config.policy();
@@ -213,6 +226,8 @@ bool observation_guard_holds(guard g, const move& subject, const guard_context& 
   const auto* row = config.find(subject.id);
   switch (g) {
   case guard::node_stable:
+    if (context.op->by == initiator::operator_)
+      return seen.has_recent_contact(subject.id);
     return seen.is_live(subject.id) && seen.healthy_for_ms(subject.id) >= policy.stabilization_ms;
   case guard::node_knows_latest_record: {
     const auto* node = seen.find(subject.id);
@@ -239,11 +254,15 @@ bool observation_guard_holds(guard g, const move& subject, const guard_context& 
   case guard::leader_settled:
     return seen.leadership_age_ms() >= policy.leader_settle_ms;
   case guard::eviction_budget_left:
-    return remaining_eviction_budget(config, seen) > 0;
+    return is_within_eviction_budget(config, seen, subject.id, promoted_learner(context));
   case guard::not_the_leader:
     return subject.id != seen.leader();
   case guard::old_identity_dead:
-    return seen.is_presumed_dead(subject.id);
+    return seen.is_presumed_dead(subject.id)
+           || (seen.has_shut_down(subject.id) && !is_durable(config, subject.id));
+  case guard::kind_matches:
+    return row == nullptr || context.request == nullptr
+           || kind_may_take_name(*row, *context.request, seen.has_shut_down(subject.id));
   case guard::not_paused:
     return remaining_pause_ms(config, seen) == 0;
   case guard::outsider_expired:
@@ -294,13 +313,25 @@ error make_move_refusal(errc code, const move& subject, const guard_context& con
   return make_error(code, std::move(text));
 }
 
+error make_kind_refusal(const move& subject, const guard_context& context) {
+  const auto& holder = *context.config->find(subject.id);
+  return make_error(errc::name_taken,
+                    "the name " + holder.name + " belongs to " + to_string(holder.id)
+                      + ", a node of the kind " + std::string{to_string(holder.versions.kind)}
+                      + ", and this node's kind is "
+                      + std::string{to_string(context.request->versions.kind)}
+                      + ". Check this node's --name, --role and --data-dir. If the other node is "
+                        "permanently gone, remove it with `quorate node remove`.");
+}
+
 result<void> check_move(const move& subject, const guard_context& context) {
   const auto row = find_transition_rule(subject, context);
   if (row.refusal != errc::none)
     return make_move_refusal(row.refusal, subject, context);
   for (auto g : row.rule->guards)
     if (g != guard::none && !guard_holds(g, subject, context))
-      return make_move_refusal(refusal_code_of(g), subject, context);
+      return g == guard::kind_matches ? make_kind_refusal(subject, context)
+                                      : make_move_refusal(refusal_code_of(g), subject, context);
   return {};
 }
 

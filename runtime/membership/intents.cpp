@@ -4,6 +4,7 @@
 #include "runtime/membership/guards.hpp"
 #include "runtime/membership/node_kinds.hpp"
 #include "runtime/membership/policy.hpp"
+#include "runtime/membership/repair.hpp"
 #include "runtime/membership/zones.hpp"
 
 #include <algorithm>
@@ -164,6 +165,57 @@ bool refusal_may_be_premature(errc refusal) {
          || refusal == errc::below_min_members;
 }
 
+/// Returns the request's `replace_intent` if its new node must be admitted as a learner first.
+const replace_intent* replacement_by_outsider(const nodes_config& config,
+                                              const reconfigure_request& request) {
+  const auto* wanted = std::get_if<replace_intent>(&request.want);
+  // The admission would change the version that `if_version` expects.
+  const bool applies = wanted != nullptr && !request.if_version
+                       && config.feature_level() >= repair_feature_level
+                       && config.position_of(wanted->old_member) == position::member_voter
+                       && config.position_of(wanted->new_member) == position::auto_join_outsider;
+  return applies ? wanted : nullptr;
+}
+
+/// Returns the spare that gives up its place for an operator's choice, preferably one that isn't
+/// caught up. Returns zero if there is room, or if operators have asked for all learners.
+node_id spare_to_displace(const nodes_config& config, const observations& observed) {
+  node_id spare{};
+  for (const auto id : config.learners())
+    if (!observed.needs_manual_promotion(id) && !is_reserved_by_operator(config, observed, id)
+        && (!spare || observed.is_caught_up(spare)))
+      spare = id;
+  return has_room_for_learner(config) ? node_id{} : spare;
+}
+
+/// Returns the next step toward making the new node a learner: giving up a spare, or the admission.
+intent_decision prepare_replacement(const nodes_config& config, const observations& observed,
+                                    const replace_intent& wanted) {
+  proposal step;
+  step.initiated_by = initiator::operator_;
+  step.target_nodes = {wanted.new_member};
+  step.reason = "an operator wants it to replace " + to_string(wanted.old_member);
+  auto planned = make_plan(config, step, observed);
+  const auto spare = spare_to_displace(config, observed);
+  // The admission's last guard is `room`, so all its other guards hold here.
+  if (spare && (planned || planned.error().code == errc::no_room)) {
+    step.event = lifecycle_event::give_up;
+    step.target_nodes = {spare};
+    step.yields_place = true;
+    step.reason = "an operator wants " + to_string(wanted.new_member) + " in its place";
+    planned = make_plan(config, step, observed);
+  }
+  if (planned)
+    return {false, std::nullopt, std::move(planned->change), true};
+  auto refusal = planned.error();
+  if (refusal.code == errc::not_stable || refusal.code == errc::stale_record)
+    refusal = make_error(errc::not_caught_up,
+                         to_string(wanted.new_member)
+                           + " can't become a learner yet: the leader has no current heartbeat "
+                             "from it. Check that it runs, and retry.");
+  return {false, reconfigure_reply{std::move(refusal), false, config.version()}, {}};
+}
+
 } // namespace
 
 proposal to_proposal(const reconfigure_request& request, const nodes_config& config,
@@ -196,6 +248,8 @@ intent_decision evaluate_intent(const nodes_config& config, const observations& 
   }
   if (planned)
     return {false, std::nullopt, std::move(planned->change)};
+  if (const auto* wanted = replacement_by_outsider(config, request))
+    return prepare_replacement(config, observed, *wanted);
   if (refusal_may_be_premature(planned.error().code)
       && !uncontacted_replicas(config, observed).empty())
     return {true, std::nullopt, {}}; // Evaluate again once the nodes have responded or timed out.

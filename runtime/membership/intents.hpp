@@ -19,6 +19,8 @@ struct intent_decision {
                                           ///< `uncontacted_replicas`.
   std::optional<reconfigure_reply> reply; ///< If set, the reply to send; nothing is proposed.
   delta change; ///< The change to propose, unless `deferred` or `reply` is set.
+  /// `change` only prepares the intent, which stays queued and is evaluated again afterwards.
+  bool is_preparation = false;
 };
 intent_decision evaluate_intent(const nodes_config& config, const observations& observed,
                                 const reconfigure_request& request);

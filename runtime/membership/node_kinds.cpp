@@ -1,6 +1,7 @@
 #include "runtime/membership/node_kinds.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/membership/feature_levels.hpp"
 
 #include <algorithm>
 
@@ -29,6 +30,23 @@ bool may_replace_member(const nodes_config& config, node_id member, node_id lear
 bool may_fill_voter_vacancy(const nodes_config& config, node_id learner) {
   return is_durable(config, learner)
          || count_durable_members(config) <= config.policy().target_members / 2;
+}
+
+bool kind_may_take_name(const node_record& holder, const register_request& request,
+                        bool holder_has_shut_down) {
+  const auto kind = request.versions.kind;
+  if (kind == holder.versions.kind)
+    return true;
+  const bool is_replica = holder.state == node_state::member || holder.learner;
+  if (holder.versions.kind == node_kind::durable) {
+    // Builds before this level don't report a kind, so their in-memory nodes look durable.
+    const bool may_be_in_memory = supported_feature_level(holder.versions)
+                                  < worker_role_feature_level;
+    return may_be_in_memory && (kind == node_kind::in_memory || !is_replica);
+  }
+  // An in-memory replica ends with its process. It may then restart with a data directory.
+  const bool has_ended = holder_has_shut_down || holder.address == request.address;
+  return !is_replica || (kind == node_kind::durable && has_ended);
 }
 
 bool has_durable_member(const nodes_config& config) {

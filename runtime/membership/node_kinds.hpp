@@ -27,6 +27,11 @@ bool may_replace_member(const nodes_config& config, node_id member, node_id lear
 /// target, the remaining vacancies are reserved for durable nodes. O(members).
 bool may_fill_voter_vacancy(const nodes_config& config, node_id learner);
 
+/// Returns whether the node that sends `request` may take the name of the row `holder`, as far as
+/// their kinds are concerned. `holder_has_shut_down` means that the leader got a shutdown notice.
+bool kind_may_take_name(const node_record& holder, const register_request& request,
+                        bool holder_has_shut_down);
+
 /// Returns whether any member stores its log on disk. O(members).
 bool has_durable_member(const nodes_config& config);
 

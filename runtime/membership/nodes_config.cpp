@@ -5,6 +5,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/membership/guards.hpp"
 #include "runtime/membership/labels.hpp"
+#include "runtime/membership/repair.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -54,6 +55,17 @@ bool is_outsider_expiry(lifecycle_event event, initiator source) {
 bool is_outgoing_voter(const std::vector<raft::replica>& outgoing, node_id id) {
   return std::any_of(outgoing.begin(), outgoing.end(),
                      [id](const raft::replica& x) { return x.id == id; });
+}
+
+/// Returns whether the change is a replacement that counts against the eviction budget.
+bool is_eviction(const nodes_config& before, const operation& op, const std::vector<move>& moves) {
+  if (op.event != lifecycle_event::replace || op.by != initiator::policy)
+    return false;
+  node_id member{};
+  node_id learner{};
+  for (const auto& m : moves)
+    (m.from == position::member_voter ? member : learner) = m.id;
+  return !member || spends_eviction_budget(before, member, learner);
 }
 
 /// Builds the Raft configuration for the given sets, without a lease. Storage ids come from
@@ -290,6 +302,7 @@ result<transition> nodes_config::apply(const delta& change) {
     return valid.error();
 
   auto done = make_history_record(change, moves);
+  const bool evicts = is_eviction(*this, change.op, moves);
   const bool members_changed = context.members_after != members_
                                || std::any_of(change.changed.begin(), change.changed.end(),
                                               [](const node_record& row) {
@@ -313,6 +326,8 @@ result<transition> nodes_config::apply(const delta& change) {
   if (members_changed)
     last_member_change_ = version_;
   log_time_ms_ = std::max(log_time_ms_, change.log_time_ms);
+  if (evicts)
+    eviction_times_ms_.push_back(log_time_ms_);
   add_to_history(done);
   check_moves_applied(change, moves);
   return done;
@@ -395,8 +410,6 @@ void nodes_config::add_to_history(const transition& done) {
     push_bounded(registration_history_, done, limits::registration_history_max);
   else
     push_bounded(history_, done, limits::transition_history_max);
-  if (done.event == lifecycle_event::replace && done.by == initiator::policy)
-    eviction_times_ms_.push_back(log_time_ms_);
   while (!eviction_times_ms_.empty()
          && eviction_times_ms_.front() + policy_.eviction_window_ms < log_time_ms_)
     eviction_times_ms_.pop_front();

@@ -146,6 +146,11 @@ bool observations::is_unresponsive(node_id id) const {
          || now_ms_ > node->last_contact_ms + node->liveness_window_ms;
 }
 
+bool observations::has_shut_down(node_id id) const {
+  const auto* node = find(id);
+  return node != nullptr && node->has_shut_down;
+}
+
 bool observations::has_recent_contact(node_id id) const {
   return is_live(id) && ms_since_last_contact(id) <= liveness_window_ms_;
 }

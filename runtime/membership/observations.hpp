@@ -80,6 +80,8 @@ public:
   /// Returns whether the node has had no contact within its window. A shutdown notice counts as
   /// contact, so a restarting node gets the same grace period as a crashed node.
   bool is_unresponsive(node_id id) const;
+  /// Returns whether the node has sent a shutdown notice, and hasn't returned.
+  bool has_shut_down(node_id id) const;
   /// Returns whether the last contact is within the controller's window, regardless of the node's
   /// heartbeat interval.
   bool has_recent_contact(node_id id) const;

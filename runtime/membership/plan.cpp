@@ -77,7 +77,7 @@ node_record row_after_move(const nodes_config& config, const move& m, const prop
   row.state = m.to == position::member_voter       ? node_state::member
               : m.to == position::standby_outsider ? node_state::standby
                                                    : node_state::auto_join;
-  if (proposed.event == lifecycle_event::give_up)
+  if (proposed.event == lifecycle_event::give_up && !proposed.yields_place)
     ++row.give_ups;
   row.since = config_version{config.version().value + 1};
   row.why = proposed.event;

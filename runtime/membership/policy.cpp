@@ -6,9 +6,11 @@
 #include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/guards.hpp"
 #include "runtime/membership/node_kinds.hpp"
+#include "runtime/membership/repair.hpp"
 #include "runtime/membership/zones.hpp"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <vector>
 
@@ -60,40 +62,46 @@ std::optional<proposal> propose_demoting_surplus(const nodes_config& config,
                               "more members than the target");
 }
 
+proposal make_replacement_proposal(node_id member, node_id learner, std::string reason) {
+  auto proposed = make_policy_proposal(lifecycle_event::replace, {member}, std::move(reason));
+  proposed.replacement_learners = {learner};
+  proposed.replaced_member_state = replaced_fate::auto_join;
+  return proposed;
+}
+
+/// Replaces lost voters first, then dead voters, and then voters of a zone that has too many.
 std::optional<proposal> propose_member_replacement(const nodes_config& config,
                                                    const observations& observed,
                                                    const std::vector<node_id>& ready) {
   const auto& policy = config.policy();
-  const bool settled = observed.leadership_age_ms() >= policy.leader_settle_ms
-                       || mutated(mutant::unsettled_leader_replaces);
-  const bool affordable = remaining_eviction_budget(config, observed) > 0
-                          || mutated(mutant::eviction_budget_unchecked);
-  if (ready.empty() || policy.replace_after_ms == 0 || !settled || !affordable)
+  if (ready.empty() || policy.replace_after_ms == 0)
+    return std::nullopt;
+  const auto is_allowed = [&](node_id member, node_id learner) {
+    return may_replace_member(config, member, learner)
+           && (is_within_eviction_budget(config, observed, member, learner)
+               || mutated(mutant::eviction_budget_unchecked));
+  };
+  const auto successor_of = [&](node_id member) {
+    return sort_for_promotion(config, ready, member).front();
+  };
+  for (auto id : config.members())
+    if (config.find(id)->lost && is_allowed(id, successor_of(id)))
+      return make_replacement_proposal(id, successor_of(id), "its disk is lost");
+  if (observed.leadership_age_ms() < policy.leader_settle_ms
+      && !mutated(mutant::unsettled_leader_replaces))
     return std::nullopt;
   for (auto id : config.members()) {
-    const bool lost = config.find(id)->lost;
-    const bool waited = observed.ms_since_last_contact(id) >= policy.replace_after_ms
+    const auto silent_ms = observed.ms_since_last_contact(id);
+    const bool waited = silent_ms >= policy.replace_after_ms
                         || mutated(mutant::silence_not_waited_for);
-    // Checking the first learner suffices, because `ready` lists durable learners first.
-    if ((!lost && (!observed.is_unresponsive(id) || !waited))
-        || !may_replace_member(config, id, ready.front()))
-      continue;
-    auto proposed = make_policy_proposal(
-      lifecycle_event::replace, {id},
-      lost ? "its disk is lost"
-           : "silent for " + std::to_string(observed.ms_since_last_contact(id)) + " ms");
-    proposed.replacement_learners = {sort_for_promotion(config, ready, id).front()};
-    proposed.replaced_member_state = replaced_fate::auto_join;
-    return proposed;
+    if (observed.is_unresponsive(id) && waited && is_allowed(id, successor_of(id)))
+      return make_replacement_proposal(id, successor_of(id),
+                                       "silent for " + std::to_string(silent_ms) + " ms");
   }
   for (const auto learner : ready)
-    if (const auto voter = voter_in_overfull_zone(config, observed, learner)) {
-      auto proposed = make_policy_proposal(lifecycle_event::replace, {voter},
-                                           "its zone has too many voters");
-      proposed.replacement_learners = {learner};
-      proposed.replaced_member_state = replaced_fate::auto_join;
-      return proposed;
-    }
+    if (const auto voter = voter_in_overfull_zone(config, observed, learner);
+        voter && is_allowed(voter, learner))
+      return make_replacement_proposal(voter, learner, "its zone has too many voters");
   return std::nullopt;
 }
 
@@ -135,10 +143,13 @@ std::optional<proposal> propose_dropping_learner(const nodes_config& config,
       return make_policy_proposal(lifecycle_event::give_up, {id},
                                   silent ? "unreachable" : "behind without progress");
   }
-  if (const auto displaced = learner_to_evict(config, observed))
-    return make_policy_proposal(lifecycle_event::give_up, {displaced},
-                                learner_eviction_reason(config, observed));
-  return std::nullopt;
+  const auto displaced = learner_to_evict(config, observed);
+  if (!displaced)
+    return std::nullopt;
+  auto proposed = make_policy_proposal(lifecycle_event::give_up, {displaced},
+                                       learner_eviction_reason(config, observed));
+  proposed.yields_place = observed.is_live(displaced);
+  return proposed;
 }
 
 /// Returns whether the node is waiting to become a learner. Relies on the node's row, not on the
@@ -161,14 +172,18 @@ bool would_improve_zone_balance(const nodes_config& config, const observations& 
 
 /// Returns the stable outsider to admit as the next learner, or null. Prefers, in this order:
 /// durable nodes, nodes that improve the zone balance, the fewest failed attempts to catch up, the
-/// fewest replicas in the node's zone, and the lowest id.
+/// fewest live replicas in the node's zone, and the lowest id.
 const node_record* pick_next_learner(const nodes_config& config, const observations& observed) {
   const auto level = config.feature_level();
+  std::set<node_id> live_replicas;
+  for (const auto* ids : {&config.members(), &config.learners()})
+    for (const auto id : *ids)
+      if (!config.find(id)->lost && !observed.is_presumed_dead(id))
+        live_replicas.insert(id);
   const auto rank = [&](const node_record& row) {
     return std::tuple{!is_durable(config, row.id),
                       !would_improve_zone_balance(config, observed, row), row.give_ups,
-                      count_in_same_zone(config, config.members(), row.id)
-                        + count_in_same_zone(config, config.learners(), row.id)};
+                      count_in_same_zone(config, live_replicas, row.id)};
   };
   const node_record* best = nullptr;
   decltype(rank(*best)) best_rank;
@@ -187,16 +202,32 @@ const node_record* pick_next_learner(const nodes_config& config, const observati
   return best;
 }
 
-bool has_room_for_learner(const nodes_config& config) {
+/// Returns a dead learner whose place a waiting node should get: immediately if a vote is missing,
+/// and otherwise after `replace_after_ms`, so that a restart costs no transfer of the data.
+node_id dead_learner_blocking_admission(const nodes_config& config, const observations& observed) {
   const auto& policy = config.policy();
-  return config.members().size() + config.learners().size()
-         < policy.target_members + policy.warm_spares;
+  const auto& learners = config.learners();
+  const auto dead = std::find_if(learners.begin(), learners.end(), [&](node_id id) {
+    return observed.is_presumed_dead(id)
+           && (count_live_voters(config.members(), config, observed) < policy.target_members
+               || (policy.replace_after_ms != 0
+                   && observed.absent_for_ms(id) >= policy.replace_after_ms));
+  });
+  if (dead == learners.end() || has_room_for_learner(config))
+    return {};
+  return pick_next_learner(config, observed) != nullptr ? *dead : node_id{};
+}
+
+/// Returns whether the policy may take the learner's place for a better candidate.
+bool may_displace(const nodes_config& config, const observations& observed, node_id learner) {
+  return !observed.needs_manual_promotion(learner)
+         && !is_reserved_by_operator(config, observed, learner);
 }
 
 node_id learner_blocking_durable_node(const nodes_config& config, const observations& observed) {
   const auto& learners = config.learners();
   const auto in_memory = std::find_if(learners.rbegin(), learners.rend(), [&](node_id id) {
-    return !is_durable(config, id) && !observed.needs_manual_promotion(id);
+    return !is_durable(config, id) && may_displace(config, observed, id);
   });
   if (in_memory == learners.rend() || has_room_for_learner(config) || !has_durable_member(config))
     return {};
@@ -210,7 +241,7 @@ node_id learner_blocking_zone_balance(const nodes_config& config, const observat
     return {};
   node_id spare{};
   for (const auto id : config.learners()) {
-    if (observed.needs_manual_promotion(id))
+    if (!may_displace(config, observed, id))
       continue;
     if (voter_in_overfull_zone(config, observed, id))
       return {}; // An existing learner can already improve the zone balance.
@@ -246,7 +277,7 @@ std::optional<proposal> propose_outsider_expiry(const nodes_config& config,
   for (const auto& [id, row] : config.rows()) {
     if (expired.size() == limits::registrations_per_entry_max)
       break;
-    if (position_of(row) == position::auto_join_outsider && row.versions.feature_level >= level
+    if (position_of(row) == position::auto_join_outsider && may_expire(row, level)
         && std::min(observed.absent_for_ms(id), observed.leadership_age_ms())
              >= outsider_expiry_ms(config.policy(), &row)
         && observed.is_presumed_dead(id)) {
@@ -274,12 +305,33 @@ std::vector<node_id> promotion_candidates(const nodes_config& config,
   return sort_for_promotion(config, std::move(ready));
 }
 
+bool is_within_eviction_budget(const nodes_config& config, const observations& observed,
+                               node_id member, node_id learner) {
+  if (remaining_eviction_budget(config, observed) > 0)
+    return true;
+  // Below `repair_feature_level`, a lost voter spends the budget, but doesn't wait for it.
+  const bool is_exempt = config.find(member)->lost
+                           ? !mutated(mutant::lost_vote_waits_for_budget)
+                           : !spends_eviction_budget(config, member, learner);
+  return is_exempt && config.policy().eviction_budget != 0;
+}
+
+bool is_reserved_by_operator(const nodes_config& config, const observations& observed,
+                             node_id learner) {
+  return config.find(learner)->by == initiator::operator_ && observed.is_live(learner)
+         && observed.caught_up_for_ms(learner) < observed.liveness_window_ms();
+}
+
 node_id learner_to_evict(const nodes_config& config, const observations& observed) {
+  if (const auto dead = dead_learner_blocking_admission(config, observed))
+    return dead;
   const auto in_memory = learner_blocking_durable_node(config, observed);
   return in_memory ? in_memory : learner_blocking_zone_balance(config, observed);
 }
 
 std::string learner_eviction_reason(const nodes_config& config, const observations& observed) {
+  if (dead_learner_blocking_admission(config, observed))
+    return "it is unreachable, and a live node needs its place";
   return learner_blocking_durable_node(config, observed) ? "a durable node needs its place"
                                                          : "a node of another zone needs its place";
 }

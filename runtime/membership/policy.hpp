@@ -26,8 +26,18 @@ std::vector<node_id> promotion_candidates(const nodes_config& config, const obse
 bool waits_for_second_learner(const nodes_config& config, const observations& observed,
                               const std::vector<node_id>& ready);
 
-/// Returns the learner that should yield its slot to a waiting node, because only that node can
-/// replace a durable voter or improve the spread over zones. Returns zero if there is none.
+/// Returns whether the eviction budget allows the policy to replace `member` by `learner` now.
+bool is_within_eviction_budget(const nodes_config& config, const observations& observed,
+                               node_id member, node_id learner);
+
+/// Returns whether an operator's `replace` has admitted the learner, and may be about to promote
+/// it.
+bool is_reserved_by_operator(const nodes_config& config, const observations& observed,
+                             node_id learner);
+
+/// Returns the learner that should yield its slot to a waiting node: because the learner is dead,
+/// or because only that node can replace a durable voter or improve the spread over zones. Returns
+/// zero if there is none.
 node_id learner_to_evict(const nodes_config& config, const observations& observed);
 std::string learner_eviction_reason(const nodes_config& config, const observations& observed);
 

@@ -84,6 +84,7 @@ constexpr guard_info guard_infos[] = {
   {guard::outsider_expired, "long_gone", errc::not_dead},
   {guard::not_a_worker, "not_a_worker", errc::is_worker},
   {guard::durable_voters_preserved, "durability_kept", errc::not_durable},
+  {guard::kind_matches, "kind_matches", errc::name_taken},
 };
 
 const guard_info& guard_info_of(guard g) noexcept {
@@ -143,6 +144,7 @@ constexpr table_mutant table_mutants[] = {
    [](rules& x) { remove_guard(x, guard::eviction_budget_left); }},
   {mutant::leader_released, [](rules& x) { remove_guard(x, guard::not_the_leader); }},
   {mutant::live_name_taken_over, [](rules& x) { remove_guard(x, guard::old_identity_dead); }},
+  {mutant::other_kind_takes_name, [](rules& x) { remove_guard(x, guard::kind_matches); }},
   {mutant::pause_ignored, [](rules& x) { remove_guard(x, guard::not_paused); }},
   {mutant::worker_admitted, [](rules& x) { remove_guard(x, guard::not_a_worker); }},
   {mutant::last_member_unguarded,

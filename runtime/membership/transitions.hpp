@@ -58,7 +58,8 @@ enum class guard : std::uint8_t {
   storage_id_unused,
   named_by_operator,      ///< An operator requested the change and named this node.
   member_count_unchanged, ///< The number of members is unchanged.
-  /// After the change, members plus learners don't exceed the target plus the warm spares.
+  /// After the change, members plus learners don't exceed `replica_capacity`. An operator may add
+  /// one more learner.
   room_for_learner,
   feature_level,        ///< The node understands the cluster's feature level.
   at_most_target_size,  ///< After the change, the member count doesn't exceed the target.
@@ -76,7 +77,9 @@ enum class guard : std::uint8_t {
   no_cluster_known, ///< No reachable seed has a cluster.
   cluster_name_same,
   fingerprint_same, ///< The node's cluster fingerprint matches, or the node's storage is empty.
-  node_stable,      ///< The node has been healthy for at least `stabilization_ms`.
+  /// The node has been healthy for at least `stabilization_ms`. If an operator names the node,
+  /// recent contact is enough.
+  node_stable,
   node_knows_latest_record, ///< The node has seen the latest version of its own record.
   caught_up,                ///< The learner is live and has caught up with the leader's log.
   live_quorum,              ///< A majority of the resulting voters is live.
@@ -89,16 +92,19 @@ enum class guard : std::uint8_t {
   member_replaceable,
   replacement_on, ///< Automatic replacement is enabled (`replace_after_ms` is not zero).
   leader_settled, ///< The leader has been leading for at least `leader_settle_ms`.
-  /// There were fewer than `eviction_budget` automatic replacements within the eviction window.
+  /// The eviction budget allows the replacement (`is_within_eviction_budget`).
   eviction_budget_left,
   not_the_leader,
-  /// The node that previously had this name has been unresponsive long enough to be presumed dead.
+  /// The node that previously had this name has been unresponsive long enough to be presumed dead,
+  /// or has no disk and has shut down.
   old_identity_dead,
   not_paused,       ///< Automation isn't paused.
   outsider_expired, ///< The outsider has been absent for `outsider_expiry_ms`.
   not_a_worker,     ///< The node doesn't have the role `worker`.
   /// No in-memory node takes a voter position that is reserved for a durable node (node_kinds.hpp).
   durable_voters_preserved,
+  /// A node of another kind doesn't take the name of a replica or of a durable node.
+  kind_matches,
 };
 
 /// Returns the error code for a failure of the guard.
@@ -157,14 +163,16 @@ inline constexpr auto lifecycle_table = [] {
     transition_rule{e::register_node, p::unknown,            p::standby_outsider,   node,   1, {g::cluster_name_same, g::fingerprint_same, g::protocol_overlaps, g::node_name_unused, g::storage_id_unused}},
 
     transition_rule{e::admit,         p::auto_join_outsider, p::auto_join_learner,  policy, 1, {g::not_a_worker, g::room_for_learner, g::feature_level, g::node_stable, g::node_knows_latest_record, g::not_paused}},
+    transition_rule{e::admit,         p::auto_join_outsider, p::auto_join_learner,  op,     6, {g::named_by_operator, g::not_a_worker, g::feature_level, g::node_stable, g::node_knows_latest_record, g::room_for_learner}},
     transition_rule{e::promote,       p::auto_join_learner,  p::member_voter,       policy, 1, {g::at_most_target_size, g::caught_up, g::live_quorum, g::not_paused, g::durable_voters_preserved}},
     transition_rule{e::give_up,       p::auto_join_learner,  p::auto_join_outsider, policy, 1, {g::learner_stuck, g::not_paused}},
+    transition_rule{e::give_up,       p::auto_join_learner,  p::auto_join_outsider, op,     6, {g::named_by_operator}},
 
     transition_rule{e::replace,       p::member_voter,       p::auto_join_outsider, policy, 1, {g::member_count_unchanged, g::replacement_on, g::member_replaceable, g::leader_settled, g::eviction_budget_left, g::live_quorum, g::not_paused, g::durable_voters_preserved}},
     transition_rule{e::replace,       p::member_voter,       p::auto_join_outsider, op,     1, {g::named_by_operator, g::member_count_unchanged, g::live_quorum, g::live_quorum_before}},
     transition_rule{e::replace,       p::member_voter,       p::standby_outsider,   op,     1, {g::named_by_operator, g::member_count_unchanged, g::live_quorum, g::live_quorum_before}},
     transition_rule{e::replace,       p::member_voter,       p::removed,            op,     1, {g::named_by_operator, g::member_count_unchanged, g::live_quorum, g::live_quorum_before}},
-    transition_rule{e::replace,       p::member_voter,       p::removed,            policy, 2, {g::member_count_unchanged, g::replacement_on, g::disk_lost, g::leader_settled, g::eviction_budget_left, g::live_quorum, g::not_paused, g::durable_voters_preserved}},
+    transition_rule{e::replace,       p::member_voter,       p::removed,            policy, 2, {g::member_count_unchanged, g::replacement_on, g::disk_lost, g::eviction_budget_left, g::live_quorum, g::not_paused, g::durable_voters_preserved}},
     transition_rule{e::replace,       p::auto_join_learner,  p::member_voter,       operator_or_policy,   1, {g::member_count_unchanged, g::caught_up}},
 
     transition_rule{e::release,       p::member_voter,       p::auto_join_outsider, policy, 1, {g::at_least_target_size, g::not_the_leader, g::live_quorum, g::not_paused}},
@@ -191,10 +199,10 @@ inline constexpr auto lifecycle_table = [] {
 
     transition_rule{e::re_register,   p::unknown,            p::auto_join_outsider, node,   2, {g::cluster_name_same, g::fingerprint_same, g::protocol_overlaps, g::node_name_unused, g::storage_id_unused}},
     transition_rule{e::re_register,   p::unknown,            p::standby_outsider,   node,   2, {g::cluster_name_same, g::fingerprint_same, g::protocol_overlaps, g::node_name_unused, g::storage_id_unused}},
-    transition_rule{e::re_register,   p::member_voter,       p::member_voter,       node,   2, {g::disk_lost, g::old_identity_dead, g::live_quorum}},
-    transition_rule{e::re_register,   p::auto_join_outsider, p::removed,            node,   2, {g::old_identity_dead}},
-    transition_rule{e::re_register,   p::auto_join_learner,  p::removed,            node,   2, {g::old_identity_dead}},
-    transition_rule{e::re_register,   p::standby_outsider,   p::removed,            node,   2, {g::old_identity_dead}},
+    transition_rule{e::re_register,   p::member_voter,       p::member_voter,       node,   2, {g::disk_lost, g::kind_matches, g::old_identity_dead, g::live_quorum}},
+    transition_rule{e::re_register,   p::auto_join_outsider, p::removed,            node,   2, {g::kind_matches, g::old_identity_dead}},
+    transition_rule{e::re_register,   p::auto_join_learner,  p::removed,            node,   2, {g::kind_matches, g::old_identity_dead}},
+    transition_rule{e::re_register,   p::standby_outsider,   p::removed,            node,   2, {g::kind_matches, g::old_identity_dead}},
 
     transition_rule{e::update,        p::auto_join_outsider, p::auto_join_outsider, node,   2, {g::protocol_overlaps}},
     transition_rule{e::update,        p::auto_join_learner,  p::auto_join_learner,  node,   2, {g::protocol_overlaps, g::feature_level}},

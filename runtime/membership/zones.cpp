@@ -47,29 +47,31 @@ std::vector<node_id> sort_for_demotion(const nodes_config& config, const observa
   return voters;
 }
 
+bool lowers_fullest_zone(const nodes_config& config, node_id leaving, node_id joining) {
+  const auto& old_zone = config.labels_of(leaving).zone;
+  const auto& new_zone = config.labels_of(joining).zone;
+  std::map<std::string_view, std::size_t> counts{{new_zone, 1}}; // Includes `joining`.
+  for (const auto id : config.members())
+    ++counts[config.labels_of(id).zone];
+  const auto in_old_zone = counts[old_zone];
+  return old_zone != new_zone && counts.count("") == 0
+         && std::all_of(counts.begin(), counts.end(), [&](const auto& other) {
+              return other.first == old_zone || other.second < in_old_zone;
+            });
+}
+
 node_id voter_in_overfull_zone(const nodes_config& config, const observations& observed,
                                node_id candidate) {
   const auto& policy = config.policy();
   const auto& voters = config.members();
-  const auto& new_zone = config.labels_of(candidate).zone;
-  if (new_zone.empty() || policy.replace_after_ms == 0 || policy.eviction_budget == 0
-      || voters.size() != policy.target_members
+  if (config.labels_of(candidate).zone.empty() || policy.replace_after_ms == 0
+      || policy.eviction_budget == 0 || voters.size() != policy.target_members
       || count_live_voters(voters, config, observed) != voters.size())
     return {};
-  std::map<std::string_view, std::size_t> counts{{new_zone, 1}}; // Includes the candidate.
-  for (const auto id : voters)
-    ++counts[config.labels_of(id).zone];
-  if (counts.count("") != 0)
-    return {};
-  for (auto id = voters.rbegin(); id != voters.rend(); ++id) {
-    const auto& zone = config.labels_of(*id).zone;
-    const bool is_fullest = std::all_of(counts.begin(), counts.end(), [&](const auto& other) {
-      return other.first == zone || other.second < counts.at(zone);
-    });
-    if (is_fullest && zone != new_zone && *id != observed.leader()
-        && may_replace_member(config, *id, candidate))
+  for (auto id = voters.rbegin(); id != voters.rend(); ++id)
+    if (*id != observed.leader() && may_replace_member(config, *id, candidate)
+        && lowers_fullest_zone(config, *id, candidate))
       return *id;
-  }
   return {};
 }
 

@@ -28,6 +28,10 @@ std::vector<node_id> sort_for_promotion(const nodes_config& config, std::vector<
 std::vector<node_id> sort_for_demotion(const nodes_config& config, const observations& observed,
                                        std::vector<node_id> voters);
 
+/// Returns whether replacing the voter `leaving` by `joining` lowers the highest number of voters
+/// in one zone. Returns false if any of the zones is unknown.
+bool lowers_fullest_zone(const nodes_config& config, node_id leaving, node_id joining);
+
 /// Returns the follower whose replacement by `candidate` would lower the highest number of voters
 /// in one zone. Returns none if there is no such follower, if automatic replacement is off, or if
 /// any voter is missing, down or without a zone.

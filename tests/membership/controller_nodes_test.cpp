@@ -194,7 +194,7 @@ TEST(empty_disk, twice_under_one_name_loses_two_rows) {
 TEST(empty_disk, is_answered_again_when_the_answer_was_lost) {
   auto driver = led_by_node_1(at_level_2(), without({3}));
   driver.ask_to_register(on_empty_disk(3));
-  driver.apply();
+  driver.apply_all();
   driver.ask_to_register(on_empty_disk(3));
   EXPECT_EQ(driver.registered().back().reply.id, node_id{7});
   EXPECT_EQ(driver.registered().size(), 2U);

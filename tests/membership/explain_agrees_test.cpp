@@ -216,8 +216,11 @@ TEST(explain, has_the_verdict_of_the_table_in_every_situation) {
     EXPECT_EQ(report.possible, x.expected == errc::none) << name_of(x);
     for (const auto& g : report.guards) {
       EXPECT_FALSE(g.value.empty()) << name_of(x) << ": " << g.guard;
-      // No members are no quorum, either: there two guards have to fail.
-      EXPECT_TRUE(g.holds || g.refusal == x.expected || x.expected == errc::last_member)
+      // No members are no quorum, either: there two guards have to fail. Likewise, the leader
+      // doesn't know the view of a node that it has never heard.
+      const bool is_unheard = x.expected == errc::not_stable && !x.seen.dead.empty();
+      EXPECT_TRUE(g.holds || g.refusal == x.expected || x.expected == errc::last_member
+                  || is_unheard)
         << name_of(x) << " fails by " << g.guard << ", too: " << g.value;
     }
   });

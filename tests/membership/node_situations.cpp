@@ -52,8 +52,14 @@ many return_of_a_node() {
                     p::member_voter);
   lost.rows = {lost_row(3)};
   lost.seen.dead = {3};
+  const auto as_worker = [](situation& x) {
+    x.request = request_of(9);
+    x.request->versions.kind = node_kind::worker;
+    x.cluster.feature_level(5);
+  };
   many all{
     lost,
+    but(lost, errc::name_taken, as_worker),
     but(lost, errc::disk_not_lost, [](situation& x) { x.rows.front().lost = false; }),
     but(lost, errc::name_taken, [](situation& x) { x.seen.dead.clear(); }),
     but(lost, errc::no_live_quorum,
@@ -66,7 +72,8 @@ many return_of_a_node() {
     auto goes = legal(e::re_register, initiator::node, usual().feature_level(2), node, at,
                       p::removed);
     goes.seen.dead = {node};
-    append(all, {goes, but(goes, errc::name_taken, [](situation& x) { x.seen.dead.clear(); })});
+    append(all, {goes, but(goes, errc::name_taken, as_worker),
+                 but(goes, errc::name_taken, [](situation& x) { x.seen.dead.clear(); })});
   }
   for (auto to : {p::auto_join_outsider, p::standby_outsider}) {
     auto comes = registration(to).front();

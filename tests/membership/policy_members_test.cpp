@@ -99,7 +99,6 @@ TEST(policy, replaces_a_member_with_a_lost_disk_without_waiting) {
   auto cluster = three_members_and_a_spare().feature_level(2);
   cluster.row(3).lost = true;
   observing_leader leader{cluster.config()};
-  EXPECT_FALSE(leader.advance(29 * seconds, with_dead_nodes({3})).next_proposal());
   expect_proposal(leader.advance(1 * seconds, with_dead_nodes({3})).next_proposal(), e::replace,
                   {3}, {4});
 }

@@ -187,7 +187,7 @@ TEST(policy, waits_for_an_outsider_for_longer_where_members_are_replaced_later) 
 }
 
 TEST(policy, never_removes_members_and_learners_for_their_silence) {
-  auto cluster = with_outsiders();
+  auto cluster = three_members_and_a_spare().feature_level(4);
   cluster.policy().replace_after_ms = 0;
   cluster.policy().transition_timeout_ms = 90'000 * seconds;
   observing_leader leader{cluster.config()};

@@ -84,6 +84,27 @@ many admission() {
   };
 }
 
+many admission_by_an_operator() {
+  auto admit = legal(e::admit, initiator::operator_, usual().target(3, 2).feature_level(6), 6,
+                     p::auto_join_outsider, p::auto_join_learner);
+  admit.seen.for_ms = 1'000;
+  const auto give_up = legal(e::give_up, initiator::operator_, usual().feature_level(6), 4,
+                             p::auto_join_learner, p::auto_join_outsider);
+  return {
+    admit,
+    unnamed(admit),
+    but(admit, errc::no_room, [](situation& x) { x.cluster.target(3, 1); }),
+    but(admit, errc::feature_level_too_low,
+        [](situation& x) { x.cluster.row(6).versions.feature_level = 5; }),
+    but(admit, errc::not_stable, [](situation& x) { x.seen.dead = {6}; }),
+    but(admit, errc::stale_record, [](situation& x) { x.seen.outdated = {6}; }),
+    but(admit, errc::is_worker,
+        [](situation& x) { x.cluster.row(6).versions.kind = node_kind::worker; }),
+    give_up,
+    unnamed(give_up),
+  };
+}
+
 many growth() {
   auto promote = legal(e::promote, initiator::policy, usual().target(5), 4, p::auto_join_learner,
                        p::member_voter);
@@ -267,8 +288,10 @@ many of_a_lost_member() {
     for (auto x : like) {
       x.moves.front().to = to;
       x.cluster.feature_level(2);
-      if (x.expected == errc::not_dead)
+      if (x.expected == errc::not_dead || x.expected == errc::leader_not_settled)
         continue;
+      if (x.expected == errc::budget_spent)
+        x.cluster.policy().eviction_budget = 0;
       const auto node = x.moves.front().id.value;
       if (x.expected == errc::none)
         all.push_back(but(x, errc::disk_not_lost, [](situation&) {}));
@@ -349,7 +372,7 @@ many of_operators() {
 many all_situations() {
   auto all = founding();
   for (const auto& more :
-       {of_nodes(), admission(), growth(), replacement_by_policy(),
+       {of_nodes(), admission(), admission_by_an_operator(), growth(), replacement_by_policy(),
         successor(e::replace, initiator::policy), releasing(), of_operators(), of_a_lost_member(),
         of_the_whole_cluster(), leaving_a_joint_change(), forgetting()})
     append(all, more);

@@ -102,6 +102,39 @@ TEST(a_node_is_not_ready, if_it_does_not_say_how_it_is) {
                                       "applied_is_current", "disk_answers", "not_parked"));
 }
 
+TEST(a_readiness_tracker, asks_the_leader_until_the_next_server_may_stop_and_never_again) {
+  readiness_tracker tracker{{}};
+  int calls = 0;
+  const auto evaluate = [&](const node_status& status, const result<std::string>& answer) {
+    return tracker.evaluate(status, {}, 0, [&] {
+      ++calls;
+      return answer;
+    });
+  };
+  auto leaderless = good_status();
+  leaderless.leader = {};
+  EXPECT_THAT(failing(evaluate(leaderless, std::string{})),
+              ElementsAre("knows_leader", "next_may_stop"));
+  EXPECT_THAT(failing(evaluate(good_status(), make_error(errc::deadline_exceeded))),
+              ElementsAre("next_may_stop"));
+  EXPECT_EQ(evaluate(good_status(), std::string{"n3 is down"}).checks.back().detail, "n3 is down");
+  EXPECT_THAT(failing(evaluate(good_status(), std::string{})), IsEmpty());
+  EXPECT_THAT(failing(evaluate(good_status(), std::string{"n3 is down"})), IsEmpty());
+  EXPECT_EQ(calls, 3);
+}
+
+TEST(a_readiness_tracker, tolerates_an_election_but_not_a_lost_quorum) {
+  readiness_tracker tracker{{}};
+  const auto no_blocker = [] { return std::string{}; };
+  ASSERT_TRUE(tracker.evaluate(good_status(), {}, 0, no_blocker).ok);
+  tracker.observe(good_status(), 60'000);
+  auto leaderless = good_status();
+  leaderless.leader = {};
+  EXPECT_TRUE(tracker.evaluate(leaderless, {}, 64'999, no_blocker).ok);
+  EXPECT_THAT(failing(tracker.evaluate(leaderless, {}, 65'000, no_blocker)),
+              ElementsAre("knows_leader"));
+}
+
 TEST(a_node_is_alive, unless_it_halted) {
   auto x = good_status();
   x.leader = {};

@@ -3,6 +3,7 @@
 #include "runtime/membership/answers/reports.hpp"
 #include "runtime/membership/intents.hpp"
 #include "runtime/membership/policy.hpp"
+#include "runtime/membership/repair.hpp"
 #include "runtime/membership/zones.hpp"
 
 #include <algorithm>
@@ -209,7 +210,7 @@ std::vector<transition_report> pending_transitions(const nodes_config& config,
   const auto members = config.members().size();
   std::vector<node_id> nodes(config.members().begin(), config.members().end());
   nodes.insert(nodes.end(), config.learners().begin(), config.learners().end());
-  if (members + config.learners().size() < policy.target_members + policy.warm_spares)
+  if (has_room_for_learner(config))
     if (const auto outsider = best_admission_candidate(config, observed))
       nodes.push_back(outsider);
   std::vector<transition_report> out;
@@ -370,6 +371,13 @@ result<intent_preview> dry_run(const nodes_config& config, const observations& o
   const auto verdict = evaluate_intent(config, observed, request);
   if (verdict.deferred) {
     out.waits_for = describe_intent_deferral(config, observed);
+    return out;
+  }
+  if (verdict.is_preparation) {
+    out.waits_for = "the new node must first become a learner, and catch up";
+    if (verdict.change.op.event == lifecycle_event::give_up)
+      out.waits_for += "; the spare " + format_node_ids(verdict.change.op.named)
+                       + " gives up its place for that";
     return out;
   }
   if (verdict.reply) {

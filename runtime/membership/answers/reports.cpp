@@ -1,6 +1,7 @@
 #include "runtime/membership/answers/reports.hpp"
 
 #include "runtime/membership/policy.hpp"
+#include "runtime/membership/repair.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -44,11 +45,12 @@ std::string describe_learner_capacity(const nodes_config& config) {
   const auto& policy = config.policy();
   const auto members = config.members().size();
   const auto taken = members + config.learners().size();
-  if (members >= policy.target_members)
+  const auto capacity = replica_capacity(config);
+  if (members >= policy.target_members && capacity == policy.target_members + policy.warm_spares)
     return std::to_string(taken - policy.target_members) + " of "
            + format_count(policy.warm_spares, "warm spare") + " taken";
   return "members and learners take " + std::to_string(taken) + " of "
-         + format_count(policy.target_members + policy.warm_spares, "place");
+         + format_count(capacity, "place");
 }
 
 std::string describe_size_vs_target(std::size_t members, std::uint32_t target) {
@@ -192,6 +194,8 @@ std::string describe_observed_guard(guard g, const move& subject, const guard_co
     return "this leader has observed for " + duration_text(seen.leadership_age_ms()) + " of "
            + duration_text(policy.leader_settle_ms);
   case guard::eviction_budget_left:
+    if (remaining_eviction_budget(config, seen) == 0 && guard_holds(g, subject, context))
+      return "this replacement doesn't need the budget";
     return describe_eviction_budget(config, seen);
   case guard::not_the_leader:
     return to_string(seen.leader()) + " leads";

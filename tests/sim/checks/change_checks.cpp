@@ -257,6 +257,9 @@ void change_checks::check_identity(const process& p, const memory& m,
   constexpr std::uint64_t clocks_differ_percent = 125;
   const auto patience = live_window_ms_ - std::min(live_window_ms_, slack_ms(p));
   for (auto id : change.op.named) {
+    const auto& row = *p.node->state_machine()->nodes().find(id);
+    if (row.versions.kind != node_kind::durable && m.gone.count({id, row.storage}) != 0)
+      continue; // It has shut down, and has no disk to return with.
     const auto silent = silent_ms(p, m, id, now);
     require(id != p.node->identity().id && silent >= patience * 100 / clocks_differ_percent,
             "a live node keeps its name", p.options.name, "node", id.value, "silent for", silent);
@@ -280,13 +283,13 @@ void change_checks::check_patience(const process& p, const memory& m,
   if (now < m.stood_still_until + ms(policy.leader_settle_ms + policy.replace_after_ms))
     return;
   constexpr micros clocks_differ_percent = 125;
-  require((now - m.leads_since) * clocks_differ_percent / 100 + ms(p.options.tick_ms)
-            >= ms(policy.leader_settle_ms),
-          "a new leader listens before it replaces anybody", p.options.name, "leads for",
-          now - m.leads_since);
   for (const auto& who : gone) {
     if (is_lost(p, who.id))
       continue; // By proof.
+    require((now - m.leads_since) * clocks_differ_percent / 100 + ms(p.options.tick_ms)
+              >= ms(policy.leader_settle_ms),
+            "a new leader listens before it replaces anybody", p.options.name, "leads for",
+            now - m.leads_since);
     if (const auto joining = without(change.config.voters, before.voters);
         joining.size() == 1
         && improves_zone_spread(p.node->state_machine()->nodes(), who.id, joining[0].id))

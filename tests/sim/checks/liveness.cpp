@@ -74,7 +74,7 @@ std::string unsettled_members(const world& in, const membership::nodes_config& n
   }
   const auto& policy = nodes.policy();
   if (((lost_durable && durable_spare) || (lost_in_memory && spare)) && policy.replace_after_ms != 0
-      && policy.warm_spares != 0 && policy.eviction_budget != 0)
+      && (policy.warm_spares != 0 || nodes.feature_level() >= 6) && policy.eviction_budget != 0)
     return "a member whose disk is lost isn't replaced";
   auto wanted = std::min<std::size_t>(nodes.policy().target_members, wanting);
   if (durable_members > policy.target_members / 2 && !durable_spare)
@@ -97,7 +97,8 @@ bool has_crowded_zone(const world& in, const membership::nodes_config& nodes) {
   const auto is_up = [&](node_id id) {
     return !nodes.find(id)->lost && is_live(in, *nodes.find(id));
   };
-  if (policy.replace_after_ms == 0 || nodes.eviction_times_ms().size() >= policy.eviction_budget
+  const auto spent = nodes.feature_level() >= 6 ? 0 : nodes.eviction_times_ms().size();
+  if (policy.replace_after_ms == 0 || spent >= policy.eviction_budget
       || voters.size() != policy.target_members
       || !std::all_of(voters.begin(), voters.end(), is_up))
     return false;

@@ -2,6 +2,7 @@
 
 #include "runtime/base/codec.hpp"
 #include "tests/sim/checks/violation.hpp"
+#include "tests/sim/models/zone_model.hpp"
 
 #include <algorithm>
 
@@ -182,6 +183,9 @@ void membership_checks::check_return(const membership::nodes_config& before,
   require(old != nullptr && old->storage != fresh->storage, "a name is taken over from a row",
           fresh->name);
   const bool member = old->state == node_state::member;
+  require(old->versions.kind == fresh->versions.kind || old->versions.kind != node_kind::durable
+            || std::max(old->versions.format, old->versions.feature_level) < 5,
+          "only a node with a disk takes the name of a node with a disk", fresh->name);
   require(member == (lost != nullptr) && (member ? lost->id : change.removed.front()) == old->id,
           "a member's row is lost, any other goes", "id", old->id.value);
   require(lost == nullptr || (lost->lost && lost->state == node_state::member),
@@ -229,8 +233,15 @@ void membership_checks::check_policy(const membership::nodes_config& before,
   const auto& policy = after.policy();
   const auto event = change.op.event;
   const auto members = after.members().size();
+  const auto& voters = before.members();
+  const auto is_lost = [&](node_id id) { return before.find(id)->lost; };
+  const bool repairs_first = before.feature_level() >= 6;
+  const auto extra_places = (repairs_first ? std::count_if(voters.begin(), voters.end(), is_lost)
+                                           : 0)
+                            + (change.op.by == initiator::operator_ ? 1 : 0);
   if (event == lifecycle_event::admit)
-    require(members + after.learners().size() <= policy.target_members + policy.warm_spares,
+    require(members + after.learners().size()
+              <= policy.target_members + policy.warm_spares + std::size_t(extra_places),
             "nobody is admitted where there is no room", "members", members, "learners",
             after.learners().size());
   if (event == lifecycle_event::promote)
@@ -240,6 +251,10 @@ void membership_checks::check_policy(const membership::nodes_config& before,
     require(members >= before.members().size() || members >= policy.effective_min_members(),
             "members fall below the minimum by force only", "members", members);
   if (event != lifecycle_event::replace || change.op.by != initiator::policy)
+    return;
+  const auto leaving = change.op.named.front();
+  if (is_lost(leaving)
+      || (repairs_first && improves_zone_spread(before, leaving, change.op.named.back())))
     return;
   // A little less than the window: leaders disagree on what time it is.
   const auto window = policy.eviction_window_ms * 3 / 4;

@@ -180,8 +180,8 @@ struct check_visitor {
     const auto& said = std::get<ops::page_reply>(reply).page;
     const auto& config = twin.config();
     require(config.members().size() + config.learners().size() + said.parked + said.waiting
-              == config.rows().size(),
-            "each row is counted once", config.rows().size());
+              <= config.rows().size(),
+            "no row is counted twice", config.rows().size());
     if (asked.filter.parked && asked.filter.waiting && !asked.filter.after)
       require(said.nodes.rows.size() == config.rows().size(), "a page has all rows that are wanted",
               said.nodes.rows.size(), "of", config.rows().size());

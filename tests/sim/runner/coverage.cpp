@@ -168,6 +168,9 @@ constexpr std::string_view situation_names[] = {
   "erasure_in_steps",
   "local_read_denied",
   "request_at_its_limit",
+  "rollout_completed",
+  "rollout_empty_disk",
+  "rollout_new_name",
 };
 
 static_assert(std::size(situation_names) == static_cast<std::size_t>(situation::count));

@@ -170,6 +170,9 @@ enum class situation : std::uint8_t {
   erasure_in_steps,
   local_read_denied,
   request_at_its_limit,
+  rollout_completed,
+  rollout_empty_disk,
+  rollout_new_name,
   count, ///< How many there are.
 };
 

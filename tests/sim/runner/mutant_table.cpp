@@ -220,6 +220,10 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(sliced_read_pins_nothing, "Compaction frees the events that an unfinished read needs."),
   PLANTED(snapshot_ignores_log_bytes, "Only the number of entries makes a snapshot due."),
   PLANTED(memory_limit_ignores_pending_writes, "Any number of writes may be pending just below the memory limit."),
+  PLANTED(ready_once_registered, "A server is ready as soon as it is registered and knows a leader."),
+  PLANTED(lost_vote_waits_for_budget, "The replacement of a voter whose disk is lost waits for the eviction budget."),
+  PLANTED(rebalancing_spends_budget, "An exchange that spreads the voters over zones needs and spends the eviction budget."),
+  PLANTED(other_kind_takes_name, "A worker takes the name of a stopped server, whose disk is then invalid."),
 };
 // clang-format on
 

@@ -15,6 +15,7 @@
 #include "tests/sim/faults/copies.hpp"
 #include "tests/sim/faults/faults.hpp"
 #include "tests/sim/faults/swarm.hpp"
+#include "tests/sim/rollout_simulation.hpp"
 #include "tests/sim/watches/etcd_watch_client.hpp"
 #include "tests/sim/watches/watch_users.hpp"
 #include "tests/sim/watches/watchers.hpp"
@@ -429,6 +430,8 @@ private:
 
 /// Of so many seeds, one begins with nodes that found a cluster of their own.
 constexpr std::uint64_t founded_together_every = 8;
+/// In the same way, one seed begins with a rollout in a cluster of its own.
+constexpr std::uint64_t rollout_every = 8;
 
 run_result run(const run_order& order) {
   run_result out;
@@ -438,6 +441,8 @@ run_result run(const run_order& order) {
     try {
       if (order.seed % founded_together_every == 0)
         simulate_bootstrap(order.seed, lines, out.situations);
+      if (order.seed % rollout_every == rollout_every / 2)
+        simulate_rollout(order.seed, lines, out.situations);
       play.play();
       play.give_second_opinion();
     } catch (const stall& late) {
