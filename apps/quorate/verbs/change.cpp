@@ -70,6 +70,24 @@ result<sight> wait_for(membership_client& membership, const intent& wanted,
   }
 }
 
+/// Sends the intent, and repeats it for up to `patience` while a learner catches up.
+result<membership_change> ask_until_caught_up(call& in, membership_client& membership,
+                                              const intent& wanted, op_id op,
+                                              milliseconds patience) {
+  const auto until = steady_clock::now() + patience;
+  auto change = wanted.ask(membership, op);
+  for (auto nap = first_nap;
+       wanted.waits_for_learner && !change && change.error().code == errc::not_caught_up
+       && steady_clock::now() + nap < until;
+       nap = std::min(2 * nap, longest_nap)) {
+    if (nap == first_nap)
+      in.end_calls_in(patience + last_answer_max);
+    std::this_thread::sleep_for(nap);
+    change = wanted.ask(membership, op);
+  }
+  return change;
+}
+
 int show_preview(call& in, membership_client& membership, const intent& wanted) {
   auto dry = membership.dry_run();
   const auto seen = wanted.preview(dry);
@@ -138,13 +156,14 @@ int carry_out(call& in, const intent& wanted) {
   if (in.given().has("dry-run"))
     return show_preview(in, membership, wanted);
   const auto op = options->op ? options->op : membership.draw_op();
-  auto change = wanted.ask(membership, op);
+  const auto patience = patience_of(*options, wanted);
+  auto change = ask_until_caught_up(in, membership, wanted, op, patience.value_or(milliseconds{0}));
   if (!change)
     return in.fail(change.error(), "op show", to_string(op), op);
   // What was so already need not have been made so by an intent.
   if (!change->op)
     change->op = op;
-  return settle(in, membership, wanted, *change, patience_of(*options, wanted));
+  return settle(in, membership, wanted, *change, patience);
 }
 
 } // namespace quorate::app

@@ -23,6 +23,7 @@ struct intent {
   /// Looked at until it is seen or `--wait` has passed. Empty: there is nothing to wait for.
   std::function<result<sight>(membership_client&, const membership_change&)> look;
   bool waits_by_default = true;
+  bool waits_for_learner = false; ///< `not_caught_up` is retried until `--wait` has passed.
 };
 
 /// What is wrong with the options that all intents share, before anybody is asked. Errors:

@@ -162,6 +162,7 @@ int replace(call& in) {
   wanted.node = from;
   wanted.done = to_label + " has replaced " + from_label;
   wanted.already = wanted.done + " already";
+  wanted.waits_for_learner = true;
   wanted.ask = [from = from, to = to, fate = *fate](auto& membership, op_id op) {
     return membership.replace(from, to, fate, op);
   };
@@ -281,8 +282,12 @@ void add_replacing(verb_table& to) {
      "OLD NEW",
      2,
      2,
-     "replace a member with a caught-up learner",
-     std::string{"Uses one joint consensus change, so the number of voters never drops. "} + naming,
+     "replace a member with another server",
+     std::string{
+       "Uses one joint consensus change, so the number of voters never drops. If NEW isn't "
+       "a learner yet, it first takes the place of a warm spare, and the command waits "
+       "until NEW has caught up. "}
+       + naming,
      {{"node replace n1 n4", "n4 becomes a member, n1 standby"},
       {"node replace n1 n4 --old-becomes removed", "also remove n1"}},
      with_intent(with({old_becomes()}, wait_options("both nodes have their new states"))),
