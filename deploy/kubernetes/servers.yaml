@@ -37,7 +37,9 @@ spec:
   serviceName: quorate-peers
   replicas: 3
   podManagementPolicy: Parallel # The first pod isn't ready until the others run.
-  minReadySeconds: 10
+  # With Parallel, a rolling update may delete a pod while another is down. docs/kubernetes.md
+  # updates the pods by evictions instead, which respect the disruption budget.
+  updateStrategy: {type: OnDelete}
   selector:
     matchLabels: {app: quorate-server}
   template:
@@ -53,12 +55,13 @@ spec:
         fsGroup: 7400
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app: quorate-server}
       topologySpreadConstraints:
-        - topologyKey: kubernetes.io/hostname
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {app: quorate-server}
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway

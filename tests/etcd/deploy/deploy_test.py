@@ -1,5 +1,6 @@
 """Runs what the files of deploy/ specify: deploy_test.py QUORATE TEST."""
 import contextlib
+import json
 import os
 import re
 import shlex
@@ -12,7 +13,7 @@ import yaml
 from hosts import Network, isolate, shell, skip
 
 PROJECT = Path(__file__).resolve().parents[3]
-CREATE_FILES, APPLY = re.findall(r"```sh\n(.*?)```", (PROJECT / "docs/kubernetes.md").read_text(), re.S)
+CREATE_FILES, APPLY, UPDATE = re.findall(r"```sh\n(.*?)```", (PROJECT / "docs/kubernetes.md").read_text(), re.S)
 DOMAIN = ".quorate-peers.default.svc"
 
 
@@ -77,20 +78,53 @@ def pods_form_a_cluster(network):
     shell(network.on("quorate-0" + DOMAIN, "quorate status --tls-secret secret | grep '3/3 live'"), 60)
 
 
-def api_server_accepts_the_manifests(network):
-    if not shutil.which("kube-apiserver") or not shutil.which("kubectl"):
-        skip("kube-apiserver or kubectl isn't in the PATH")
+def apply_manifests(network, *programs):
+    """Starts kube-apiserver, and applies the manifests as the manual says."""
+    for program in ("kube-apiserver", "kubectl", *programs):
+        if not shutil.which(program):
+            skip(f"{program} isn't in the PATH")
     shell(CREATE_FILES + "echo test-token,admin,1,system:masters >tokens.csv")
     network.spawn(["quorate", "etcd"])
     network.spawn("""kube-apiserver --etcd-servers http://127.0.0.1:2379 --cert-dir . --advertise-address 192.0.2.1
         --token-auth-file tokens.csv --service-account-issuer test --service-account-key-file app.pem
         --service-account-signing-key-file app.key --service-cluster-ip-range 198.51.100.0/24""".split())
     os.symlink(PROJECT / "deploy", "deploy")
-    kubectl = """kubectl() { command kubectl "$@" --server https://192.0.2.1:6443 --token test-token \\
-        --certificate-authority apiserver.crt --warnings-as-errors; }\n"""
-    shell(kubectl + "kubectl get --raw /readyz", 200)
-    shell(kubectl + "kubectl label namespace default pod-security.kubernetes.io/warn=restricted", 30)
-    assert shell(kubectl + APPLY).count(" created\n") == 7
+    shell("""kubectl config set-cluster test --server https://192.0.2.1:6443 --certificate-authority apiserver.crt
+        kubectl config set-credentials admin --token test-token
+        kubectl config set-context test --cluster test --user admin
+        kubectl config use-context test""")
+    shell("kubectl get --raw /readyz", 200)
+    shell("kubectl label namespace default pod-security.kubernetes.io/warn=restricted", 30)
+    return shell('kubectl() { command kubectl "$@" --warnings-as-errors; }\n' + APPLY)
+
+
+def api_server_accepts_the_manifests(network):
+    assert apply_manifests(network).count(" created\n") == 7
+
+
+def update_waits_for_unready_servers(network):
+    """Kubernetes' own controllers run the StatefulSet and the disruption budget. The test plays the kubelet."""
+    def images():
+        return shell("kubectl get pods -l app=quorate-server -o jsonpath='{.items[*].spec.containers[0].image}'").split()
+
+    def report(pod, is_ready):
+        status = {"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": str(is_ready)}]}}
+        shell(f"kubectl patch pod quorate-{pod} --subresource status -p {shlex.quote(json.dumps(status))}", 120)
+
+    apply_manifests(network, "kube-controller-manager")
+    network.spawn("""kube-controller-manager --kubeconfig .kube/config --leader-elect=false --secure-port 0
+        --controllers statefulset,disruption,serviceaccount""".split())
+    for pod in range(3):
+        report(pod, pod != 1)
+    shell("kubectl set image statefulset/quorate quorate=quorate:next")
+    network.spawn(["bash", "-c", "{ " + UPDATE + "} 2>>refusals"])
+    for step, unready in enumerate((1, 0, 1)):
+        shell(": >refusals")
+        shell("grep 'disruption budget' refusals", 120)
+        assert images() == ["quorate:next"] * step + ["quorate:local"] * (3 - step)
+        report(unready, True)
+        shell(f"kubectl get pod quorate-{step} -o yaml | grep quorate:next", 120)
+        report(step, False)
 
 
 if __name__ == "__main__":
