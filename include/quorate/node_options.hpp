@@ -137,6 +137,10 @@ struct node_options {
   /// secures the node's own port. Every holder of the secret has full access.
   std::string tls_secret_file{};
 
+  /// Use `listen` even if it equals its default, instead of the node's entry in `initial_nodes`.
+  /// `option_list` sets this whenever `listen` is given.
+  bool listen_is_explicit = false;
+
   /// Where it listens, and where others reach it, by all of these.
   QUORATE_EXPORT std::string listen_address() const;
   QUORATE_EXPORT std::string advertised_address() const;

@@ -110,7 +110,9 @@ std::optional<std::string> address_in_initial_nodes(const node_options& x) {
 
 std::string node_options::listen_address() const {
   static const auto preset = node_options{}.listen;
-  return listen == preset ? options::address_in_initial_nodes(*this).value_or(listen) : listen;
+  if (listen_is_explicit || listen != preset)
+    return listen;
+  return options::address_in_initial_nodes(*this).value_or(listen);
 }
 
 std::string node_options::advertised_address() const {

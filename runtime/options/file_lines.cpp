@@ -31,6 +31,10 @@ bool is_utf16(std::string_view text) {
 result<option_line> parse_line(std::string_view line, std::size_t number) {
   if (line.front() == '[')
     return file_error("sections aren't supported; write each option as a line name = value.");
+  // No option has such a long name. Don't quote it: this may be the file of a secret.
+  constexpr std::size_t secret_bytes_min = 32;
+  if (line.substr(0, line.find_first_of("= \t")).size() >= secret_bytes_min)
+    return file_error("this isn't an option; an option is written name = value.");
   const auto sign = line.find('=');
   if (sign == std::string_view::npos)
     return file_error(quote_for_message(line) + " has no '='; an option is written name = value.");

@@ -225,6 +225,8 @@ result<void> apply_source_values(const raw_values_by_option& from, option_source
       continue; // A higher-priority source has set the option, so this value is only validated.
     r.write(next, std::move(*value));
     next_sources[position] = source;
+    if constexpr (std::is_same_v<Options, node_options>) // Its default depends on other options.
+      next.listen_is_explicit = next.listen_is_explicit || r.labels.name == "listen";
   }
   values = std::move(next);
   sources = std::move(next_sources);

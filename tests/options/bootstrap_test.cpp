@@ -36,6 +36,18 @@ TEST(initial_nodes, provide_the_default_listen_and_advertise_address) {
   EXPECT_EQ(node.advertised_address(), "127.0.0.1:7411");
 }
 
+TEST(initial_nodes, yield_to_a_listen_option_that_has_its_default_value) {
+  for (const auto source : {option_source::file, option_source::environment,
+                            option_source::command_line, option_source::program}) {
+    option_list<node_options> list{initial_node_options()};
+    ASSERT_TRUE(list.set_from(source, "tick", {"100ms"}, "tick"));
+    EXPECT_EQ(list.values().listen_address(), "db2:7400");
+    ASSERT_TRUE(list.set_from(source, "listen", {node_options{}.listen}, "listen"));
+    EXPECT_EQ(list.values().listen_address(), "127.0.0.1:7400");
+    EXPECT_EQ(list.values().advertised_address(), "db2:7400");
+  }
+}
+
 TEST(initial_nodes, need_not_list_this_node) {
   auto node = initial_node_options();
   node.name = "n4";

@@ -40,7 +40,7 @@ const std::vector<range_case>& node_ranges() {
     {"tls-key", "", longest_path, "", too_long_path},
     {"tls-secret", "", longest_path, "", too_long_path},
     {"zone", "", longest_name, "", too_long_name},
-    {"insecure", "false", "true", "", "TRUE"},
+    {"insecure", "false", "true", "", "maybe"},
     {"tick", "1ms", "1s", "0ms", "1001ms"},
     {"election-ticks", "3", "1000", "2", "1001"},
     {"heartbeat", "1ms", "1m", "0s", "60001ms"},

@@ -138,6 +138,12 @@ TEST(files, with_a_mistake_are_told_the_line) {
   EXPECT_EQ(error_of("--tick = 5s\n"), "f:1: there is no option '--tick'; did you mean 'tick'?");
 }
 
+TEST(files, that_hold_a_secret_are_refused_without_quoting_it) {
+  for (const auto* end : {"", "=", "\n"})
+    EXPECT_EQ(error_of(std::string(43, 's') + end),
+              "f:1: this isn't an option; an option is written name = value.");
+}
+
 TEST(files, do_not_give_an_option_twice) {
   EXPECT_EQ(error_of("tick = 5ms\nheartbeat = 1s\ntick = 5ms\n"),
             "f:3: tick: it is given more than once, and only lists may be.");

@@ -112,11 +112,11 @@ TEST(counts, are_digits) {
 }
 
 TEST(flags, are_words) {
-  for (const char* yes : {"true", "yes", "on"})
+  for (const char* yes : {"true", "yes", "on", "True", "TRUE", "yEs", "ON"})
     expect_read(option_kind::flag, {{yes, true}});
-  for (const char* no : {"false", "no", "off"})
+  for (const char* no : {"false", "no", "off", "False", "FALSE", "No", "OFF"})
     expect_read(option_kind::flag, {{no, false}});
-  expect_refused(option_kind::flag, {"", "1", "0", "True", "y", "truefalse"});
+  expect_refused(option_kind::flag, {"", "1", "0", "y", "truefalse"});
 }
 
 TEST(lists, have_commas) {
