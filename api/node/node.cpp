@@ -6,6 +6,7 @@
 #include "api/node/node_request.hpp"
 #include "api/node/node_state.hpp"
 #include "api/process/data_directory.hpp"
+#include "api/process/etcd_data.hpp"
 #include "api/process/file_limit.hpp"
 #include "api/process/host.hpp"
 #include "api/process/paths.hpp"
@@ -36,9 +37,11 @@ result<actors::disk> make_node_disk(const node_options& options) {
     return actors::disk{options.storage};
   if (!options.data_dir.empty() && api::active_simulation != nullptr)
     return actors::disk{api::active_simulation->open_disk(options.data_dir)};
-  if (!options.data_dir.empty())
-    return api::disk_at(options.data_dir, options.disk_reserve_bytes);
-  return actors::disk{std::make_shared<storage::memory_store>()};
+  if (options.data_dir.empty())
+    return actors::disk{std::make_shared<storage::memory_store>()};
+  if (auto usable = api::check_no_etcd_data(options); !usable)
+    return usable.error();
+  return api::disk_at(options.data_dir, options.disk_reserve_bytes);
 }
 
 /// Loads the node's credentials. Rejects another node's certificate, which all peers would refuse.
@@ -52,6 +55,20 @@ result<std::shared_ptr<network::tls_files>> load_node_tls_files(const node_optio
 }
 
 } // namespace
+
+result<void> node::check(const node_options& options) {
+  if (auto valid = options.validate(); !valid)
+    return valid;
+  const tls::identity self{options.cluster_name, wire::peer_role::node, options.name};
+  if (auto tls = load_node_tls_files(options, self); !tls)
+    return tls.error();
+  if (options.data_dir.empty())
+    return {};
+  auto absolute = options;
+  auto usable = api::make_absolute(absolute.data_dir);
+  usable = usable ? api::check_no_etcd_data(absolute) : usable;
+  return usable ? api::check_directory_access(absolute.data_dir) : usable;
+}
 
 result<node> node::start(node_options options) {
   return start_in(nullptr, std::move(options));

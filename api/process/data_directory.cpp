@@ -1,5 +1,6 @@
 #include "api/process/data_directory.hpp"
 
+#include "api/process/etcd_data.hpp"
 #include "platform/descriptor.hpp"
 #ifdef QUORATE_ROCKSDB
 #include "api/process/archive_files.hpp"
@@ -15,6 +16,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -120,7 +122,32 @@ result<actors::disk> disk_of(const std::string& data_dir, const std::string& nam
   if (directory.size() > file_name_bytes_max)
     return make_error(errc::invalid_argument,
                       "the node's name is too long for a directory in data_dir.");
-  return disk_at(data_dir + '/' + directory, reserve_bytes);
+  node_options node;
+  node.name = name;
+  node.data_dir = data_dir + '/' + directory;
+  if (auto usable = check_no_etcd_data(node); !usable)
+    return usable.error();
+  return disk_at(node.data_dir, reserve_bytes);
+}
+
+result<void> check_directory_access(const std::string& directory) {
+  const auto unusable = [&directory](const char* cause) {
+    const auto reason = std::generic_category().message(errno);
+    return make_error(errc::invalid_argument,
+                      "data_dir: " + directory + cause + ": " + reason
+                        + ". Give a directory that this user can write, or can create.");
+  };
+  const auto may_write = [](const std::string& path) {
+    return ::faccessat(AT_FDCWD, (path + "/.").c_str(), R_OK | W_OK | X_OK, AT_EACCESS) == 0;
+  };
+  if (may_write(directory))
+    return {};
+  if (errno != ENOENT)
+    return unusable(" can't be written");
+  const std::filesystem::path path{directory.substr(0, directory.find_last_not_of('/') + 1)};
+  if (may_write(path.has_parent_path() ? path.parent_path().string() : "."))
+    return {};
+  return unusable(" can't be created");
 }
 
 #ifdef QUORATE_ROCKSDB
@@ -141,22 +168,9 @@ result<std::shared_ptr<storage::rocksdb_threads>> engine_threads() {
   return made;
 }
 
-/// Else a cluster that is moved over by etcd's own restore would begin empty, and say nothing.
-bool is_of_etcd(const std::string& directory) {
-  std::error_code unreadable; // Opening it says so.
-  return std::filesystem::exists(directory + "/member/snap/db", unreadable)
-         && !std::filesystem::exists(directory + "/durable_mark", unreadable);
-}
-
 } // namespace
 
 result<actors::disk> disk_at(const std::string& directory, std::uint64_t reserve_bytes) {
-  if (is_of_etcd(directory))
-    return make_error(
-      errc::invalid_argument,
-      "data_dir: " + directory
-        + " is an etcd data directory. Use an empty directory; 'quorate backup restore' "
-          "imports an etcd snapshot into it.");
   auto threads = engine_threads();
   if (!threads)
     return threads.error();

@@ -26,6 +26,10 @@ result<std::vector<std::string>> nodes_in(const std::string& data_dir);
 result<actors::disk> disk_of(const std::string& data_dir, const std::string& name,
                              std::uint64_t reserve_bytes);
 
+/// Checks that this process can write the directory, or can create it. Changes nothing. Errors:
+/// `invalid_argument`.
+result<void> check_directory_access(const std::string& directory);
+
 /// The disk of a node that has this directory for itself.
 result<actors::disk> disk_at(const std::string& directory, std::uint64_t reserve_bytes);
 

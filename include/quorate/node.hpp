@@ -64,6 +64,10 @@ public:
   /// can't take nodes.
   static result<node> start(node_options options, caf::actor_system& host);
 
+  /// Returns the errors that `start` would find in the options, the TLS files and the location of
+  /// the data directory. Opens neither the storage nor a port, and changes nothing.
+  static result<void> check(const node_options& options);
+
   node(node&&) noexcept;
   node& operator=(node&&) noexcept;
   ~node();

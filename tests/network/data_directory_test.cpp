@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <filesystem>
 #include <string>
 
@@ -33,17 +34,38 @@ TEST(a_data_directory, that_a_node_has_shared_with_etcd_still_opens) {
   const certificate_files files;
   auto options = options_of("n1");
   options.data_dir = files.directory() + "/both";
+  create_fake_etcd_database(options.data_dir);
+  // Stands in for a migration into etcd's directory, which creates the node's files there.
+  write_file(options.data_dir + "/lock", "", 0600);
+  write_file(options.data_dir + "/durable_mark", "", 0600);
   {
     auto first = node::start(options);
     ASSERT_TRUE(first && first->provision(quick_policy()));
     ASSERT_TRUE(first->client().put("k", "v"));
   }
-  create_fake_etcd_database(options.data_dir);
   auto again = node::start(options);
   ASSERT_TRUE(again);
   const auto found = again->client().get("k");
   ASSERT_TRUE(found && *found);
   EXPECT_EQ((*found)->value, "v");
+}
+
+TEST(a_data_directory, in_which_etcd_data_appears_is_refused) {
+  const certificate_files files;
+  auto options = options_of("n1");
+  options.data_dir = files.directory() + "/both";
+  {
+    auto first = node::start(options);
+    ASSERT_TRUE(first && first->provision(quick_policy()));
+  }
+  create_fake_etcd_database(options.data_dir);
+  std::filesystem::last_write_time(options.data_dir + "/member/snap/db",
+                                   std::filesystem::file_time_type::clock::now()
+                                     + std::chrono::seconds{1}); // File times are coarse.
+  const auto again = node::start(options);
+  ASSERT_FALSE(again);
+  EXPECT_THAT(again.error().message, testing::HasSubstr("quorate backup restore"));
+  EXPECT_EQ(node::check(options).error().message, again.error().message);
 }
 
 } // namespace
