@@ -15,7 +15,9 @@
 #include "web/server.hpp"
 
 #include <quorate/endpoint.hpp>
+#include <quorate/secure_server.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <future>
 #include <mutex>
@@ -95,6 +97,8 @@ result<void> front_options::validate() const {
     return invalid_option_error("tokens.ttl", "it must be 1 s to 7 days.");
   if (progress_interval < milliseconds{100} || progress_interval > std::chrono::hours{24})
     return invalid_option_error("progress_interval", "it must be 100 ms to 1 day.");
+  if (election_timeout > std::chrono::hours{1})
+    return invalid_option_error("election_timeout", "it must be at most 1 hour.");
   return {};
 }
 
@@ -128,6 +132,7 @@ public:
     auto backend = make_node_backend(node_, url_);
     backend.token_ttl = options_.tokens.ttl;
     backend.progress_interval = options_.progress_interval;
+    backend.election_timeout = std::max(backend.election_timeout, options_.election_timeout);
     backend.jwt_signer = std::move(*signer);
     status_pages::data_sources pages{[&local_node = node_] { return local_node.status(); },
                                      options_.metrics, nullptr};
@@ -251,6 +256,19 @@ result<front> front::start(node& local_node, front_options options) {
   if (auto opened = made->open(); !opened)
     return opened.error();
   return front{std::move(made)};
+}
+
+result<void> front::check(const front_options& options) {
+  if (auto valid = options.validate(); !valid)
+    return valid;
+  if (auto signer = signed_tokens::open(options.tokens); !signer)
+    return signer.error();
+  if (!options.tls.wanted())
+    return {};
+  const auto opened = options.external_ca ? secure_server::open_with_external_ca(
+                        options.tls, {"h2"}, options.certificate_optional)
+                                          : secure_server::open(options.tls, {"h2"});
+  return opened ? result<void>{} : opened.error();
 }
 
 front::front(std::unique_ptr<state> from) : state_(std::move(from)) {

@@ -77,6 +77,9 @@ struct front_options {
   /// Called after the port's memory for requests or responses was exhausted, at most twice a
   /// minute. Must not block.
   std::function<void(const error&)> on_overload{};
+  /// The node's `tick` times its `election_ticks`; less than 1 s counts as 1 s. Without a leader,
+  /// requests that require one fail after two such timeouts, and open streams after three.
+  std::chrono::milliseconds election_timeout{1'000};
 
   /// Returns `invalid_argument`, with the option's name and allowed values, if an option is
   /// invalid.
@@ -89,6 +92,10 @@ public:
   /// Starts serving. The node must outlive the front and must not be moved. Errors:
   /// `invalid_argument`; `address_unusable`; `tls_unusable`.
   static result<front> start(node& local_node, front_options options);
+
+  /// Validates the options and the files that `start` would read, without opening a port. Errors:
+  /// `invalid_argument`; `tls_unusable`.
+  static result<void> check(const front_options& options);
 
   front(front&&) noexcept;
   front& operator=(front&&) noexcept;

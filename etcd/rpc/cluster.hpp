@@ -43,6 +43,8 @@ struct cluster {
   std::chrono::milliseconds token_ttl{300'000};
   std::shared_ptr<const signed_tokens> jwt_signer; ///< Null if simple tokens are used instead of
                                                    ///< JWTs.
+  /// The unit of the time for which RPCs that require a leader tolerate its absence.
+  std::chrono::milliseconds election_timeout{1'000};
 };
 
 /// Creates the RPC service's backend for a node, and publishes `url` in the node's status for other

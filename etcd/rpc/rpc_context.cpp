@@ -17,16 +17,19 @@ constexpr milliseconds startup_poll_interval{50};
 /// How long after startup a node without a Raft term is assumed to be joining, and is polled at the
 /// faster interval. After that it counts as a spare, which may stay idle for months.
 constexpr milliseconds join_time_max{10'000};
-/// Time without a leader before streams that require one are closed; matches etcd.
-constexpr milliseconds leaderless_timeout{3'000};
+
+outcome leader_check_outcome(leader_gate::state known) {
+  return known == leader_gate::state::has_leader
+           ? outcome{}
+           : error_outcome(status_code::unavailable, texts::no_leader);
+}
 
 } // namespace
 
 rpc_context::rpc_context(cluster source)
   : headers(source.current_term),
     backend_(std::move(source)),
-    started_at_(std::chrono::steady_clock::now()),
-    leader_seen_at_(started_at_) {
+    started_at_(std::chrono::steady_clock::now()) {
   refresh_status();
 }
 
@@ -40,23 +43,44 @@ void rpc_context::refresh_status() {
   has_leader = status && knows_of_leader(*status);
   if (status)
     alarms->refresh(backend_.clients.front(), *status, has_leader);
-  bool leaderless = false;
-  {
-    const std::lock_guard guard{mutex_};
-    if (has_leader || (status && !status->has_log))
-      leader_seen_at_ = now;
-    if (status && status->leader && status->current_term != last_leader_term_) {
-      last_leader_term_ = status->current_term;
-      ++leader_changes;
-    }
-    leaderless = now - leader_seen_at_ > leaderless_timeout;
+  if (status && status->leader && status->current_term != last_leader_term_) {
+    last_leader_term_ = status->current_term;
+    ++leader_changes;
   }
-  if (leaderless)
-    close_streams(error_outcome(status_code::unavailable, texts::no_leader), false);
+  update_leader_gate(now);
   const bool is_spare = headers.member_id() != 0 && now - started_at_ > join_time_max;
   const bool is_settled = has_leader && (headers.has_ids_and_term() || is_spare);
   timer_thread.run_after(is_settled ? status_poll_interval : startup_poll_interval,
                          [this] { refresh_status(); });
+}
+
+void rpc_context::update_leader_gate(std::chrono::steady_clock::time_point now) {
+  std::unique_lock lock{mutex_};
+  const auto released = leader_gate_.observe(has_leader, now);
+  const auto known = leader_gate_.current();
+  lock.unlock();
+  const auto decision = leader_check_outcome(known);
+  for (const auto& next : released)
+    next(decision);
+  if (known == leader_gate::state::closing_streams)
+    close_streams(decision, false);
+}
+
+void rpc_context::await_leader(leader_gate::waiter next) {
+  std::unique_lock lock{mutex_};
+  if (leader_gate_.try_hold(next))
+    return;
+  const auto known = leader_gate_.current();
+  lock.unlock();
+  next(leader_check_outcome(known));
+}
+
+void rpc_context::fail_waiting_rpcs() {
+  std::unique_lock lock{mutex_};
+  const auto released = leader_gate_.release_all();
+  lock.unlock();
+  for (const auto& next : released)
+    next(error_outcome(status_code::unavailable, texts::server_stopped));
 }
 
 void rpc_context::add_stream(const std::shared_ptr<closable_stream>& stream, bool needs_leader) {

@@ -5,6 +5,7 @@
 #include "etcd/rpc/auth/tokens.hpp"
 #include "etcd/rpc/cluster.hpp"
 #include "etcd/rpc/headers.hpp"
+#include "etcd/rpc/leader_gate.hpp"
 #include "etcd/rpc/lease_ids.hpp"
 #include "etcd/rpc/member_list.hpp"
 #include "etcd/rpc/outcome.hpp"
@@ -55,6 +56,12 @@ public:
   /// without a leader.
   void add_stream(const std::shared_ptr<closable_stream>& stream, bool needs_leader);
 
+  /// Calls `next` once the node has a leader, or with `no leader` if an election takes too long.
+  /// May call it before returning.
+  void await_leader(leader_gate::waiter next);
+  /// Fails the RPCs that wait for a leader, because the endpoint stops.
+  void fail_waiting_rpcs();
+
   /// Closes all streams and waits for running tasks.
   void stop();
 
@@ -74,19 +81,20 @@ private:
   };
 
   void refresh_status();
+  void update_leader_gate(std::chrono::steady_clock::time_point now);
   void close_streams(const outcome& reason, bool close_all);
 
   cluster backend_;
   std::atomic<std::size_t> next_client_index_{0};
-  std::mutex mutex_; ///< Guards the members below.
+  term last_leader_term_{}; ///< The latest term known to have had a leader; used by the poll only.
+  std::mutex mutex_;        ///< Guards the members below.
   /// Open streams; may include streams that were already destroyed.
   std::vector<tracked_stream> streams_;
   /// When `streams_` reaches this size, destroyed streams are purged from it.
   std::size_t stream_purge_threshold_ = 64;
   bool stopped_ = false;
-  term last_leader_term_{}; ///< The latest term known to have had a leader.
   const std::chrono::steady_clock::time_point started_at_;
-  std::chrono::steady_clock::time_point leader_seen_at_;
+  leader_gate leader_gate_{backend_.election_timeout};
 
 public:
   platform::task_thread timer_thread;    ///< Runs delayed tasks.

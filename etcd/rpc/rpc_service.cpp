@@ -38,6 +38,7 @@ rpc_service::~rpc_service() {
   const auto context = state_->context;
   const auto completion = state_->all_rpcs_completed.get_future();
   state_.reset();
+  context->fail_waiting_rpcs();
   completion.wait();
   context->stop();
 }

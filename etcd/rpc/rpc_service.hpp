@@ -45,7 +45,7 @@ using health_stream = stream<health::HealthCheckRequest, health::HealthCheckResp
 struct credentials {
   web::peer sender;
   std::string token;         ///< Optional; takes precedence over the certificate.
-  bool needs_leader = false; ///< Fail immediately if the cluster has no leader.
+  bool needs_leader = false; ///< Wait for an election, but fail if it yields no leader.
 };
 
 /// The endpoint's cached view of the cluster, at most 100 ms old.
@@ -219,6 +219,8 @@ private:
   void handle_hash(revision at, Response& response, done_callback on_done);
   template <class Response, class Ask>
   void handle_auth_rpc(Response& response, done_callback on_done, Ask action);
+  void authenticate(const credentials& presented, access_check needed,
+                    admitted_callback on_admitted);
   void authorize(principal requester, access_check needed, bool is_operator,
                  admitted_callback on_admitted);
   void admit_stream(principal requester, access_check needed, admitted_callback on_admitted);

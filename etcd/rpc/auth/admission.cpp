@@ -14,8 +14,20 @@ void rpc_service::admit(const credentials& presented, access_check needed,
     rpc_service anonymous{state_, {proof::none}};
     return on_admitted({}, anonymous);
   }
-  if (presented.needs_leader && !state_->context->has_leader)
-    return on_admitted(error_outcome(status_code::unavailable, texts::no_leader), *this);
+  if (!presented.needs_leader || state_->context->has_leader)
+    return authenticate(presented, needed, std::move(on_admitted));
+  state_->context->await_leader([shared = state_, presented, needed,
+                                 on_admitted = std::move(on_admitted)](const outcome& decision) {
+    rpc_service anonymous{shared, {proof::none}};
+    if (decision)
+      anonymous.authenticate(presented, needed, on_admitted);
+    else
+      on_admitted(decision, anonymous);
+  });
+}
+
+void rpc_service::authenticate(const credentials& presented, access_check needed,
+                               admitted_callback on_admitted) {
   if (needed == access_check::keep_alive && !presented.token.empty())
     return admit_keep_alive(presented, std::move(on_admitted));
   auto requester = web::principal_of(presented.sender);
