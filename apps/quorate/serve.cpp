@@ -9,6 +9,7 @@
 #include "apps/quorate/dev.hpp"
 #include "apps/quorate/etcd_variables.hpp"
 #include "apps/quorate/restored_name.hpp"
+#include "apps/quorate/serve_check.hpp"
 #include "apps/quorate/systemd.hpp"
 
 #include <algorithm>
@@ -36,11 +37,14 @@ constexpr const char* usage =
   "signal exits immediately. Reload signals such as SIGHUP are logged and otherwise ignored.\n\n"
   "Examples:\n"
   "  quorate serve --name n1 --data-dir /var/lib/n1 --initial-nodes n1=db1:7400,n2=db2:7400\n"
-  "  quorate serve --config /etc/quorate/node.conf --name n1\n\n";
+  "  quorate serve --config /etc/quorate/node.conf --name n1\n"
+  "  quorate serve --config /etc/quorate/node.conf --name n1 --check-config\n\n";
 
 po::options_description all_serve_options() {
   auto out = node_options_description();
   out.add(process_options_description());
+  out.add_options()("check-config", "Validate the options and the files that they name, print the "
+                                    "resulting options, and exit. Starts and changes nothing.");
   out.add_options()("help", "Show this help.");
   return out;
 }
@@ -81,6 +85,12 @@ std::vector<setting_warning> setting_warnings(const node_options& node) {
   const auto& listed = node.initial_nodes;
   if (!listed.empty() && std::none_of(listed.begin(), listed.end(), is_this_node))
     notes.push_back({"--initial-nodes", "This node isn't listed, so it uses the list as seeds."});
+  if (!listed.empty() && node.advertise.empty()
+      && is_loopback(*parse_endpoint(node.listen_address()))
+      && !is_loopback(*parse_endpoint(node.advertised_address())))
+    notes.push_back(
+      {"--listen", "The node listens on loopback only, but --initial-nodes lists it at "
+                     + node.advertised_address() + ". To listen there, omit --listen."});
   return notes;
 }
 
@@ -168,7 +178,8 @@ int run_node(const std::string& subcommand, const serve_options& options,
   return outcome.status == kind::done ? exit_ok : exit_code_of(outcome.failure.code);
 }
 
-int serve(int argc, const char* const* argv, const etcd_server_starter& etcd) {
+int serve(int argc, const char* const* argv, const etcd_server_starter& etcd,
+          const etcd_server_checker& check_etcd) {
   if (std::string_view{argv[0]} == "etcd")
     return report_start_failure("etcd", exec_etcd_program(argc, argv));
   const std::string subcommand = std::string_view{argv[0]} == "dev" ? "dev" : "serve";
@@ -189,7 +200,10 @@ int serve(int argc, const char* const* argv, const etcd_server_starter& etcd) {
     return report(options.error());
   if (!etcd && options->process.etcd != "off")
     return report(exec_etcd_program(argc, argv));
-  return run_node(subcommand, *options, etcd);
+  if (line->count("check-config") == 0)
+    return run_node(subcommand, *options, etcd);
+  const auto valid = check_config(*options, check_etcd, std::cout, std::cerr);
+  return valid ? exit_ok : report(valid.error());
 }
 
 } // namespace quorate::app

@@ -51,10 +51,15 @@ struct serve_options {
 using etcd_server_starter = std::function<result<std::shared_ptr<void>>(
   node& self, const serve_options& options, service::node_service& services)>;
 
+/// Validates the options and files of the etcd-compatible server. Returns warnings.
+using etcd_server_checker = std::function<result<std::vector<setting_warning>>(
+  const serve_options& options)>;
+
 /// Parses the command line, runs a node, and returns the exit code. `argv[0]` is the subcommand. If
 /// the options enable the etcd port but no `etcd` starter is given, execs the program that includes
 /// the etcd server instead.
-int serve(int argc, const char* const* argv, const etcd_server_starter& etcd);
+int serve(int argc, const char* const* argv, const etcd_server_starter& etcd,
+          const etcd_server_checker& check_etcd);
 
 /// Runs a node with validated options. Returns the exit code.
 int run_node(const std::string& subcommand, const serve_options& options,

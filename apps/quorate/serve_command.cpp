@@ -4,7 +4,7 @@
 namespace quorate::app {
 
 int serve_command(int argc, const char* const* argv) {
-  return serve(argc, argv, {});
+  return serve(argc, argv, {}, {});
 }
 
 } // namespace quorate::app

@@ -11,6 +11,7 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace {
 
@@ -31,15 +32,12 @@ std::string certificate_host_warning(const std::string& certificate_file, const 
          + "' creates a suitable certificate.";
 }
 
-quorate::result<std::shared_ptr<void>> start_etcd_server(quorate::node& node,
-                                                         const app::serve_options& config,
-                                                         quorate::service::node_service& services) {
+quorate::etcd::front_options front_options_of(const app::serve_options& config) {
   quorate::etcd::front_options options;
   options.listen = config.process.etcd;
   options.advertise = config.process.etcd_advertise;
   options.tls = config.etcd_tls_files();
   options.external_ca = config.process.etcd_tls_files.wanted();
-  const bool has_node_tls = options.tls.wanted() && !options.external_ca;
   options.common_name_auth = config.process.etcd_common_name_auth;
   options.metrics_without_auth = config.process.metrics_without_auth;
   options.anonymous_access = config.etcd_port.anonymous_access;
@@ -50,6 +48,34 @@ quorate::result<std::shared_ptr<void>> start_etcd_server(quorate::node& node,
   options.tokens = {config.process.etcd_token_ttl, config.process.etcd_jwt_key,
                     config.process.etcd_jwt_public_key, config.process.etcd_jwt_method};
   options.progress_interval = config.process.etcd_progress_interval;
+  options.election_timeout = config.node.tick * config.node.election_ticks;
+  return options;
+}
+
+quorate::error with_etcd_tls_advice(const app::serve_options& config, quorate::error failure) {
+  if (config.process.etcd_tls_files.wanted() && failure.code == quorate::errc::tls_unusable)
+    failure.message += std::string{'\n'} + app::etcd_tls_advice;
+  return failure;
+}
+
+quorate::result<std::vector<app::setting_warning>> check_etcd_server(
+  const app::serve_options& config) {
+  const auto options = front_options_of(config);
+  if (const auto valid = quorate::etcd::front::check(options); !valid)
+    return with_etcd_tls_advice(config, valid.error());
+  std::vector<app::setting_warning> out;
+  const auto url = "https://" + (options.advertise.empty() ? options.listen : options.advertise);
+  if (auto warning = certificate_host_warning(options.tls.certificate_file, url);
+      !warning.empty() && !options.external_ca)
+    out.push_back({"--etcd", std::move(warning)});
+  return out;
+}
+
+quorate::result<std::shared_ptr<void>> start_etcd_server(quorate::node& node,
+                                                         const app::serve_options& config,
+                                                         quorate::service::node_service& services) {
+  auto options = front_options_of(config);
+  const bool has_node_tls = options.tls.wanted() && !options.external_ca;
   options.metrics = [&services] { return services.metrics(); };
   // Log TLS failures only if the etcd port has its own certificate. The node already reports
   // problems with the node certificate.
@@ -65,11 +91,8 @@ quorate::result<std::shared_ptr<void>> start_etcd_server(quorate::node& node,
     services.log().failed("etcd", cause);
   };
   auto server = quorate::etcd::front::start(node, std::move(options));
-  if (!server && has_own_certificate && server.error().code == quorate::errc::tls_unusable)
-    return quorate::make_error(quorate::errc::tls_unusable,
-                               server.error().message + '\n' + app::etcd_tls_advice);
   if (!server)
-    return server.error();
+    return with_etcd_tls_advice(config, server.error());
   const auto& url = server->url();
   services.log().serves_etcd(
     url,
@@ -85,5 +108,6 @@ int main(int argc, char** argv) {
   if (argc > 1 && std::string_view{argv[1]} == "etcd")
     return app::exit_code_after_flush(app::etcd_config::etcd_command(
       {argv + 2, argv + argc}, quorate::etcd::reported_etcd_version, start_etcd_server));
-  return app::exit_code_after_flush(app::serve(argc - 1, argv + 1, start_etcd_server));
+  return app::exit_code_after_flush(
+    app::serve(argc - 1, argv + 1, start_etcd_server, check_etcd_server));
 }
