@@ -13,9 +13,11 @@
 
 namespace quorate::etcd {
 
-/// Maximum request size: etcd's limit plus 512 KiB, so that a slightly oversized request reaches
-/// `rpc_service` and gets etcd's error message.
-inline constexpr std::size_t request_bytes_max = (std::size_t{1'536} + 512) << 10;
+/// Returns the maximum size of a message: the request limit plus 512 KiB, so that a slightly
+/// oversized request reaches `rpc_service` and gets etcd's error message.
+constexpr std::size_t message_bytes_max(std::size_t request_bytes_max) {
+  return request_bytes_max + (std::size_t{512} << 10);
+}
 
 /// Returns an error that makes clients fail over to another member.
 inline outcome too_many_streams_error() {
@@ -23,10 +25,10 @@ inline outcome too_many_streams_error() {
 }
 
 /// Returns the error for an oversized request, with gRPC's exact message, which clients recognize.
-inline outcome request_too_long_error(std::size_t bytes) {
+inline outcome request_too_long_error(std::size_t bytes, std::size_t bytes_max) {
   return {status_code::resource_exhausted, "grpc: received message larger than max ("
                                              + std::to_string(bytes) + " vs. "
-                                             + std::to_string(request_bytes_max) + ")"};
+                                             + std::to_string(bytes_max) + ")"};
 }
 
 /// Extracts the token from `token` metadata or an `Authorization` header. Returns an empty string
@@ -76,8 +78,9 @@ template <class Request, class Response>
 void dispatch(rpc_service& service, const credentials& presented, call_limits client,
               const Request& request, Response& response, done_callback on_done) {
   // NOLINTEND(performance-unnecessary-value-param)
-  if (const auto bytes = request.ByteSizeLong(); bytes > request_bytes_max)
-    return on_done(request_too_long_error(bytes));
+  const auto bytes_max = message_bytes_max(service.request_bytes_max());
+  if (const auto bytes = request.ByteSizeLong(); bytes > bytes_max)
+    return on_done(request_too_long_error(bytes, bytes_max));
   if constexpr (is_one_of<Request, health::HealthCheckRequest>) {
     service.handle(request, response, std::move(on_done));
   } else {

@@ -34,10 +34,11 @@ using std::chrono::milliseconds;
 /// How long shutdown waits for RPCs in flight.
 constexpr milliseconds shutdown_grace{1'000};
 
-web::server_limits make_server_limits() {
+web::server_limits make_server_limits(std::size_t request_bytes_max) {
   web::server_limits out;
   out.connections_max = 65'536; // High, because clients keep their connections open.
-  out.body_bytes_max = 4 << 20; // The largest request in Base64, plus whitespace.
+  // The largest request in Base64, plus whitespace.
+  out.body_bytes_max = 2 * message_bytes_max(request_bytes_max);
   out.request_timeout = milliseconds{30'000};
   out.write_timeout = milliseconds{30'000};
   return out;
@@ -99,6 +100,8 @@ result<void> front_options::validate() const {
     return invalid_option_error("progress_interval", "it must be 100 ms to 1 day.");
   if (election_timeout > std::chrono::hours{1})
     return invalid_option_error("election_timeout", "it must be at most 1 hour.");
+  if (request_bytes_max == 0 || request_bytes_max > std::size_t{15} << 20)
+    return invalid_option_error("request_bytes_max", "it must be 1 B to 15 MiB.");
   return {};
 }
 
@@ -133,6 +136,7 @@ public:
     backend.token_ttl = options_.tokens.ttl;
     backend.progress_interval = options_.progress_interval;
     backend.election_timeout = std::max(backend.election_timeout, options_.election_timeout);
+    backend.request_bytes_max = options_.request_bytes_max;
     backend.jwt_signer = std::move(*signer);
     status_pages::data_sources pages{[&local_node = node_] { return local_node.status(); },
                                      options_.metrics, nullptr};
@@ -173,7 +177,7 @@ private:
   web::server_options server_options() {
     web::server_options out;
     out.listen = options_.listen;
-    out.limits = make_server_limits();
+    out.limits = make_server_limits(options_.request_bytes_max);
     out.on_request = [this](const web::exchange_ptr& exchange) {
       service_ready_.wait();
       handle(exchange);

@@ -80,6 +80,9 @@ struct front_options {
   /// The node's `tick` times its `election_ticks`; less than 1 s counts as 1 s. Without a leader,
   /// requests that require one fail after two such timeouts, and open streams after three.
   std::chrono::milliseconds election_timeout{1'000};
+  /// The maximum size of a request that writes, 1 B to 15 MiB. The store also limits a single value
+  /// to 2 MiB, and a key to 1.5 MiB.
+  std::size_t request_bytes_max = std::size_t{1'536} << 10;
 
   /// Returns `invalid_argument`, with the option's name and allowed values, if an option is
   /// invalid.

@@ -33,7 +33,8 @@ public:
       pending_rpcs_(pending),
       rpc_counters_(counts),
       exchange_(std::move(exchange)),
-      reader_(exchange_->memory(), [this] { exchange_->resume_input(); }) {
+      reader_(
+        exchange_->memory(), [this] { exchange_->resume_input(); }, service.request_bytes_max()) {
     // nop
   }
 

@@ -10,6 +10,7 @@
 #include <quorate/status.hpp>
 
 #include <chrono>
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -23,6 +24,9 @@ class node;
 namespace quorate::etcd {
 
 class signed_tokens;
+
+/// The default of etcd's `max-request-bytes`.
+inline constexpr std::size_t default_request_bytes_max = std::size_t{1'536} << 10;
 
 struct cluster {
   /// RPCs are spread over these clients, because each session allows only 128 writes in flight.
@@ -45,6 +49,7 @@ struct cluster {
                                                    ///< JWTs.
   /// The unit of the time for which RPCs that require a leader tolerate its absence.
   std::chrono::milliseconds election_timeout{1'000};
+  std::size_t request_bytes_max = default_request_bytes_max; ///< Of a request that writes.
 };
 
 /// Creates the RPC service's backend for a node, and publishes `url` in the node's status for other

@@ -22,7 +22,7 @@ void rpc_service::handle(const pb::RangeRequest& request, pb::RangeResponse& res
 
 void rpc_service::handle(const pb::PutRequest& request, pb::PutResponse& response,
                          done_callback on_done) {
-  if (auto valid = validate_request(request); !valid)
+  if (auto valid = validate_request(request, request_bytes_max()); !valid)
     return on_done(std::move(valid));
   if (defer_for_alarm_check(request, response, on_done))
     return;
@@ -43,7 +43,7 @@ void rpc_service::handle(const pb::PutRequest& request, pb::PutResponse& respons
 
 void rpc_service::handle(const pb::DeleteRangeRequest& request, pb::DeleteRangeResponse& response,
                          done_callback on_done) {
-  if (auto valid = validate_request(request); !valid)
+  if (auto valid = validate_request(request, request_bytes_max()); !valid)
     return on_done(std::move(valid));
   requester_client().erase(
     to_store_request(request),
@@ -56,7 +56,7 @@ void rpc_service::handle(const pb::DeleteRangeRequest& request, pb::DeleteRangeR
 
 void rpc_service::handle(const pb::TxnRequest& request, pb::TxnResponse& response,
                          done_callback on_done) {
-  if (auto valid = validate_request(request); !valid)
+  if (auto valid = validate_request(request, request_bytes_max()); !valid)
     return on_done(std::move(valid));
   if (has_put(request) && defer_for_alarm_check(request, response, on_done))
     return;

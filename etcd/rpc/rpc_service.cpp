@@ -25,6 +25,10 @@ client rpc_service::requester_client(const client& base) const {
   return call_limits_ ? out.within(*call_limits_) : out;
 }
 
+std::size_t rpc_service::request_bytes_max() const noexcept {
+  return state_->context->backend().request_bytes_max;
+}
+
 cluster_state rpc_service::cached_cluster_state() const {
   const auto& context = *state_->context;
   return {context.has_leader,

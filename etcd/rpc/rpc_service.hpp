@@ -96,6 +96,8 @@ public:
   }
 
   cluster_state cached_cluster_state() const;
+  /// Returns the maximum size of a request that writes.
+  std::size_t request_bytes_max() const noexcept;
 
   // -- KV -------------------------------------------------------------------------------------------
   void handle(const pb::RangeRequest& request, pb::RangeResponse& response, done_callback on_done);

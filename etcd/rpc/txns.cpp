@@ -16,8 +16,7 @@ namespace quorate::etcd {
 
 namespace {
 
-/// etcd's size limit for a log entry, which holds the encoded request plus some overhead.
-constexpr std::size_t log_entry_bytes_max = std::size_t{1536} << 10;
+/// etcd limits the log entry, which holds the encoded request plus some overhead.
 constexpr std::size_t log_overhead_bytes = 24;
 
 constexpr int txn_operations_max = 128;
@@ -28,8 +27,8 @@ constexpr int nested_operations_max = 8 * txn_operations_max;
 /// Refuses a request whose log entry would exceed etcd's size limit. The entry's overhead is an
 /// estimate.
 template <class Request>
-outcome check_request_size(const Request& x) {
-  if (x.ByteSizeLong() + log_overhead_bytes > log_entry_bytes_max)
+outcome check_request_size(const Request& x, std::size_t bytes_max) {
+  if (x.ByteSizeLong() + log_overhead_bytes > bytes_max)
     return error_outcome(status_code::invalid_argument, texts::request_too_large);
   return {};
 }
@@ -86,7 +85,7 @@ private:
     case pb::RequestOp::kRequestPut:
       return check_put_fields(operation.request_put());
     case pb::RequestOp::kRequestDeleteRange:
-      return validate_request(operation.request_delete_range());
+      return validate_request(operation.request_delete_range(), SIZE_MAX);
     case pb::RequestOp::kRequestTxn:
       return enter(operation.request_txn(), operations_left);
     case pb::RequestOp::REQUEST_NOT_SET:
@@ -207,22 +206,22 @@ struct response_cursor {
 
 // -- checks ---------------------------------------------------------------------------------------
 
-outcome validate_request(const pb::PutRequest& request) {
+outcome validate_request(const pb::PutRequest& request, std::size_t bytes_max) {
   if (auto valid = check_put_fields(request); !valid)
     return valid;
-  return check_request_size(request);
+  return check_request_size(request, bytes_max);
 }
 
-outcome validate_request(const pb::DeleteRangeRequest& request) {
+outcome validate_request(const pb::DeleteRangeRequest& request, std::size_t bytes_max) {
   if (request.key().empty())
     return error_outcome(status_code::invalid_argument, texts::key_not_provided);
-  return check_request_size(request);
+  return check_request_size(request, bytes_max);
 }
 
-outcome validate_request(const pb::TxnRequest& request) {
+outcome validate_request(const pb::TxnRequest& request, std::size_t bytes_max) {
   if (auto valid = txn_validator{}.check(request); !valid)
     return valid;
-  return may_contain_writes(request) ? check_request_size(request) : outcome{};
+  return may_contain_writes(request) ? check_request_size(request, bytes_max) : outcome{};
 }
 
 // -- requests -------------------------------------------------------------------------------------

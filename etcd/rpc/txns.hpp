@@ -4,6 +4,7 @@
 #pragma once
 
 #include "etcd/proto/rpc.pb.h"
+#include "etcd/rpc/cluster.hpp"
 #include "etcd/rpc/outcome.hpp"
 #include "etcd/rpc/ranges.hpp"
 
@@ -13,10 +14,14 @@ namespace quorate::etcd {
 
 // -- request validation, as in etcd ---------------------------------------------------------------
 
-outcome validate_request(const pb::PutRequest& request);
-outcome validate_request(const pb::DeleteRangeRequest& request);
+/// `bytes_max` limits the size of a request that writes.
+outcome validate_request(const pb::PutRequest& request,
+                         std::size_t bytes_max = default_request_bytes_max);
+outcome validate_request(const pb::DeleteRangeRequest& request,
+                         std::size_t bytes_max = default_request_bytes_max);
 /// Validates a transaction, except for duplicate keys, which the store detects.
-outcome validate_request(const pb::TxnRequest& request);
+outcome validate_request(const pb::TxnRequest& request,
+                         std::size_t bytes_max = default_request_bytes_max);
 
 // -- requests -------------------------------------------------------------------------------------
 
