@@ -78,7 +78,8 @@ driver::options driver_options(const Options& from) {
   to.procedures = wrap_procedures(from.procedures);
   to.procedures_without_retry = non_retryable_procedure_names(from.procedures);
   if constexpr (std::is_same_v<Options, node_options>) {
-    to.has_plaintext_port = !from.tls.wanted() && from.tls_secret_file.empty();
+    to.has_plaintext_port = !from.tls.wanted() && from.tls_secret_file.empty()
+                            && !from.peer_tls.wanted();
     to.archive.retention_ms = in_ms(from.history_on_disk);
   }
   return to;

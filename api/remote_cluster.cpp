@@ -41,6 +41,9 @@ tls::identity identity_of(const remote_options& options, network::tls_files* tls
 }
 
 result<std::shared_ptr<network::tls_files>> load_client_tls_files(const remote_options& options) {
+  if (options.tls.wanted()
+      && network::tls_files::is_ordinary_certificate(options.tls.certificate_file))
+    return api::open_peer_tls_files({options.tls}, identity_of(options, nullptr));
   if (options.tls_secret_file.empty())
     return api::open_tls_files(options.tls, [&options](const tls::identity& certified) {
       return describe_certificate_mismatch(options, certified);

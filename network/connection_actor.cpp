@@ -67,9 +67,11 @@ void connection_actor::take_socket(int socket, bool connecting) {
   socket_->start();
 }
 
-void connection_actor::start_handshake(bool dialed, std::shared_ptr<wire::port_memory> memory) {
+void connection_actor::start_handshake(bool dialed, std::string peer_host,
+                                       std::shared_ptr<wire::port_memory> memory) {
   wire::link_options options;
   options.dialed = dialed;
+  options.peer_host = std::move(peer_host);
   options.memory = std::move(memory);
   options.own_hello = network_->own_hello->get();
   options.handshake_timeout_ms = network_->handshake_timeout_ms;

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace quorate::network {
@@ -55,9 +56,10 @@ protected:
 
   /// Takes ownership of the socket.
   void take_socket(int socket, bool connecting);
-  /// Starts the handshake. The socket must be connected. An accepted connection charges its
-  /// buffers to `memory`.
-  void start_handshake(bool dialed, std::shared_ptr<wire::port_memory> memory = nullptr);
+  /// Starts the handshake. The socket must be connected. `peer_host` is as in `link_options`. An
+  /// accepted connection charges its buffers to `memory`.
+  void start_handshake(bool dialed, std::string peer_host,
+                       std::shared_ptr<wire::port_memory> memory = nullptr);
   bool has_socket() const noexcept {
     return socket_ != nullptr;
   }
@@ -74,6 +76,8 @@ protected:
   bool has_send_capacity() const noexcept {
     return is_open() && link_->unwritten_bytes() < send_buffer_bytes_max;
   }
+  /// Reacts to the link's new state and messages, after it has been given an event.
+  void handle_messages();
   /// Schedules a write of the link's output after the messages now in the mailbox.
   void flush_soon();
   void flush_now();
@@ -115,7 +119,6 @@ private:
   std::size_t pending_output_bytes() const noexcept {
     return link_->unwritten_bytes() + queued_bytes();
   }
-  void handle_messages();
   void handle_close();
   void linger_before_close();
   void set_alarm();

@@ -76,6 +76,7 @@ std::list<single_message_connection> start_deliveries(const network_settings& ne
     const auto addresses = platform::resolve_address(message.to);
     if (!addresses)
       continue;
+    options.peer_host = host_in(message.to);
     for (const auto& address : *addresses)
       if (auto socket = platform::begin_connect(address))
         out.emplace_back(std::move(*socket), options, message);

@@ -124,9 +124,16 @@ const char* inbound_connection_actor::name() const {
 
 caf::behavior inbound_connection_actor::make_behavior() {
   local_address_ = network_->own_hello->get().address;
+  source_address_ = platform::peer_host(socket_);
   take_socket(std::exchange(socket_, -1), false);
-  start_handshake(false, limits_->memory);
+  start_handshake(false, source_address_, limits_->memory);
   return {
+    [this](resolved_address& found) {
+      if (link() == nullptr)
+        return;
+      link()->on_dns_result(static_cast<bool>(found.addresses));
+      handle_messages();
+    },
     [this](actors::client_replies& replies) { handle(replies); },
     [this](actors::watch_replies& x) { handle(x); },
     [this](actors::evict_client) {
@@ -293,6 +300,8 @@ bool inbound_connection_actor::reserve_request_slot(wire::call_id id) {
 }
 
 void inbound_connection_actor::on_receive_batch_end() {
+  if (const auto* names = link()->dns_names_to_confirm(); names != nullptr && !source_lookup_)
+    source_lookup_ = confirm_source(*names, source_address_, caf::actor_cast<caf::actor>(this));
   if (!std::exchange(handshake_started_, true))
     limits_->handshakes.mark_handshake_started(wire::connection_id{id()});
   if (link()->phase() == wire::link_phase::closed)
@@ -401,6 +410,8 @@ void inbound_connection_actor::send_reply(wire::call_id id, base::boxed<Content>
 }
 
 void inbound_connection_actor::on_exit() {
+  if (source_lookup_ != nullptr)
+    source_lookup_->cancel();
   cancel_forwarded_watches();
   node_ = nullptr;
   acceptor_ = nullptr;

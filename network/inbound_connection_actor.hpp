@@ -3,6 +3,7 @@
 
 #include "network/connection_actor.hpp"
 #include "network/inbound_limits.hpp"
+#include "network/resolver.hpp"
 #include "runtime/wire/forwarded_watches.hpp"
 
 #include <caf/actor.hpp>
@@ -102,6 +103,9 @@ private:
   /// The socket's file descriptor, or -1 after the base class has taken ownership of it.
   int socket_;
   std::string local_address_;
+  std::string source_address_; ///< The peer's IP address.
+  /// Set once the handshake needs DNS to confirm `source_address_`.
+  std::shared_ptr<pending_dns_lookup> source_lookup_;
   /// Requests from the current socket read, batched for the node.
   actors::client_requests request_batch_;
   std::deque<queued_reply> queued_replies_; ///< Large replies that wait for send capacity.

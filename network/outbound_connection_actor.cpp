@@ -247,7 +247,7 @@ void outbound_connection_actor::connect_to_next_address() {
 }
 
 void outbound_connection_actor::on_connected() {
-  start_handshake(true);
+  start_handshake(true, host_in(address_));
 }
 
 void outbound_connection_actor::on_open() {

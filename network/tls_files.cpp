@@ -1,5 +1,6 @@
 #include "network/tls_files.hpp"
 
+#include "quorate/endpoint.hpp"
 #include "platform/descriptor.hpp"
 #include "platform/sockets.hpp"
 #include "runtime/base/limits.hpp"
@@ -12,6 +13,7 @@
 #include <array>
 #include <cerrno>
 #include <ctime>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -79,7 +81,12 @@ result<tls::pem_files> read_shared_secret(const std::string& path, const tls::id
 
 } // namespace
 
-tls_files::tls_files(tls_options where, tls::protocol_options spoken,
+std::string host_in(const std::string& address) {
+  const auto parsed = parse_endpoint(address);
+  return parsed ? parsed->host : std::string{};
+}
+
+tls_files::tls_files(peer_tls_options where, tls::protocol_options spoken,
                      std::optional<tls::identity> secret_owner)
   : where_(std::move(where)),
     spoken_(std::move(spoken)),
@@ -89,12 +96,26 @@ tls_files::tls_files(tls_options where, tls::protocol_options spoken,
 
 result<std::shared_ptr<tls_files>> tls_files::open(const tls_options& where,
                                                    tls::protocol_options spoken) {
-  return load(std::shared_ptr<tls_files>{new tls_files(where, std::move(spoken), std::nullopt)});
+  return load(std::shared_ptr<tls_files>{new tls_files({where}, std::move(spoken), std::nullopt)});
 }
 
 result<std::shared_ptr<tls_files>> tls_files::open_secret(const std::string& path,
                                                           tls::identity self) {
-  return load(std::shared_ptr<tls_files>{new tls_files({{}, {}, path}, {}, std::move(self))});
+  return load(std::shared_ptr<tls_files>{new tls_files({{{}, {}, path}}, {}, std::move(self))});
+}
+
+result<std::shared_ptr<tls_files>> tls_files::open_ordinary(const peer_tls_options& where,
+                                                            tls::identity self) {
+  tls::protocol_options spoken;
+  spoken.ordinary_peers = tls::peer_rules{
+    std::move(self), where.allowed_common_names, where.allowed_host_names,
+    !where.skip_source_address_check, !where.client_certificate_file.empty()};
+  return load(std::shared_ptr<tls_files>{new tls_files(where, std::move(spoken), std::nullopt)});
+}
+
+bool tls_files::is_ordinary_certificate(const std::string& path) {
+  const auto content = content_of("certificate_file", path, tls_file_kind::certificates);
+  return content && tls::is_ordinary_certificate(*content);
 }
 
 result<std::shared_ptr<tls_files>> tls_files::load(std::shared_ptr<tls_files> out) {
@@ -157,32 +178,69 @@ tls_files::stamp tls_files::stamp_of(const std::string& path) {
 }
 
 tls_files::stamps tls_files::stamps_now() const {
-  return {stamp_of(where_.ca_file), stamp_of(where_.certificate_file), stamp_of(where_.key_file)};
+  return {stamp_of(where_.ca_file),         stamp_of(where_.certificate_file),
+          stamp_of(where_.key_file),        stamp_of(where_.client_certificate_file),
+          stamp_of(where_.client_key_file), stamp_of(where_.crl_file)};
 }
 
 result<std::shared_ptr<const tls::credentials>> tls_files::read() const {
   const auto files = secret_owner_ ? read_shared_secret(where_.key_file, *secret_owner_)
                                    : read_pem_files();
   if (!files)
-    return files.error();
-  return tls::credentials::make(*files, static_cast<std::int64_t>(std::time(nullptr)), spoken_);
+    return with_peer_option_name(files.error());
+  auto made = tls::credentials::make(*files, static_cast<std::int64_t>(std::time(nullptr)),
+                                     spoken_);
+  if (!made)
+    return with_peer_option_name(made.error());
+  return made;
 }
 
 result<tls::pem_files> tls_files::read_pem_files() const {
   const bool omits_ca = spoken_.uses_external_ca && spoken_.allow_anonymous_clients
                         && where_.ca_file.empty();
-  auto ca = omits_ca ? result<std::string>{std::string{}}
-                     : content_of("ca_file", where_.ca_file, tls_file_kind::certificates);
-  if (!ca)
-    return ca.error();
-  auto certificate = content_of("certificate_file", where_.certificate_file,
-                                tls_file_kind::certificates);
-  if (!certificate)
-    return certificate.error();
-  auto key = content_of("key_file", where_.key_file, tls_file_kind::key);
-  if (!key)
-    return key.error();
-  return tls::pem_files{std::move(*ca), std::move(*certificate), std::move(*key)};
+  const bool has_client_files = !where_.client_certificate_file.empty();
+  const auto plain = tls_file_kind::certificates;
+  const auto key = where_.allow_readable_key ? plain : tls_file_kind::key;
+  tls::pem_files out;
+  error failure;
+  const auto read_file = [&](const char* option, const std::string& path, tls_file_kind kind) {
+    auto content = content_of(option, path, kind);
+    if (!content && failure.code == errc::none)
+      failure = content.error();
+    return content ? std::move(*content) : std::string{};
+  };
+  if (!omits_ca)
+    out.ca = read_file("ca_file", where_.ca_file, plain);
+  out.certificate = read_file("certificate_file", where_.certificate_file, plain);
+  out.key = read_file("key_file", where_.key_file, key);
+  if (has_client_files) {
+    out.client_certificate = read_file("client_certificate_file", where_.client_certificate_file,
+                                       plain);
+    out.client_key = read_file("client_key_file", where_.client_key_file, key);
+  }
+  if (!where_.crl_file.empty())
+    out.crl = read_file("crl_file", where_.crl_file, plain);
+  if (failure.code != errc::none)
+    return failure;
+  return out;
+}
+
+/// For a node with ordinary certificates, replaces the file's name at the start of the message by
+/// its option, because the node may have three sets of TLS files.
+error tls_files::with_peer_option_name(error failure) const {
+  if (!spoken_.ordinary_peers || spoken_.ordinary_peers->self.role != wire::peer_role::node)
+    return failure;
+  static const std::map<std::string, std::string> options{
+    {"ca", "--peer-trusted-ca-file"},
+    {"certificate", "--peer-cert-file"},
+    {"key", "--peer-key-file"},
+    {"client_certificate", "--peer-client-cert-file"},
+    {"client_key", "--peer-client-key-file"},
+    {"crl", "--peer-crl-file"}};
+  const auto name = failure.message.substr(0, failure.message.find(':'));
+  if (const auto option = options.find(name.substr(0, name.find("_file"))); option != options.end())
+    failure.message.replace(0, name.size(), option->second);
+  return failure;
 }
 
 } // namespace quorate::network

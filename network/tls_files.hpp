@@ -17,7 +17,10 @@
 
 namespace quorate::network {
 
-/// The content of the three files, at most a few seconds old.
+/// Returns the host of a `host:port`, for `wire::link_options::peer_host`; empty if it is invalid.
+std::string host_in(const std::string& address);
+
+/// The content of the TLS files, at most a few seconds old.
 ///
 /// Thread safety: all methods may be called from any thread. Changed files are read by the first
 /// caller: a few kilobytes, at most every `look_again`.
@@ -32,6 +35,14 @@ public:
   /// Reads a shared secret, and derives credentials for `self`. Errors: `tls_unusable`.
   static result<std::shared_ptr<tls_files>> open_secret(const std::string& path,
                                                         tls::identity self);
+
+  /// Reads ordinary certificates, with which the process acts as `self`. Errors: as for `open`; a
+  /// node's messages name the options.
+  static result<std::shared_ptr<tls_files>> open_ordinary(const peer_tls_options& where,
+                                                          tls::identity self);
+
+  /// Returns whether the file holds a certificate without a quorate identity.
+  static bool is_ordinary_certificate(const std::string& path);
 
   tls_files(const tls_files&) = delete;
   tls_files& operator=(const tls_files&) = delete;
@@ -60,17 +71,18 @@ private:
       return device != x.device || inode != x.inode || size != x.size || changed_ns != x.changed_ns;
     }
   };
-  using stamps = std::array<stamp, 3>;
+  using stamps = std::array<stamp, 6>;
 
-  tls_files(tls_options where, tls::protocol_options spoken,
+  tls_files(peer_tls_options where, tls::protocol_options spoken,
             std::optional<tls::identity> secret_owner);
   static result<std::shared_ptr<tls_files>> load(std::shared_ptr<tls_files> out);
   static stamp stamp_of(const std::string& path);
   stamps stamps_now() const;
   result<std::shared_ptr<const tls::credentials>> read() const;
   result<tls::pem_files> read_pem_files() const;
+  error with_peer_option_name(error failure) const;
 
-  const tls_options where_;
+  const peer_tls_options where_;
   const tls::protocol_options spoken_;
   const std::optional<tls::identity> secret_owner_; ///< If set, the key file is a shared secret.
   mutable std::mutex mutex_;                        ///< Guards what follows.

@@ -158,6 +158,25 @@ result<socket_addresses> resolve_address(const std::string& address) {
                             may_be_incomplete ? look_up_addresses(*target, 0) : std::move(found));
 }
 
+std::vector<std::string> addresses_of_host(const std::string& name) {
+  const auto found = look_up_addresses({name, 0}, 0).addresses;
+  std::vector<std::string> out(found.size());
+  std::transform(found.begin(), found.end(), out.begin(), host_of);
+  return out;
+}
+
+std::vector<std::string> names_of_address(const std::string& ip_address) {
+  std::vector<std::string> out;
+  for (const auto& address : look_up_addresses({ip_address, 0}, AI_NUMERICHOST).addresses) {
+    std::array<char, NI_MAXHOST> name{};
+    if (::getnameinfo(as_sockaddr(address), address.size, name.data(), name.size(), nullptr, 0,
+                      NI_NAMEREQD)
+        == 0)
+      out.emplace_back(name.data());
+  }
+  return out;
+}
+
 bool is_local_address(const std::string& address) {
   auto at = parse_endpoint(address);
   if (!at)

@@ -27,6 +27,11 @@ result<std::vector<socket_address>> parse_address(const std::string& address);
 /// DNS doesn't respond. Errors: `address_unusable`.
 result<std::vector<socket_address>> resolve_address(const std::string& address);
 
+/// Return the IP addresses of a host name, and the names of an IP address; nothing if the lookup
+/// fails. May block like `resolve_address`.
+std::vector<std::string> addresses_of_host(const std::string& name);
+std::vector<std::string> names_of_address(const std::string& ip_address);
+
 /// Returns whether the host currently resolves to an address of a local interface. Ignores the
 /// port. May block like `resolve_address`.
 bool is_local_address(const std::string& address);

@@ -29,6 +29,15 @@ result<std::shared_ptr<network::tls_files>> open_tls_secret(std::string path, tl
   return network::tls_files::open_secret(path, std::move(self));
 }
 
+result<std::shared_ptr<network::tls_files>> open_peer_tls_files(peer_tls_options options,
+                                                                tls::identity self) {
+  for (auto* path : {&options.ca_file, &options.certificate_file, &options.key_file,
+                     &options.client_certificate_file, &options.client_key_file, &options.crl_file})
+    if (auto absolute = make_absolute(*path); !absolute)
+      return absolute.error();
+  return network::tls_files::open_ordinary(options, std::move(self));
+}
+
 wire::hello make_hello(tls::identity self) {
   wire::hello out;
   out.versions = membership::this_build;

@@ -26,6 +26,10 @@ result<std::shared_ptr<network::tls_files>> open_tls_files(const tls_options& op
 /// `tls_unusable`.
 result<std::shared_ptr<network::tls_files>> open_tls_secret(std::string path, tls::identity self);
 
+/// Loads ordinary certificates, with which the process acts as `self`. Errors: `tls_unusable`.
+result<std::shared_ptr<network::tls_files>> open_peer_tls_files(peer_tls_options options,
+                                                                tls::identity self);
+
 /// Returns the handshake message with this build's versions and the identity `self`.
 wire::hello make_hello(tls::identity self);
 

@@ -49,6 +49,8 @@ result<std::shared_ptr<network::tls_files>> load_node_tls_files(const node_optio
                                                                 const tls::identity& self) {
   if (!options.tls_secret_file.empty())
     return api::open_tls_secret(options.tls_secret_file, self);
+  if (options.peer_tls.wanted())
+    return api::open_peer_tls_files(options.peer_tls, self);
   return api::open_tls_files(options.tls, [&self](const tls::identity& certified) {
     return certified == self ? std::string{} : ", but this node is " + tls::to_uri(self);
   });

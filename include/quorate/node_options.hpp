@@ -141,6 +141,10 @@ struct node_options {
   /// `option_list` sets this whenever `listen` is given.
   bool listen_is_explicit = false;
 
+  /// Instead of `tls`: ordinary certificates, as etcd's peers use them (docs/security.md). They
+  /// secure the node's own port.
+  peer_tls_options peer_tls{};
+
   /// Where it listens, and where others reach it, by all of these.
   QUORATE_EXPORT std::string listen_address() const;
   QUORATE_EXPORT std::string advertised_address() const;
@@ -186,6 +190,9 @@ struct process_options {
   tls_options etcd_tls_files{};
   /// With `etcd_tls_files`: the common name of a client certificate is the client's user name.
   bool etcd_common_name_auth = false;
+  /// The maximum size of an etcd request that writes, 1 B to 15 MiB. A single value is also limited
+  /// to 2 MiB.
+  std::uint64_t etcd_request_bytes_max = std::uint64_t{1'536} << 10;
 
   /// `invalid_argument`, naming the option and what is allowed.
   QUORATE_EXPORT result<void> validate() const;
@@ -204,7 +211,8 @@ struct remote_options {
   std::string cluster_name{};
   /// As whom to connect; with TLS, the name in the certificate, and empty: that one.
   std::string name{};
-  /// A certificate of a client or an operator. Without: plain connections.
+  /// A certificate of a client or an operator; for nodes with `peer_tls`, an ordinary certificate
+  /// that they accept from a peer. Without: plain connections.
   tls_options tls{};
   /// How long a call may take; 1 ms to 1 h.
   std::chrono::milliseconds deadline{10'000};

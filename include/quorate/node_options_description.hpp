@@ -39,13 +39,19 @@ inline std::string help_of(const option_info& x) {
 template <class Options>
 boost::program_options::options_description describe_options(const std::string& caption) {
   namespace po = boost::program_options;
-  po::options_description out{caption};
+  constexpr unsigned line_length = 100;
+  constexpr unsigned help_length_min = 60;
+  po::options_description out{caption, line_length, help_length_min};
   for (const auto& x : option_list<Options>::all()) {
     auto* value = po::value<std::vector<std::string>>()->value_name(x.placeholder);
     if (x.kind == option_kind::flag)
       value->implicit_value({"true"}, "true"); // `--insecure`, and `--insecure=false`.
     const auto names = x.alias.empty() ? x.name : x.name + ',' + x.alias;
-    out.add_options()(names.c_str(), value, help_of(x).c_str());
+    auto help = help_of(x);
+    // The variable gets a line of its own, because Boost would break a long one in the middle.
+    if (const auto variable = help.rfind(" ["); variable != std::string::npos)
+      help[variable] = '\n';
+    out.add_options()(names.c_str(), value, help.c_str());
   }
   return out;
 }
@@ -55,7 +61,7 @@ inline boost::program_options::options_description node_options_description() {
   namespace po = boost::program_options;
   auto out = describe_options<node_options>("Node options");
   out.add_options()("config", po::value<std::string>()->value_name("FILE"),
-                    "A configuration file with lines of the form name = value. [QUORATE_CONFIG]");
+                    "A configuration file with lines of the form name = value.\n[QUORATE_CONFIG]");
   return out;
 }
 

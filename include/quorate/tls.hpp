@@ -4,6 +4,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 namespace quorate {
 
@@ -21,11 +22,31 @@ struct tls_options {
   std::string certificate_file{};
   /// The key of that certificate. Only its owner may be able to read it.
   std::string key_file{};
+  /// Accept a key file that other users can read, as etcd does.
+  bool allow_readable_key = false;
 
   /// Whether any of them is given.
   bool wanted() const noexcept {
     return !ca_file.empty() || !certificate_file.empty() || !key_file.empty();
   }
+};
+
+/// TLS between nodes with ordinary certificates from any CA, by etcd's rules for peers
+/// (docs/security.md). Such a certificate names hosts, not a node or a role, so every accepted peer
+/// has full access. All files are reloaded when they change.
+struct peer_tls_options : tls_options {
+  /// A separate certificate and key for outbound connections; both or neither.
+  std::string client_certificate_file{};
+  std::string client_key_file{};
+  /// A certificate revocation list, in PEM or DER.
+  std::string crl_file{};
+  /// If not empty, a peer's certificate must have one of these common names.
+  std::vector<std::string> allowed_common_names{};
+  /// If not empty, a peer's certificate must be valid for one of these host names or IP addresses.
+  /// Excludes `allowed_common_names`.
+  std::vector<std::string> allowed_host_names{};
+  /// Accept an inbound connection from an address that the peer's certificate doesn't name.
+  bool skip_source_address_check = false;
 };
 
 } // namespace quorate

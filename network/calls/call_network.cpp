@@ -280,6 +280,7 @@ private:
     const auto now = now_ms();
     wire::link_options options;
     options.dialed = true;
+    options.peer_host = host_in(address);
     options.own_hello = options_.own_hello->get();
     options.handshake_timeout_ms = options_.handshake_timeout_ms;
     options.heartbeat_ms = options_.heartbeat_ms;

@@ -134,10 +134,81 @@ node_option_specs connection_option_specs() {
   };
 }
 
+/// These options have the names of etcd's flags.
+node_option_specs peer_tls_option_specs() {
+  constexpr auto peer = &node_options::peer_tls;
+  const auto names = text_list_rule(0, 256, text_syntax::any);
+  return {
+    option<peer, &tls_options::certificate_file>(
+      {"peer-cert-file", "peer_tls.certificate_file",
+       "PEM file with an ordinary certificate for this node's own port, instead of tls-cert; every "
+       "accepted peer has full access (docs/security.md)."},
+      path_rule()),
+    option<peer, &tls_options::key_file>(
+      {"peer-key-file", "peer_tls.key_file", "PEM file with the private key of peer-cert-file."},
+      path_rule()),
+    option<peer, &tls_options::ca_file>({"peer-trusted-ca-file", "peer_tls.ca_file",
+                                         "PEM file with the CA certificates that verify peers."},
+                                        path_rule()),
+    option<peer, &peer_tls_options::client_certificate_file>(
+      {"peer-client-cert-file", "peer_tls.client_certificate_file",
+       "PEM file with the certificate for outbound connections; by default peer-cert-file."},
+      path_rule()),
+    option<peer, &peer_tls_options::client_key_file>(
+      {"peer-client-key-file", "peer_tls.client_key_file",
+       "PEM file with the private key of peer-client-cert-file."},
+      path_rule()),
+    option<peer, &peer_tls_options::crl_file>(
+      {"peer-crl-file", "peer_tls.crl_file", "A revocation list for peers, in PEM or DER."},
+      path_rule()),
+    option<peer, &peer_tls_options::allowed_common_names>(
+      {"peer-cert-allowed-cn", "peer_tls.allowed_common_names",
+       "A peer's certificate must have one of these common names."},
+      names),
+    option<peer, &peer_tls_options::allowed_host_names>(
+      {"peer-cert-allowed-hostname", "peer_tls.allowed_host_names",
+       "A peer's certificate must be valid for one of these host names or IP addresses."},
+      names),
+    option<peer, &peer_tls_options::skip_source_address_check>(
+      {"peer-skip-client-san-verification", "peer_tls.skip_source_address_check",
+       "Accept a peer that connects from an address that its certificate doesn't name."},
+      boolean_rule()),
+  };
+}
+
+result<void> check_peer_tls(const node_options& node, const option_name_formatter& name_of) {
+  const auto& peer = node.peer_tls;
+  const bool has_client_files = !peer.client_certificate_file.empty()
+                                || !peer.client_key_file.empty();
+  if (!peer.wanted() && !has_client_files && peer.crl_file.empty()
+      && peer.allowed_common_names.empty() && peer.allowed_host_names.empty())
+    return {};
+  if (node.tls.wanted() || !node.tls_secret_file.empty())
+    return conflict_error("Peer certificates and their rules exclude "
+                          + name_of(node.tls.wanted() ? "tls-cert" : "tls-secret")
+                          + "; use one kind of TLS.");
+  for (const auto& [name, file] : {std::pair{"peer-cert-file", &peer.certificate_file},
+                                   std::pair{"peer-key-file", &peer.key_file},
+                                   std::pair{"peer-trusted-ca-file", &peer.ca_file}})
+    if (file->empty())
+      return conflict_error(name_of(name) + " is missing: peer TLS needs all of "
+                            + name_of("peer-cert-file") + ", " + name_of("peer-key-file") + " and "
+                            + name_of("peer-trusted-ca-file") + '.');
+  if (peer.client_certificate_file.empty() != peer.client_key_file.empty())
+    return conflict_error(name_of("peer-client-cert-file") + " and "
+                          + name_of("peer-client-key-file") + " need each other; give both.");
+  if (!peer.allowed_common_names.empty() && !peer.allowed_host_names.empty())
+    return conflict_error(name_of("peer-cert-allowed-cn") + " and "
+                          + name_of("peer-cert-allowed-hostname")
+                          + " exclude each other; give one of them.");
+  return {};
+}
+
 node_option_specs all_node_options() {
   node_option_specs out;
   add_option_group(out, "Identity and addresses", identity_option_specs());
   add_option_group(out, "Security", security_option_specs());
+  add_option_group(out, "Peer TLS with ordinary certificates", peer_tls_option_specs());
   add_option_group(out, "Data", data_option_specs());
   add_option_group(out, "Timing", timing_option_specs());
   add_option_group(out, "Connections and threads", connection_option_specs());
@@ -194,6 +265,8 @@ result<void> check_consistency(const node_options& options, const option_name_fo
     return valid;
   if (auto valid = check_tls(options.tls, options.tls_secret_file, name_of); !valid)
     return valid;
+  if (auto valid = check_peer_tls(options, name_of); !valid)
+    return valid;
   if (auto valid = check_bootstrap(options, name_of); !valid)
     return valid;
   if (options.role == "worker" && (options.parked || is_initial_node(options)))
@@ -210,7 +283,7 @@ result<void> check_consistency(const node_options& options, const option_name_fo
       + ", which names no host that other nodes could connect to; give that address with "
       + name_of("advertise") + '.');
   if (!is_loopback(*listen) && !options.tls.wanted() && options.tls_secret_file.empty()
-      && !options.insecure)
+      && !options.peer_tls.wanted() && !options.insecure)
     return conflict_error(name_of(address == options.listen ? "listen" : "initial-nodes") + " is "
                           + quote_for_message(address)
                           + ", and without TLS everyone who reaches it has full access; give "

@@ -90,6 +90,11 @@ void add_etcd_options(process_option_specs& out) {
         {"etcd-progress-interval", "etcd_progress_interval",
          "The interval of progress notifications for idle watches that request them."},
         duration_range_rule(std::chrono::milliseconds{100}, std::chrono::hours{24})),
+      option<&process_options::etcd_request_bytes_max>(
+        {"etcd-request-max", "etcd_request_bytes_max",
+         "The maximum size of an etcd request that writes; a single value is also limited to "
+         "2 MiB."},
+        value_rule{option_kind::size, 1, std::uint64_t{15} << 20}),
     });
 }
 

@@ -167,6 +167,7 @@ std::string help_placeholder_of(const value_rule& allowed) {
   case option_kind::list:
     return allowed.syntax == text_syntax::policy_setting ? "SETTINGS"
            : allowed.syntax == text_syntax::initial_node ? "NODES"
+           : allowed.syntax == text_syntax::any          ? "NAMES"
                                                          : "ADDRESSES";
   case option_kind::count:
     return "NUMBER";
@@ -211,6 +212,8 @@ std::string describe_allowed_values(const value_rule& allowed) {
   }
   if (allowed.kind == option_kind::flag)
     return "true or false";
+  if (allowed.kind == option_kind::list)
+    return "up to " + format_bound(allowed, allowed.max) + " names";
   if (allowed.max == UINT64_MAX)
     return format_bound(allowed, allowed.min) + " or more";
   if (allowed.kind == option_kind::text)

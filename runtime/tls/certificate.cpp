@@ -25,17 +25,6 @@ std::string format_x509_name(const X509_NAME* name) {
   return size > 0 ? std::string{begin, static_cast<std::size_t>(size)} : std::string{};
 }
 
-std::string to_hex_string(const ASN1_INTEGER* number) {
-  const std::unique_ptr<BIGNUM, openssl_deleter<BN_free>> value{
-    ASN1_INTEGER_to_BN(number, nullptr)};
-  if (!value)
-    return {};
-  char* digits = BN_bn2hex(value.get());
-  std::string out{digits != nullptr ? digits : ""};
-  OPENSSL_free(digits);
-  return out;
-}
-
 result<std::int64_t> to_unix_seconds(const ASN1_TIME* time) {
   const std::unique_ptr<ASN1_TIME, openssl_deleter<ASN1_TIME_free>> epoch{
     ASN1_TIME_set(nullptr, 0)};
@@ -103,6 +92,28 @@ result<void> parse_owner_from_uris(const std::vector<std::string>& uris, certifi
 }
 
 } // namespace
+
+std::string to_hex_string(const ASN1_INTEGER* number) {
+  const std::unique_ptr<BIGNUM, openssl_deleter<BN_free>> value{
+    ASN1_INTEGER_to_BN(number, nullptr)};
+  if (!value)
+    return {};
+  char* digits = BN_bn2hex(value.get());
+  std::string out{digits != nullptr ? digits : ""};
+  OPENSSL_free(digits);
+  return out;
+}
+
+bool has_quorate_uri(const X509& certificate) {
+  const auto uris = quorate_uris(certificate);
+  return !uris || !uris->empty();
+}
+
+bool is_ordinary_certificate(std::string_view pem) {
+  const error_queue_guard queue;
+  const auto found = read_certificates(pem);
+  return found && !has_quorate_uri(*found->front());
+}
 
 result<std::int64_t> not_after_s(const X509& certificate) {
   return to_unix_seconds(X509_get0_notAfter(&certificate));

@@ -39,6 +39,9 @@ result<certificate_info> parse_certificate(std::string_view pem);
 /// `malformed`.
 result<bool> certificate_covers_host(std::string_view pem, const std::string& host);
 
+/// Returns whether `pem` starts with a certificate that has no `quorate:` URI.
+bool is_ordinary_certificate(std::string_view pem);
+
 /// Returns whether `pem` contains the PEM header of a private key or a certificate, respectively.
 bool contains_private_key(std::string_view pem);
 bool contains_certificate(std::string_view pem);

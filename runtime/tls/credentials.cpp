@@ -21,6 +21,17 @@ void free_x509_stack(STACK_OF(X509) * x) {
   sk_X509_free(x);
 }
 
+using x509_stack_ptr = std::unique_ptr<STACK_OF(X509), openssl_deleter<free_x509_stack>>;
+
+/// Returns the certificates after the first, which stay owned by `chain`; null on failure.
+x509_stack_ptr intermediates_of(const std::vector<certificate_ptr>& chain) {
+  x509_stack_ptr out{sk_X509_new_null()};
+  for (auto i = chain.begin() + 1; out && i != chain.end(); ++i)
+    if (sk_X509_push(out.get(), i->get()) <= 0)
+      return nullptr;
+  return out;
+}
+
 error unusable_file_error(const char* file, const std::string& message) {
   return make_error(errc::tls_unusable, std::string{file} + ": " + message);
 }
@@ -74,7 +85,7 @@ result<void> check_validity_period(const certificate_info& leaf, std::int64_t no
   return {};
 }
 
-result<void> trust_client_authorities(SSL_CTX* context, const std::string& pem) {
+result<void> trust_external_authorities(SSL_CTX* context, const std::string& pem) {
   const auto authorities = read_ca_bundle(pem);
   if (!authorities)
     return unusable_file_error("ca", authorities.error().message);
@@ -148,6 +159,8 @@ result<std::shared_ptr<const credentials>> credentials::make(const pem_files& fr
     return unusable_file_error("certificate", "The certificate and key files are swapped.");
   if (supported.uses_external_ca)
     return make_with_external_ca(from, now_s, supported);
+  if (supported.ordinary_peers)
+    return make_for_ordinary_peers(from, now_s, supported);
   const auto authorities = read_ca_bundle(from.ca);
   if (!authorities)
     return unusable_file_error("ca", authorities.error().message);
@@ -182,11 +195,9 @@ result<std::shared_ptr<const credentials>> credentials::make(const pem_files& fr
   const auto trusted = add_trusted_cas(store, *authorities, info->cluster_name);
   if (!trusted)
     return trusted.error();
-  const std::unique_ptr<STACK_OF(X509), openssl_deleter<free_x509_stack>> intermediates{
-    sk_X509_new_null()};
-  for (auto i = certificates->begin() + 1; i != certificates->end(); ++i)
-    if (!intermediates || sk_X509_push(intermediates.get(), i->get()) <= 0)
-      return unusable_file_error("certificate", last_openssl_error() + '.');
+  const auto intermediates = intermediates_of(*certificates);
+  if (!intermediates)
+    return unusable_file_error("certificate", last_openssl_error() + '.');
   const auto expires_s = verify_local_certificate(store, leaf, intermediates.get(), now_s);
   if (!expires_s)
     return expires_s.error();
@@ -224,7 +235,7 @@ result<std::shared_ptr<const credentials>> credentials::make_with_external_ca(
   SSL_CTX_set_cert_verify_callback(context, verify_external_client, nullptr);
   if (from.ca.empty() && supported.allow_anonymous_clients)
     SSL_CTX_set_verify(context, SSL_VERIFY_NONE, nullptr);
-  else if (auto trusted = trust_client_authorities(context, from.ca); !trusted)
+  else if (auto trusted = trust_external_authorities(context, from.ca); !trusted)
     return trusted.error();
   if (SSL_CTX_use_certificate(context, leaf) != 1
       || SSL_CTX_use_PrivateKey(context, key->get()) != 1)
@@ -233,6 +244,64 @@ result<std::shared_ptr<const credentials>> credentials::make_with_external_ca(
     if (SSL_CTX_add1_chain_cert(context, i->get()) != 1)
       return unusable_file_error("certificate", last_openssl_error() + '.');
   return std::shared_ptr<const credentials>{std::move(out)};
+}
+
+result<std::shared_ptr<const credentials>> credentials::make_for_ordinary_peers(
+  const pem_files& from, std::int64_t now_s, const protocol_options& supported) {
+  const auto& rules = *supported.ordinary_peers;
+  const std::uint32_t usages = (rules.self.role == wire::peer_role::node ? unsigned{XKU_SSL_SERVER}
+                                                                         : 0U)
+                               | (rules.has_client_certificate ? 0U : unsigned{XKU_SSL_CLIENT});
+  std::shared_ptr<credentials> out{new credentials{supported}};
+  if (auto loaded = out->load_ordinary_files(from, false, usages, now_s); !loaded)
+    return loaded.error();
+  if (rules.has_client_certificate) {
+    std::shared_ptr<credentials> dialing{new credentials{supported}};
+    if (auto loaded = dialing->load_ordinary_files(from, true, XKU_SSL_CLIENT, now_s); !loaded)
+      return loaded.error();
+    out->expires_at_s_ = std::min(out->expires_at_s_, dialing->expires_at_s_);
+    out->for_dialing_ = std::move(dialing);
+  }
+  return std::shared_ptr<const credentials>{std::move(out)};
+}
+
+result<void> credentials::load_ordinary_files(const pem_files& from, bool uses_client_files,
+                                              std::uint32_t usages, std::int64_t now_s) {
+  const auto* certificate_file = uses_client_files ? "client_certificate" : "certificate";
+  const auto* key_file = uses_client_files ? "client_key" : "key";
+  const auto chain = read_certificates(uses_client_files ? from.client_certificate
+                                                         : from.certificate);
+  if (!chain)
+    return unusable_file_error(certificate_file, chain.error().message);
+  const auto key = read_key(uses_client_files ? from.client_key : from.key);
+  if (!key)
+    return unusable_file_error(key_file, key.error().message);
+  auto* leaf = chain->front().get();
+  if (X509_check_private_key(leaf, key->get()) != 1)
+    return unusable_file_error(key_file, "The key doesn't match the certificate.");
+  auto revoked = from.crl ? read_revoked_serials(*from.crl) : std::set<std::string>{};
+  if (!revoked)
+    return unusable_file_error("crl", revoked.error().message);
+  revoked_serials_ = std::move(*revoked);
+  local_identity_ = protocol_options_.ordinary_peers->self;
+  if (auto configured = create_ssl_context(); !configured)
+    return configured;
+  SSL_CTX_set_cert_verify_callback(context_, verify_ordinary_peer, &revoked_serials_);
+  if (auto trusted = trust_external_authorities(context_, from.ca); !trusted)
+    return trusted;
+  // Peers have only one certificate to offer, and the names of a large bundle would not fit into
+  // the handshake's limit.
+  SSL_CTX_set_client_CA_list(context_, nullptr);
+  const auto intermediates = intermediates_of(*chain);
+  const auto expires_s = verify_local_ordinary_certificate(SSL_CTX_get_cert_store(context_), leaf,
+                                                           intermediates.get(), usages, now_s);
+  if (!expires_s)
+    return unusable_file_error(certificate_file, expires_s.error().message);
+  expires_at_s_ = *expires_s;
+  if (!intermediates
+      || SSL_CTX_use_cert_and_key(context_, leaf, key->get(), intermediates.get(), 1) != 1)
+    return unusable_file_error(certificate_file, last_openssl_error() + '.');
+  return {};
 }
 
 } // namespace quorate::tls

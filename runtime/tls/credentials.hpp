@@ -4,9 +4,12 @@
 
 #include "quorate/result.hpp"
 #include "runtime/tls/identity.hpp"
+#include "runtime/tls/peer_rules.hpp"
 
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +23,11 @@ struct pem_files {
   std::string ca;          ///< The cluster's CA certificates; more than one during a rotation.
   std::string certificate; ///< The leaf certificate, followed by any intermediates.
   std::string key;
+  /// Only with `protocol_options::ordinary_peers`, and optional: the certificate and key for
+  /// dialing, and a revocation list.
+  std::string client_certificate{};
+  std::string client_key{};
+  std::optional<std::string> crl{};
 };
 
 /// The application protocols on top of TLS (ALPN, RFC 7301), and which peers to accept.
@@ -36,6 +44,9 @@ struct protocol_options {
   /// then a client named by its certificate's common name, and TLS 1.2 is accepted too. Only for
   /// servers.
   bool uses_external_ca = false;
+  /// If set, both sides have ordinary certificates. A session verifies the peer's chain, and its
+  /// owner must apply these rules to `session::peer_names`, as `wire::link` does.
+  std::optional<peer_rules> ordinary_peers{};
 };
 
 /// The TLS configuration that sessions share. By default it allows only TLS 1.3 with mutual
@@ -47,7 +58,7 @@ public:
   /// Loads and validates the local credentials, so that errors surface before the first connection.
   /// `now_s` is Unix time; peers are verified against the system clock when they connect.
   ///
-  /// Errors: `tls_unusable`, with a message that begins with `ca`, `certificate` or `key`.
+  /// Errors: `tls_unusable`, with a message that begins with a member of `pem_files`.
   static result<std::shared_ptr<const credentials>> make(const pem_files& from, std::int64_t now_s,
                                                          const protocol_options& supported = {});
 
@@ -60,7 +71,11 @@ public:
     return local_identity_;
   }
 
-  /// Returns the earliest expiry time in the local certificate chain.
+  const std::optional<peer_rules>& ordinary_peers() const noexcept {
+    return protocol_options_.ordinary_peers;
+  }
+
+  /// Returns the earliest expiry time in the local certificate chains.
   std::int64_t expires_at_s() const noexcept {
     return expires_at_s_;
   }
@@ -72,6 +87,11 @@ private:
   result<void> create_ssl_context();
   static result<std::shared_ptr<const credentials>> make_with_external_ca(
     const pem_files& from, std::int64_t now_s, const protocol_options& supported);
+  static result<std::shared_ptr<const credentials>> make_for_ordinary_peers(
+    const pem_files& from, std::int64_t now_s, const protocol_options& supported);
+  /// Loads the certificate, or the client certificate, which must allow the `XKU_SSL_` bits.
+  result<void> load_ordinary_files(const pem_files& from, bool uses_client_files,
+                                   std::uint32_t usages, std::int64_t now_s);
   /// Returns whether the negotiated protocol is acceptable. An empty name means that none was
   /// negotiated.
   bool accepts_protocol(std::string_view protocol) const;
@@ -82,6 +102,9 @@ private:
   std::string alpn_list_;
   identity local_identity_;
   std::int64_t expires_at_s_ = 0;
+  std::set<std::string> revoked_serials_;
+  /// The credentials with the client certificate; null if there is none.
+  std::shared_ptr<const credentials> for_dialing_;
 };
 
 } // namespace quorate::tls

@@ -98,6 +98,43 @@ result<std::vector<certificate_ptr>> read_ca_bundle(std::string_view pem) {
   return out;
 }
 
+result<std::set<std::string>> read_revoked_serials(std::string_view content) {
+  using crl_ptr = std::unique_ptr<X509_CRL, openssl_deleter<X509_CRL_free>>;
+  const error_queue_guard queue;
+  const auto reader = make_pem_reader(content);
+  if (!reader)
+    return reader.error();
+  const bool is_pem = content.find("-----BEGIN ") != content.npos;
+  auto* input = reader->get();
+  std::vector<crl_ptr> lists;
+  while (crl_ptr next{is_pem
+                        ? PEM_read_bio_X509_CRL(input, nullptr, refuse_password_prompt, nullptr)
+                        : d2i_X509_CRL_bio(input, nullptr)}) {
+    lists.push_back(std::move(next));
+    if (BIO_pending(input) == 0)
+      break;
+  }
+  const auto code = ERR_peek_last_error();
+  const bool is_complete = code == 0 || (is_pem && ERR_GET_REASON(code) == PEM_R_NO_START_LINE);
+  if (lists.empty() || !is_complete)
+    return make_error(errc::malformed, "It isn't a certificate revocation list in PEM or DER.");
+  std::set<std::string> serials;
+  for (const auto& list : lists) {
+    const auto* entries = X509_CRL_get_REVOKED(list.get());
+    for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i)
+      serials.insert(
+        to_hex_string(X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, i))));
+  }
+  return serials;
+}
+
+std::string ip_address_bytes(const ASN1_OCTET_STRING& address) {
+  const auto* begin = ASN1_STRING_get0_data(&address);
+  const std::string bytes(begin, begin + ASN1_STRING_length(&address));
+  const auto ipv4_mapped = std::string(10, '\0') + "\xFF\xFF";
+  return bytes.size() == 16 && bytes.rfind(ipv4_mapped, 0) == 0 ? bytes.substr(12) : bytes;
+}
+
 result<key_ptr> read_key(std::string_view pem) {
   const error_queue_guard queue;
   const auto reader = make_pem_reader(pem);

@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -55,6 +56,18 @@ result<std::vector<certificate_ptr>> read_ca_bundle(std::string_view pem);
 /// Parses the private key in `pem`. Errors: `malformed` if the key is invalid or encrypted; there
 /// is no way to prompt for a password.
 result<key_ptr> read_key(std::string_view pem);
+
+/// Returns the serial numbers, as `to_hex_string` does, of the revocation lists in a PEM or DER
+/// file. Errors: `malformed`.
+result<std::set<std::string>> read_revoked_serials(std::string_view content);
+
+std::string to_hex_string(const ASN1_INTEGER* number);
+
+/// Overload for the content of a subject alternative name.
+std::string ip_address_bytes(const ASN1_OCTET_STRING& address);
+
+/// Returns whether the subject alternative name has a `quorate:` URI, or can't be read.
+bool has_quorate_uri(const X509& certificate);
 
 /// Overload for an already decoded certificate.
 result<certificate_info> parse_certificate(X509& certificate);

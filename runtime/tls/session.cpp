@@ -57,7 +57,9 @@ void session::fail(errc code, std::string message) {
 void session::create_ssl_state() {
   state_ = std::make_unique<ssl_state>();
   auto& state = *state_;
-  state.ssl.reset(SSL_new(credentials_->context_));
+  const bool has_client_certificate = side_ == side::dialer && credentials_->for_dialing_;
+  const auto& local = has_client_certificate ? *credentials_->for_dialing_ : *credentials_;
+  state.ssl.reset(SSL_new(local.context_));
   auto in = state.pipe.bio();
   if (!state.ssl || !in || SSL_set_app_data(state.ssl.get(), &state.verification) != 1)
     return fail(errc::tls_unusable,
@@ -230,6 +232,11 @@ bool session::established() const noexcept {
 const identity& session::peer() const {
   QUORATE_CHECK(established());
   return *state_->verification.peer;
+}
+
+const certificate_names& session::peer_names() const {
+  QUORATE_CHECK(established());
+  return state_->verification.names;
 }
 
 std::string_view session::protocol() const {

@@ -72,6 +72,9 @@ public:
 
   /// Returns the identity in the peer's certificate. Requires `established`.
   const identity& peer() const;
+  /// Returns the names in the peer's certificate, with `protocol_options::ordinary_peers`. `peer`
+  /// is then meaningful only if they include an identity. Requires `established`.
+  const certificate_names& peer_names() const;
   /// Returns the ALPN protocol, or an empty string if none was negotiated. Requires `established`.
   std::string_view protocol() const;
 

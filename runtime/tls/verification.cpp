@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <limits>
+#include <set>
 #include <utility>
 
 namespace quorate::tls {
@@ -44,26 +45,22 @@ std::string rejection_reason(X509_STORE_CTX* chain) {
   return out.empty() ? X509_verify_cert_error_string(X509_STORE_CTX_get_error(chain)) : out;
 }
 
-/// Verifies the local certificate for one purpose: client or server.
-result<std::int64_t> verify_for_purpose(int purpose, X509_STORE* authorities, X509* certificate,
-                                        STACK_OF(X509) * intermediates, std::int64_t now_s) {
-  const x509_store_ctx_ptr check{X509_STORE_CTX_new()};
-  if (!check || X509_STORE_CTX_init(check.get(), authorities, certificate, intermediates) != 1
-      || X509_STORE_CTX_set_purpose(check.get(), purpose) != 1)
-    return make_error(errc::tls_unusable,
-                      "certificate: it can't be verified: " + last_openssl_error() + '.');
+/// Returns a context that verifies a local certificate at `now_s`, or null.
+x509_store_ctx_ptr make_local_check(X509_STORE* authorities, X509* certificate,
+                                    STACK_OF(X509) * intermediates, std::int64_t now_s) {
+  x509_store_ctx_ptr check{X509_STORE_CTX_new()};
+  if (!check || X509_STORE_CTX_init(check.get(), authorities, certificate, intermediates) != 1)
+    return nullptr;
   auto* parameters = X509_STORE_CTX_get0_param(check.get());
   X509_VERIFY_PARAM_set_time(parameters, now_s);
   X509_VERIFY_PARAM_set_depth(parameters, limits::tls_intermediate_cas_max);
   X509_VERIFY_PARAM_set_auth_level(parameters, security_level);
-  if (X509_verify_cert(check.get()) != 1) {
-    if (const auto time = validity_period_error(check.get()); !time.empty())
-      return make_error(errc::tls_unusable, "certificate: " + time + '.');
-    return make_error(errc::tls_unusable, "certificate: it isn't signed by the CA in ca ("
-                                            + rejection_reason(check.get()) + ").");
-  }
+  return check;
+}
+
+result<std::int64_t> earliest_expiry_s(X509_STORE_CTX* verified) {
   auto expires_s = std::numeric_limits<std::int64_t>::max();
-  const auto* chain = X509_STORE_CTX_get0_chain(check.get());
+  const auto* chain = X509_STORE_CTX_get0_chain(verified);
   for (int i = 0; i < sk_X509_num(chain); ++i) {
     const auto until = not_after_s(*sk_X509_value(chain, i));
     if (!until)
@@ -71,6 +68,22 @@ result<std::int64_t> verify_for_purpose(int purpose, X509_STORE* authorities, X5
     expires_s = std::min(expires_s, *until);
   }
   return expires_s;
+}
+
+/// Verifies the local certificate for one purpose: client or server.
+result<std::int64_t> verify_for_purpose(int purpose, X509_STORE* authorities, X509* certificate,
+                                        STACK_OF(X509) * intermediates, std::int64_t now_s) {
+  const auto check = make_local_check(authorities, certificate, intermediates, now_s);
+  if (!check || X509_STORE_CTX_set_purpose(check.get(), purpose) != 1)
+    return make_error(errc::tls_unusable,
+                      "certificate: it can't be verified: " + last_openssl_error() + '.');
+  if (X509_verify_cert(check.get()) != 1) {
+    if (const auto time = validity_period_error(check.get()); !time.empty())
+      return make_error(errc::tls_unusable, "certificate: " + time + '.');
+    return make_error(errc::tls_unusable, "certificate: it isn't signed by the CA in ca ("
+                                            + rejection_reason(check.get()) + ").");
+  }
+  return earliest_expiry_s(check.get());
 }
 
 /// Returns the subject's last common name, as etcd does; empty if there is none.
@@ -89,10 +102,12 @@ std::string common_name_of(const X509* certificate) {
   return {};
 }
 
+const SSL* ssl_of(X509_STORE_CTX* chain) {
+  return static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
+}
+
 peer_check& peer_check_of(X509_STORE_CTX* chain) {
-  const auto* ssl = static_cast<SSL*>(
-    X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
-  return *static_cast<peer_check*>(SSL_get_app_data(ssl));
+  return *static_cast<peer_check*>(SSL_get_app_data(ssl_of(chain)));
 }
 
 bool peer_uses_unknown_secret(X509_STORE_CTX* chain) {
@@ -119,16 +134,72 @@ bool verify_chain(X509_STORE_CTX* chain, peer_check& verification) {
   return true;
 }
 
-/// Replaces OpenSSL's check of a client certificate's purpose by etcd's, which accepts
-/// `anyExtendedKeyUsage`, and ignores the key usage. All other errors remain errors.
-int accept_etcd_client_purposes(int is_valid, X509_STORE_CTX* chain) {
+/// Returns whether every certificate of the chain allows `usage`, by etcd's rule: it accepts
+/// `anyExtendedKeyUsage`, and ignores the key usage.
+bool chain_allows(X509_STORE_CTX* verified, std::uint32_t usage) {
+  const auto* chain = X509_STORE_CTX_get0_chain(verified);
+  for (int i = 0; i < sk_X509_num(chain); ++i)
+    // A certificate without the extension has all bits set.
+    if ((X509_get_extended_key_usage(sk_X509_value(chain, i)) & (usage | XKU_ANYEKU)) == 0)
+      return false;
+  return true;
+}
+
+const char* usage_name(std::uint32_t usage) {
+  return usage == XKU_SSL_CLIENT ? "clientAuth" : "serverAuth";
+}
+
+/// Leaves the purpose to `chain_allows`. All other errors remain errors.
+int skip_purpose_check(int is_valid, X509_STORE_CTX* chain) {
   if (is_valid != 0 || X509_STORE_CTX_get_error(chain) != X509_V_ERR_INVALID_PURPOSE)
     return is_valid;
-  // A certificate without the extension has all bits set.
-  const auto usages = X509_get_extended_key_usage(X509_STORE_CTX_get_current_cert(chain));
-  if ((usages & (XKU_SSL_CLIENT | XKU_ANYEKU)) == 0)
-    return 0;
   X509_STORE_CTX_set_error(chain, X509_V_OK);
+  return 1;
+}
+
+bool verify_ordinary_chain(X509_STORE_CTX* chain, peer_check& verification) {
+  X509_STORE_CTX_set_verify_cb(chain, skip_purpose_check);
+  if (!verify_chain(chain, verification))
+    return false;
+  const std::uint32_t usage = SSL_is_server(ssl_of(chain)) != 0 ? XKU_SSL_CLIENT : XKU_SSL_SERVER;
+  if (chain_allows(chain, usage))
+    return true;
+  verification.refusal = std::string{"The peer's certificate is rejected: it lacks the usage "}
+                         + usage_name(usage) + '.';
+  X509_STORE_CTX_set_error(chain, X509_V_ERR_INVALID_PURPOSE);
+  return false;
+}
+
+certificate_names names_in(X509_STORE_CTX* verified) {
+  const auto* leaf = X509_STORE_CTX_get0_cert(verified);
+  certificate_names out;
+  out.common_name = common_name_of(leaf);
+  out.allows_server_use = chain_allows(verified, XKU_SSL_SERVER);
+  out.has_identity = has_quorate_uri(*leaf);
+  const general_names_ptr names{
+    static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(leaf, NID_subject_alt_name, nullptr, nullptr))};
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const auto* name = sk_GENERAL_NAME_value(names.get(), i);
+    if (name->type == GEN_IPADD)
+      out.ip_addresses.push_back(ip_address_bytes(*name->d.iPAddress));
+    if (name->type == GEN_DNS) {
+      const auto* text = ASN1_STRING_get0_data(name->d.dNSName);
+      out.dns_names.emplace_back(text, text + ASN1_STRING_length(name->d.dNSName));
+    }
+  }
+  return out;
+}
+
+/// Records the identity in the peer's certificate, or rejects a certificate without a valid one.
+int read_peer_identity(X509_STORE_CTX* chain, peer_check& verification) {
+  auto info = parse_certificate(*X509_STORE_CTX_get0_cert(chain));
+  if (!info)
+    return reject_peer(chain, verification,
+                       "The peer's certificate is rejected: " + info.error().message);
+  if (!info->owner)
+    return reject_peer(chain, verification,
+                       "The peer presented a CA certificate, which names no owner.");
+  verification.peer = std::move(info->owner);
   return 1;
 }
 
@@ -136,8 +207,7 @@ int accept_etcd_client_purposes(int is_valid, X509_STORE_CTX* chain) {
 
 int verify_external_client(X509_STORE_CTX* chain, void*) {
   auto& verification = peer_check_of(chain);
-  X509_STORE_CTX_set_verify_cb(chain, accept_etcd_client_purposes);
-  if (!verify_chain(chain, verification))
+  if (!verify_ordinary_chain(chain, verification))
     return 0;
   auto name = common_name_of(X509_STORE_CTX_get0_cert(chain));
   if (name.size() > limits::name_bytes_max)
@@ -146,25 +216,57 @@ int verify_external_client(X509_STORE_CTX* chain, void*) {
   return 1;
 }
 
+int verify_ordinary_peer(X509_STORE_CTX* chain, void* revoked_serials) {
+  const auto& revoked = *static_cast<const std::set<std::string>*>(revoked_serials);
+  auto& verification = peer_check_of(chain);
+  if (!verify_ordinary_chain(chain, verification))
+    return 0;
+  const auto* certificates = X509_STORE_CTX_get0_chain(chain);
+  // The trusted CA comes last. Its serial number is from another issuer's sequence.
+  for (int i = 0; i < std::max(1, sk_X509_num(certificates) - 1); ++i) {
+    const auto serial = to_hex_string(X509_get0_serialNumber(sk_X509_value(certificates, i)));
+    if (revoked.count(serial) == 0)
+      continue;
+    verification.refusal = "The peer's certificate is rejected: the serial number " + serial
+                           + " is revoked.";
+    X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REVOKED);
+    return 0;
+  }
+  verification.names = names_in(chain);
+  if (verification.names.has_identity)
+    return read_peer_identity(chain, verification);
+  verification.peer.emplace();
+  return 1;
+}
+
 int verify_peer(X509_STORE_CTX* chain, void* local) {
   const auto& self = *static_cast<const identity*>(local);
   auto& verification = peer_check_of(chain);
-  if (!verify_chain(chain, verification))
+  if (!verify_chain(chain, verification) || read_peer_identity(chain, verification) == 0)
     return 0;
-  auto info = parse_certificate(*X509_STORE_CTX_get0_cert(chain));
-  if (!info)
-    return reject_peer(chain, verification,
-                       "The peer's certificate is rejected: " + info.error().message);
-  if (!info->owner)
-    return reject_peer(chain, verification,
-                       "The peer presented a CA certificate, which names no owner.");
-  if (info->owner->cluster_name != self.cluster_name)
-    return reject_peer(chain, verification,
-                       "The peer is " + to_uri(*info->owner)
-                         + "; this process belongs to the cluster "
-                         + percent_encoded(self.cluster_name) + '.');
-  verification.peer = std::move(info->owner);
-  return 1;
+  if (verification.peer->cluster_name == self.cluster_name)
+    return 1;
+  const auto stranger = *std::exchange(verification.peer, std::nullopt);
+  return reject_peer(chain, verification,
+                     "The peer is " + to_uri(stranger) + "; this process belongs to the cluster "
+                       + percent_encoded(self.cluster_name) + '.');
+}
+
+result<std::int64_t> verify_local_ordinary_certificate(X509_STORE* authorities, X509* certificate,
+                                                       STACK_OF(X509) * intermediates,
+                                                       std::uint32_t usages, std::int64_t now_s) {
+  const auto check = make_local_check(authorities, certificate, intermediates, now_s);
+  if (!check)
+    return make_error(errc::tls_unusable, "It can't be verified: " + last_openssl_error() + '.');
+  if (X509_verify_cert(check.get()) != 1)
+    return make_error(errc::tls_unusable, "It can't be verified with the trusted CAs: "
+                                            + rejection_reason(check.get()) + '.');
+  for (const std::uint32_t usage : {XKU_SSL_SERVER, XKU_SSL_CLIENT})
+    if ((usages & usage) != 0 && !chain_allows(check.get(), usage))
+      return make_error(errc::tls_unusable,
+                        std::string{"It lacks the extended key usage "} + usage_name(usage)
+                          + ", so peers would reject it; issue it again with that usage.");
+  return earliest_expiry_s(check.get());
 }
 
 result<std::int64_t> verify_local_certificate(X509_STORE* authorities, X509* certificate,

@@ -301,7 +301,23 @@ void link::on_unauthorised(const frame& incoming) {
     write_frame(call_refused{*id, reason});
 }
 
+result<tls::source_check> link::apply_peer_rules() const {
+  if (!tls_ || !options_.credentials->ordinary_peers())
+    return tls::source_check::passed;
+  const auto& rules = *options_.credentials->ordinary_peers();
+  if (!options_.dialed)
+    return tls::check_inbound_peer(rules, tls_->peer_names(), options_.peer_host);
+  if (auto valid = tls::check_dialed_peer(rules, tls_->peer_names(), options_.peer_host); !valid)
+    return valid.error();
+  return tls::source_check::passed;
+}
+
 void link::on_handshake(message incoming) {
+  if (unconfirmed_hello_)
+    return close_with_error(make_error(errc::malformed, "The peer repeated its handshake."));
+  const auto source = apply_peer_rules();
+  if (!source)
+    return close_with_error(source.error());
   if (auto* ack = std::get_if<hello_ack>(&incoming)) {
     if (auto* refused = std::get_if<error>(&ack->answer))
       return mark_closed(close_cause::refused, std::move(*refused));
@@ -310,7 +326,22 @@ void link::on_handshake(message incoming) {
       return close_with_error(std::move(refusal));
     return complete_handshake(std::move(remote));
   }
-  auto& remote = std::get<hello>(incoming);
+  if (*source == tls::source_check::needs_dns)
+    unconfirmed_hello_ = std::get<hello>(std::move(incoming));
+  else
+    on_hello(std::get<hello>(std::move(incoming)));
+}
+
+void link::on_dns_result(bool confirms_source) {
+  if (dns_names_to_confirm() == nullptr)
+    return;
+  auto remote = *std::exchange(unconfirmed_hello_, std::nullopt);
+  if (!confirms_source)
+    return close_with_error(tls::unnamed_source_error(options_.peer_host));
+  on_hello(std::move(remote));
+}
+
+void link::on_hello(hello remote) {
   if (auto refusal = check_handshake(remote); refusal.code != errc::none)
     return close_with_error(std::move(refusal));
   if (options_.admit_peer)
@@ -321,7 +352,8 @@ void link::on_handshake(message incoming) {
 }
 
 error link::check_handshake(const hello& remote) const {
-  if (tls_)
+  // An ordinary certificate vouches for any name and role.
+  if (tls_ && (!options_.credentials->ordinary_peers() || tls_->peer_names().has_identity))
     if (auto refusal = check_peer(remote, tls_->peer()); refusal.code != errc::none)
       return refusal;
   return check_peer(remote, options_.own_hello, !options_.dialed);

@@ -46,6 +46,9 @@ struct link_options {
   std::function<error(const hello& remote)> admit_peer;
   /// The byte budgets of the port that accepted the connection. Null for a dialed connection.
   std::shared_ptr<port_memory> memory;
+  /// The host that was dialed, or the IP address from which the peer connects. An ordinary
+  /// certificate must name it.
+  std::string peer_host{};
 };
 
 enum class link_phase {
@@ -77,6 +80,8 @@ public:
   void set_queued_bytes(std::size_t bytes);
   /// Reports that the socket has closed.
   void on_connection_lost();
+  /// Reports the result of `tls::dns_confirms_source` for `dns_names_to_confirm`.
+  void on_dns_result(bool confirms_source);
   void tick(std::uint64_t now_ms);
   /// Returns when `tick` is next needed; the maximum value means never.
   std::uint64_t next_due_ms() const noexcept;
@@ -112,6 +117,12 @@ public:
   /// Returns whether the handshake completed, even if the link has closed since.
   bool handshake_completed() const noexcept {
     return handshake_completed_;
+  }
+  /// Returns the names in the peer's certificate while the handshake waits for `on_dns_result`, and
+  /// otherwise null.
+  const std::vector<std::string>* dns_names_to_confirm() const {
+    return unconfirmed_hello_ && phase_ == link_phase::handshake ? &tls_->peer_names().dns_names
+                                                                 : nullptr;
   }
   /// Returns whether the local side opened the connection.
   bool dialed() const noexcept {
@@ -154,7 +165,9 @@ private:
   bool peer_may_send(kind type) const noexcept;
   void on_request(call_id id, message& request);
   void on_unauthorised(const frame& incoming);
+  result<tls::source_check> apply_peer_rules() const;
   void on_handshake(message incoming);
+  void on_hello(hello remote);
   void complete_handshake(hello remote);
   void close_with_error(error reason);
   void mark_closed(close_cause cause, error reason);
@@ -169,6 +182,7 @@ private:
   close_cause close_cause_ = close_cause::none;
   error close_reason_;
   hello peer_;
+  std::optional<hello> unconfirmed_hello_; ///< Waits for `on_dns_result`.
   /// The peer's name, attached to every received `node_mail` without copying.
   std::shared_ptr<const std::string> peer_name_;
   frame_reader reader_{limits::hello_payload_bytes_max};

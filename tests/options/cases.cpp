@@ -39,6 +39,15 @@ const std::vector<range_case>& node_ranges() {
     {"tls-cert", "", longest_path, "", too_long_path},
     {"tls-key", "", longest_path, "", too_long_path},
     {"tls-secret", "", longest_path, "", too_long_path},
+    {"peer-cert-file", "", longest_path, "", too_long_path},
+    {"peer-key-file", "", longest_path, "", too_long_path},
+    {"peer-trusted-ca-file", "", longest_path, "", too_long_path},
+    {"peer-client-cert-file", "", longest_path, "", too_long_path},
+    {"peer-client-key-file", "", longest_path, "", too_long_path},
+    {"peer-crl-file", "", longest_path, "", too_long_path},
+    {"peer-cert-allowed-cn", "", addresses_of(256), "", addresses_of(257)},
+    {"peer-cert-allowed-hostname", "", addresses_of(256), "", addresses_of(257)},
+    {"peer-skip-client-san-verification", "false", "true", "", "maybe"},
     {"zone", "", longest_name, "", too_long_name},
     {"insecure", "false", "true", "", "maybe"},
     {"tick", "1ms", "1s", "0ms", "1001ms"},
@@ -84,6 +93,7 @@ const std::vector<range_case>& process_ranges() {
     {"etcd-jwt-public-key", "", longest_path, "", too_long_path},
     {"etcd-jwt-method", "RS256", "HS512", "none", "PS256"},
     {"etcd-progress-interval", "100ms", "1d", "99ms", "25h"},
+    {"etcd-request-max", "1B", "15MiB", "0B", "16MiB"},
   };
   return cases;
 }
