@@ -1,6 +1,7 @@
 #include "apps/quorate/etcd_config/etcd_command.hpp"
 
 #include "apps/quorate/command/exit_codes.hpp"
+#include "apps/quorate/dev.hpp"
 #include "apps/quorate/etcd_config/translation.hpp"
 #include "apps/quorate/restored_name.hpp"
 
@@ -9,6 +10,8 @@
 #include <algorithm>
 #include <filesystem>
 #include <iostream>
+#include <set>
+#include <sstream>
 #include <utility>
 
 namespace quorate::app::etcd_config {
@@ -38,6 +41,28 @@ bool remove_flag_if_present(std::vector<std::string>& arguments, const std::stri
   return arguments.size() != before;
 }
 
+result<node_options> read_node_options(node_options presets) {
+  auto node = read_options({}, presets);
+  if (auto restored = node ? read_restored_cluster_name(node->data_dir) : ""; !restored.empty()) {
+    presets.cluster_name = std::move(restored);
+    node = read_options({}, presets);
+  }
+  return node;
+}
+
+/// etcd accepts any file mode, and installers rely on that.
+void warn_of_readable_keys(serve_options& options) {
+  namespace fs = std::filesystem;
+  const auto& peer = options.node.peer_tls;
+  for (const auto& path :
+       std::set{options.process.etcd_tls_files.key_file, peer.key_file, peer.client_key_file}) {
+    std::error_code failure;
+    const auto mode = fs::status(path, failure).permissions();
+    if (!failure && (mode & fs::perms::others_read) != fs::perms::none)
+      options.warnings.push_back({path, "All users can read this key; run chmod o-r on it."});
+  }
+}
+
 /// Translates etcd's settings into options, and then applies QUORATE_* variables as overrides.
 result<serve_options> resolve_options(const std::vector<std::string>& arguments) {
   const auto given = read_settings(arguments);
@@ -46,21 +71,32 @@ result<serve_options> resolve_options(const std::vector<std::string>& arguments)
   auto options = translate_settings(*given);
   if (!options)
     return options;
-  auto node = read_options({}, options->node);
-  if (auto restored = node ? read_restored_cluster_name(node->data_dir) : ""; !restored.empty()) {
-    options->node.cluster_name = std::move(restored);
-    node = read_options({}, options->node);
-  }
+  auto node = read_node_options(options->node);
+  const bool has_own_tls = node && (node->tls.wanted() || !node->tls_secret_file.empty());
+  if (auto secure = translate_peer_tls(*given, has_own_tls, *options); secure)
+    node = read_node_options(options->node);
+  else if (node)
+    return secure.error();
   if (!node)
-    return node.error();
+    return with_etcd_setting_names(*given, node.error());
   auto process = read_options({}, options->process);
   if (!process)
-    return process.error();
-  if (auto secure = check_peer_tls(*given, *node); !secure)
-    return secure.error();
+    return with_etcd_setting_names(*given, process.error());
   options->node = std::move(*node);
   options->process = std::move(*process);
+  warn_of_readable_keys(*options);
   return options;
+}
+
+/// Returns a starter that first bootstraps the node as a cluster of one, unless it has a cluster.
+etcd_server_starter with_bootstrap(const etcd_server_starter& start_etcd) {
+  return [&start_etcd](node& self, const serve_options& options,
+                       service::node_service& services) -> result<std::shared_ptr<void>> {
+    std::ostringstream unused_addresses;
+    if (auto started = dev::start_cluster(self, options.node, unused_addresses); !started)
+      return started.error();
+    return start_etcd(self, options, services);
+  };
 }
 
 template <class Options>
@@ -119,7 +155,9 @@ int etcd_command(std::vector<std::string> arguments, std::string_view etcd_versi
   }
   if (auto created = create_parent_directories(options->node.data_dir); !created)
     return report_start_failure("etcd", created.error());
-  return run_node("etcd", *options, start_etcd);
+  return run_node("etcd", *options,
+                  is_single_member_at_any_port(options->node) ? with_bootstrap(start_etcd)
+                                                              : start_etcd);
 }
 
 } // namespace quorate::app::etcd_config

@@ -20,7 +20,7 @@ constexpr flag_group flag_groups[] = {
    "listen-metrics-urls initial-advertise-peer-urls advertise-client-urls initial-cluster "
    "initial-cluster-state heartbeat-interval election-timeout snapshot-count cert-file "
    "key-file trusted-ca-file client-cert-auth? auth-token auth-token-ttl log-level log-format "
-   "watch-progress-notify-interval warning-unary-request-duration",
+   "watch-progress-notify-interval warning-unary-request-duration max-request-bytes",
    ""},
   {flag_handling::ignored,
    "initial-election-tick-advance? pre-vote? max-snapshots max-wals memory-mlock? "
@@ -34,12 +34,11 @@ constexpr flag_group flag_groups[] = {
    "max-learners downgrade-check-time snapshot-catchup-entries unsafe-no-fsync? "
    "enable-lease-checkpoint? enable-lease-checkpoint-persist? "
    "txn-mode-write-with-shared-buffer? stop-grpc-service-on-defrag? self-signed-cert-validity "
-   "peer-skip-client-san-verification? client-cert-file client-key-file unsupported-arch "
+   "client-cert-file client-key-file unsupported-arch "
    "discovery-fallback discovery-proxy discovery-srv-name proxy-failure-wait "
    "proxy-refresh-interval proxy-dial-timeout proxy-write-timeout proxy-read-timeout",
    "quorate has no such setting"},
-  {flag_handling::ignored, "max-txn-ops max-request-bytes max-concurrent-streams",
-   "quorate's own limits apply"},
+  {flag_handling::ignored, "max-txn-ops max-concurrent-streams", "quorate's own limits apply"},
   {flag_handling::ignored,
    "initial-corrupt-check? corrupt-check-time compact-hash-check-enabled? compact-hash-check-time",
    "quorate always compares the members' state hashes"},
@@ -76,10 +75,10 @@ constexpr flag_group flag_groups[] = {
    "every valid certificate of the trusted CAs is accepted"},
   {flag_handling::refused_with_https, "cipher-suites tls-min-version=TLS1.2 tls-max-version=TLS1.3",
    "an https port always offers TLS 1.3, and TLS 1.2 with ECDHE and AES-GCM or ChaCha20"},
-  {flag_handling::refused_without_node_tls,
+  {flag_handling::peer_tls,
    "peer-cert-file peer-key-file peer-client-cert-file peer-client-key-file "
    "peer-trusted-ca-file peer-client-cert-auth? peer-auto-tls? peer-crl-file "
-   "peer-cert-allowed-cn peer-cert-allowed-hostname",
+   "peer-cert-allowed-cn peer-cert-allowed-hostname peer-skip-client-san-verification?",
    "quorate's own TLS secures the peer port"},
 };
 

@@ -14,8 +14,7 @@ enum class flag_handling : std::uint8_t {
   ignored,
   refused,
   refused_with_https, ///< Refused if a client URL uses https. Otherwise ignored, as in etcd.
-  /// An etcd peer TLS flag. Refused unless quorate's own TLS is configured for the peer port.
-  refused_without_node_tls,
+  peer_tls,           ///< Mapped, unless quorate's own TLS is configured for the peer port.
 };
 
 struct flag {

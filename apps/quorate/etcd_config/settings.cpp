@@ -19,11 +19,13 @@ result<void> read_environment_variables(settings& target) {
   for (const auto& variable : etcd_env_variable_names()) {
     auto name = lower_case(variable.substr(variable.find('_') + 1));
     std::replace(name.begin(), name.end(), '_', '-');
-    name = canonical_flag_name(name);
-    if (name.empty())
+    const auto value = process_environment(variable).value_or("");
+    const auto known = canonical_flag_name(name);
+    if (known.empty() && !value.empty())
+      target.check_unknown_name(name, variable);
+    if (known.empty())
       target.warnings.push_back({variable, "Ignored: this variable is unknown."});
-    else if (auto set = target.set(name, {process_environment(variable).value_or(""), variable});
-             !set)
+    else if (auto set = target.set(known, {value, variable}); !set)
       return set;
   }
   return {};
@@ -77,6 +79,21 @@ result<void> settings::set(const std::string& name, setting given) {
     return invalid_setting_error(name, "'" + value + "' is neither true nor false.");
   value = true_words.count(lowered) != 0 ? "true" : "false";
   return {};
+}
+
+void settings::check_unknown_name(const std::string& name, const std::string& origin) {
+  // Old configurations still have `ca-file`, which etcd has dropped.
+  if (name == "ca-file" || name == "peer-ca-file")
+    return;
+  const auto meant = nearest_option(
+    name, {"peer-cert-allowed-cn", "peer-cert-allowed-hostname", "peer-crl-file", "peer-allowed-cn",
+           "peer-allowed-hostname", "allowed-cn", "allowed-hostname", "crl-file"});
+  if (!meant.empty())
+    peer_tls_error = make_error(
+      errc::invalid_argument,
+      origin
+        + ": this setting is unknown, but resembles one that restricts peers. Check its "
+          "spelling and indentation.");
 }
 
 std::string settings::get(const std::string& name, const std::string& fallback) const {

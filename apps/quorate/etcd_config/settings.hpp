@@ -20,6 +20,11 @@ struct settings {
   /// The settings by flag name, as in `all_flags`. Empty values are never stored.
   std::map<std::string, setting> values;
   std::vector<setting_warning> warnings;
+  /// A restriction of peers that can't be read. It is an error only if etcd's peer TLS is in use.
+  error peer_tls_error;
+
+  /// Sets `peer_tls_error` if an unknown variable or key resembles a restriction of peers.
+  void check_unknown_name(const std::string& name, const std::string& origin);
 
   /// Sets a known flag; an empty value restores its default. Errors: `invalid_argument`.
   result<void> set(const std::string& name, setting given);

@@ -105,6 +105,23 @@ result<void> translate_timing_settings(const settings& given, serve_options& opt
                                "etcd-progress-interval");
 }
 
+result<void> translate_request_limit(const settings& given, serve_options& options) {
+  constexpr std::uint64_t value_bytes_max = std::uint64_t{2} << 20;
+  constexpr std::uint64_t request_bytes_max = std::uint64_t{15} << 20;
+  auto& limit = options.process.etcd_request_bytes_max;
+  const auto bytes = parse_number_setting(given, "max-request-bytes", limit);
+  if (!bytes)
+    return bytes.error();
+  limit = std::min(*bytes, request_bytes_max);
+  if (*bytes > value_bytes_max)
+    options.warnings.push_back(
+      {given.values.at("max-request-bytes").origin,
+       std::string{*bytes > limit ? "Lowered to 15 MiB, the store's limit for a request. " : ""}
+         + "The store limits one value to 2 MiB and one key to 1.5 MiB, so only a transaction with "
+           "several values can use the full size."});
+  return {};
+}
+
 result<void> translate_auth_token_settings(const settings& given, serve_options& options) {
   const auto parts = split_comma_list(given.get("auth-token"));
   if (parts.empty() || parts.front() == "simple") {
@@ -159,7 +176,8 @@ result<void> report_unsupported_settings(const settings& given, serve_options& o
     const auto& known = all_flags().at(name);
     const bool is_harmless = known.handling != flag_handling::ignored
                              && entry.value == known.tolerated_value;
-    if (known.handling == flag_handling::mapped_to_option || is_harmless)
+    if (known.handling == flag_handling::mapped_to_option
+        || known.handling == flag_handling::peer_tls || is_harmless)
       continue;
     const bool needs_https = known.handling == flag_handling::refused_with_https;
     const std::string explanation{needs_https && !https ? "no client URL uses https"
@@ -195,29 +213,32 @@ result<serve_options> translate_settings(const settings& given) {
   options.process.http = "off";
   options.process.exit_on_halt = true;
   options.process.metrics_without_auth = true;
-  for (const auto step :
-       {translate_peer_urls, translate_client_urls, translate_timing_settings,
-        translate_auth_token_settings, translate_logging_settings, report_unsupported_settings})
+  for (const auto step : {translate_peer_urls, translate_client_urls, translate_timing_settings,
+                          translate_request_limit, translate_auth_token_settings,
+                          translate_logging_settings, report_unsupported_settings})
     if (auto done = step(given, options); !done)
       return done.error();
   return options;
 }
 
-result<void> check_peer_tls(const settings& given, const node_options& node) {
-  if (node.tls.wanted() || !node.tls_secret_file.empty())
-    return {};
-  for (const auto& [name, entry] : given.values) {
-    const auto& known = all_flags().at(name);
-    const bool has_peer_urls = name == "listen-peer-urls" || name == "initial-advertise-peer-urls"
-                               || name == "initial-cluster";
-    if ((known.handling == flag_handling::refused_without_node_tls
-         && entry.value != known.tolerated_value)
-        || (has_peer_urls && entry.value.find("https://") != std::string::npos))
-      return given.invalid_setting_error(
-        name, "etcd's peer TLS isn't supported. Give all members the same file "
-              "from 'openssl rand -hex 32', and set QUORATE_TLS_SECRET to its path.");
+error with_etcd_setting_names(const settings& given, error failure) {
+  static const std::map<std::string, std::string> renamed{
+    {"initial-nodes", "initial-cluster"}, {"initial-policy", "initial-cluster"},
+    {"seeds", "initial-cluster"},         {"advertise", "initial-advertise-peer-urls"},
+    {"listen", "listen-peer-urls"},       {"etcd-advertise", "advertise-client-urls"},
+    {"etcd", "listen-client-urls"}};
+  auto& text = failure.message;
+  for (auto at = text.find("--"); at != std::string::npos; at = text.find("--", at)) {
+    const auto end = std::min(text.find_first_not_of("-abcdefghijklmnopqrstuvwxyz", at),
+                              text.size());
+    const auto option = text.substr(at + 2, end - at - 2);
+    const auto name = renamed.count(option) != 0 ? renamed.at(option) : option;
+    const auto found = given.values.find(name);
+    const auto origin = found != given.values.end() ? found->second.origin : "--" + name;
+    text.replace(at, end - at, origin);
+    at += origin.size();
   }
-  return {};
+  return failure;
 }
 
 } // namespace quorate::app::etcd_config

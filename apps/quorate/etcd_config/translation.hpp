@@ -10,9 +10,19 @@ namespace quorate::app::etcd_config {
 
 result<serve_options> translate_settings(const settings& given);
 
-/// Returns an error if the etcd settings request peer TLS and `node` doesn't enable quorate's own
-/// TLS as a replacement.
-result<void> check_peer_tls(const settings& given, const node_options& node);
+/// Translates etcd's peer TLS settings into `options`. With `has_own_tls`, quorate's secret or
+/// certificates secure the peer port, and these settings are reported as ignored.
+result<void> translate_peer_tls(const settings& given, bool has_own_tls, serve_options& options);
+
+/// Returns whether the peer URLs use https. Errors: they mix http and https.
+result<bool> peers_use_https(const settings& given);
+
+/// Replaces the names of quorate's options in an error by the etcd settings that have set them.
+error with_etcd_setting_names(const settings& given, error failure);
+
+/// Returns whether the node is a cluster of its own at any free peer port. It has no initial
+/// nodes, because those need fixed addresses, and must be provisioned after its start.
+bool is_single_member_at_any_port(const node_options& node);
 
 /// Translates etcd's peer URLs and initial cluster into `options`. `options.node.name` must already
 /// be set.

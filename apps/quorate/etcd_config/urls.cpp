@@ -37,10 +37,11 @@ bool is_https(const url& candidate) {
 }
 
 result<url> parse_url(const settings& given, const std::string& name, const std::string& text) {
-  const bool https = text.rfind("https://", 0) == 0;
-  if (!https && text.rfind("http://", 0) != 0)
+  const auto scheme = lower_case(text.substr(0, text.find("://") + 3));
+  const bool https = scheme == "https://";
+  if (!https && scheme != "http://")
     return given.invalid_setting_error(name, "'" + text + "' must start with http:// or https://.");
-  auto address = parse_endpoint(without_url_scheme(text));
+  auto address = parse_endpoint(without_url_scheme(scheme + text.substr(scheme.size())));
   if (!address)
     return given.invalid_setting_error(name, address.error().message);
   return url{https, std::move(*address)};
@@ -99,6 +100,20 @@ result<void> translate_initial_cluster(const settings& given,
                                        const std::map<std::string, url>& members,
                                        node_options& node) {
   const auto state = given.get("initial-cluster-state", "new");
+  const auto own = members.find(node.name);
+  if (state == "new" && members.size() == 1 && own != members.end()
+      && own->second.address.port == 0) {
+    node.advertise = own->second.advertised_address();
+    return {};
+  }
+  const bool has_list = !given.get("initial-cluster").empty();
+  for (const auto& [name, peer] : members)
+    if (peer.address.port == 0)
+      return given.invalid_setting_error(
+        has_list                                           ? "initial-cluster"
+        : given.get("initial-advertise-peer-urls").empty() ? "listen-peer-urls"
+                                                           : "initial-advertise-peer-urls",
+        "'" + name + "' has port 0, which other members can't connect to; give it a fixed port.");
   if (state == "existing") { // A joining node must never bootstrap a cluster.
     for (const auto& member : members)
       node.seeds.push_back(member.second.advertised_address());
@@ -134,6 +149,7 @@ result<void> translate_client_tls(const settings& given, bool https, serve_optio
         name, "an https client URL requires it; --auto-tls isn't supported.");
   process.etcd_tls_files = {given.get("trusted-ca-file"), given.get("cert-file"),
                             given.get("key-file")};
+  process.etcd_tls_files.allow_readable_key = true;
   process.etcd_common_name_auth = given.get("client-cert-auth") == "true";
   // etcd requires client certificates whenever it has a CA, even without --client-cert-auth.
   const bool has_ca = !process.etcd_tls_files.ca_file.empty();
@@ -169,6 +185,35 @@ result<void> translate_peer_urls(const settings& given, serve_options& options) 
   if (members->empty())
     members->emplace(node.name, *advertised);
   return translate_initial_cluster(given, *members, node);
+}
+
+result<bool> peers_use_https(const settings& given) {
+  const auto listen = parse_urls(given, "listen-peer-urls", "http://localhost:2380");
+  const auto advertised = parse_urls(given, "initial-advertise-peer-urls");
+  const auto members = parse_initial_cluster(given);
+  if (!listen || !advertised || !members)
+    return !listen ? listen.error() : !advertised ? advertised.error() : members.error();
+  const auto& port = listen->front();
+  const auto mixed_error = [&](const std::string& name, const url& other) {
+    return given.invalid_setting_error(
+      name, other.listen_url() + " differs in its scheme from " + port.listen_url()
+              + " of --listen-peer-urls; use https for all peer URLs, or for none.");
+  };
+  if (!advertised->empty() && advertised->front().https != port.https)
+    return mixed_error("initial-advertise-peer-urls", advertised->front());
+  for (const auto& member : *members)
+    if (member.second.https != port.https)
+      return mixed_error("initial-cluster", member.second);
+  // An https URL that isn't served must not leave only a plaintext port.
+  for (const auto& other : *listen)
+    if (other.https && !port.https)
+      return mixed_error("listen-peer-urls", other);
+  return port.https;
+}
+
+bool is_single_member_at_any_port(const node_options& node) {
+  const auto advertised = parse_endpoint(node.advertised_address());
+  return node.initial_nodes.empty() && node.seeds.empty() && advertised && advertised->port == 0;
 }
 
 result<void> translate_client_urls(const settings& given, serve_options& options) {

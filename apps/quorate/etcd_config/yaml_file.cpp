@@ -1,4 +1,5 @@
 // Reads etcd's configuration file.
+#include "apps/quorate/etcd_config/flags.hpp"
 #include "apps/quorate/etcd_config/settings.hpp"
 
 #include <yaml-cpp/yaml.h>
@@ -56,6 +57,12 @@ std::string with_document_marker(std::string text) {
 result<std::string> yaml_value_to_string(const YAML::Node& node, const std::string& origin) {
   if (node.IsMap())
     return error_at_location(origin, "a value or a list is expected; check the indentation.");
+  if (node.IsScalar() && node.Tag() == "tag:yaml.org,2002:binary") {
+    const auto bytes = YAML::DecodeBase64(node.Scalar());
+    if (bytes.empty() && !node.Scalar().empty())
+      return error_at_location(origin, "the value isn't valid Base64.");
+    return std::string{bytes.begin(), bytes.end()};
+  }
   auto text = node.IsScalar() ? node.Scalar() : std::string{};
   for (const auto& element : node) {
     // Check the size again, because YAML aliases can expand beyond the file size.
@@ -72,6 +79,17 @@ std::string flag_for_security_key(bool is_peer, const std::string& key) {
   if (key.rfind("allowed-", 0) == 0)
     return canonical_flag_name((is_peer ? "peer-cert-" : "client-cert-") + key);
   return canonical_flag_name(is_peer ? "peer-" + key : key);
+}
+
+bool is_security_word(const std::string& key) {
+  return key.find("secur") != std::string::npos || key.find("transport") != std::string::npos;
+}
+
+/// Returns whether the value can't ask for a check, whatever its key was meant to be.
+bool is_empty_or_false(const YAML::Node& value) {
+  if (value.IsScalar())
+    return value.Scalar().empty() || lower_case(value.Scalar()) == "false";
+  return value.size() == 0;
 }
 
 /// Adds a hint about tabs and non-breaking spaces, which yaml-cpp's messages don't mention.
@@ -107,10 +125,13 @@ public:
     for (const auto& entry : *entries)
       if (auto valid = read_entry(entry); !valid)
         return valid.error();
-    // An unknown section may be a misspelt security section, unless it only defines an anchor.
-    for (const auto& section : unknown_sections_)
-      if (!only_defines_anchor(section))
-        return error_at_location(origin_of(section.key), "this section isn't supported.");
+    for (const auto& section : unknown_sections_) {
+      if (may_hide_settings(section))
+        return error_at_location(
+          origin_of(section.key),
+          "this section isn't supported; check its spelling and indentation.");
+      settings_.warnings.push_back({origin_of(section.key), "Ignored: this section is unknown."});
+    }
     return settings_;
   }
 
@@ -152,18 +173,36 @@ private:
       merged_entry_count_ += source.size() + 1;
       if (merged_entry_count_ > mapping_entries_max)
         return error_at_location(origin_of(merge.key), "too many entries are merged.");
-      merged_mappings_.push_back(source);
+      used_mappings_.push_back(source);
       for (const auto& entry : source)
         entries.push_back({entry.first, entry.second, true});
     }
     return {};
   }
 
-  bool only_defines_anchor(const mapping_entry& section) const {
+  /// Returns whether an unknown section may be a misspelt security section, or holds settings that
+  /// no alias puts to use.
+  bool may_hide_settings(const mapping_entry& section) const {
     const auto name = lower_case(section.key.Scalar());
-    return name.rfind("client", 0) != 0 && name.rfind("peer", 0) != 0
-           && std::any_of(merged_mappings_.begin(), merged_mappings_.end(),
-                          [&](const YAML::Node& merged) { return merged.is(section.value); });
+    if (name.rfind("client", 0) == 0 || name.rfind("peer", 0) == 0)
+      return true;
+    std::vector<YAML::Node> pending{section.value};
+    for (std::size_t visited = 0; !pending.empty();) {
+      const auto mapping = pending.back();
+      pending.pop_back();
+      if (std::any_of(used_mappings_.begin(), used_mappings_.end(),
+                      [&](const YAML::Node& used) { return used.is(mapping); }))
+        continue;
+      for (const auto& entry : mapping) {
+        const auto key = lower_case(entry.first.Scalar());
+        if (++visited > mapping_entries_max || is_security_word(name) || is_security_word(key)
+            || !canonical_flag_name(key).empty() || !flag_for_security_key(true, key).empty())
+          return true;
+        if (entry.second.IsMap())
+          pending.push_back(entry.second);
+      }
+    }
+    return false;
   }
 
   result<void> read_entry(const mapping_entry& entry) {
@@ -181,6 +220,8 @@ private:
       unknown_sections_.push_back(entry);
     else
       settings_.warnings.push_back({origin_of(entry.key), "Ignored: this key is unknown."});
+    if (!is_empty_or_false(entry.value))
+      settings_.check_unknown_name(text, origin_of(entry.key));
     return {};
   }
 
@@ -188,13 +229,15 @@ private:
     if (!section.value.IsMap() && !section.value.IsNull())
       return error_at_location(origin_of(section.key),
                                "indented lines of the form 'key: value' are expected.");
+    used_mappings_.push_back(section.value);
     const auto entries = entries_of(section.value);
     if (!entries)
       return entries.error();
     for (const auto& entry : *entries) {
       const auto key = lower_case(entry.key.Scalar());
       const auto name = flag_for_security_key(is_peer, key);
-      if (name.empty() && entry.value.IsNull() && key.find_first_of(": =") == std::string::npos)
+      if (name.empty() && is_empty_or_false(entry.value)
+          && key.find_first_of(": =") == std::string::npos)
         continue;
       if (name.empty())
         return error_at_location(origin_of(entry.key), "this security setting is unknown.");
@@ -211,8 +254,19 @@ private:
   result<void> read_value(const std::string& name, const mapping_entry& entry, bool is_security) {
     const auto origin = origin_of(entry.key);
     auto text = yaml_value_to_string(entry.value, origin);
+    // The value of an ignored setting doesn't matter, but lines that are indented below it do.
+    const auto& known = all_flags().at(name);
+    if (!text && known.handling == flag_handling::ignored && !known.is_boolean
+        && !(entry.value.IsMap() && may_hide_settings(entry)))
+      text = std::string{"?"};
     if (!text)
       return text.error();
+    // Lists are joined with commas, so these names would allow more peers than they do in etcd.
+    if (name.rfind("peer-cert-allowed-", 0) == 0 && entry.value.IsSequence())
+      for (const auto& element : entry.value)
+        if (element.Scalar().empty() || element.Scalar().find(',') != std::string::npos)
+          settings_.peer_tls_error = error_at_location(
+            origin, "a name in the list is empty, or contains a comma.");
     if (!entry.is_merged) {
       auto& first = seen_keys_.try_emplace(name, seen_key{*text, is_security}).first->second;
       if (first.value != *text && (is_security || first.is_security))
@@ -233,7 +287,7 @@ private:
   settings settings_;
   std::map<std::string, seen_key> seen_keys_;
   std::vector<mapping_entry> unknown_sections_;
-  std::vector<YAML::Node> merged_mappings_;
+  std::vector<YAML::Node> used_mappings_; ///< Merged mappings and security sections.
   std::size_t merged_entry_count_ = 0;
 };
 
