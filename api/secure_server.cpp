@@ -125,6 +125,10 @@ secure_connection secure_server::accept() const {
   return secure_connection{std::make_unique<secure_connection::state>(state_->files->current())};
 }
 
+std::vector<certificate_in_use> secure_server::certificates() const {
+  return state_->files->current()->certificates();
+}
+
 error secure_server::failure() const {
   return state_->files->failure();
 }

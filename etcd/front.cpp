@@ -193,6 +193,7 @@ private:
     out.tls = options_.tls;
     out.on_tls_failure = options_.on_tls_failure;
     out.on_tls_recovery = options_.on_tls_recovery;
+    out.on_certificates = node_.certificate_reporter("etcd");
     out.on_overload = options_.on_overload;
     out.allows_anonymous = options_.certificate_optional;
     if (options_.external_ca)

@@ -322,10 +322,15 @@ void inbound_connection_actor::request_from_node(wire::call<Content>& incoming) 
   if (!reserve_request_slot(incoming.id))
     return;
   request(node_, caf::infinite, std::move(incoming.content))
-    .then([this, id = incoming.id](Reply& reply) { send_reply(id, std::move(reply)); },
-          [this, id = incoming.id](const caf::error&) {
-            send_reply(id, make_error(errc::shutting_down));
-          });
+    .then(
+      [this, id = incoming.id](Reply& reply) {
+        if constexpr (std::is_same_v<Reply, node_status>)
+          network_->certificates->add_to(reply, network_->tls.get());
+        send_reply(id, std::move(reply));
+      },
+      [this, id = incoming.id](const caf::error&) {
+        send_reply(id, make_error(errc::shutting_down));
+      });
 }
 
 // -- to the peer ----------------------------------------------------------------------------------

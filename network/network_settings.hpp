@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/peers.hpp"
+#include "network/port_certificates.hpp"
 #include "network/tls_files.hpp"
 
 #include <cstddef>
@@ -24,6 +25,7 @@ struct network_settings : actors::shared_peer_state {
   std::uint64_t jitter_seed = 0;       ///< Random seed for reconnect jitter.
   std::shared_ptr<tls_files> tls;      ///< The TLS certificate files, or null if TLS is disabled.
   std::shared_ptr<call_network> shard_call_network; ///< Connections for shard calls.
+  std::shared_ptr<port_certificates> certificates = std::make_shared<port_certificates>();
 };
 
 } // namespace quorate::network

@@ -74,8 +74,8 @@ public:
       const bool plaintext = !tls_ || (i > 0 && context_.options.extra_listeners[i - 1].plaintext);
       wait_for_clients(listeners_.emplace_back(*this, sockets[i].release(), plaintext));
     }
-    if (tls_ && context_.options.on_tls_failure)
-      tls_timer_.set(tls_check_interval);
+    if (tls_ && (context_.options.on_tls_failure || context_.options.on_certificates))
+      check_tls_files();
     thread_ = std::thread{[this] { loop_.run(); }};
   }
 
@@ -97,6 +97,7 @@ public:
       loop_.stop();
     });
     thread_.join();
+    report_certificates({});
   }
 
   const std::string& address() const noexcept {
@@ -224,9 +225,14 @@ private:
     next->start();
   }
 
-  /// Notices unusable TLS files even if no client connects. `accept` reloads changed files.
+  void report_certificates(std::vector<certificate_in_use> certificates) const {
+    if (context_.options.on_certificates)
+      context_.options.on_certificates(std::move(certificates));
+  }
+
+  /// Notices renewed or unusable TLS files even if no client connects.
   void check_tls_files() {
-    static_cast<void>(tls_->accept());
+    report_certificates(tls_->certificates());
     report_tls_failure();
     tls_timer_.set(tls_check_interval);
   }

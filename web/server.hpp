@@ -13,6 +13,7 @@
 #include "web/exchange.hpp"
 #include "web/http_types.hpp"
 
+#include <quorate/certificates.hpp>
 #include <quorate/result.hpp>
 #include <quorate/tls.hpp>
 
@@ -97,6 +98,9 @@ struct server_options {
   std::function<void()> on_tls_recovery;
   /// Called on the server's thread after a byte budget was exhausted, at most twice a minute.
   std::function<void(const error&)> on_overload;
+  /// With TLS, receives the certificates in use: at the start, then once a second on the server's
+  /// thread, and an empty list when the server has stopped.
+  std::function<void(std::vector<certificate_in_use>)> on_certificates;
 };
 
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.

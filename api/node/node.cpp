@@ -154,6 +154,15 @@ error node::certificate_failure() const {
   return files != nullptr ? files->failure() : error{};
 }
 
+std::function<void(std::vector<certificate_in_use>)> node::certificate_reporter(
+  std::string port) const {
+  std::replace(port.begin(), port.end(), ' ', '_');
+  return [registry = state_->certificates(),
+          port = std::move(port)](std::vector<certificate_in_use> certificates) {
+    registry->set(port, std::move(certificates));
+  };
+}
+
 result<membership_change> node::provision(const membership_policy& policy) {
   return provision(policy, false);
 }

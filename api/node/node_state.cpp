@@ -126,8 +126,10 @@ void node::state::start(actors::disk storage, int socket) {
 
 result<node_status> node::state::status() {
   auto out = request<node_status>(ops::status_request{});
-  if (out)
+  if (out) {
     add_sharding_counters(*out);
+    certificates()->add_to(*out, tls());
+  }
   if (out || out.error().code != errc::node_halted)
     return out;
   node_status ended;

@@ -92,6 +92,9 @@ public:
   network::tls_files* tls() const noexcept {
     return network_settings_->tls.get();
   }
+  const std::shared_ptr<network::port_certificates>& certificates() const noexcept {
+    return network_settings_->certificates;
+  }
   api::system& system() noexcept {
     return system_;
   }

@@ -59,6 +59,17 @@ struct certificate_description {
   bool authority = false; ///< May sign others.
 };
 
+/// A certificate that a port presents or trusts.
+struct certificate_in_use {
+  /// `node`, `etcd`, `queue_http`, or a name given to `node::certificate_reporter`. Empty until a
+  /// node reports the certificate.
+  std::string port{};
+  std::string kind{};           ///< `leaf`, `chain` for an intermediate, or `ca`.
+  std::string subject{};        ///< RFC 2253, truncated to 200 characters.
+  std::string serial{};         ///< Hexadecimal.
+  std::int64_t not_after_s = 0; ///< Unix time.
+};
+
 /// The authority of a cluster. Whoever has its key can become anybody in that cluster.
 ///
 /// Errors: `invalid_argument`; `tls_unusable` if OpenSSL fails.

@@ -1,6 +1,7 @@
 // One node in this process: what a service that runs on several hosts embeds.
 #pragma once
 
+#include <quorate/certificates.hpp>
 #include <quorate/client.hpp>
 #include <quorate/events.hpp>
 #include <quorate/export.hpp>
@@ -18,6 +19,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace caf {
 class actor_system;
@@ -84,6 +86,10 @@ public:
   std::optional<std::int64_t> certificate_expires_s() const;
   /// Why renewed files aren't used, if they aren't: the ones before are.
   error certificate_failure() const;
+  /// Returns a function that sets the certificates of another port of this process, which the
+  /// node's status, metrics and health checks then include. Spaces in `port` become underscores.
+  /// The function may be called from any thread, and after the node has stopped.
+  std::function<void(std::vector<certificate_in_use>)> certificate_reporter(std::string port) const;
 
   /// Founds a cluster on this node. Idempotent. Errors: `peer_has_cluster` if a seed belongs to one
   /// already, or is founding one at this moment, and then the node joins that; what made it halt;

@@ -20,6 +20,7 @@
 #include <quorate/events.hpp>
 #include <quorate/explain.hpp>
 #include <quorate/fencing_token.hpp>
+#include <quorate/health.hpp>
 #include <quorate/history.hpp>
 #include <quorate/leader_task.hpp>
 #include <quorate/lease.hpp>

@@ -110,6 +110,10 @@ public:
   /// in use.
   error failure() const;
 
+  /// Returns the certificates in use, for `node::certificate_reporter`. Reloads the files as
+  /// `accept` does.
+  std::vector<certificate_in_use> certificates() const;
+
 private:
   class QUORATE_LOCAL state;
   explicit QUORATE_LOCAL secure_server(std::unique_ptr<state> implementation);

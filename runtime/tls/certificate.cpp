@@ -91,6 +91,22 @@ result<void> parse_owner_from_uris(const std::vector<std::string>& uris, certifi
   return {};
 }
 
+/// An unreadable expiry time counts as expired, as it does in a handshake.
+std::vector<certificate_in_use> list_pem_certificates(std::string_view pem, const char* kind) {
+  constexpr std::size_t name_bytes_max = 200;
+  std::vector<certificate_in_use> out;
+  if (const auto all = read_ca_bundle(pem))
+    for (const auto& each : *all) {
+      const auto until = not_after_s(*each);
+      out.push_back({{},
+                     kind,
+                     format_x509_name(X509_get_subject_name(each.get())).substr(0, name_bytes_max),
+                     to_hex_string(X509_get0_serialNumber(each.get())).substr(0, name_bytes_max),
+                     until ? *until : 0});
+    }
+  return out;
+}
+
 } // namespace
 
 std::string to_hex_string(const ASN1_INTEGER* number) {
@@ -117,6 +133,21 @@ bool is_ordinary_certificate(std::string_view pem) {
 
 result<std::int64_t> not_after_s(const X509& certificate) {
   return to_unix_seconds(X509_get0_notAfter(&certificate));
+}
+
+std::vector<certificate_in_use> list_certificates(std::string_view chain_pem,
+                                                  std::string_view ca_pem) {
+  constexpr std::size_t listed_cas_max = 16;
+  const error_queue_guard queue;
+  auto out = list_pem_certificates(chain_pem, "chain");
+  if (!out.empty())
+    out.front().kind = "leaf";
+  auto cas = list_pem_certificates(ca_pem, "ca");
+  std::stable_sort(cas.begin(), cas.end(),
+                   [](const auto& a, const auto& b) { return a.not_after_s < b.not_after_s; });
+  cas.resize(std::min(cas.size(), listed_cas_max));
+  out.insert(out.end(), cas.begin(), cas.end());
+  return out;
 }
 
 result<certificate_info> parse_certificate(X509& certificate) {

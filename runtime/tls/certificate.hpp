@@ -2,6 +2,7 @@
 // CA.
 #pragma once
 
+#include "quorate/certificates.hpp"
 #include "quorate/result.hpp"
 #include "runtime/tls/identity.hpp"
 
@@ -9,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace quorate::tls {
 
@@ -41,6 +43,11 @@ result<bool> certificate_covers_host(std::string_view pem, const std::string& ho
 
 /// Returns whether `pem` starts with a certificate that has no `quorate:` URI.
 bool is_ordinary_certificate(std::string_view pem);
+
+/// Lists a certificate, its intermediates, and the 16 CAs that expire first. The certificates need
+/// no quorate identity. A text that can't be parsed adds nothing.
+std::vector<certificate_in_use> list_certificates(std::string_view chain_pem,
+                                                  std::string_view ca_pem);
 
 /// Returns whether `pem` contains the PEM header of a private key or a certificate, respectively.
 bool contains_private_key(std::string_view pem);

@@ -185,6 +185,7 @@ result<std::shared_ptr<const credentials>> credentials::make(const pem_files& fr
     return valid.error();
 
   std::shared_ptr<credentials> out{new credentials{supported}};
+  out->certificates_ = list_certificates(from.certificate, from.ca);
   out->local_identity_ = *info->owner;
   const auto configured = out->create_ssl_context();
   if (!configured)
@@ -225,6 +226,7 @@ result<std::shared_ptr<const credentials>> credentials::make_with_external_ca(
     return unusable_file_error("certificate", "It expired at " + format_utc(*expires_s) + '.');
 
   std::shared_ptr<credentials> out{new credentials{supported}};
+  out->certificates_ = list_certificates(from.certificate, from.ca);
   out->expires_at_s_ = *expires_s;
   if (auto configured = out->create_ssl_context(); !configured)
     return configured.error();

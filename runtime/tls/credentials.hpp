@@ -2,6 +2,7 @@
 // sessions.
 #pragma once
 
+#include "quorate/certificates.hpp"
 #include "quorate/result.hpp"
 #include "runtime/tls/identity.hpp"
 #include "runtime/tls/peer_rules.hpp"
@@ -80,6 +81,11 @@ public:
     return expires_at_s_;
   }
 
+  /// Returns the local certificate, its intermediates and the trusted CAs.
+  const std::vector<certificate_in_use>& certificates() const noexcept {
+    return certificates_;
+  }
+
 private:
   friend class session;
 
@@ -105,6 +111,7 @@ private:
   std::set<std::string> revoked_serials_;
   /// The credentials with the client certificate; null if there is none.
   std::shared_ptr<const credentials> for_dialing_;
+  std::vector<certificate_in_use> certificates_;
 };
 
 } // namespace quorate::tls

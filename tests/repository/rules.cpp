@@ -97,6 +97,7 @@ const std::map<std::string, names> runtime_modules_seen_by{
   {"backup", {"base", "kv", "auth", "membership", "storage", "machine"}},
   {"client", {"base", "kv", "queues"}},
   {"queues", {"base", "kv"}},
+  {"health", {"base"}},
   {"driver",
    {"base", "raft", "membership", "kv", "auth", "procedures", "storage", "wire", "machine",
     "queues"}},

@@ -29,6 +29,7 @@ enum class metric : std::uint8_t {
   calls_total,
   calls_us_bucket,
   calls_us_total,
+  certificate_in_use,
   connections_refused_total,
   durable_changes_total,
   durable_commits_total,

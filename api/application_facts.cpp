@@ -1,0 +1,209 @@
+// Reads the facts for the health checks from the store, within a budget.
+#include "quorate/health.hpp"
+#include "api/queues/queue_requests.hpp"
+#include "runtime/client/durable/keys.hpp"
+#include "runtime/client/sharding/keys.hpp"
+#include "runtime/health/readings.hpp"
+#include "runtime/kv/internal_keys.hpp"
+#include "runtime/kv/key_names.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <thread>
+#include <utility>
+
+namespace quorate {
+
+namespace {
+
+/// The budget of one list. Each request costs `fact_request_bytes` in addition to its reply, which
+/// bounds the number of requests too.
+constexpr std::size_t fact_list_bytes_max = std::size_t{4} << 20;
+constexpr std::size_t fact_request_bytes = 4'096;
+/// The estimated size of a record or queue summary, without its strings.
+constexpr std::size_t fact_record_bytes = 48;
+/// The first confirmation comes early, because most hand-offs are over by then.
+constexpr std::chrono::milliseconds first_confirmation_delay{250};
+
+/// Makes the requests for one list.
+class fact_reader {
+public:
+  explicit fact_reader(client store) : store_(std::move(store)) {
+    // nop
+  }
+
+  result<range_result> read(const key_range& keys, const range_options& options = {}) {
+    if (auto allowed = start_request(); !allowed)
+      return allowed.error();
+    auto found = store_.range(keys, options);
+    if (found)
+      for (const auto& entry : found->entries)
+        spent_bytes_ += fact_record_bytes + entry.key.size() + entry.value.size();
+    return found;
+  }
+
+  /// Returns the first key of the range, or an empty string. A cluster that is too old for range
+  /// reads has no shards, queues or entities.
+  result<std::string> first_key(const key_range& keys) {
+    range_options options;
+    options.limit = 1;
+    options.keys_only = true;
+    const auto found = read(keys, options);
+    if (!found && found.error().code != errc::feature_level_too_low)
+      return found.error();
+    return found && !found->entries.empty() ? found->entries.front().key : std::string{};
+  }
+
+  result<std::uint64_t> count(const key_range& keys) {
+    range_options options;
+    options.count_only = true;
+    const auto found = read(keys, options);
+    return found ? result<std::uint64_t>{found->count} : found.error();
+  }
+
+  result<kv::queue_list_reply> read_queues(const std::string& start_name) {
+    if (auto allowed = start_request(); !allowed)
+      return allowed.error();
+    auto page = api::request_and_wait<kv::queue_list_reply>(
+      store_, kv::store_request{kv::queue_list_request{start_name}});
+    if (page)
+      for (const auto& queue : page->queues)
+        spent_bytes_ += fact_record_bytes + queue.name.size() + queue.schedule_problem.size();
+    return page;
+  }
+
+  /// Calls `visit` with the name of each set under `root`. Reads one key per set.
+  template <class Visit>
+  result<void> for_each_set(const std::string& root, Visit visit) {
+    for (auto rest = prefix(root);;) {
+      const auto key = first_key(rest);
+      if (!key || key->empty())
+        return key ? result<void>{} : key.error();
+      const auto slash = key->find('/', root.size());
+      const bool has_folder = slash != std::string::npos;
+      rest.from = has_folder ? prefix(key->substr(0, slash + 1)).to : *key + '\0';
+      const auto name = kv::unescape_name(key->substr(0, slash).substr(root.size()));
+      if (auto visited = name && has_folder ? visit(*name) : result<void>{}; !visited)
+        return visited;
+    }
+  }
+
+private:
+  result<void> start_request() {
+    spent_bytes_ += fact_request_bytes;
+    if (spent_bytes_ > fact_list_bytes_max)
+      return make_error(errc::too_many_keys, "There are too many; only the first were checked.");
+    return {};
+  }
+
+  client store_;
+  std::size_t spent_bytes_ = 0;
+};
+
+/// Reads the owners' keys only if their count shows that some are missing.
+result<void> add_unowned_shards(fact_reader& reader, const std::string& name,
+                                std::vector<shard_set_facts>& out) {
+  const sharding::shard_keys keys{name};
+  const auto stored = reader.read(only(keys.layout_key()));
+  if (!stored || stored->entries.empty())
+    return stored ? result<void>{} : stored.error();
+  const auto layout = sharding::parse_layout(stored->entries.front().value);
+  if (!layout)
+    return make_error(errc::malformed, "The shard count of '" + name + "' is unreadable.");
+  const key_range owners{keys.ownership_key(0), keys.ownership_key(layout->count)};
+  const auto owned_count = reader.count(owners);
+  if (!owned_count || *owned_count == layout->count)
+    return owned_count ? result<void>{} : owned_count.error();
+  range_options options;
+  options.keys_only = true;
+  options.limit = layout->count;
+  const auto owned = reader.read(owners, options);
+  if (!owned)
+    return owned.error();
+  std::vector<bool> has_owner(layout->count);
+  for (const auto& entry : owned->entries)
+    if (const auto key = keys.parse(entry.key); key && key->shard_number < layout->count)
+      has_owner[key->shard_number] = true;
+  shard_set_facts set{name, layout->count, {}};
+  for (std::uint32_t shard = 0; shard < layout->count; ++shard)
+    if (!has_owner[shard])
+      set.unowned.push_back(shard);
+  if (!set.unowned.empty())
+    out.push_back(std::move(set));
+  return {};
+}
+
+result<void> read_shard_set_facts(fact_reader& reader, std::vector<shard_set_facts>& out) {
+  return reader.for_each_set(
+    std::string{kv::internal_keys_v1_prefix} + "shards/",
+    [&](const std::string& name) { return add_unowned_shards(reader, name, out); });
+}
+
+result<void> read_queue_facts(fact_reader& reader, std::vector<queue_facts>& out) {
+  // The leader silently omits the queues that the user may not read. These two reads fail instead.
+  const auto job = reader.first_key(prefix(std::string{kv::job_key_prefix}));
+  if (!job || job->empty())
+    return job ? result<void>{} : job.error();
+  if (const auto claim = reader.first_key(prefix(std::string{kv::job_claim_key_prefix})); !claim)
+    return claim.error();
+  std::string start_name;
+  do {
+    auto page = reader.read_queues(start_name);
+    if (!page)
+      return page.error();
+    for (auto& queue : page->queues)
+      if (queue.ready_jobs != 0 || queue.failed_jobs != 0)
+        // A running job reveals the workers of release 0.3.0, which the leader doesn't count.
+        out.push_back({std::move(queue.name), queue.ready_jobs, queue.failed_jobs, queue.is_paused,
+                       queue.ready_jobs == 0 || queue.worker_count + queue.running_jobs != 0});
+    start_name = std::move(page->next_start_name);
+  } while (!start_name.empty());
+  return {};
+}
+
+result<void> read_durable_set_facts(fact_reader& reader, std::vector<durable_set_facts>& out) {
+  return reader.for_each_set(std::string{kv::entity_keys}, [&](const std::string& name) {
+    const auto count = reader.count(prefix(durable::set_keys{name}.prefix(durable::folder::dead)));
+    if (count && *count != 0)
+      out.push_back({name, *count});
+    return count ? result<void>{} : count.error();
+  });
+}
+
+template <class Item>
+partial_list<Item> read_fact_list(const client& store,
+                                  result<void> (*read)(fact_reader&, std::vector<Item>&)) {
+  partial_list<Item> out;
+  fact_reader reader{store};
+  if (const auto complete = read(reader, out.items); !complete)
+    out.failure = complete.error();
+  return out;
+}
+
+} // namespace
+
+application_facts read_application_facts(const client& store, std::chrono::milliseconds timeout,
+                                         const application_facts& previous) {
+  using std::chrono::steady_clock;
+  call_limits limits;
+  limits.until = steady_clock::now()
+                 + std::clamp<std::chrono::milliseconds>(timeout, {}, std::chrono::hours{1});
+  const auto bounded = store.within(limits);
+  const auto read_shards_and_queues = [&] {
+    return application_facts{
+      read_fact_list(bounded, read_shard_set_facts), read_fact_list(bounded, read_queue_facts), {}};
+  };
+  auto out = read_shards_and_queues();
+  const auto first_read_at = steady_clock::now();
+  auto durable_sets = read_fact_list(bounded, read_durable_set_facts);
+  for (const auto delay : {first_confirmation_delay, health_confirmation_time}) {
+    if (!health::needs_confirmation(out, previous))
+      break;
+    std::this_thread::sleep_until(std::min(first_read_at + delay, limits.until));
+    out = health::merge_readings(out, read_shards_and_queues());
+  }
+  out.durable_sets = std::move(durable_sets);
+  return out;
+}
+
+} // namespace quorate

@@ -1,0 +1,177 @@
+// Checks what the members' health doesn't cover: shards, queues, dead letters, zones and
+// certificates. `quorate status`, the dashboard and the metrics all show the result of
+// `assess_health`.
+//
+//   quorate::health_facts facts;
+//   facts.application = quorate::read_application_facts(client, std::chrono::seconds{5});
+//   for (const auto& problem : quorate::assess_health(facts).problems)
+//     std::cout << problem.message << '\n';
+//
+// Thread safety: plain values, and functions without shared state.
+#pragma once
+
+#include <quorate/certificates.hpp>
+#include <quorate/client.hpp>
+#include <quorate/export.hpp>
+#include <quorate/result.hpp>
+#include <quorate/status.hpp>
+
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate {
+
+// -- facts ----------------------------------------------------------------------------------------
+
+/// A shard set in which some shards have no owner.
+struct shard_set_facts {
+  std::string name{};
+  std::uint32_t shard_count = 0;
+  std::vector<std::uint32_t> unowned{}; ///< The shards that had no owner in any reading, ascending.
+};
+
+/// A queue that has ready or failed jobs.
+struct queue_facts {
+  std::string name{};
+  std::uint64_t ready = 0;
+  std::uint64_t failed = 0;
+  bool paused = false;
+  /// True if any reading found a worker, a running job, or no ready job.
+  bool is_served = false;
+};
+
+/// A set of durable entities that has dead letters.
+struct durable_set_facts {
+  std::string name{};
+  std::uint64_t dead_letters = 0;
+};
+
+/// A listing that may have been cut short.
+template <class Item>
+struct partial_list {
+  std::vector<Item> items{};
+  error failure{}; ///< Why there may be further items; `errc::none` if the list is complete.
+};
+
+/// What the store knows about the application.
+struct application_facts {
+  partial_list<shard_set_facts> shard_sets{};
+  partial_list<queue_facts> queues{};
+  partial_list<durable_set_facts> durable_sets{};
+};
+
+/// How long a shard must lack an owner, or a queue a worker, before it counts. A hand-off, or a
+/// worker's pause between two jobs, is shorter.
+inline constexpr std::chrono::milliseconds health_confirmation_time{2'000};
+
+/// Reads the facts from the leader. Blocks for at most `timeout`, and stops each of the three lists
+/// after about 1,000 requests or 4 MiB. The user needs read access to all shard sets, queues and
+/// durable entities. Errors are returned in the lists.
+///
+/// If a shard has no owner or a queue no worker, the function reads again during
+/// `health_confirmation_time`, unless `previous`, an earlier result, has confirmed that already.
+QUORATE_EXPORT application_facts read_application_facts(const client& store,
+                                                        std::chrono::milliseconds timeout,
+                                                        const application_facts& previous = {});
+
+/// Returns the certificates that a node uses on all its ports. Releases before 0.5.0 report none.
+QUORATE_EXPORT std::vector<certificate_in_use> certificates_of(const node_status& status);
+
+/// The certificates of one node.
+struct node_certificates {
+  std::string node{}; ///< The node's name.
+  partial_list<certificate_in_use> certificates{};
+};
+
+/// Converts a node's reply to a status request. The list is incomplete if the request failed, if
+/// another node replied, or if the node's release doesn't report certificates.
+QUORATE_EXPORT node_certificates certificates_of(const node_record& node,
+                                                 const result<node_status>& reply);
+
+/// The input of `assess_health`.
+struct health_facts {
+  application_facts application{};
+  result<nodes_view> nodes{nodes_view{}}; ///< Needs only the voters' rows and labels.
+  std::vector<node_id> voters_down{};
+  std::vector<node_certificates> certificates{};
+  std::int64_t now_s = 0; ///< Unix time.
+};
+
+/// Returns the facts of a cluster whose leader can't be queried.
+QUORATE_EXPORT health_facts unknown_health_facts(const error& cause);
+
+// -- findings -------------------------------------------------------------------------------------
+
+/// What `assess_health` looks for.
+enum class health_check : std::uint8_t {
+  unowned_shards,        ///< Shards that no process owns.
+  unserved_jobs,         ///< Ready jobs in a queue that has no worker and isn't paused.
+  failed_jobs,           ///< The dead letters of a queue.
+  dead_letters,          ///< The dead letters of durable entities.
+  critical_zones,        ///< Zones whose failure would lose the quorum.
+  expiring_certificates, ///< Certificates that expire within `certificate_warning_s`.
+};
+
+inline constexpr std::array all_health_checks{
+  health_check::unowned_shards, health_check::unserved_jobs,  health_check::failed_jobs,
+  health_check::dead_letters,   health_check::critical_zones, health_check::expiring_certificates};
+
+/// Returns the name of the enumerator.
+QUORATE_EXPORT std::string_view to_string(health_check check) noexcept;
+
+inline constexpr std::int64_t certificate_warning_s = std::int64_t{14} * 86'400;
+inline constexpr std::size_t problems_per_check_max = 100;
+
+/// One finding of a check. `name` and `message` contain users' names, which may be any bytes.
+struct health_problem {
+  health_check check = health_check::unowned_shards;
+  std::string name{};      ///< Of the shard set, queue, zone or node.
+  std::uint64_t count = 0; ///< Of the shards, jobs or dead letters; 1 for a zone or a certificate.
+  bool is_outage = false; ///< True if work has stopped; false if it is at risk, or needs attention.
+  std::string message{};
+};
+
+/// Checks that couldn't be completed for one cause.
+struct health_gap {
+  std::vector<health_check> checks{};
+  std::string message{};
+};
+
+/// The output of `assess_health`.
+struct health_findings {
+  /// Outages first. Of each check, the `problems_per_check_max` most serious.
+  std::vector<health_problem> problems{};
+  /// The number of problems of each check, including those that aren't listed.
+  std::array<std::uint64_t, all_health_checks.size()> problem_counts{};
+  std::uint64_t unlisted_problems = 0;
+  std::vector<health_gap> unknown{};
+
+  /// Returns whether all checks were completed, and found nothing.
+  bool is_healthy() const noexcept {
+    return problems.empty() && unknown.empty();
+  }
+};
+
+/// Decides what the problems are. Pure.
+QUORATE_EXPORT health_findings assess_health(const health_facts& facts);
+
+// -- spares and workers ---------------------------------------------------------------------------
+
+/// The nodes that aren't members. A worker is never a spare.
+struct spare_counts {
+  std::uint64_t warm = 0;    ///< Learners.
+  std::uint64_t waiting = 0; ///< Servers that wait to become learners.
+  std::uint64_t parked = 0;  ///< Servers that wait for an operator.
+  std::uint64_t workers = 0;
+};
+
+/// Separates the workers from the spares. `page.waiting` and `page.parked` include workers, so
+/// `rows` must have the rows of all workers and learners.
+QUORATE_EXPORT spare_counts count_spares(const nodes_page& page, const std::vector<node_row>& rows);
+
+} // namespace quorate
