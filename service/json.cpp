@@ -3,7 +3,57 @@
 #include <quorate/errc.hpp>
 #include <quorate/option_list.hpp>
 
+#include <algorithm>
+#include <utility>
+
 namespace quorate::service {
+
+namespace {
+
+json certificates_json(const std::vector<node_certificates>& nodes, std::int64_t now_s) {
+  constexpr std::size_t listed_max = 100;
+  std::vector<std::pair<const certificate_in_use*, const std::string*>> all;
+  for (const auto& node : nodes)
+    for (const auto& certificate : node.certificates.items)
+      all.emplace_back(&certificate, &node.node);
+  std::stable_sort(all.begin(), all.end(), [](const auto& a, const auto& b) {
+    return a.first->not_after_s < b.first->not_after_s;
+  });
+  all.resize(std::min(all.size(), listed_max));
+  auto out = json::array();
+  for (const auto& [certificate, node] : all)
+    out.push_back({{"node", *node},
+                   {"port", certificate->port},
+                   {"kind", certificate->kind},
+                   {"subject", certificate->subject},
+                   {"serial", certificate->serial},
+                   {"expires_in_s", certificate->not_after_s - now_s}});
+  return out;
+}
+
+} // namespace
+
+json health_object(const health_findings& findings, const std::vector<node_certificates>& nodes,
+                   std::int64_t now_s) {
+  auto problems = json::array();
+  for (const auto& problem : findings.problems)
+    problems.push_back({{"check", text_of(to_string(problem.check))},
+                        {"name", problem.name},
+                        {"count", problem.count},
+                        {"outage", problem.is_outage},
+                        {"message", problem.message}});
+  auto unknown = json::array();
+  for (const auto& gap : findings.unknown) {
+    auto checks = json::array();
+    for (const auto check : gap.checks)
+      checks.push_back(text_of(to_string(check)));
+    unknown.push_back({{"checks", std::move(checks)}, {"message", gap.message}});
+  }
+  return {{"problems", std::move(problems)},
+          {"unlisted_problems", findings.unlisted_problems},
+          {"unknown", std::move(unknown)},
+          {"certificates", certificates_json(nodes, now_s)}};
+}
 
 json ids_json(const std::vector<node_id>& ids) {
   auto out = json::array();

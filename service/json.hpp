@@ -3,6 +3,7 @@
 #pragma once
 
 #include <nlohmann/json.hpp>
+#include <quorate/health.hpp>
 #include <quorate/membership.hpp>
 #include <quorate/result.hpp>
 #include <quorate/status.hpp>
@@ -43,5 +44,9 @@ json transition_object(const transition& change);
 /// What HTTP and the command line both say of them; each adds its own.
 json row_object(const node_row& row);
 json status_object(const node_status& status);
+/// Returns the fields `problems`, `unlisted_problems`, `unknown` and `certificates`. The
+/// certificates are sorted by expiry, and limited to the first 100.
+json health_object(const health_findings& findings, const std::vector<node_certificates>& nodes,
+                   std::int64_t now_s);
 
 } // namespace quorate::service

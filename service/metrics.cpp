@@ -12,6 +12,7 @@
 #include <cstdlib>
 #include <limits>
 #include <map>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -167,6 +168,75 @@ void add_status(families& out, const node_status& status) {
     add(room, status.room == one, {label("room", to_string(one))});
 }
 
+void add_certificates(families& out, const node_status& status) {
+  const auto certificates = certificates_of(status);
+  if (certificates.empty())
+    return;
+  auto& expiry = family(out, "certificate_expiry_timestamp_seconds",
+                        "When a certificate that this process presents or trusts expires, in Unix "
+                        "time.");
+  std::set<std::vector<std::string>> seen; // A file may contain a certificate twice.
+  for (const auto& each : certificates)
+    if (seen.insert({each.port, each.kind, each.subject, each.serial}).second)
+      add(expiry, static_cast<double>(each.not_after_s),
+          {label("port", each.port), label("kind", each.kind), label("subject", each.subject),
+           label("serial", each.serial)});
+}
+
+/// The metric that has one series for each problem of a check.
+struct problem_metric {
+  health_check check;
+  std::string_view label;
+  std::string_view help;
+};
+
+constexpr problem_metric problem_metrics[] = {
+  {health_check::unowned_shards, "shards",
+   "Shards that have no owner, and aren't being handed off."},
+  {health_check::unserved_jobs, "queue",
+   "Ready jobs of a queue that has no worker and isn't paused."},
+  {health_check::failed_jobs, "queue", "Jobs in the queue's dead-letter list."},
+  {health_check::dead_letters, "shards", "Stored dead letters of durable entities."},
+  {health_check::critical_zones, "voter_zone", "1 if the failure of the zone would stop writes."}};
+
+void add_findings(families& out, const health_findings& findings) {
+  std::set<health_check> unknown;
+  for (const auto& gap : findings.unknown)
+    unknown.insert(gap.checks.begin(), gap.checks.end());
+  auto& incomplete = family(out, "health_unknown", "1 if the check couldn't be completed.");
+  for (const auto check : all_health_checks)
+    add(incomplete, static_cast<double>(unknown.count(check)), {label("check", to_string(check))});
+  auto& totals = family(out, "health_problems",
+                        "Problems that the check found; absent instead of 0 if it is incomplete.");
+  for (const auto check : all_health_checks)
+    if (const auto count = findings.problem_counts.at(static_cast<std::size_t>(check));
+        count != 0 || unknown.count(check) == 0)
+      add(totals, static_cast<double>(count), {label("check", to_string(check))});
+  for (const auto& metric : problem_metrics) {
+    // Different names may yield the same label if they aren't UTF-8.
+    std::map<std::string, std::uint64_t> counts;
+    for (const auto& problem : findings.problems)
+      if (problem.check == metric.check)
+        counts[label(metric.label, problem.name).value] += problem.count;
+    auto& series = family(out, "health_" + text_of(to_string(metric.check)), metric.help);
+    for (const auto& [name, count] : counts)
+      add(series, static_cast<double>(count), {label(metric.label, name)});
+  }
+}
+
+void add_spares(families& out, const nodes_view& table) {
+  nodes_page outsiders;
+  for (const auto& row : table.rows)
+    if (row.role == node_role::outsider)
+      ++(row.record.state == node_state::standby ? outsiders.parked : outsiders.waiting);
+  const auto counts = count_spares(outsiders, table.rows);
+  auto& spares = family(out, "spares", "Registered servers that aren't members.");
+  add(spares, static_cast<double>(counts.warm), {label("state", "warm")});
+  add(spares, static_cast<double>(counts.waiting), {label("state", "waiting")});
+  add(spares, static_cast<double>(counts.parked), {label("state", "parked")});
+  gauge(out, "workers", "Registered nodes with the role worker.", counts.workers);
+}
+
 void add_table(families& out, const nodes_view& table, const health_report* health) {
   std::map<node_state, std::uint64_t> by_state;
   std::uint64_t voters = 0;
@@ -181,6 +251,7 @@ void add_table(families& out, const nodes_view& table, const health_report* heal
   auto& members = family(out, "members", "Nodes in the table, by state.");
   for (auto state : {node_state::auto_join, node_state::member, node_state::standby})
     add(members, static_cast<double>(by_state[state]), {label("state", to_string(state))});
+  add_spares(out, table);
   gauge(out, "voters", "Nodes that have a vote.", voters);
   gauge(out, "learners", "Nodes that receive the log and have no vote.", learners);
   gauge(out, "lost_members", "Members that have lost their disk and aren't replaced yet.", lost);
@@ -228,7 +299,10 @@ std::string metrics_text(const node_status* status, const nodes_view* nodes,
     add_status(out, *status);
     add_counters(out, status->counters);
     add_join_refusals(out, status->counters);
+    add_certificates(out, *status);
   }
+  if (numbers.findings)
+    add_findings(out, *numbers.findings);
   if (nodes != nullptr)
     add_table(out, *nodes, numbers.health ? &*numbers.health : nullptr);
   return prometheus::TextSerializer{}.Serialize(out);

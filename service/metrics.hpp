@@ -6,6 +6,7 @@
 // Thread safety: pure functions.
 #pragma once
 
+#include <quorate/health.hpp>
 #include <quorate/status.hpp>
 
 #include <cstdint>
@@ -21,6 +22,7 @@ struct service_numbers {
   bool certificate_renewal_fails = false;
   /// Which members have just written what their leader sent them; none: nobody was asked.
   std::optional<health_report> health;
+  std::optional<health_findings> findings; ///< Unset if the node runs no health checks.
 };
 
 /// `nodes` is null if nobody asked for the table, or nobody said what it is; then what follows from

@@ -2,6 +2,7 @@
 
 #include "platform/signal_blocker.hpp"
 #include "platform/sockets.hpp"
+#include "service/health_monitor.hpp"
 #include "service/live/feed.hpp"
 #include "service/live/page_files.hpp"
 #include "service/metrics.hpp"
@@ -134,6 +135,8 @@ public:
       rollout_blocker_.emplace(
         [this] { return fetch_rollout_blocker(*sources_.members, own_id_, options_.patience / 2); },
         sampler_options{{}, options_.patience});
+    if (sources_.members && sources_.store)
+      health_checks_.emplace(sources_, options_.table_age_max, options_.patience);
     if (sources_.rights && !options_.http.empty())
       authorizer_.emplace(*sources_.rights);
     if (!options_.http.empty())
@@ -209,6 +212,8 @@ public:
     service_numbers numbers;
     if (table && *table)
       numbers.health = health();
+    if (health_checks_ && *status && !sources_.is_worker)
+      numbers.findings = health_checks_->current(**status)->findings;
     numbers.leader_changes = leaders_.changes();
     if (sources_.certificate_expires_s)
       if (const auto when = sources_.certificate_expires_s())
@@ -281,13 +286,28 @@ private:
     return out;
   }
 
+  /// The overview has only the first page of the nodes. If there are more, the workers are counted
+  /// in the whole table, which is read less often.
+  result<cluster_overview> overview() {
+    auto out = fetch_overview(*sources_.members, *sources_.store, shards_);
+    if (out && out->node_list.next && nodes_) {
+      nodes_->get(options_.table_age_max, std::chrono::milliseconds{0});
+      const auto table = nodes_->newest();
+      const auto complete = table && *table ? table : nodes_->get(options_.table_age_max);
+      if (!*complete)
+        return complete->error();
+      out->spares = count_spares(out->node_list, (*complete)->rows);
+    }
+    return out;
+  }
+
   dashboard_data_sources sources_of_page() {
     dashboard_data_sources out;
     out.status = [this] { return status_->get(options_.age_max); };
-    if (sources_.members && sources_.store)
-      out.fetch_cluster_overview = [this] {
-        return fetch_overview(*sources_.members, *sources_.store, shards_);
-      };
+    if (health_checks_) {
+      out.fetch_cluster_overview = [this] { return overview(); };
+      out.health = [this](const node_status& local) { return health_checks_->recent(local); };
+    }
     out.members = [this] {
       const std::lock_guard guard{mutex_};
       return members_;
@@ -397,6 +417,7 @@ private:
   std::optional<sampler<nodes_view>> nodes_;
   std::optional<sampler<health_report>> health_;
   std::optional<sampler<std::string>> rollout_blocker_;
+  std::optional<health_monitor> health_checks_;
   std::optional<live_feed> live_;
   std::optional<sampler<node_status>> status_;
 };

@@ -37,7 +37,7 @@ struct monitor_options {
   http_limits limits;
   /// How old what is shown may be, so that many who look don't load the node; 0 to 1 min. The table
   /// of nodes may be large: /metrics shows what follows from it on the leader alone, of a table
-  /// that may be as old as `table_age_max`.
+  /// that may be as old as `table_age_max`. So may the health checks.
   std::chrono::milliseconds age_max{100};
   std::chrono::milliseconds table_age_max{5'000};
   /// How long an answer waits for the node, and how long for the leader's table; 1 ms to 1 min.

@@ -47,6 +47,7 @@ service_options make_service_options(const node_process& config, shutdown_reques
   out.facts.cluster_name = config.node.cluster_name;
   out.facts.data_dir = config.node.data_dir;
   out.parked = config.node.parked;
+  out.is_worker = config.node.role == "worker";
   return out;
 }
 
@@ -172,7 +173,8 @@ result<std::shared_ptr<void>> start_queue_server(const node_process& config, nod
   return start_server("queue_http", address, log, shutdown, [&]() -> result<std::shared_ptr<void>> {
     auto started = queue_server::start(
       address, config.node.tls, self.client(),
-      [&log](const error& cause) { log.failed("queue_http", cause); });
+      [&log](const error& cause) { log.failed("queue_http", cause); },
+      self.certificate_reporter("queue_http"));
     if (!started)
       return started.error();
     log.serves_queues((config.node.tls.wanted() ? "https://" : "http://") + started->address());

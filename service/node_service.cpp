@@ -42,8 +42,11 @@ service_sources sources_of(node& of) {
   out.answers_http = [&of](const std::string& at) {
     of.serves("http", at.empty() ? at : reachable_address(at, of.address()));
   };
-  out.http_of = [&of](const node_record& other) -> result<std::string> {
-    const auto found = of.status_of(other.address, other_node_patience);
+  out.status_of = [&of](const node_record& other) {
+    return of.status_of(other.address, other_node_patience);
+  };
+  out.http_of = [status_of = out.status_of](const node_record& other) -> result<std::string> {
+    const auto found = status_of(other);
     return found ? result<std::string>{served_at(*found, "http")} : found.error();
   };
   return out;
@@ -152,6 +155,7 @@ result<node_service> node_service::start(node& of, service_options options) {
   auto made = std::make_unique<state>(std::move(*log), of);
   auto sources = sources_of(of);
   sources.parked = options.parked;
+  sources.is_worker = options.is_worker;
   sources.version = facts.version;
   if (auto watches = made->watch(options.monitor, std::move(sources)); !watches)
     return watches.error();

@@ -25,6 +25,7 @@ struct service_options {
   start_facts facts;
   /// As in `node_options`: a node that was started as a spare is ready while it is parked.
   bool parked = false;
+  bool is_worker = false; ///< See `service_sources::is_worker`.
 };
 
 /// What the service asks a node that is alone in its process. The node has to outlive it, and to

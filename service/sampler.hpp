@@ -59,6 +59,11 @@ public:
 
   /// Returns an answer that is at most so old, or `deadline_exceeded`. Never null.
   sample get(std::chrono::milliseconds age_max) {
+    return get(age_max, options_.patience);
+  }
+
+  /// Like `get`, with another `sampler_options::patience`.
+  sample get(std::chrono::milliseconds age_max, std::chrono::milliseconds patience) {
     std::unique_lock<std::mutex> guard{mutex_};
     if (newest_ && clock::now() - newest_requested_at_ <= age_max)
       return newest_;
@@ -67,7 +72,7 @@ public:
       changed_.notify_all();
     }
     const auto answers_before = answers_;
-    const auto until = *requested_at_ + options_.patience;
+    const auto until = *requested_at_ + patience;
     changed_.wait_until(guard, until, [&] { return answers_ != answers_before || ended_; });
     if (answers_ != answers_before)
       return newest_;
@@ -79,6 +84,12 @@ public:
   sample newest() const {
     std::lock_guard<std::mutex> guard{mutex_};
     return newest_;
+  }
+
+  /// Like `newest`, but null if the answer is older than `age_max`.
+  sample newest(std::chrono::milliseconds age_max) const {
+    std::lock_guard<std::mutex> guard{mutex_};
+    return clock::now() - newest_requested_at_ <= age_max ? newest_ : nullptr;
   }
 
 private:

@@ -49,6 +49,12 @@ struct service_sources {
   std::optional<access_control> rights{};
   /// The program's version, for the dashboard.
   std::string version{};
+  /// Queries another node's status, for its certificates. May block as `status` does. If empty, the
+  /// health checks cover only this node's certificates.
+  std::function<result<node_status>(const node_record& other)> status_of{};
+  /// The node has the role `worker`. Its metrics omit the cluster's health checks, because a
+  /// cluster may have thousands of workers.
+  bool is_worker = false;
 };
 
 } // namespace quorate::service

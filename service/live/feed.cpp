@@ -3,6 +3,7 @@
 #include "service/live/live_json.hpp"
 
 #include <algorithm>
+#include <ctime>
 #include <utility>
 
 namespace quorate::service {
@@ -154,14 +155,14 @@ json live_feed::current_state() {
   facts.node = &**status;
   facts.time_since_leader_change = time_since_leader_change((*status)->leader);
   facts.wait_reason = sources_.wait_reason ? sources_.wait_reason() : error{};
+  facts.now_s = static_cast<std::int64_t>(std::time(nullptr));
   if (sources_.certificate_expires_s)
     if (const auto when = sources_.certificate_expires_s())
-      facts.certificate_remaining_s = *when
-                                      - std::chrono::duration_cast<std::chrono::seconds>(
-                                          std::chrono::system_clock::now().time_since_epoch())
-                                          .count();
+      facts.certificate_remaining_s = *when - facts.now_s;
   facts.members = sources_.members();
   facts.version = sources_.version;
+  const auto health = sources_.health ? sources_.health(**status) : nullptr;
+  facts.health = health.get();
   if (overview_sampler_) {
     overview_sampler_->get(overview_age_max);
     if (auto newest = overview_sampler_->newest(); newest && *newest)

@@ -2,6 +2,7 @@
 // request.
 #pragma once
 
+#include "service/health_monitor.hpp"
 #include "service/live/cluster_overview.hpp"
 #include "service/live/dashboard_address_cache.hpp"
 #include "service/live/sample_history.hpp"
@@ -35,6 +36,8 @@ struct dashboard_data_sources {
   std::function<result<std::string>(const node_record&)> http_address_of; ///< May be empty.
   std::function<std::vector<member_contact>()> members;
   std::string version;
+  /// Returns the result of the health checks. May block briefly, and may be empty.
+  std::function<health_monitor::sample(const node_status&)> health;
 };
 
 /// Feeds cluster state to connected dashboards. The data sources are queried only while a dashboard

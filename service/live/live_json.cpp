@@ -58,6 +58,7 @@ json node_json_without_health(const dashboard_inputs& inputs, const node_row& ro
           {"address", record.address},
           {"state", text_of(to_string(record.state))},
           {"role", text_of(to_string(row.role))},
+          {"worker", record.versions.kind == node_kind::worker},
           {"leads", record.id == inputs.node->leader},
           {"lost", record.lost},
           {"answers", nullptr},
@@ -125,26 +126,33 @@ bool is_outside_consensus(const node_row& x) {
   return x.record.state != node_state::member && x.role == node_role::outsider;
 }
 
-json nodes_json(const dashboard_inputs& inputs, std::size_t& parked, std::size_t& waiting) {
-  const auto& cluster = *inputs.cluster;
-  auto out = json::array();
-  parked = cluster.node_list.parked;
-  waiting = cluster.node_list.waiting;
-  std::size_t parked_shown = 0;
-  std::size_t waiting_shown = 0;
-  for (const auto& row : cluster.node_list.nodes.rows) {
+/// Adds the nodes to `state`, and the numbers of the idle nodes that aren't listed.
+void add_nodes(json& state, const dashboard_inputs& inputs) {
+  const auto& page = inputs.cluster->node_list;
+  const auto counts = inputs.cluster->spares ? *inputs.cluster->spares
+                                             : count_spares(page, page.nodes.rows);
+  struct idle_group {
+    std::uint64_t hidden = 0;
+    std::size_t shown = 0;
+  };
+  idle_group workers{counts.workers};
+  idle_group parked{counts.parked};
+  idle_group waiting{counts.waiting};
+  for (const auto& row : page.nodes.rows) {
     if (is_outside_consensus(row)) {
-      const bool is_parked = row.record.state == node_state::standby;
-      auto& shown = is_parked ? parked_shown : waiting_shown;
-      auto& hidden = is_parked ? parked : waiting;
-      if (shown == idle_nodes_shown_max)
+      auto& group = row.record.versions.kind == node_kind::worker ? workers
+                    : row.record.state == node_state::standby     ? parked
+                                                                  : waiting;
+      if (group.shown == idle_nodes_shown_max)
         continue;
-      ++shown;
-      hidden -= hidden != 0 ? 1 : 0;
+      ++group.shown;
+      group.hidden -= group.hidden != 0 ? 1 : 0;
     }
-    out.push_back(node_json(inputs, row));
+    state["nodes"].push_back(node_json(inputs, row));
   }
-  return out;
+  state["parked"] = parked.hidden;
+  state["waiting"] = waiting.hidden;
+  state["workers"] = workers.hidden;
 }
 
 std::string find_node_name(const cluster_overview& cluster, node_id node) {
@@ -292,8 +300,6 @@ bool is_overview_stale(const dashboard_inputs& inputs) {
 }
 
 json dashboard_state_json(const dashboard_inputs& inputs) {
-  std::size_t parked = 0;
-  std::size_t waiting = 0;
   json out{{"schema", schema_name("live")},
            {"self", local_node_json(inputs)},
            {"cluster", nullptr},
@@ -301,6 +307,7 @@ json dashboard_state_json(const dashboard_inputs& inputs) {
            {"nodes", json::array()},
            {"parked", 0},
            {"waiting", 0},
+           {"workers", 0},
            {"history", json::array()},
            {"shards", json::array()},
            {"queues", json::array()},
@@ -308,14 +315,15 @@ json dashboard_state_json(const dashboard_inputs& inputs) {
            {"stale", is_overview_stale(inputs)},
            {"age_ms", nullptr},
            {"omissions", json::array()}};
+  const health_sample no_checks;
+  const auto& health = inputs.health != nullptr ? *inputs.health : no_checks;
+  out.update(health_object(health.findings, health.certificates, inputs.now_s));
   if (inputs.cluster != nullptr) {
     out["age_ms"] = inputs.overview_age.count();
     out["omissions"] = inputs.cluster->fetch_errors;
     out["cluster"] = cluster_json(inputs);
     out["plan"] = is_overview_stale(inputs) ? "" : inputs.cluster->plan.summary;
-    out["nodes"] = nodes_json(inputs, parked, waiting);
-    out["parked"] = parked;
-    out["waiting"] = waiting;
+    add_nodes(out, inputs);
     out["history"] = membership_history_json(*inputs.cluster, inputs.overview_age);
     out["shards"] = shards_json(inputs.cluster->shards);
     out["queues"] = queues_json(inputs.cluster->queues);

@@ -1,6 +1,7 @@
 // Builds the JSON state of the live dashboard (docs/schemas/http-live.json).
 #pragma once
 
+#include "service/health_monitor.hpp"
 #include "service/json.hpp"
 #include "service/live/cluster_overview.hpp"
 
@@ -31,6 +32,8 @@ struct dashboard_inputs {
   /// The members as this node sees them. Available even without a leader.
   std::vector<member_contact> members;
   std::string version;
+  const health_sample* health = nullptr; ///< Null if the node has no health checks.
+  std::int64_t now_s = 0;                ///< Unix time.
 };
 
 /// Returns whether the cluster overview from the leader is missing or outdated. If so, the

@@ -47,7 +47,8 @@ public:
   }
 
   result<void> listen(const std::string& address, const tls_options& tls,
-                      std::function<void(const error&)> on_overload) {
+                      std::function<void(const error&)> on_overload,
+                      certificate_callback on_certificates) {
     web::server_options options;
     options.listen = address;
     options.tls = tls;
@@ -57,6 +58,7 @@ public:
     options.limits.request_timeout = std::chrono::seconds{30};
     options.make_error_response = json_error_response;
     options.on_overload = std::move(on_overload);
+    options.on_certificates = std::move(on_certificates);
     options.on_request = [this](const web::exchange_ptr& exchange) { accept(exchange); };
     auto started = web::server::start(std::move(options));
     if (!started)
@@ -121,10 +123,13 @@ private:
 
 result<queue_server> queue_server::start(const std::string& address, const tls_options& tls,
                                          client store,
-                                         std::function<void(const error&)> on_overload) {
+                                         std::function<void(const error&)> on_overload,
+                                         certificate_callback on_certificates) {
   const platform::signal_blocker held;
   auto started = std::make_unique<state>(std::move(store));
-  if (auto listening = started->listen(address, tls, std::move(on_overload)); !listening)
+  if (auto listening = started->listen(address, tls, std::move(on_overload),
+                                       std::move(on_certificates));
+      !listening)
     return listening.error();
   return queue_server{std::move(started)};
 }

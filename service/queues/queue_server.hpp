@@ -2,6 +2,7 @@
 // separate from the monitoring port, so that the monitoring port stays read-only.
 #pragma once
 
+#include <quorate/certificates.hpp>
 #include <quorate/client.hpp>
 #include <quorate/result.hpp>
 #include <quorate/tls.hpp>
@@ -9,19 +10,24 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace quorate::service {
 
 /// Thread safety: `address` may be called from any thread.
 class queue_server {
 public:
+  using certificate_callback = std::function<void(std::vector<certificate_in_use>)>;
+
   /// Starts the server. `store` must be a client obtained from a node. With `tls`, callers must
   /// present a certificate of the cluster, or a password if auth is enabled. Errors:
   /// `invalid_argument`, `address_unusable`, `tls_unusable`. `on_overload` reports that the port's
-  /// byte budget was exhausted, and must not block.
+  /// byte budget was exhausted, and must not block. For `on_certificates`, see
+  /// `web::server_options`.
   static result<queue_server> start(const std::string& address, const tls_options& tls,
                                     client store,
-                                    std::function<void(const error&)> on_overload = {});
+                                    std::function<void(const error&)> on_overload = {},
+                                    certificate_callback on_certificates = {});
 
   queue_server(queue_server&&) noexcept;
   queue_server& operator=(queue_server&&) noexcept;

@@ -1,5 +1,8 @@
+#include "quorate/queue.hpp"
+#include "quorate/shards.hpp"
 #include "apps/quorate/verbs/health.hpp"
 #include "tests/apps/command_cluster.hpp"
+#include "tests/base/wait_until.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -55,6 +58,36 @@ TEST(status, with_fewer_members_than_wanted_is_degraded) {
   EXPECT_THAT(seen.out, HasSubstr("1 of 3 target members."));
   ASSERT_EQ(quorate.run({"target", "1"}).code, exit_ok);
   EXPECT_EQ(quorate.run({"status", "--check"}).code, exit_ok);
+}
+
+TEST(status, fails_only_the_wider_check_for_problems_of_the_application) {
+  command_cluster quorate{3};
+  const auto check_all = [&] { return quorate.run({"status", "--check-all", "--json"}); };
+  shards_options options;
+  options.count = 64;
+  {
+    const auto carts = shards::join(quorate.nodes().client(), "carts\x1b[0m", {}, options);
+    ASSERT_TRUE(carts);
+    ASSERT_TRUE(wait_until([&] { return carts->mine().size() == 64; }));
+    EXPECT_EQ(check_all().code, exit_ok) << check_all();
+  }
+  queue mails{quorate.nodes().client(), "mails"};
+  ASSERT_TRUE(mails.add("job", ""));
+  const auto claimed = mails.claim({});
+  ASSERT_TRUE(claimed && *claimed);
+  work_options once;
+  once.attempts_max = 1;
+  ASSERT_TRUE(mails.complete((*claimed)->handle, make_error(errc::malformed), once));
+
+  const auto seen = check_all();
+  EXPECT_EQ(seen.code, exit_degraded) << seen;
+  EXPECT_EQ(seen.object()["healthy"], true);
+  EXPECT_EQ(seen.object()["all_healthy"], false);
+  const auto text = quorate.run({"status", "--check"});
+  EXPECT_EQ(text.code, exit_ok) << text;
+  EXPECT_THAT(text.out, HasSubstr("PROBLEMS    2\n"
+                                  "  The shard set 'carts?[0m' has no owner for 64 of 64 shards.\n"
+                                  "  The queue 'mails' has 1 failed job.\n"));
 }
 
 TEST(status, of_an_unprovisioned_node_says_so_and_ends_with_5) {

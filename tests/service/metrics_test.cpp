@@ -36,6 +36,9 @@ std::string whole_page() {
     status.counters.push_back({histogram, "inf", 1});
   service_numbers numbers;
   numbers.certificate_expires_seconds = 60;
+  numbers.findings.emplace();
+  for (const auto check : all_health_checks)
+    numbers.findings->problems.push_back({check, "name", 1, false, ""});
   const auto table = good_table();
   return page(status, &table, numbers);
 }

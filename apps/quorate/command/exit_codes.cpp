@@ -36,7 +36,7 @@ const std::vector<exit_meaning>& exit_meanings() {
     {exit_unreachable, "no leader or no reachable node; nothing was changed"},
     {exit_identity, "the address belongs to another cluster or to an untrusted peer"},
     {exit_unauthorised, "not authorised"},
-    {exit_degraded, "degraded ('status --check' only)"},
+    {exit_degraded, "degraded ('status --check' and '--check-all' only)"},
     {exit_unwritten, "the request succeeded, but its result is lost: standard output can't be "
                      "written, or a write's response was too large to be retained"},
   };

@@ -16,7 +16,7 @@ inline constexpr int exit_unknown = 4;      ///< It may have happened; asking ag
 inline constexpr int exit_unreachable = 5;  ///< Nobody who could answer or decide was reached.
 inline constexpr int exit_identity = 6;     ///< Another cluster, or a stranger, answers there.
 inline constexpr int exit_unauthorised = 7; ///< The certificate doesn't allow it.
-inline constexpr int exit_degraded = 8;     ///< Only `status --check`.
+inline constexpr int exit_degraded = 8;     ///< Only `status --check` and `--check-all`.
 inline constexpr int exit_unwritten = 9;    ///< Done, but its answer is lost.
 
 /// The exit code of a command that ended with this error. A code of a newer version, which this

@@ -99,7 +99,6 @@ void add_node_problems(cluster_health& summary, const node_row& row, const nodes
 void summarize_replica_health(cluster_health& summary, const nodes_view& view,
                               const answers& replies) {
   summary.feature_level = UINT16_MAX;
-  std::vector<node_id> down;
   for (const auto& row : view.rows) {
     if (!is_replica(row))
       continue;
@@ -110,14 +109,12 @@ void summarize_replica_health(cluster_health& summary, const nodes_view& view,
       if (health == "ok" || health == "disk_low" || health == "disk_none" || health == "memory_low")
         ++summary.members_live;
       else
-        down.push_back(row.record.id);
-    } else if (row.record.learner) {
-      ++summary.warm_spares;
+        summary.members_down.push_back(row.record.id);
     }
     summary.feature_level = std::min(summary.feature_level, row.record.versions.feature_level);
     add_node_problems(summary, row, view, replies);
   }
-  summary.critical_zones = critical_zones(view, down);
+  summary.critical_zones = critical_zones(view, summary.members_down);
   for (const auto& [node, status] : replies.said)
     if (status)
       summary.term = std::max(summary.term, status->current_term.value);
@@ -227,8 +224,6 @@ std::optional<std::uint64_t> lag_of(node_id node, const nodes_view& view, const 
 cluster_health health_of_cluster(const nodes_page& page, const membership_plan& plan,
                                  const answers& replies) {
   cluster_health summary;
-  summary.waiting = static_cast<std::uint32_t>(page.waiting);
-  summary.parked = static_cast<std::uint32_t>(page.parked);
   summarize_replica_health(summary, page.nodes, replies);
   add_diverged_replicas(summary, page.nodes, replies);
   warn_about_in_memory_members(summary, page.nodes, replies);
@@ -245,6 +240,19 @@ cluster_health health_of_cluster(const nodes_page& page, const membership_plan& 
                                 : "The cluster tolerates " + std::to_string(summary.tolerates)
                                     + " more failures, not " + std::to_string(wanted) + '.');
   return summary;
+}
+
+std::vector<node_certificates> certificates_of_replicas(const nodes_view& view,
+                                                        const answers& replies) {
+  const result<node_status> not_queried = make_error(errc::unreachable, "It wasn't queried.");
+  std::vector<node_certificates> out;
+  for (const auto& row : view.rows) {
+    const auto reply = replies.said.find(row.record.id);
+    if (is_replica(row) && !row.record.lost)
+      out.push_back(
+        certificates_of(row.record, reply != replies.said.end() ? reply->second : not_queried));
+  }
+  return out;
 }
 
 } // namespace quorate::app

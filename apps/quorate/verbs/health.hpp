@@ -4,6 +4,7 @@
 #pragma once
 
 #include "quorate/explain.hpp"
+#include "quorate/health.hpp"
 #include "quorate/status.hpp"
 #include "apps/quorate/command/access.hpp"
 
@@ -42,9 +43,7 @@ struct cluster_health {
   std::uint32_t members_live = 0;
   /// Members that may die more, and a majority is still there. Negative: there is none now.
   std::int64_t tolerates = 0;
-  std::uint32_t warm_spares = 0; ///< Learners.
-  std::uint32_t waiting = 0;     ///< `auto_join` outsiders.
-  std::uint32_t parked = 0;
+  std::vector<node_id> members_down;
   std::uint16_t feature_level = 0;  ///< The lowest of members and learners.
   std::uint64_t term = 0;           ///< The newest that was heard of; 0: nobody said.
   std::vector<std::string> reasons; ///< Why it is degraded, a sentence each; empty: it isn't.
@@ -57,5 +56,9 @@ struct cluster_health {
 /// `page`: with all that take part.
 cluster_health health_of_cluster(const nodes_page& page, const membership_plan& plan,
                                  const answers& replies);
+
+/// Returns the certificates of the members and learners.
+std::vector<node_certificates> certificates_of_replicas(const nodes_view& view,
+                                                        const answers& replies);
 
 } // namespace quorate::app

@@ -12,6 +12,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ctime>
+#include <future>
 #include <ostream>
 
 namespace quorate::app {
@@ -22,7 +24,13 @@ struct cluster_report {
   nodes_page node_list;
   membership_plan plan;
   cluster_health health;
+  spare_counts spares;
+  health_facts facts;
+  health_findings findings;
 };
+
+/// The maximum time for reading shards, queues and dead letters.
+constexpr std::chrono::milliseconds application_check_timeout{5'000};
 
 bool has_lost_quorum(const node_status& node) {
   return std::any_of(node.counters.begin(), node.counters.end(),
@@ -52,6 +60,16 @@ result<nodes_page> query_nodes(call& context, cluster_access& cluster,
   return retries ? all_pages(membership, filter) : page;
 }
 
+/// Only their rows tell workers from spares, so this reads all rows if there are outsiders.
+result<spare_counts> query_spare_counts(membership_client& membership, const nodes_page& page) {
+  if (page.waiting + page.parked == 0)
+    return count_spares(page, page.nodes.rows);
+  nodes_filter all;
+  all.parked = all.waiting = true;
+  const auto table = all_pages(membership, all);
+  return table ? result<spare_counts>{count_spares(*table, table->nodes.rows)} : table.error();
+}
+
 result<cluster_report> fetch_cluster_report(call& command, cluster_access& cluster) {
   auto membership = cluster.membership();
   auto page = query_nodes(command, cluster, membership, {});
@@ -60,12 +78,26 @@ result<cluster_report> fetch_cluster_report(call& command, cluster_access& clust
   auto plan = membership.plan();
   if (!plan)
     return plan.error();
+  const auto spares = query_spare_counts(membership, *page);
+  if (!spares)
+    return spares.error();
+  auto application = std::async(
+    std::launch::async,
+    [store = cluster.client(),
+     timeout = std::min(application_check_timeout, command.connection()->deadline)] {
+      return read_application_facts(store, timeout);
+    });
   // Query the individual nodes last, because an unresponsive node uses up the whole timeout.
   const auto replies = ask_nodes(cluster, page->nodes);
   if (!replies)
     return replies.error();
-  cluster_report report{std::move(*page), std::move(*plan), {}};
+  cluster_report report{std::move(*page), std::move(*plan), {}, *spares, {}, {}};
+  const auto& nodes = report.node_list.nodes;
   report.health = health_of_cluster(report.node_list, report.plan, *replies);
+  report.facts = {application.get(), nodes, report.health.members_down,
+                  certificates_of_replicas(nodes, *replies),
+                  static_cast<std::int64_t>(std::time(nullptr))};
+  report.findings = assess_health(report.facts);
   return report;
 }
 
@@ -95,6 +127,42 @@ std::string format_zone_failure_tolerance(const std::vector<std::string>& critic
   return "the quorum is lost if " + zones + " fails";
 }
 
+/// Returns an empty string if no certificate is known.
+std::string format_next_expiry(const health_facts& facts) {
+  const certificate_in_use* first = nullptr;
+  std::string owner;
+  for (const auto& node : facts.certificates)
+    for (const auto& certificate : node.certificates.items)
+      if (first == nullptr || certificate.not_after_s < first->not_after_s) {
+        first = &certificate;
+        owner = node.node;
+      }
+  if (first == nullptr)
+    return {};
+  constexpr std::int64_t shown_s_max = std::int64_t{1} << 40;
+  const auto remaining_s = std::min(first->not_after_s - facts.now_s, shown_s_max);
+  return (remaining_s > 0 ? "the first certificate expires in "
+                              + rough_time(static_cast<std::uint64_t>(remaining_s) * 1'000)
+                          : "a certificate has expired")
+         + " (" + owner + ", " + first->port + " port, " + first->kind + ')';
+}
+
+std::string format_findings(const health_findings& findings) {
+  const auto count = findings.problems.size() + findings.unlisted_problems;
+  std::string text = "PROBLEMS    ";
+  if (count != 0)
+    text += std::to_string(count) + (findings.unknown.empty() ? "\n" : " or more\n");
+  else
+    text += findings.unknown.empty() ? "none\n" : "unknown\n";
+  for (const auto& problem : findings.problems)
+    text += "  " + printable(problem.message) + '\n';
+  if (findings.unlisted_problems != 0)
+    text += "  " + std::to_string(findings.unlisted_problems) + " more aren't listed.\n";
+  for (const auto& gap : findings.unknown)
+    text += "  " + printable(gap.message) + '\n';
+  return text;
+}
+
 std::string format_cluster_report(const cluster_report& report) {
   const auto& health = report.health;
   const auto number = [](auto n) { return std::to_string(n); };
@@ -110,19 +178,22 @@ std::string format_cluster_report(const cluster_report& report) {
     {"TOLERATES", health.tolerates < 0 ? "there is no quorum"
                                        : number(health.tolerates)
                                            + (health.tolerates == 1 ? " failure" : " failures")},
-    {"SPARES", number(health.warm_spares) + " warm, " + number(health.waiting) + " waiting, "
-                 + number(health.parked) + " parked"},
+    {"SPARES", number(report.spares.warm) + " warm, " + number(report.spares.waiting) + " waiting, "
+                 + number(report.spares.parked) + " parked"},
+    {"WORKERS", number(report.spares.workers)},
     {"TRANSITION", format_pending_transition(report.plan)},
     {"CONTROLLER", format_controller_state(report.plan)},
     {"VERSION", number(report.node_list.nodes.version.value) + ", feature level "
                   + number(health.feature_level)}};
   if (health.critical_zones)
     rows.push_back({"ZONES", format_zone_failure_tolerance(*health.critical_zones)});
+  if (auto expiry = format_next_expiry(report.facts); !expiry.empty())
+    rows.push_back({"TLS", std::move(expiry)});
   rows.push_back({"HEALTH", health.reasons.empty() ? "good" : "degraded"});
   auto text = table_text(rows);
   for (const auto& reason : health.reasons)
     text += "  " + printable(reason) + '\n';
-  return text;
+  return text + format_findings(report.findings);
 }
 
 json_object cluster_report_to_json(const cluster_report& report) {
@@ -138,9 +209,10 @@ json_object cluster_report_to_json(const cluster_report& report) {
   body["members_live"] = health.members_live;
   body["target_members"] = report.plan.target_members;
   body["tolerates"] = health.tolerates;
-  body["warm_spares"] = health.warm_spares;
-  body["waiting"] = health.waiting;
-  body["parked"] = health.parked;
+  body["warm_spares"] = report.spares.warm;
+  body["waiting"] = report.spares.waiting;
+  body["parked"] = report.spares.parked;
+  body["workers"] = report.spares.workers;
   body["joint"] = report.node_list.nodes.joint;
   body["in_flight"] = report.plan.in_flight ? to_json_object(*report.plan.in_flight)
                                             : json_object{};
@@ -150,6 +222,9 @@ json_object cluster_report_to_json(const cluster_report& report) {
   body["reasons"] = health.reasons;
   if (health.critical_zones)
     body["critical_zones"] = *health.critical_zones;
+  body["all_healthy"] = health.reasons.empty() && report.findings.is_healthy();
+  body.update(
+    service::health_object(report.findings, report.facts.certificates, report.facts.now_s));
   return body;
 }
 
@@ -192,7 +267,10 @@ int show_cluster_status(call& context) {
     return fail_with_diagnosis(context, **cluster, report.error());
   for (const auto& warning : report->health.warnings)
     context.around().err << "quorate status: warning: " << printable(warning) << '\n';
-  const bool degraded = context.given().has("check") && !report->health.reasons.empty();
+  const bool checks_all = context.given().has("check-all");
+  const bool checks_members = checks_all || context.given().has("check");
+  const bool degraded = (checks_members && !report->health.reasons.empty())
+                        || (checks_all && !report->findings.is_healthy());
   return context.answer(degraded ? exit_degraded : exit_ok, "cli-status",
                         cluster_report_to_json(*report), format_cluster_report(*report));
 }
@@ -234,6 +312,15 @@ int show_node_status(call& context) {
   return context.answer("cli-node-status", service::status_object(*report), text);
 }
 
+std::string format_hidden_nodes(const spare_counts& hidden) {
+  std::string text;
+  if (hidden.waiting != 0)
+    text += std::to_string(hidden.waiting) + " more nodes are waiting to join; --all lists them.\n";
+  if (hidden.workers != 0)
+    text += std::to_string(hidden.workers) + " nodes are workers; --all lists them.\n";
+  return text;
+}
+
 int list_nodes(call& context) {
   auto cluster = context.cluster();
   if (!cluster)
@@ -247,6 +334,9 @@ int list_nodes(call& context) {
   if (!page)
     return fail_with_diagnosis(context, **cluster, page.error());
   const auto& view = page->nodes;
+  const auto spares = shows_all ? spare_counts{} : query_spare_counts(membership, *page);
+  if (!spares)
+    return fail_with_diagnosis(context, **cluster, spares.error());
   const auto replies = ask_nodes(**cluster, view);
   if (!replies)
     return fail_with_diagnosis(context, **cluster, replies.error());
@@ -292,10 +382,8 @@ int list_nodes(call& context) {
                    {"joint", view.joint},
                    {"hidden", hidden},
                    {"nodes", std::move(objects)}};
-  auto text = table_text(rows);
-  if (hidden != 0)
-    text += std::to_string(hidden) + " more nodes are waiting to join; --all lists them.\n";
-  return context.answer("cli-nodes", std::move(body), text);
+  return context.answer("cli-nodes", std::move(body),
+                        table_text(rows) + format_hidden_nodes(*spares));
 }
 
 } // namespace
@@ -304,6 +392,9 @@ void add_status_subcommand(verb_table& to) {
   option check;
   check.name = "check";
   check.help = "exit with code 8 if the cluster is degraded";
+  option check_all;
+  check_all.name = "check-all";
+  check_all.help = "like --check, and also if there are problems, or if they can't be checked";
   to.push_back({"status",
                 "",
                 0,
@@ -313,10 +404,13 @@ void add_status_subcommand(verb_table& to) {
                 "fresh responses count. A cluster is degraded if its number of members or its "
                 "failure tolerance differs from the target, or if a member or learner is "
                 "unresponsive, has halted, has lost its disk, or is almost out of disk space or "
-                "memory.",
+                "memory. PROBLEMS lists unowned shards, queues with ready jobs and no worker, "
+                "dead letters, zones whose failure would stop writes, and certificates that expire "
+                "within 14 days.",
                 {{"status --address db1:7400", "the cluster that db1 belongs to"},
-                 {"status --check", "for a monitor"}},
-                with_connection({check}),
+                 {"status --check", "before stopping a server"},
+                 {"status --check-all", "for a monitor"}},
+                with_connection({check, check_all}),
                 show_cluster_status});
 }
 

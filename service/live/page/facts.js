@@ -16,19 +16,25 @@ export function verdict(state) {
   if (!self.cluster) return ["warn", self.trouble || "This node belongs to no cluster yet."];
   if (!self.has_leader) return ["bad", self.trouble || "There is no leader: writes wait until a quorum of members responds."];
   if (state.stale || !cluster) return ["warn", self.trouble || "Waiting for a response from the leader."];
+  const [problem] = state.problems;
+  const others = state.problems.length + state.unlisted_problems - 1;
+  const problems = problem ? `${problem.message}${others > 0 ? ` ${many(others, "more problem")} below.` : ""}` : "";
   const silent = state.nodes.filter((node) => node.answers === false || node.lost).map((node) => node.name);
   if (silent.length > 0) {
     const names = silent.length > 3 ? many(silent.length, "node") : silent.join(" and ");
-    const problem = `${names} ${silent.length === 1 ? "doesn't" : "don't"} respond.`;
-    if (2 * liveVoters(state) <= cluster.members) return ["bad", `${problem} There is no quorum.`];
+    const silence = `${names} ${silent.length === 1 ? "doesn't" : "don't"} respond.`;
+    if (2 * liveVoters(state) <= cluster.members) return ["bad", `${silence} There is no quorum.`];
     const tolerance = cluster.tolerance > 0 ? many(cluster.tolerance, "more member") : "No further member";
-    return ["warn", `${problem} ${tolerance} may fail.`];
+    if (!problem?.outage) return ["warn", `${silence} ${tolerance} may fail.`];
   }
+  if (problem?.outage) return ["bad", problems];
   if (self.trouble) return ["warn", self.trouble];
   if (self.room !== "enough") return ["warn", `This node's disk ${DISK[self.room]}.`];
   if ((self.free_memory ?? 1) <= FREE_MEMORY_MIN) return ["warn", "The data is close to the memory limit."];
   if (cluster.members < cluster.target)
     return ["warn", `The cluster has ${many(cluster.members, "member")} and should have ${cluster.target}.`];
+  if (problem) return ["warn", problems];
+  if (state.unknown[0]) return ["warn", state.unknown[0].message];
   return ["good", `All ${many(cluster.members, "member")} respond; ${many(cluster.tolerance, "member")} may fail.`];
 }
 
@@ -53,6 +59,7 @@ function membersFact(state) {
 export function showFacts(state) {
   const { cluster, self } = state;
   const leader = state.nodes.find((node) => node.leads);
+  const certificateS = state.certificates.find((each) => each.node === self.name)?.expires_in_s ?? self.certificate_s;
   /** @type {[string, string, string][]} */
   const facts = [
     ["Leader", leader?.name ?? (self.has_leader ? "unknown" : "none"), leader && cluster ? `for ${span(cluster.leads_ms)} at least` : ""],
@@ -66,8 +73,8 @@ export function showFacts(state) {
     ["Free disk space", self.room, "on this node"],
     [
       "Certificate",
-      self.certificate_s === null ? "none" : self.certificate_s > 0 ? span(self.certificate_s * 1_000) : "expired",
-      (self.certificate_s ?? 0) > 0 ? "until it expires" : "",
+      certificateS === null ? "none" : certificateS > 0 ? span(certificateS * 1_000) : "expired",
+      (certificateS ?? 0) > 0 ? "until the first expires here" : "",
     ],
   ];
   const section = at("facts");

@@ -18,6 +18,8 @@ export interface ShownNode {
   address: string;
   state: "auto_join" | "member" | "standby";
   role: "outsider" | "learner" | "voter" | "leaving";
+  /** A worker never becomes a learner or member. */
+  worker: boolean;
   leads: boolean;
   lost: boolean;
   /** Of members and learners: what it has shown within the last second. */
@@ -85,6 +87,24 @@ export interface Entities {
   staged_bytes?: number;
 }
 
+/** A finding of the health checks. */
+export interface Problem {
+  check: string;
+  name: string;
+  count: number;
+  outage: boolean;
+  message: string;
+}
+
+export interface Certificate {
+  node: string;
+  port: string;
+  kind: string;
+  subject: string;
+  serial: string;
+  expires_in_s: number;
+}
+
 /** One value a second. */
 export type Series = Record<string, (number | null)[]>;
 
@@ -115,6 +135,7 @@ export interface Live {
   nodes: ShownNode[];
   parked: number;
   waiting: number;
+  workers: number;
   history: Change[];
   shards: SharedWork[];
   queues: Queue[];
@@ -123,6 +144,12 @@ export interface Live {
   stale: boolean;
   age_ms: number | null;
   omissions: string[];
+  /** Outages first. */
+  problems: Problem[];
+  unlisted_problems: number;
+  unknown: { checks: string[]; message: string }[];
+  /** Sorted by expiry. */
+  certificates: Certificate[];
 }
 
 /** What the node answers whoever asks it once. */

@@ -6,14 +6,19 @@
 import { make, say } from "./dom.js";
 import { many, span } from "./words.js";
 
+/** @param {ShownNode} x */
+function isWorker(x) {
+  return x.worker && x.role === "outsider";
+}
+
 /** @type {{ id: string, title: string, text: string, has: (x: ShownNode) => boolean }[]} */
 const LANES = [
-  { id: "parked", title: "Parked", text: "They stay out until an operator activates them.", has: (x) => x.state === "standby" },
+  { id: "parked", title: "Parked", text: "They stay out until an operator activates them.", has: (x) => x.state === "standby" && !isWorker(x) },
   {
     id: "waiting",
     title: "Waiting",
     text: "They become learners when the cluster needs members.",
-    has: (x) => x.state === "auto_join" && x.role === "outsider",
+    has: (x) => x.state === "auto_join" && x.role === "outsider" && !isWorker(x),
   },
   {
     id: "learners",
@@ -21,7 +26,8 @@ const LANES = [
     text: "They copy the data, and become members next.",
     has: (x) => x.role === "learner",
   },
-  { id: "members", title: "Members", text: "They store the data, and vote on each change.", has: () => true },
+  { id: "members", title: "Members", text: "They store the data, and vote on each change.", has: (x) => !isWorker(x) },
+  { id: "workers", title: "Workers", text: "They run the application, and never become members.", has: isWorker },
 ];
 
 const MOVE_MS = 600;
@@ -36,6 +42,7 @@ function standing(x) {
   if (x.lacks) return { className: "late", text: `${many(x.lacks, "entry", "entries")} behind` };
   if (x.answers) return { className: "", text: x.lacks === null ? "reachable" : "up to date" };
   if (x.role !== "outsider") return { className: "idle", text: "unknown" };
+  if (x.worker) return { className: "idle", text: "worker" };
   return { className: "idle", text: x.state === "standby" ? "parked" : "waiting" };
 }
 
@@ -67,7 +74,7 @@ export class Nodes {
     return item;
   }
 
-  /** @param {ShownNode[]} all @param {{ waiting: number, parked: number }} hidden @param {string} chosen */
+  /** @param {ShownNode[]} all @param {{ waiting: number, parked: number, workers: number }} hidden @param {string} chosen */
   show(all, hidden, chosen) {
     const before = new Map([...this.cards].map(([id, item]) => [id, item.getBoundingClientRect()]));
     const gone = new Set(this.cards.keys());
@@ -84,7 +91,7 @@ export class Nodes {
     }
     for (const lane of this.lanes) {
       const here = lanes.get(lane.id) ?? [];
-      const more = lane.id === "parked" ? hidden.parked : lane.id === "waiting" ? hidden.waiting : 0;
+      const more = lane.id === "parked" || lane.id === "waiting" || lane.id === "workers" ? hidden[lane.id] : 0;
       say(lane.number, String(here.length + more));
       lane.box.classList.toggle("empty", here.length + more === 0);
       const wanted = here.map((x) => this.card(x));

@@ -11,6 +11,8 @@ import { Plots } from "./plots.js";
 import { count, many, span } from "./words.js";
 
 const HISTORY_MAX = 30;
+const PROBLEMS_MAX = 20;
+const CERTIFICATES_MAX = 12;
 
 /** @type {Live | null} */
 let newest = null;
@@ -55,6 +57,32 @@ function showHistory(x) {
   );
 }
 
+/** @param {Live} state */
+function showProblems(state) {
+  const shown = state.problems.slice(0, PROBLEMS_MAX);
+  const hidden = state.problems.length - shown.length + state.unlisted_problems;
+  const items = [
+    ...shown.map((problem) => make("li", problem.outage ? "bad" : "warn", problem.message)),
+    ...(hidden > 0 ? [make("li", "warn", `${many(hidden, "more problem")}; see quorate status.`)] : []),
+    ...state.unknown.map((gap) => make("li", "", gap.message)),
+  ];
+  at("problems").hidden = items.length === 0;
+  // An unchanged list stays in place, so that its text can be selected.
+  const list = at("problem-list");
+  if (list.textContent !== items.map((item) => item.textContent).join("")) list.replaceChildren(...items);
+}
+
+/** @param {Live} state */
+function showCertificates(state) {
+  at("certificates").hidden = state.certificates.length === 0;
+  at("certificate-rows").replaceChildren(
+    ...state.certificates.slice(0, CERTIFICATES_MAX).map((each) => {
+      const cells = [each.node, each.port, each.kind, each.expires_in_s > 0 ? span(each.expires_in_s * 1_000) : "expired"];
+      return make("tr", "", make("th", "", each.subject), ...cells.map((text) => make("td", "", text)));
+    }),
+  );
+}
+
 /** A bar for each set of shards: each process has a part as wide as what it holds. @param {Live} x */
 function showShards(x) {
   at("shards").hidden = x.shards.length === 0;
@@ -66,7 +94,7 @@ function showShards(x) {
         part.title = `${p.name} owns ${many(p.held, "shard")}`;
         return part;
       });
-      const moves = [set.moving ? `${set.moving} moving` : "", set.waiting ? `${set.waiting} waiting` : ""].filter(Boolean);
+      const moves = [set.moving ? `${set.moving} moving` : "", set.waiting ? `${set.waiting} without an owner` : ""].filter(Boolean);
       return make("div", "set", make("h3", "", set.name), make("div", "parts", ...parts), make("small", "", [many(set.count, "shard"), ...moves].join(", ")));
     }),
   );
@@ -140,6 +168,7 @@ function show(x) {
   document.title = `${level === "good" ? "" : "⚠ "}${name}`;
   say(at("version"), x.self.version ? `${x.self.name}, version ${x.self.version}` : x.self.name);
   showAge(x);
+  showProblems(x);
   showFacts(x);
   // The plan counts configured members, which must not read as a count of live members.
   const isDegraded = x.nodes.some((node) => node.answers === false || node.lost);
@@ -150,6 +179,7 @@ function show(x) {
   showEntities(x);
   showDurableEntities(x);
   showQueues(x);
+  showCertificates(x);
   showHistory(x);
   say(at("self"), `Reported by ${x.self.name} at ${x.self.address} (${x.self.position}).`);
 }

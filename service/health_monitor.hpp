@@ -1,0 +1,58 @@
+// Collects the facts for `assess_health`, for the metrics and the dashboard. Nothing is collected
+// unless one of them is requested.
+#pragma once
+
+#include "service/sampler.hpp"
+#include "service/sources.hpp"
+
+#include <quorate/health.hpp>
+
+#include <chrono>
+#include <memory>
+#include <mutex>
+#include <vector>
+
+namespace quorate::service {
+
+struct health_sample {
+  health_findings findings;
+  std::vector<node_certificates> certificates; ///< Of this node, the members and the learners.
+};
+
+/// Thread safety: all methods may be called from any thread, except the destructor.
+class health_monitor {
+public:
+  using sample = std::shared_ptr<const health_sample>;
+
+  /// `sources` must have `members` and `store`, and outlive the monitor. Samples are reused for
+  /// `age_max`. `timeout` is the time that the cluster has for its replies.
+  health_monitor(const service_sources& sources, std::chrono::milliseconds age_max,
+                 std::chrono::milliseconds timeout);
+
+  /// Waits for a current sample, for up to `timeout` plus `health_confirmation_time`. `local` is
+  /// this node's status. Never returns null: what isn't known in time is reported as unknown.
+  sample current(const node_status& local);
+  /// Like `current`, but returns the previous sample if a new one takes more than a moment.
+  sample recent(const node_status& local);
+
+private:
+  struct local_facts {
+    node_id id;
+    node_certificates certificates;
+  };
+
+  sample get(const node_status& local, std::chrono::milliseconds wait,
+             std::chrono::milliseconds fallback_age_max);
+  health_sample collect();
+  health_facts read_cluster_facts(node_id self);
+
+  const service_sources& sources_;
+  const std::chrono::milliseconds age_max_;
+  const std::chrono::milliseconds timeout_;
+  std::mutex mutex_; ///< Guards `local_`.
+  local_facts local_;
+  application_facts previous_;     ///< Used only by the sampler's thread.
+  sampler<health_sample> sampler_; ///< Declared last, because its thread uses all other members.
+};
+
+} // namespace quorate::service
