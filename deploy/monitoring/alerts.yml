@@ -97,7 +97,11 @@ groups:
           summary: A disk is stuck
           description: "Check the disk; leadership has already moved."
       - alert: QuorateCertificateExpiring
-        expr: quorate_certificate_expires_seconds < 14 * 86400
+        # The second part covers releases before 0.5.0, which export only the node's own certificate.
+        expr: >-
+          quorate_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+          or (quorate_certificate_expires_seconds < 14 * 86400
+          unless on (job, instance) quorate_certificate_expiry_timestamp_seconds)
         labels:
           severity: warning
         annotations:
@@ -170,3 +174,51 @@ groups:
         annotations:
           summary: Durable entities have new dead letters
           description: "Run `quorate entity ls SET dead`, fix the cause, and retry them."
+      - alert: QuorateShardsUnowned
+        expr: max by (job, shards) (quorate_health_unowned_shards) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: Shards have no owner
+          description: "Start a process that joins the set (docs/troubleshooting.md#shards-have-no-owner)."
+      - alert: QuorateQueueWithoutWorkers
+        expr: max by (job, queue) (quorate_health_unserved_jobs) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: A queue has ready jobs and no worker
+          description: "Start a worker, or pause the queue (docs/troubleshooting.md#a-queue-has-no-worker)."
+      - alert: QuorateJobsFailed
+        expr: max by (job, queue) (quorate_health_failed_jobs) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: A queue has dead letters
+          description: "Retry or delete the failed jobs (docs/troubleshooting.md#dead-letters)."
+      - alert: QuorateDeadLettersUnresolved
+        expr: max by (job, shards) (quorate_health_dead_letters) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: Durable entities still have dead letters
+          description: "Retry or discard them (docs/troubleshooting.md#dead-letters)."
+      - alert: QuorateZoneCritical
+        expr: max by (job, voter_zone) (quorate_health_critical_zones) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The failure of one zone would stop writes
+          description: "Start a server in another zone (docs/troubleshooting.md#a-zone-is-critical)."
+      - alert: QuorateHealthUnknown
+        expr: min by (job, check) (quorate_health_unknown) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: No server can complete a health check
+          description: "Find the cause (docs/troubleshooting.md#a-check-is-unknown)."

@@ -27,3 +27,32 @@ tests:
             exp_annotations:
               summary: Members have different data
               description: Find and replace the minority.
+  - name: shards that stay unowned page once per cluster, and a brief gap doesn't
+    input_series:
+      - {series: 'quorate_health_unowned_shards{job="quorate", instance="a", shards="carts"}', values: 64+0x5}
+      - {series: 'quorate_health_unowned_shards{job="quorate", instance="b", shards="carts"}', values: 64+0x5}
+      - {series: 'quorate_health_unowned_shards{job="quorate", instance="a", shards="feeds"}', values: 0 0 8 8 0}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: QuorateShardsUnowned
+        exp_alerts:
+          - exp_labels: {job: quorate, shards: carts, severity: critical}
+            exp_annotations:
+              summary: Shards have no owner
+              description: Start a process that joins the set (docs/troubleshooting.md#shards-have-no-owner).
+  - name: an expiring certificate is reported once, also by an older release
+    input_series:
+      - {series: 'quorate_certificate_expiry_timestamp_seconds{job="quorate", instance="new", kind="ca"}', values: 86400+0x5}
+      - {series: 'quorate_certificate_expiry_timestamp_seconds{job="quorate", instance="new", kind="leaf"}', values: 9000000+0x5}
+      - {series: 'quorate_certificate_expires_seconds{job="quorate", instance="new"}', values: 86400+0x5}
+      - {series: 'quorate_certificate_expires_seconds{job="quorate", instance="old"}', values: 86400+0x5}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: QuorateCertificateExpiring
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: new, kind: ca, severity: warning}
+            exp_annotations: &expiring
+              summary: A certificate expires soon
+              description: Renew it (docs/security.md#renew-a-certificate).
+          - exp_labels: {job: quorate, instance: old, severity: warning}
+            exp_annotations: *expiring
