@@ -317,7 +317,9 @@ std::string format_hidden_nodes(const spare_counts& hidden) {
   if (hidden.waiting != 0)
     text += std::to_string(hidden.waiting) + " more nodes are waiting to join; --all lists them.\n";
   if (hidden.workers != 0)
-    text += std::to_string(hidden.workers) + " nodes are workers; --all lists them.\n";
+    text += "The cluster has " + std::to_string(hidden.workers)
+            + (hidden.workers == 1 ? " worker; --all lists it.\n"
+                                   : " workers; --all lists them.\n");
   return text;
 }
 

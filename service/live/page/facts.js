@@ -74,7 +74,7 @@ export function showFacts(state) {
     [
       "Certificate",
       certificateS === null ? "none" : certificateS > 0 ? span(certificateS * 1_000) : "expired",
-      (certificateS ?? 0) > 0 ? "until the first expires here" : "",
+      (certificateS ?? 0) > 0 ? "until the first expiry" : "",
     ],
   ];
   const section = at("facts");
