@@ -59,7 +59,8 @@ bool is_transient_start_error(const error& failure, const node_options& options)
     return !platform::is_local_address(options.listen_address());
   if (failure.code != errc::tls_unusable)
     return false;
-  std::ifstream file{options.tls.certificate_file};
+  std::ifstream file{options.peer_tls.wanted() ? options.peer_tls.certificate_file
+                                               : options.tls.certificate_file};
   const auto facts = describe_certificate(
     std::string{std::istreambuf_iterator<char>{file}, std::istreambuf_iterator<char>{}});
   return facts && facts->not_before_s > static_cast<std::int64_t>(std::time(nullptr));

@@ -136,7 +136,8 @@ tls_options serve_options::etcd_tls_files() const {
 
 int report_start_failure(const std::string& subcommand, const error& failure) {
   std::cerr << "quorate " << subcommand << ": " << failure.message << '\n';
-  const bool has_advice = failure.message.find(etcd_tls_advice) != std::string::npos;
+  const bool has_advice = failure.message.find(etcd_tls_advice) != std::string::npos
+                          || failure.message.rfind("--peer-", 0) == 0;
   if (const auto next = advice_for(failure.code);
       !next.empty() && !has_advice && failure.code != errc::invalid_argument)
     std::cerr << next << '\n';

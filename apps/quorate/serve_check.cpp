@@ -25,7 +25,9 @@ struct named_value {
 /// Fails without showing the value, which may be the secret itself instead of its file's path.
 result<void> check_secret_files_exist(const serve_options& options) {
   std::vector<named_value> files{{"--tls-secret", options.node.tls_secret_file},
-                                 {"--tls-key", options.node.tls.key_file}};
+                                 {"--tls-key", options.node.tls.key_file},
+                                 {"--peer-key-file", options.node.peer_tls.key_file},
+                                 {"--peer-client-key-file", options.node.peer_tls.client_key_file}};
   if (options.process.etcd != "off") {
     files.push_back({"--etcd-key", options.process.etcd_tls_files.key_file});
     files.push_back({"--etcd-jwt-key", options.process.etcd_jwt_key});

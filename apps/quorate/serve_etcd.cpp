@@ -48,6 +48,7 @@ quorate::etcd::front_options front_options_of(const app::serve_options& config) 
   options.tokens = {config.process.etcd_token_ttl, config.process.etcd_jwt_key,
                     config.process.etcd_jwt_public_key, config.process.etcd_jwt_method};
   options.progress_interval = config.process.etcd_progress_interval;
+  options.request_bytes_max = static_cast<std::size_t>(config.process.etcd_request_bytes_max);
   options.election_timeout = config.node.tick * config.node.election_ticks;
   return options;
 }

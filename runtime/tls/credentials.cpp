@@ -257,7 +257,10 @@ result<std::shared_ptr<const credentials>> credentials::make_for_ordinary_peers(
   std::shared_ptr<credentials> out{new credentials{supported}};
   if (auto loaded = out->load_ordinary_files(from, false, usages, now_s); !loaded)
     return loaded.error();
+  out->certificates_ = list_certificates(from.certificate, from.ca);
   if (rules.has_client_certificate) {
+    for (auto& each : list_certificates(from.client_certificate, {}))
+      out->certificates_.push_back(std::move(each));
     std::shared_ptr<credentials> dialing{new credentials{supported}};
     if (auto loaded = dialing->load_ordinary_files(from, true, XKU_SSL_CLIENT, now_s); !loaded)
       return loaded.error();

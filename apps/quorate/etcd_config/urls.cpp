@@ -177,6 +177,7 @@ result<void> translate_peer_urls(const settings& given, serve_options& options) 
   if (!advertised)
     return advertised.error();
   node.listen = listen->listen_address();
+  node.listen_is_explicit = true;
   node.advertise = advertised->advertised_address();
   if (is_every_address(advertised->address))
     options.warnings.push_back(

@@ -45,7 +45,8 @@ result<nodes_page> query_nodes(call& context, cluster_access& cluster,
   using std::chrono::steady_clock;
   constexpr std::chrono::seconds election_wait{3};
   const auto timeout = context.connection()->deadline;
-  if (context.given().has("timeout") || timeout != remote_options{}.deadline)
+  if (context.given().has("timeout") || timeout != remote_options{}.deadline
+      || !context.around().environment("QUORATE_TIMEOUT").value_or("").empty())
     return all_pages(membership, filter);
   const auto deadline = steady_clock::now() + timeout;
   context.end_calls_in(election_wait);

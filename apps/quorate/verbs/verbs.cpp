@@ -58,6 +58,8 @@ void add_serve_subcommand(verb_table& to, own_main entry_point) {
     "health checks, metrics and the log.",
     {{"serve --name n1 --data-dir /var/lib/n1", "a node that waits to be provisioned"},
      {"serve --config /etc/quorate/node.conf --name n1", "with options from a file"},
+     {"serve --config /etc/quorate/node.conf --name n1 --check-config",
+      "validate, and start nothing"},
      {"serve --name n1 --etcd 127.0.0.1:2379", "also serve etcd clients"}});
 }
 
