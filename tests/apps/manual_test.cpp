@@ -97,7 +97,7 @@ TEST(completion, offers_verbs_sub_verbs_and_options) {
   EXPECT_EQ(offered("quorate node p", 2), "park\n");
   EXPECT_EQ(offered("quorate node park --wa", 3), "--wait\n");
   EXPECT_EQ(offered("quorate node park n3 --fo", 4), "--force\n");
-  EXPECT_EQ(offered("quorate status --ch", 2), "--check\n");
+  EXPECT_EQ(offered("quorate status --ch", 2), "--check --check-all\n");
   EXPECT_EQ(offered("quorate policy ''", 2), "show set --help\n");
 }
 

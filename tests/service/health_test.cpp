@@ -19,6 +19,7 @@
 
 #include <chrono>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace quorate::service {
@@ -153,8 +154,9 @@ struct application_facts_of_a_cluster : testing::Test {
     txn batch;
     for (const auto& key : keys) {
       batch.then.emplace_back(put_request{key, value});
-      if (batch.then.size() == 100 || &key == &keys.back())
+      if (batch.then.size() == 100 || &key == &keys.back()) {
         ASSERT_TRUE(store.run(std::exchange(batch, {})));
+      }
     }
   }
 
@@ -168,8 +170,9 @@ TEST_F(application_facts_of_a_cluster, cover_all_pages_of_queues_and_count_dead_
   for (int i = 1; i <= 1'200; ++i) {
     letters.push_back(durable::set_keys{"a/b"}.key(durable::folder::dead, "e", std::to_string(i)));
     ASSERT_TRUE(enqueue(jobs, "q" + std::to_string(i), "job", ""));
-    if (i % 20 == 0)
+    if (i % 20 == 0) {
       ASSERT_TRUE(store.run(std::exchange(jobs, {})));
+    }
   }
   put_all(letters, "x");
   application_facts facts;
