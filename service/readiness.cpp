@@ -97,20 +97,22 @@ health readiness_tracker::evaluate(const result<node_status>& status, const erro
   if (status)
     observe(*status, now_ms);
   auto out = readiness_of(status, options_, waits_for);
-  std::string blocker = "unknown";
-  if (out.ok && !was_ready_) {
+  if (!was_ready_) {
+    if (!out.ok)
+      return out;
     const auto answer = ask_leader();
-    blocker = answer ? *answer : with_reason("the leader hasn't confirmed it", answer.error());
-    if (blocker.empty())
-      was_ready_ = true;
+    auto blocker = answer ? *answer : with_reason("the leader hasn't confirmed it", answer.error());
+    if (!blocker.empty()) {
+      out.checks.push_back({"next_may_stop", false, std::move(blocker)});
+      return health_of(std::move(out.checks));
+    }
+    was_ready_ = true;
   }
-  const bool was_ready = was_ready_;
-  if (status && was_ready && now_ms < grace_end_ms_)
+  if (status && now_ms < grace_end_ms_)
     for (auto& each : out.checks)
       if (each.name == "knows_leader" && !each.ok)
         each = {each.name, true, "an election is in progress"};
-  out.checks.push_back(
-    {"next_may_stop", was_ready, was_ready ? "confirmed since this process started" : blocker});
+  out.checks.push_back({"next_may_stop", true, "confirmed since this process started"});
   return health_of(std::move(out.checks));
 }
 

@@ -62,7 +62,7 @@ public:
   /// Records whether the node knows a leader. Call it at least every second.
   void observe(const node_status& status, std::uint64_t now_ms);
 
-  /// Calls `ask_leader` only while `next_may_stop` is the one check that fails.
+  /// Calls `ask_leader`, and lists `next_may_stop`, only once all other checks have passed.
   health evaluate(const result<node_status>& status, const error& waits_for, std::uint64_t now_ms,
                   const blocker_source& ask_leader);
 

@@ -31,9 +31,13 @@ bool is_utf16(std::string_view text) {
 result<option_line> parse_line(std::string_view line, std::size_t number) {
   if (line.front() == '[')
     return file_error("sections aren't supported; write each option as a line name = value.");
-  // No option has such a long name. Don't quote it: this may be the file of a secret.
+  // Don't quote a long word that can't be an option's name: this may be the file of a secret.
   constexpr std::size_t secret_bytes_min = 32;
-  if (line.substr(0, line.find_first_of("= \t")).size() >= secret_bytes_min)
+  const auto word = line.substr(0, line.find_first_of("= \t"));
+  const bool resembles_name = word.find_first_of("-_") != word.npos
+                              && word.find_first_not_of("abcdefghijklmnopqrstuvwxyz-_")
+                                   == word.npos;
+  if (word.size() >= secret_bytes_min && !resembles_name)
     return file_error("this isn't an option; an option is written name = value.");
   const auto sign = line.find('=');
   if (sign == std::string_view::npos)

@@ -113,8 +113,7 @@ TEST(a_readiness_tracker, asks_the_leader_until_the_next_server_may_stop_and_nev
   };
   auto leaderless = good_status();
   leaderless.leader = {};
-  EXPECT_THAT(failing(evaluate(leaderless, std::string{})),
-              ElementsAre("knows_leader", "next_may_stop"));
+  EXPECT_THAT(failing(evaluate(leaderless, std::string{})), ElementsAre("knows_leader"));
   EXPECT_THAT(failing(evaluate(good_status(), make_error(errc::deadline_exceeded))),
               ElementsAre("next_may_stop"));
   EXPECT_EQ(evaluate(good_status(), std::string{"n3 is down"}).checks.back().detail, "n3 is down");
