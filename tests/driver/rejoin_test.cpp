@@ -239,26 +239,36 @@ TEST(a_live_name, isnt_taken_over_at_a_leader_who_is_new) {
   EXPECT_NE(row(c, id), nullptr);
 }
 
-/// The disk wasn't lost, only away for a while.
-void bring_the_lost_disk_back() {
-  cluster c;
+/// The disk wasn't lost, only away for a while. Returns the node that runs on it.
+std::size_t bring_the_lost_disk_back(cluster& c) {
   c.policy.replace_after_ms = 0; // So that its row stays.
   c.found(3);
   const auto f = c.follower();
   const auto lost = c.id(f);
   c.world.crash(f, true);
   start_namesake(c, f);
-  ASSERT_TRUE(c.comes_true([&] { return row(c, lost)->lost; })) << c.lines.tail();
+  EXPECT_TRUE(c.comes_true([&] { return row(c, lost)->lost; })) << c.lines.tail();
   c.world.start(f);
+  return f;
+}
+
+TEST(a_lost_disk, that_comes_back_takes_no_part) {
+  cluster c;
+  const auto f = bring_the_lost_disk_back(c);
   ASSERT_TRUE(c.comes_true([&] { return c.halted(f) == errc::storage_lost; })) << c.lines.tail();
+  const auto lost = c.id(f);
   ASSERT_TRUE(c.settles()) << sim::unsettled(c.world);
   c.restart(f); // Its own disk knows it now.
   EXPECT_TRUE(c.comes_true([&] { return c.halted(f) == errc::storage_lost; }));
   EXPECT_EQ(c.position(lost), "member/voter");
 }
 
-TEST(a_lost_disk, that_comes_back_takes_no_part) {
-  bring_the_lost_disk_back();
+TEST(a_lost_disk, that_keeps_voting_is_found) {
+  planted bug{base::mutant::lost_storage_votes};
+  cluster c;
+  const auto f = bring_the_lost_disk_back(c);
+  c.world.run_for(sim::seconds(10));
+  EXPECT_EQ(sim::unsettled(c.world), c.world.at(f).options.name + " is lost and runs");
 }
 
 /// Two live members of three, and one of them is to be parked.

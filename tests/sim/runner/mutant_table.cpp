@@ -264,6 +264,7 @@ std::vector<base::mutant> quickly_found_mutants() {
     mutant::floor_campaigns,
     mutant::image_wipes_longer_log,
     mutant::late_write_counts,
+    mutant::lost_storage_votes,
     mutant::lost_voter_counts_live,
     mutant::memory_limit_ignores_pending_writes,
     mutant::sliced_read_pins_nothing,
