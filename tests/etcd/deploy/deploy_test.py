@@ -105,7 +105,7 @@ def api_server_accepts_the_manifests(network):
 def update_waits_for_unready_servers(network):
     """Kubernetes' own controllers run the StatefulSet and the disruption budget. The test plays the kubelet."""
     def images():
-        return shell("kubectl get pods -l app=quorate-server -o jsonpath='{.items[*].spec.containers[0].image}'").split()
+        return shell("kubectl get pods -l app=quorate-server -o jsonpath='{..containers[0].image}'").split()
 
     def report(pod, is_ready):
         status = {"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": str(is_ready)}]}}
