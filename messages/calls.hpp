@@ -33,6 +33,8 @@ struct request {
   /// The number of shards in the set according to the caller. Zero if unknown; release 0.3.0
   /// doesn't send it.
   std::uint32_t shard_count = 0;
+  /// Describes the input to the layer that handles the call. Releases before 0.5.0 ignore it.
+  shared_bytes metadata{};
 };
 
 /// The shard owner's reply.
@@ -55,10 +57,11 @@ inspected<Inspector, request> inspect(Inspector& f, request& x) {
                             f.field("input", x.input));
 }
 
-/// Visits the fields that were added at feature level 5 (runtime/wire/late_fields.hpp).
+/// Visits the fields that were added at feature levels 5 and 6 (runtime/wire/late_fields.hpp).
 template <class Visitor>
 void late_fields(Visitor& f, request& x) {
   f(1, x.shard_count);
+  f(2, x.metadata);
 }
 
 template <class Inspector>

@@ -48,7 +48,7 @@ public:
   std::optional<shard_holder> owner_of(std::uint32_t number);
   void call_shard_owner(std::string key, std::string input,
                         std::chrono::milliseconds requested_timeout,
-                        client::callback<std::string> done);
+                        client::callback<std::string> done, shared_bytes metadata = {});
   std::vector<shard> owned_shards() const;
   result<void> check_participating() const;
 

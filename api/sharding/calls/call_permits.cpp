@@ -26,7 +26,8 @@ void call_permits::authorize(calls::caller_id caller, const std::string& user, r
     return done(std::move(batch), is_permitted ? result<void>{} : make_error(errc::overloaded));
   }
   for (auto& each : batch) {
-    known.queued_bytes += sizeof each + each.content.key.size() + each.content.input.size();
+    known.queued_bytes += sizeof each + each.content.key.size() + each.content.input.size()
+                          + each.content.metadata.size();
     known.queued_requests.push_back(std::move(each));
   }
   guard.unlock();

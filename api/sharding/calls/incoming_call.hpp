@@ -28,6 +28,9 @@ public:
   static std::uint64_t deadline_ms(const incoming_call& call) noexcept {
     return call.state_->deadline_ms_;
   }
+  static const shared_bytes& metadata(const incoming_call& call) noexcept {
+    return call.state_->request_.metadata;
+  }
   const calls::request& request() const noexcept {
     return request_;
   }

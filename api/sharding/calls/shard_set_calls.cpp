@@ -166,7 +166,8 @@ void shard_set_calls::set_timer(std::uint64_t now_ms) {
 // -- outbound calls -------------------------------------------------------------------------------
 
 void shard_set_calls::start_call(std::string key, std::string input,
-                                 std::chrono::milliseconds timeout, reply_callback done) {
+                                 std::chrono::milliseconds timeout, reply_callback done,
+                                 shared_bytes metadata) {
   const auto since = std::chrono::steady_clock::now();
   const bool is_too_long = key.size() > limits::key_bytes_max
                            || input.size() + key.size() > limits::shard_call_bytes_max;
@@ -186,6 +187,7 @@ void shard_set_calls::start_call(std::string key, std::string input,
     request.shard_number = number;
     request.key = std::move(key);
     request.input = std::move(input);
+    request.metadata = std::move(metadata);
     request.deadline_ms = now
                           + static_cast<std::uint64_t>(std::max<std::int64_t>(timeout.count(), 0));
     if (current_call_origin != nullptr)

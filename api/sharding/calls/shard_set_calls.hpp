@@ -73,7 +73,7 @@ public:
   }
 
   void start_call(std::string key, std::string input, std::chrono::milliseconds timeout,
-                  reply_callback done);
+                  reply_callback done, shared_bytes metadata);
   void complete_call(calls::started_call_id id, result<std::string> reply);
   void unblock_key(calls::started_call_id id);
 

@@ -117,7 +117,7 @@ result<durable_page> list_durable_items(client store, const std::string& set,
                                                 value.fields);
       out.items.push_back({*entity_key, value.type, value.version, std::string{value.fields},
                            json.value_or(""), each.reminder, each.due_ms, each.attempts,
-                           each.cause});
+                           std::string{each.cause()}});
     }
   }
   return out;

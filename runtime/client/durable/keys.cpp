@@ -5,6 +5,8 @@
 #include "runtime/kv/key_names.hpp"
 #include "runtime/kv/key_ranges.hpp"
 
+#include <algorithm>
+
 namespace quorate::durable {
 
 namespace {
@@ -70,6 +72,19 @@ std::optional<std::string> set_keys::entity_of(folder kind, std::string_view sto
 
 std::string message_id(revision clock, std::uint64_t writer, std::uint64_t sequence) {
   return fixed_hex(clock.value, 16) + fixed_hex(writer, 16) + fixed_hex(sequence, 16);
+}
+
+std::string_view id_in(std::string_view store_key) {
+  return store_key.substr(store_key.rfind('/') + 1);
+}
+
+std::string dead_message_id(std::string_view inbox_id) {
+  inbox_id.remove_prefix(std::min(inbox_id.find_first_not_of("-m"), inbox_id.size()));
+  return 'm' + std::string{inbox_id};
+}
+
+std::string retried_id(std::string_view dead_letter_id) {
+  return '-' + std::string{dead_letter_id};
 }
 
 } // namespace quorate::durable

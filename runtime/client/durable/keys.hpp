@@ -42,6 +42,17 @@ public:
   std::string commit_marker(std::uint32_t shard) const {
     return markers_ + std::to_string(shard);
   }
+  /// Returns the key of the set's `control_record`.
+  std::string control() const {
+    return markers_ + "control";
+  }
+  /// Returns the prefix of the keys of all `owner_record`s.
+  std::string owners_prefix() const {
+    return markers_ + "owner/";
+  }
+  std::string owner(std::uint32_t shard) const {
+    return owners_prefix() + std::to_string(shard);
+  }
 
 private:
   std::string prefix_;
@@ -50,5 +61,15 @@ private:
 
 /// Returns a unique id for a message. Ids sort by `clock`, and then by one writer's `sequence`.
 std::string message_id(revision clock, std::uint64_t writer, std::uint64_t sequence);
+
+/// Returns the id at the end of the key of a message or a dead letter.
+std::string_view id_in(std::string_view store_key);
+
+/// Returns the id of a message's dead letter. These ids keep the order of the inbox, and sort after
+/// every `message_id`, which is the id of a reminder's dead letter and of all those of 0.4.0.
+std::string dead_message_id(std::string_view inbox_id);
+
+/// Returns the inbox id of a retried dead letter, which sorts before every `message_id`.
+std::string retried_id(std::string_view dead_letter_id);
 
 } // namespace quorate::durable

@@ -14,14 +14,37 @@
 
 namespace quorate::durable {
 
+inline constexpr std::string_view annotation_mark{"\0@", 2};
+
 /// A reminder, a message in an inbox, or a dead letter.
 struct delivery {
   std::string reminder;       ///< The reminder's name; empty for a message from an entity.
   std::uint64_t due_ms = 0;   ///< The earliest next attempt; for a dead letter, the last attempt.
   std::uint32_t attempts = 0; ///< The number of failed attempts.
   shared_bytes message;
-  std::string cause{}; ///< The error of a dead letter's last attempt.
+  /// The error of a dead letter's last attempt, and an annotation. Release 0.4.0 reads no further
+  /// field, but keeps this field intact.
+  std::string notes{};
+
+  std::string_view cause() const noexcept {
+    return std::string_view{notes}.substr(0, notes.rfind(annotation_mark));
+  }
+  /// Returns a reminder's delay in milliseconds, or the layout of a message from another set. Empty
+  /// if the writer has recorded neither.
+  std::string_view annotation() const noexcept {
+    const auto mark = notes.rfind(annotation_mark);
+    return mark != notes.npos ? std::string_view{notes}.substr(mark + annotation_mark.size())
+                              : std::string_view{};
+  }
 };
+
+/// Returns the `delivery::notes` with these parts.
+inline std::string make_notes(std::string_view cause, std::string_view annotation) {
+  std::string out{cause};
+  if (!annotation.empty() || cause.find(annotation_mark) != cause.npos)
+    out.append(annotation_mark).append(annotation);
+  return out;
+}
 
 /// All reminders of one entity, the earliest first.
 using reminder_list = std::vector<delivery>;
@@ -39,11 +62,50 @@ struct reply_record {
   shared_bytes content;           ///< The reply, or the error's message.
 };
 
+/// An operator's latest action. Each commit requires that this record is unchanged since its host
+/// has read it. Therefore an operator may edit an entity's keys in a transaction that writes it.
+struct control_record {
+  bool is_paused = false;          ///< Hosts deliver no reminders and no messages.
+  std::vector<std::string> edited; ///< The entities that hosts have to load again.
+  bool has_edited_all = false;
+};
+
+/// A delivery that was running when its host may have crashed.
+struct suspect {
+  std::string entity;
+  std::uint64_t delivery_hash = 0; ///< Zero: any of the entity's deliveries.
+  std::uint32_t crashes = 0;       ///< The crashes while this delivery was running alone.
+};
+
+/// Written by a shard's owner before its first delivery, and deleted when it releases the shard.
+/// Hosts of release 0.4.0 don't write this record, and ignore the `control_record`.
+struct owner_record {
+  revision token{};
+  std::vector<suspect> suspects;
+};
+
+template <class Inspector>
+inspected<Inspector, control_record> inspect(Inspector& f, control_record& x) {
+  return f.object(x).fields(f.field("is_paused", x.is_paused), f.field("edited", x.edited),
+                            f.field("has_edited_all", x.has_edited_all));
+}
+
+template <class Inspector>
+inspected<Inspector, suspect> inspect(Inspector& f, suspect& x) {
+  return f.object(x).fields(f.field("entity", x.entity), f.field("delivery_hash", x.delivery_hash),
+                            f.field("crashes", x.crashes));
+}
+
+template <class Inspector>
+inspected<Inspector, owner_record> inspect(Inspector& f, owner_record& x) {
+  return f.object(x).fields(f.field("token", x.token), f.field("suspects", x.suspects));
+}
+
 template <class Inspector>
 inspected<Inspector, delivery> inspect(Inspector& f, delivery& x) {
   return f.object(x).fields(f.field("reminder", x.reminder), f.field("due_ms", x.due_ms),
                             f.field("attempts", x.attempts), f.field("message", x.message),
-                            f.field("cause", x.cause));
+                            f.field("notes", x.notes));
 }
 
 template <class Inspector>

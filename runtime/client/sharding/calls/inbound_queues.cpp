@@ -13,7 +13,7 @@ namespace {
 constexpr std::uint64_t expiry_sweep_interval_ms = 1'000;
 
 std::size_t bytes_of(const request& content) {
-  return content.key.size() + content.input.size();
+  return content.key.size() + content.input.size() + content.metadata.size();
 }
 
 } // namespace

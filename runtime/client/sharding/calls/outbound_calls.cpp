@@ -20,7 +20,7 @@ constexpr base::backoff connect_backoff{20, 1'000};
 constexpr std::uint64_t unreachable_report_margin_ms = 5'000;
 
 std::size_t bytes_of(const call_to_shard& x) {
-  return x.key.size() + x.input.size();
+  return x.key.size() + x.input.size() + x.metadata.size();
 }
 
 error outcome_unknown_error(const std::string& reason) {
@@ -280,6 +280,7 @@ void outbound_calls::send_next_call(std::uint32_t number, shard_queue& queue,
   out.timeout_ms = call.content.deadline_ms - std::min(call.content.deadline_ms, now_ms);
   out.key = call.content.key;
   out.input = call.content.input;
+  out.metadata = call.content.metadata;
   effects_.calls_to_send.push_back({call.sent_to_address, {id, std::move(out)}});
 }
 

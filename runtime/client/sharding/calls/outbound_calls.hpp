@@ -78,6 +78,7 @@ struct call_to_shard {
   shared_bytes input;
   std::uint64_t deadline_ms = 0;
   std::optional<calling_shard> origin_shard;
+  shared_bytes metadata{}; ///< See `request::metadata`.
 };
 
 class outbound_calls {
