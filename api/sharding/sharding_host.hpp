@@ -3,6 +3,7 @@
 
 #include "quorate/result.hpp"
 #include "actors/framework/mail.hpp"
+#include "api/sharding/durable/turn_queue.hpp"
 
 #include <caf/actor.hpp>
 
@@ -47,6 +48,11 @@ public:
 
   const std::shared_ptr<call_host>& shard_call_host() const noexcept {
     return call_host_;
+  }
+
+  /// Only one durable entity's delivery that is suspected of a crash runs in the process.
+  turn_queue& suspect_turns() const noexcept {
+    return *suspect_turns_;
   }
 
   /// Sends a message, starting the actor if necessary. Returns false after shutdown.
@@ -114,6 +120,7 @@ public:
 private:
   const settings options_;
   const std::shared_ptr<call_host> call_host_;
+  const std::shared_ptr<turn_queue> suspect_turns_ = std::make_shared<turn_queue>();
   std::mutex mutex_; ///< Guards the members below.
   std::function<caf::actor()> start_actor_;
   caf::actor actor_;

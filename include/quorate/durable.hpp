@@ -44,10 +44,14 @@ struct durable_options {
   /// The delay after the first failed attempt. It doubles up to `longest_backoff`.
   std::chrono::milliseconds first_backoff = std::chrono::seconds{1};
   std::chrono::milliseconds longest_backoff = std::chrono::minutes{10};
-  /// Receives failed reminders and messages, exceptions, stuck handlers, unreadable state and
-  /// refused writes. `key` is empty if no single entity is concerned. May block. Without this
-  /// callback, at most one problem per second is written to standard error.
+  /// Receives failed and waiting deliveries, exceptions, stuck handlers, unreadable state, refused
+  /// writes, dropped jobs, and mistakes in schemas and handlers. `key` is empty if no single entity
+  /// is concerned. May block. Without this callback, at most one problem per second is written to
+  /// standard error.
   std::function<void(const std::string& key, const error& reason)> on_problem{};
+  /// A reminder or message whose handler crashes its process is dead-lettered after this many
+  /// crashes. At least 3, because it takes two crashes to find the suspects.
+  std::uint32_t crashes_max = 4;
 };
 
 /// Options of `durable_entities::request`.
@@ -65,8 +69,8 @@ struct request_options {
 class QUORATE_EXPORT durable_entities {
 public:
   /// Joins the set `name` as a host, which needs a process with a node. Errors: those of
-  /// `shards::join`; `invalid_argument`, also if a type's fields differ from those that the set has
-  /// recorded for its name and version.
+  /// `shards::join`; `invalid_argument`, also if a type's fields conflict with those that the set
+  /// has recorded for its name and version.
   template <class State>
   static result<durable_entities> join(const client& store, const std::string& name,
                                        const durable_behavior<State>& behavior,
@@ -88,20 +92,21 @@ public:
   /// Sends a request to the entity `key`, and blocks until its changes are durable.
   ///
   /// Errors: the handler's own; `handler_failed` if it threw; `malformed` if the owner can't read
-  /// the message or the state; `memory_full`; those of `shards::call`. After `outcome_unknown` the
-  /// request may have taken effect, after any other error this attempt has not.
+  /// the message or the state, or has other fields for the message or the reply; `memory_full`;
+  /// those of `shards::call`. After `outcome_unknown` the request may have taken effect, after any
+  /// other error this attempt has not. A handler must not make requests; it sends messages.
   template <class Message>
   result<reply_to<Message>> request(const std::string& key, const Message& message,
                                     const request_options& options = {}) const {
     return read_reply<reply_to<Message>>(
-      send_and_wait(key, detail::write_message(message), options));
+      send_and_wait(key, request_type_of<Message>(), detail::write_message(message), options));
   }
   /// Calls `done` with the reply instead of blocking. `done` must not block; in a CAF actor, pass
   /// `await_in` or `then_in`.
   template <class Message>
   void request(const std::string& key, const Message& message, const request_options& options,
                client::callback<reply_to<Message>> done) const {
-    send(key, detail::write_message(message), options,
+    send(key, request_type_of<Message>(), detail::write_message(message), options,
          [callback = std::move(done)](const result<std::string>& reply) {
            if (callback)
              callback(read_reply<reply_to<Message>>(reply));
@@ -112,12 +117,23 @@ public:
   const quorate::shards& processes() const noexcept;
 
 private:
+  class QUORATE_LOCAL request_type;
+  static const request_type& make_request_type(const detail::type_description& message,
+                                               const detail::type_description& reply);
+  template <class Message>
+  static const request_type& request_type_of() {
+    static const auto& out = make_request_type(detail::description_of<Message>(),
+                                               detail::description_of<reply_to<Message>>());
+    return out;
+  }
+
   static result<durable_entities> join_program(const client& store, const std::string& name,
                                                detail::durable_program program,
                                                const durable_options& options);
-  void send(std::string key, result<std::string> message, const request_options& options,
-            client::callback<std::string> done) const;
-  result<std::string> send_and_wait(std::string key, result<std::string> message,
+  void send(std::string key, const request_type& type, result<std::string> message,
+            const request_options& options, client::callback<std::string> done) const;
+  result<std::string> send_and_wait(std::string key, const request_type& type,
+                                    result<std::string> message,
                                     const request_options& options) const;
 
   template <class Reply>

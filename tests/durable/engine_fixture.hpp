@@ -17,6 +17,20 @@
 
 namespace quorate::durable {
 
+inline auto sends(const std::string& receiver, const std::string& message) {
+  return [=](handler_result& out) { out.messages.push_back({"set", receiver, message}); };
+}
+
+inline auto reminds(std::uint64_t due_ms, const std::string& message) {
+  return [=](handler_result& out) { out.reminders.push_back({"timer", due_ms, 0, message}); };
+}
+
+inline void fails(handler_result& out) {
+  out.failure = make_error(errc::precondition_failed);
+}
+
+// NOLINTBEGIN(misc-no-recursion): once for each crash.
+
 /// The handler appends its message to the state, and replies with the state. `?` only reads.
 class durable_engine : public testing::Test {
 protected:
@@ -25,8 +39,12 @@ protected:
     restart();
   }
 
-  /// Replaces the engine by one that owns all shards, under new tokens.
+  /// Replaces the engine as after a crash. The new engine owns all shards, under new tokens.
   void restart() {
+    replace_engine();
+    settle();
+  }
+  void replace_engine() {
     subject.emplace(options, base::random{store.current_revision().value});
     subject->set_time(now);
     write.reset();
@@ -48,7 +66,7 @@ protected:
   call_id request(const std::string& key, const std::string& message,
                   const std::string& idempotency_key = {}) {
     const call_id call{++last_call};
-    subject->request(call, key, write_record(request_record{idempotency_key, message}),
+    subject->request(call, key, {idempotency_key, message, sharding::fnv1a(message)},
                      now.steady_ms + 10'000);
     run();
     return call;
@@ -63,6 +81,8 @@ protected:
         out.state = out.reply = std::string{next->state.view()} + (message == "?" ? "" : message);
         if (actions.count(message) != 0)
           actions[message](out);
+        if (std::exchange(is_crashing, false))
+          return replace_engine();
         subject->finished(next->activation, out);
       }
       const auto output = subject->take_effects();
@@ -70,12 +90,22 @@ protected:
         replies[call] = text_of(reply);
       watches.insert(watches.end(), output.opened_watches.begin(), output.opened_watches.end());
       for (const auto& [id, sent] : output.requests)
-        if (const auto* change = std::get_if<kv::change>(&sent.content))
-          write.emplace(id, *change);
-        else
+        if (const auto* change = std::get_if<kv::change>(&sent.content); change == nullptr)
           subject->on_reply(id, read(std::get<kv::store_request>(sent.content)));
-      is_busy = !output.requests.empty() || subject->has_runnable();
+        else if (is_release(*change))
+          execute(*change);
+        else
+          write.emplace(id, *change);
+      for (const auto& each : output.problems)
+        problems += each.key + ": " + each.reason.message + '\n';
+      if (output.requests_turn)
+        subject->grant_turn();
+      is_busy = !output.requests.empty() || output.requests_turn || subject->has_runnable();
     }
+  }
+  static bool is_release(const kv::change& change) {
+    const auto* transaction = std::get_if<kv::txn>(&change);
+    return transaction != nullptr && transaction->blocks.front().otherwise.empty();
   }
   kv::store_reply read(const kv::store_request& query) {
     ++reads;
@@ -142,8 +172,12 @@ protected:
   std::optional<std::pair<request_id, kv::change>> write;
   std::vector<kv::watch_begin> watches;
   std::map<call_id, std::string> replies; ///< The reply, or the name of the error.
+  std::string problems;
+  bool is_crashing = false; ///< Set by an action, to crash the process in the handler.
   std::uint64_t last_call = 0;
   std::size_t reads = 0;
 };
+
+// NOLINTEND(misc-no-recursion)
 
 } // namespace quorate::durable

@@ -5,18 +5,6 @@ namespace quorate::durable {
 
 namespace {
 
-auto sends(const std::string& receiver, const std::string& message) {
-  return [=](handler_result& out) { out.messages.push_back({"set", receiver, message}); };
-}
-
-auto reminds(std::uint64_t due_ms, const std::string& message) {
-  return [=](handler_result& out) { out.reminders.push_back({"timer", due_ms, 0, message}); };
-}
-
-void fails(handler_result& out) {
-  out.failure = make_error(errc::precondition_failed);
-}
-
 // -- commits --------------------------------------------------------------------------------------
 
 TEST_F(durable_engine, holds_replies_and_reads_until_the_commit) {
@@ -272,7 +260,7 @@ TEST_F(durable_engine, never_overwrites_reminders_of_a_newer_format) {
 
 TEST_F(durable_engine, reports_a_stuck_handler_once) {
   request("k", "?");
-  subject->request(call_id{99}, "k", write_record(request_record{{}, "a"}), never);
+  subject->request(call_id{99}, "k", {{}, "a"}, never);
   ASSERT_TRUE(subject->next_invocation());
   advance(options.handler_timeout_ms);
   advance(options.handler_timeout_ms);

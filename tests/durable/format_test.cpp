@@ -1,8 +1,8 @@
 // The stored format of durable entities, which later releases have to read.
-#include "quorate/durable/schema.hpp"
+#include "quorate/durable/description.hpp"
 #include "runtime/base/shard_of.hpp"
 #include "runtime/client/durable/keys.hpp"
-#include "runtime/client/durable/layout.hpp"
+#include "runtime/client/durable/layout_json.hpp"
 #include "runtime/client/durable/records.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_ranges.hpp"
@@ -62,26 +62,27 @@ TEST(durable_format, puts_each_entity_into_the_range_of_its_shard) {
 }
 
 TEST(durable_layout, describes_values_as_json) {
-  const auto layout = fields::layout_of<all_kinds>();
-  EXPECT_EQ(layout, "S(flag:b,time:i,prices:L(T(s,d)),nested:O(S()),either:V(f,y))");
+  const auto& type = detail::description_of<all_kinds>();
+  EXPECT_EQ(type.short_layout, "S(flag:b,time:i,prices:L(T(s,d)),nested:O(S()),either:V(f,y))");
+  EXPECT_EQ(type.layout, "S2{0}(flag:b8,time:i64{1/1},prices:L1(T(s,d64)),nested:O(S1{1}()),"
+                         "either:V(f32,y8))");
   EXPECT_EQ(fields::layout_of<tree_node>(), "S(children:L(?))");
-  const auto bytes = fields::write_tagged(all_kinds{})->substr(fields::tag_of<all_kinds>().size());
-  EXPECT_EQ(
-    fields_as_json(layout, bytes),
-    "{\"flag\":true,\"time\":-3,\"prices\":[[\"\\u0022\\u00ff\",1.5]],\"nested\":{},\"either\":200}");
-  for (std::size_t size = 0; size < bytes.size(); ++size)
-    EXPECT_FALSE(fields_as_json(layout, bytes.substr(0, size)));
-  for (std::size_t size = 0; size < layout.size(); ++size)
-    EXPECT_FALSE(fields_as_json(layout.substr(0, size), bytes));
-  EXPECT_FALSE(fields_as_json(std::string(1'000'000, '('), bytes));
-  EXPECT_FALSE(fields_as_json("L(S())", "\xff\xff\xff\xff\x7f"));
-}
-
-TEST(durable_layout, allows_only_renames_within_a_version) {
-  EXPECT_TRUE(are_compatible_layouts("S(a:i,b:i)", "S(a:i,c:i)"));
-  EXPECT_FALSE(are_compatible_layouts("S(a:i,b:i)", "S(b:i,a:i)"));
-  EXPECT_FALSE(are_compatible_layouts("S(a:i)", "S(a:i,b:i)"));
-  EXPECT_FALSE(are_compatible_layouts("S(a:L(i))", "S(a:L(u))"));
+  const auto bytes = fields::write_tagged(all_kinds{}).value();
+  for (const auto& layout : {type.short_layout, type.layout}) {
+    EXPECT_EQ(
+      value_as_json(layout, bytes),
+      "{\"flag\":true,\"time\":-3,\"prices\":[[\"\\u0022\\u00ff\",1.5]],\"nested\":{},\"either\":200}");
+    for (std::size_t size = 0; size < bytes.size(); ++size)
+      EXPECT_FALSE(value_as_json(layout, bytes.substr(0, size)));
+    for (std::size_t size = 0; size < layout.size(); ++size)
+      EXPECT_FALSE(value_as_json(layout.substr(0, size), bytes));
+  }
+  EXPECT_FALSE(value_as_json(std::string(1'000'000, '('), bytes));
+  EXPECT_FALSE(value_as_json("L(S())", "\1x\1\xff\xff\xff\xff\x7f"));
+  EXPECT_FALSE(value_as_json("S(a:^0)", bytes));
+  EXPECT_EQ(value_as_json(detail::description_of<tree_node>().layout,
+                          fields::write_tagged(tree_node{{{}, {}}}).value()),
+            R"({"children":[{"children":[]},{"children":[]}]})");
 }
 
 } // namespace

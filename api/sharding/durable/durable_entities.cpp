@@ -5,6 +5,7 @@
 #include "api/sharding/shards.hpp"
 
 #include <algorithm>
+#include <atomic>
 
 namespace quorate {
 
@@ -30,6 +31,50 @@ public:
   const shards processes;
 };
 
+/// A caller's types for one message.
+class durable_entities::request_type {
+public:
+  request_type(const detail::type_description& message_type,
+               const detail::type_description& reply_type)
+    : message(message_type),
+      reply(reply_type),
+      metadata(durable::describe_request(message_type, reply_type)) {
+    // nop
+  }
+
+  /// Returns the handler's reply as a local value, or the handler's error.
+  result<std::string> read_reply(const result<std::string>& response) const {
+    if (!response)
+      return response;
+    const auto record = durable::read_record<durable::reply_record>(*response);
+    if (!record)
+      return make_error(
+        errc::outcome_unknown,
+        "The reply is not from a durable entity. All processes that join under this name must use quorate::durable_entities.");
+    std::string content{record->content.view()};
+    if (record->code != 0)
+      return error{static_cast<errc>(record->code), std::move(content)};
+    auto local = reply.read(content).value_or(durable::plain_value{}).bytes;
+    return local.empty() ? std::move(content) : std::move(local);
+  }
+
+  /// Writes the mistakes in the schemas to standard error, once.
+  void report_schema_problems(const std::string& set) const {
+    if (has_reported_ || has_reported_.exchange(true))
+      return;
+    for (const auto* type : {&message, &reply})
+      for (auto& reason : api::schema_problems(type->description()))
+        api::log_durable_problem(set, {{}, std::move(reason)});
+  }
+
+  const durable::stored_type message;
+  const durable::stored_type reply;
+  const shared_bytes metadata;
+
+private:
+  mutable std::atomic<bool> has_reported_{false};
+};
+
 namespace {
 
 result<void> check_durable_options(const durable_options& options) {
@@ -40,6 +85,8 @@ result<void> check_durable_options(const durable_options& options) {
     return refuse("idle_timeout must not be negative.");
   if (options.staged_bytes_max == 0 || options.attempts_max == 0)
     return refuse("staged_bytes_max and attempts_max must be greater than zero.");
+  if (options.crashes_max <= durable::crash_guard::crashes_to_find_suspects)
+    return refuse("crashes_max must be at least 3.");
   if (options.idempotency_retention < std::chrono::seconds{1})
     return refuse("idempotency_retention must be at least one second.");
   if (options.first_backoff.count() <= 0 || options.longest_backoff < options.first_backoff)
@@ -47,29 +94,17 @@ result<void> check_durable_options(const durable_options& options) {
   return {};
 }
 
-result<std::string> handler_reply_in(const result<std::string>& reply) {
-  if (!reply)
-    return reply;
-  const auto record = durable::read_record<durable::reply_record>(*reply);
-  if (!record)
-    return make_error(
-      errc::outcome_unknown,
-      "The reply is not from a durable entity. All processes that join under this name must use quorate::durable_entities.");
-  std::string content{record->content.view()};
-  if (record->code != 0)
-    return error{static_cast<errc>(record->code), std::move(content)};
-  return content;
-}
-
 /// Repeats a request with an idempotency key until it has a definite outcome, or times out.
 class idempotent_request : public std::enable_shared_from_this<idempotent_request> {
 public:
   idempotent_request(const durable_entities::state& target, std::string key, std::string input,
-                     std::uint64_t timeout_ms, client::callback<std::string> done)
+                     shared_bytes metadata, std::uint64_t timeout_ms,
+                     client::callback<std::string> done)
     : set_(target.set),
       timers_(target.process->sharding().shard_call_host()),
       key_(std::move(key)),
       input_(std::move(input)),
+      metadata_(std::move(metadata)),
       deadline_ms_(actors::boottime_ms() + timeout_ms),
       done_(std::move(done)) {
     // nop
@@ -87,13 +122,14 @@ public:
     if (const auto set = set_.lock())
       set->call_shard_owner(
         key_, input_, std::chrono::milliseconds{left_ms},
-        [self = shared_from_this()](const result<std::string>& reply) { self->on_reply(reply); });
+        [self = shared_from_this()](const result<std::string>& reply) { self->on_reply(reply); },
+        metadata_);
   }
 
 private:
   void on_reply(const result<std::string>& reply) {
     if (reply)
-      return std::exchange(done_, nullptr)(handler_reply_in(reply));
+      return std::exchange(done_, nullptr)(reply);
     const auto code = reply.error().code;
     is_in_doubt_ = is_in_doubt_ || code == errc::outcome_unknown;
     backoff_ms_ = sharding::request_backoff.next_delay_ms(backoff_ms_);
@@ -118,6 +154,7 @@ private:
   const std::shared_ptr<api::call_host> timers_;
   const std::string key_;
   const std::string input_;
+  const shared_bytes metadata_;
   const std::uint64_t deadline_ms_;
   client::callback<std::string> done_;
   std::uint64_t backoff_ms_ = 0;
@@ -134,16 +171,15 @@ result<durable_entities> durable_entities::join_program(const client& store,
     return valid.error();
   auto layout = options.shards;
   layout.hash = shard_hash::mixed;
-  const api::handler_table handlers{name, std::move(program)};
   const auto host = layout.weight > 0 ? std::make_shared<api::durable_host>(
-                      client::state::state_of(store), handlers, options)
+                      client::state::state_of(store), name, std::move(program), options)
                                       : nullptr;
   const auto set = shards::state::make(
     store, name, host != nullptr ? host->callbacks() : shard_callbacks{}, layout, false);
   if (!set)
     return set.error();
   if (host != nullptr) {
-    if (const auto registered = handlers.register_types(store); !registered)
+    if (const auto registered = host->register_types(store); !registered)
       return registered.error();
     (*set)->calls()->set_counter_source(
       [weak = std::weak_ptr{host}](std::vector<counter>& counters) {
@@ -178,7 +214,12 @@ const shards& durable_entities::processes() const noexcept {
   return state_->processes;
 }
 
-void durable_entities::send(std::string key, result<std::string> message,
+const durable_entities::request_type& durable_entities::make_request_type(
+  const detail::type_description& message, const detail::type_description& reply) {
+  return *new request_type{message, reply}; // Requests may outlive the destruction of statics.
+}
+
+void durable_entities::send(std::string key, const request_type& type, result<std::string> message,
                             const request_options& options,
                             client::callback<std::string> done) const {
   if (const auto valid = message ? durable::check_request_keys(key, options.idempotency_key)
@@ -186,27 +227,39 @@ void durable_entities::send(std::string key, result<std::string> message,
       !valid)
     return api::invoke_user_callback(api::callback_kind::must_not_block,
                                      [&] { done(valid.error()); });
-  auto input = durable::write_record(
-    durable::request_record{options.idempotency_key, std::move(*message)});
-  if (options.idempotency_key.empty())
-    return state_->set->call_shard_owner(
-      std::move(key), std::move(input), options.timeout,
-      [callback = std::move(done)](const result<std::string>& reply) {
-        callback(handler_reply_in(reply));
-      });
+  const auto& set_name = state_->set->calls()->options().shard_set_name;
+  type.report_schema_problems(set_name);
+  api::report_request_in_handler(set_name);
+  const bool is_idempotent = !options.idempotency_key.empty();
+  auto input = durable::write_record(durable::request_record{
+    options.idempotency_key,
+    is_idempotent ? type.message.canonical(std::move(*message)) : std::move(*message)});
+  auto on_reply = [&type, callback = std::move(done)](const result<std::string>& reply) {
+    callback(type.read_reply(reply));
+  };
+  if (!is_idempotent)
+    return state_->set->call_shard_owner(std::move(key), std::move(input), options.timeout,
+                                         std::move(on_reply), type.metadata);
   const auto timeout = options.timeout.count() > 0
                          ? options.timeout
                          : state_->process->sharding().options().request_timeout;
-  std::make_shared<idempotent_request>(*state_, std::move(key), std::move(input),
+  std::make_shared<idempotent_request>(*state_, std::move(key), std::move(input), type.metadata,
                                        static_cast<std::uint64_t>(clamp_timeout(timeout).count()),
-                                       std::move(done))
+                                       std::move(on_reply))
     ->attempt();
 }
 
-result<std::string> durable_entities::send_and_wait(std::string key, result<std::string> message,
+result<std::string> durable_entities::send_and_wait(std::string key, const request_type& type,
+                                                    result<std::string> message,
                                                     const request_options& options) const {
+  if (const auto& set_name = state_->set->calls()->options().shard_set_name;
+      api::is_in_handler_of(set_name, key)) {
+    api::report_request_in_handler(set_name);
+    return make_error(errc::invalid_argument,
+                      "A handler can't wait for a request to its own entity.");
+  }
   return api::call_and_wait<std::string>(
-    [&](auto done) { send(std::move(key), std::move(message), options, std::move(done)); });
+    [&](auto done) { send(std::move(key), type, std::move(message), options, std::move(done)); });
 }
 
 } // namespace quorate

@@ -27,21 +27,39 @@ durable::engine_options engine_options_of(const std::string& set, const durable_
   out.attempts_max = options.attempts_max;
   out.retry_backoff = {clamp_job_duration_ms(options.first_backoff),
                        clamp_job_duration_ms(options.longest_backoff)};
+  out.crashes_max = options.crashes_max;
   out.handler_timeout_ms = clamp_job_duration_ms(options.shards.patience);
   return out;
 }
 
 } // namespace
 
-durable_host::durable_host(std::shared_ptr<client::state> store, handler_table handlers,
-                           const durable_options& options)
+void log_durable_problem(const std::string& set, const durable::problem& problem) {
+  std::cerr << "quorate: durable entity " + escape_to_single_line(set + '/' + problem.key) + ": "
+                 + escape_to_single_line(to_string(problem.reason)) + '\n';
+}
+
+durable_host::durable_host(std::shared_ptr<client::state> store, const std::string& set,
+                           detail::durable_program program, const durable_options& options)
   : store_(std::move(store)),
-    handlers_(std::move(handlers)),
+    handlers_(set, std::move(program)),
     handler_threads_max_(options.shards.handler_threads_max),
     on_problem_(options.on_problem),
     callbacks_(store_->handle().make_callback_queue()),
     engine_(engine_options_of(handlers_.set(), options), base::random{draw_seed()}) {
   // nop
+}
+
+result<void> durable_host::register_types(const client& store) {
+  const auto problems = handlers_.register_types(store);
+  if (!problems)
+    return problems.error();
+  for (const auto& reason : *problems)
+    if (on_problem_)
+      report({{}, reason}, 0);
+    else
+      log_durable_problem(handlers_.set(), {{}, reason});
+  return {};
 }
 
 /// Calls `event` under the lock, and performs the effects.
@@ -87,14 +105,21 @@ void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint
   auto effects = engine_.take_effects();
   update_watches(effects);
   set_timer(now_ms);
-  std::vector<std::shared_ptr<incoming_call>> replied;
+  std::vector<pending_call> replied;
   replied.reserve(effects.replies.size());
   for (const auto& [id, reply] : effects.replies)
     replied.push_back(std::move(calls_.extract(id).mapped()));
   const bool starts_thread = engine_.has_runnable() && handler_threads_ < handler_threads_max_
                              && !std::exchange(is_thread_starting_, true);
+  auto ended_turn = effects.ends_turn ? std::exchange(turn_, nullptr) : nullptr;
   lock.unlock();
 
+  ended_turn.reset();
+  if (effects.requests_turn)
+    store_->sharding().suspect_turns().request(updater([this](turn_queue::turn granted) {
+      turn_ = std::move(granted);
+      engine_.grant_turn();
+    }));
   for (auto& [id, request] : effects.requests)
     store_->handle().submit(
       std::visit([](auto& x) { return client_side::client_request{std::move(x)}; },
@@ -106,7 +131,8 @@ void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint
     callbacks_->run_concurrently([self = shared_from_this()] { self->run_handlers(); });
   for (std::size_t i = 0; i < replied.size(); ++i) {
     const auto& reply = effects.replies[i].second;
-    replied[i]->answer(reply ? result<std::string>{std::string{reply->view()}} : reply.error());
+    replied[i].call->answer(reply ? handlers_.messages().reply_in(replied[i].form, reply->view())
+                                  : reply.error());
   }
   for (auto& problem : effects.problems)
     report(std::move(problem), now_ms);
@@ -156,9 +182,7 @@ void durable_host::report(durable::problem problem, std::uint64_t now_ms) {
     --self->queued_problems_;
     if (self->on_problem_)
       return self->on_problem_(reported.key, reported.reason);
-    std::cerr << "quorate: durable entity "
-                   + escape_to_single_line(self->handlers_.set() + '/' + reported.key) + ": "
-                   + escape_to_single_line(to_string(reported.reason)) + '\n';
+    log_durable_problem(self->handlers_.set(), reported);
   });
 }
 
@@ -167,14 +191,24 @@ void durable_host::report(durable::problem problem, std::uint64_t now_ms) {
 /// If the entity is ready, its handler runs on this thread. The key's next call starts before the
 /// commit, so the requests of a hot entity share a transaction.
 void durable_host::on_call(incoming_call call) {
+  durable::reply_form form;
+  auto request = handlers_.messages().accept(call.input(),
+                                             incoming_call::state::metadata(call).view(), form);
+  if (!request) {
+    update([&] {
+      engine_.report(std::string{call.key()}, request.error().code,
+                     "A request was refused: " + request.error().message);
+    });
+    return call.answer(request.error());
+  }
   const auto pending = std::make_shared<incoming_call>(std::move(call));
   std::optional<durable::invocation> started;
   bool accepts_more = false;
   update([&] {
     const durable::call_id id{++last_call_};
-    calls_.emplace(id, pending);
+    calls_.emplace(id, pending_call{pending, form});
     const bool are_others_ready = engine_.has_runnable();
-    accepts_more = engine_.request(id, std::string{pending->key()}, pending->input(),
+    accepts_more = engine_.request(id, std::string{pending->key()}, std::move(*request),
                                    incoming_call::state::deadline_ms(*pending));
     if (!are_others_ready && handler_threads_ < handler_threads_max_)
       started = engine_.next_invocation();

@@ -6,6 +6,7 @@
 #include "api/callbacks/callback_queue.hpp"
 #include "api/facade.hpp"
 #include "api/sharding/durable/handler_table.hpp"
+#include "api/sharding/durable/turn_queue.hpp"
 #include "runtime/client/durable/engine.hpp"
 
 #include <atomic>
@@ -19,12 +20,17 @@
 
 namespace quorate::api {
 
+/// Writes a problem to standard error.
+void log_durable_problem(const std::string& set, const durable::problem& problem);
+
 /// Thread safety: all methods may be called from any thread. No user code runs under the lock.
 class durable_host : public std::enable_shared_from_this<durable_host> {
 public:
-  durable_host(std::shared_ptr<client::state> store, handler_table handlers,
-               const durable_options& options);
+  durable_host(std::shared_ptr<client::state> store, const std::string& set,
+               detail::durable_program program, const durable_options& options);
 
+  /// Must precede joining the shard set. Blocks.
+  result<void> register_types(const client& store);
   /// Returns the callbacks of the set's shards, which don't keep this host alive.
   shard_callbacks callbacks();
   void add_counters(std::vector<counter>& counters);
@@ -32,6 +38,11 @@ public:
   void close();
 
 private:
+  struct pending_call {
+    std::shared_ptr<incoming_call> call;
+    durable::reply_form form;
+  };
+
   template <class Event>
   void update(Event event);
   template <class Event>
@@ -45,7 +56,7 @@ private:
   void report(durable::problem problem, std::uint64_t now_ms);
 
   const std::shared_ptr<client::state> store_;
-  const handler_table handlers_;
+  handler_table handlers_;
   const std::size_t handler_threads_max_;
   const std::function<void(const std::string&, const error&)> on_problem_;
   const std::shared_ptr<callback_queue> callbacks_;
@@ -54,10 +65,11 @@ private:
 
   std::mutex mutex_; ///< Guards the members below.
   durable::engine engine_;
-  std::unordered_map<durable::call_id, std::shared_ptr<incoming_call>> calls_;
+  std::unordered_map<durable::call_id, pending_call> calls_;
   std::uint64_t last_call_ = 0;
   std::unordered_map<kv::watch_id, kv::watch_id> watches_; ///< From the engine's id to the
                                                            ///< client's.
+  turn_queue::turn turn_;
   std::size_t handler_threads_ = 0;
   bool is_thread_starting_ = false;
   std::uint64_t timer_ms_ = durable::never;

@@ -1,12 +1,9 @@
 #include "api/sharding/durable/handler_table.hpp"
 
 #include "api/queues/queue_requests.hpp"
-#include "runtime/base/limits.hpp"
-#include "runtime/client/durable/keys.hpp"
-#include "runtime/client/durable/layout.hpp"
+#include "api/sharding/durable/type_registry.hpp"
 
 #include <exception>
-#include <map>
 #include <set>
 
 namespace quorate {
@@ -21,6 +18,24 @@ public:
     if (!action && output.failure.code == errc::none)
       output.failure = action.error();
     return static_cast<bool>(action);
+  }
+
+  /// Reports the mistakes in a type that only this handler uses, once.
+  void check_schema(const detail::type_description& type) {
+    if (!type.incomplete_schemas.empty() && handlers.is_first_report(&type))
+      for (auto& problem : api::schema_problems(type))
+        output.problems.push_back(std::move(problem));
+  }
+
+  /// Returns a message to an entity of this set in the stored form.
+  std::optional<shared_bytes> to_stored(const detail::type_description& type,
+                                        result<std::string> message) {
+    if (!accept(message))
+      return std::nullopt;
+    const auto index = handlers.messages().find(*message);
+    auto stored = index ? handlers.messages().to_stored(*index, std::move(*message), type.layout)
+                        : make_error(errc::invalid_argument, index.error().message);
+    return accept(stored) ? std::optional{std::move(*stored)} : std::nullopt;
   }
 
   const api::handler_table& handlers;
@@ -41,11 +56,14 @@ std::chrono::system_clock::time_point durable_context::now() const noexcept {
 }
 
 void durable_context::add_reminder(std::string name, std::chrono::milliseconds delay,
+                                   const detail::type_description& type,
                                    result<std::string> message) {
-  if (call_.accept(message) && call_.accept(call_.handlers.check_handles(*message)))
-    call_.output.reminders.push_back({std::move(name),
-                                      call_.input.wall_ms + api::clamp_job_duration_ms(delay), 0,
-                                      std::move(*message)});
+  call_.check_schema(type);
+  const auto delay_ms = api::clamp_job_duration_ms(delay);
+  if (auto stored = call_.to_stored(type, std::move(message)))
+    call_.output.reminders.push_back({std::move(name), call_.input.wall_ms + delay_ms, 0,
+                                      std::move(*stored),
+                                      durable::make_notes({}, std::to_string(delay_ms))});
 }
 
 void durable_context::cancel_reminder(std::string name) {
@@ -54,15 +72,22 @@ void durable_context::cancel_reminder(std::string name) {
 
 void durable_context::cancel_all_reminders() noexcept {
   call_.output.reminders.clear();
-  call_.output.clears_reminders = true;
+  call_.output.erases = true;
 }
 
 void durable_context::add_message(std::optional<std::string> set, std::string receiver,
+                                  const detail::type_description& type,
                                   result<std::string> message) {
   auto target = std::move(set).value_or(call_.handlers.set());
-  if (call_.accept(message)
-      && (target != call_.handlers.set() || call_.accept(call_.handlers.check_handles(*message))))
-    call_.output.messages.push_back({std::move(target), std::move(receiver), std::move(*message)});
+  auto& output = call_.output;
+  call_.check_schema(type);
+  if (target != call_.handlers.set()) {
+    if (call_.accept(message))
+      output.messages.push_back(
+        {std::move(target), std::move(receiver), std::move(*message), type.layout});
+  } else if (auto stored = call_.to_stored(type, std::move(message))) {
+    output.messages.push_back({std::move(target), std::move(receiver), std::move(*stored)});
+  }
 }
 
 void durable_context::enqueue(const std::string& queue_name, const std::string& job_name,
@@ -82,123 +107,218 @@ namespace api {
 
 namespace {
 
-using detail::durable_program;
+using durable::describe_tag;
+using durable::failure_kind;
 
-std::string describe_tag(std::string_view bytes) {
-  const auto value = split_tag(bytes);
-  return '\'' + value.type + "' version " + std::to_string(value.version);
-}
+thread_local durable_context::call* current_call = nullptr;
 
-/// No tag is a prefix of another tag.
-std::optional<durable_program::value> find_tagged_type(
-  const std::vector<durable_program::type>& types, std::string_view bytes) {
-  for (std::size_t index = 0; index < types.size(); ++index)
-    if (bytes.substr(0, types[index].tag.size()) == types[index].tag)
-      return durable_program::value{index, bytes};
-  return std::nullopt;
-}
+/// Makes a handler call the `current_call` of this thread.
+class call_scope {
+public:
+  explicit call_scope(durable_context::call& call) noexcept {
+    current_call = &call;
+  }
+  call_scope(const call_scope&) = delete;
+  call_scope& operator=(const call_scope&) = delete;
+  ~call_scope() {
+    current_call = nullptr;
+  }
+};
 
-durable::handler_result undelivered(std::string reason) {
-  return {make_error(errc::malformed, std::move(reason)), true};
-}
-
-/// Returns the layout that is recorded under `key` afterwards.
-result<std::string> record_layout(client& store, const std::string& key,
-                                  const std::string& layout) {
-  const auto written = store.run(
-    txn{{is_absent(key)}, {put_request{key, layout}}, {range_request{only(key)}}});
-  // A host must be able to start in a full store, because only its handlers can free the memory.
-  if (!written && written.error().code != errc::memory_full)
-    return written.error();
-  return !written || written->succeeded
-           ? layout
-           : std::get<range_result>(written->steps.at(0)).entries.at(0).value;
-}
-
-error layout_conflict(const std::string& tag, const std::string& current,
-                      const std::string& recorded, const std::string& key) {
-  return make_error(
-    errc::invalid_argument,
-    "The fields of " + describe_tag(tag) + " have changed from " + recorded + " to " + current
-      + ". Give the type a new version or, if no such value is stored, delete the key " + key
-      + '.');
+result<void> check_unique(const std::vector<const detail::type_description*>& types) {
+  std::set<std::string_view> tags;
+  for (const auto* type : types)
+    if (!tags.insert(type->tag).second)
+      return make_error(errc::invalid_argument,
+                        "The behavior registers " + describe_tag(type->tag) + " twice.");
+  return {};
 }
 
 } // namespace
 
-tagged_value split_tag(std::string_view bytes) {
-  tagged_value out;
-  fields::reader in{bytes};
-  if (!in.text(out.type) || !in.number(out.version) || out.type.size() > limits::name_bytes_max)
-    return {{}, 0, bytes};
-  out.fields = bytes.substr(in.position());
+std::vector<error> schema_problems(const detail::type_description& type) {
+  std::vector<error> out;
+  out.reserve(type.incomplete_schemas.size());
+  for (const auto& name : type.incomplete_schemas)
+    out.push_back(make_error(
+      errc::invalid_argument,
+      "A struct has a member that the schema '" + name
+        + "' doesn't list, so that member is neither stored nor sent. Append it to the struct's own QUORATE_SCHEMA."));
   return out;
 }
 
-result<void> handler_table::register_types(client store) const {
-  std::map<std::string, std::string> layouts; // By tag.
-  for (const auto* types : {&program_.states, &program_.messages, &program_.replies}) {
-    std::set<std::string> tags;
-    for (const auto& [tag, layout] : *types)
-      if ((!tags.insert(tag).second && types != &program_.replies)
-          || layouts.emplace(tag, layout).first->second != layout)
-        return make_error(errc::invalid_argument,
-                          "The behavior registers " + describe_tag(tag) + " twice.");
+void report_request_in_handler(const std::string& set) {
+  if (current_call == nullptr)
+    return;
+  auto problem = make_error(
+    errc::invalid_argument,
+    "A handler made a request to an entity of '" + set
+      + "'. That request isn't part of the handler's transaction, and is repeated if the handler runs again. Use self.send instead.");
+  auto& problems = current_call->output.problems;
+  if (problems.empty() || problems.back().message != problem.message)
+    problems.push_back(std::move(problem));
+}
+
+bool is_in_handler_of(const std::string& set, const std::string& key) {
+  return current_call != nullptr && set == current_call->handlers.set()
+         && key == current_call->input.key;
+}
+
+// -- types ----------------------------------------------------------------------------------------
+
+result<std::vector<error>> handler_table::register_types(const client& store) {
+  for (const auto* types : {&program_.states, &program_.messages})
+    if (const auto unique = check_unique(*types); !unique)
+      return unique.error();
+  constexpr int attempts_max = 20; // Hosts that start together write the same records.
+  for (int attempt = 1;; ++attempt) {
+    auto registry = type_registry::read(store, set_);
+    const auto added = registry ? add_types(*registry) : registry.error();
+    const auto written = added ? registry->write() : added.error();
+    if (!written)
+      return written.error();
+    if (*written)
+      break;
+    if (attempt == attempts_max)
+      return make_error(errc::overloaded, "Other hosts keep changing the set's recorded layouts.");
   }
-  const durable::set_keys keys{set_};
-  const auto found = store.range(prefix(keys.prefix(durable::folder::layout)));
-  if (!found)
-    return found.error();
-  std::map<std::string, std::string> known;
-  for (const auto& entry : found->entries)
-    known.emplace(entry.key, entry.value);
-  for (const auto& [tag, layout] : layouts) {
-    const auto type = split_tag(tag);
-    const auto key = keys.layout(type.type, type.version);
-    const auto recorded = known.count(key) != 0 ? known[key] : record_layout(store, key, layout);
-    if (!recorded)
-      return recorded.error();
-    if (!durable::are_compatible_layouts(*recorded, layout))
-      return layout_conflict(tag, layout, *recorded, key);
+  std::vector<error> problems;
+  for (const auto* types : {&program_.states, &program_.messages, &program_.replies})
+    for (const auto* type : *types)
+      if (is_first_report(type))
+        for (auto& problem : schema_problems(*type))
+          problems.push_back(std::move(problem));
+  return problems;
+}
+
+result<void> handler_table::add_types(type_registry& registry) {
+  states_.clear();
+  messages_ = {};
+  for (const auto* type : program_.states) {
+    auto state = registry.add(*type);
+    if (!state)
+      return state.error();
+    states_.push_back(std::move(*state));
+  }
+  for (std::size_t index = 0; index < program_.messages.size(); ++index) {
+    auto message = registry.add(*program_.messages[index]);
+    auto reply = message ? registry.add(*program_.replies[index], program_.messages[index])
+                         : message.error();
+    if (!reply)
+      return reply.error();
+    messages_.add(std::move(*message), std::move(*reply));
   }
   return {};
 }
 
-result<void> handler_table::check_handles(std::string_view message) const {
-  if (find_tagged_type(program_.messages, message))
-    return {};
-  return make_error(errc::invalid_argument, "The entity's owner has no handler for the message "
-                                              + describe_tag(message) + '.');
+bool handler_table::is_first_report(const void* subject) const {
+  const std::lock_guard guard{mutex_};
+  return reported_.insert(subject).second;
 }
 
+// -- states ---------------------------------------------------------------------------------------
+
+result<handler_table::local_value> handler_table::to_local(const durable::stored_type& type,
+                                                           std::size_t index,
+                                                           const shared_bytes& stored) {
+  auto read = type.read(stored.view());
+  if (!read)
+    return read.error();
+  return local_value{index, read->bytes.empty() ? stored : std::move(read->bytes),
+                     read->had_unknown_fields};
+}
+
+result<handler_table::local_value> handler_table::read_state(const shared_bytes& stored) const {
+  if (stored.empty())
+    return local_value{};
+  for (std::size_t index = 0; index < states_.size(); ++index)
+    if (states_[index].matches(stored.view()))
+      return to_local(states_[index], index, stored);
+  return make_error(errc::malformed,
+                    "The entity's state is " + describe_tag(stored.view())
+                      + ", which its owner can't read. Run a release that knows this version.");
+}
+
+/// Keeps the fields of the `stored` state that this process doesn't know.
+result<std::string> handler_table::write_state(std::string changed, const local_value& previous,
+                                               std::string_view stored) const {
+  const auto& type = states_.front();
+  const auto unknown_fields = previous.had_unknown_fields ? stored : std::string_view{};
+  if (previous.type_index == 0)
+    return type.write(std::move(changed), unknown_fields);
+  // A state of a later version stays in that version if `upgrade_from` only drops its last fields.
+  const auto& other = states_[previous.type_index];
+  auto kept = type.write_into(other, previous.bytes.view(), changed);
+  if (kept && !*kept)
+    return kept->error();
+  if (kept
+      && type.canonical(program_.convert({previous.type_index, **kept})) == type.canonical(changed))
+    return other.write(std::move(**kept), unknown_fields);
+  if (previous.had_unknown_fields)
+    return make_error(errc::malformed, "A newer release has added fields to " + describe_tag(stored)
+                                         + ", which this process would lose in its upgrade.");
+  return type.write(std::move(changed));
+}
+
+// -- handlers -------------------------------------------------------------------------------------
+
 durable::handler_result handler_table::run(const durable::invocation& input) const {
-  const auto message = find_tagged_type(program_.messages, input.message.view());
-  if (!message)
-    return undelivered(check_handles(input.message.view()).error().message);
-  const auto state = input.state.empty() ? durable_program::value{}
-                                         : find_tagged_type(program_.states, input.state.view());
+  const auto index = messages_.find(input.message.view());
+  if (!index)
+    return {index.error(), failure_kind::unknown_type};
+  // No host with the sender's fields could join the set, so waiting wouldn't help.
+  const auto stored = messages_.to_stored(*index, input.message, input.sender_layout);
+  if (!stored)
+    return {stored.error(), failure_kind::permanent};
+  const auto message = to_local(messages_.message(*index), *index, *stored);
+  const auto state = message ? read_state(input.state) : message.error();
   if (!state)
-    return undelivered("The entity's state is " + describe_tag(input.state.view())
-                       + ", which its owner can't read. Run a release that knows this version.");
+    return {state.error(), failure_kind::unknown_type};
   durable_context::call current{*this, input};
-  durable_program::output returned;
+  if (message->had_unknown_fields && is_first_report(&messages_.message(*index)))
+    current.output.problems.push_back(make_error(
+      errc::malformed, "A newer release has added fields to the message "
+                         + describe_tag(stored->view()) + ", which this process ignores."));
   try {
-    returned = program_.run(current, *state, *message);
+    const call_scope scope{current};
+    call_handler(current, *state, *message);
   } catch (const std::exception& thrown) {
-    return {make_error(errc::handler_failed, "The handler of " + describe_tag(message->bytes)
-                                               + " threw: " + thrown.what())};
-  }
-  if (!returned.reply)
-    return undelivered("The message " + describe_tag(message->bytes)
-                       + " or the entity's state doesn't have the fields of its type.");
-  if (current.accept(*returned.reply)) {
-    current.output.reply = std::move(**returned.reply);
-    if (returned.state)
-      current.output.state = std::move(*returned.state);
-  } else if (current.output.failure.code == errc::none) { // An error without a code.
-    current.output.failure.code = errc::handler_failed;
+    current.output.failure = make_error(errc::handler_failed, "The handler of "
+                                                                + describe_tag(stored->view())
+                                                                + " threw: " + thrown.what());
   }
   return std::move(current.output);
+}
+
+void handler_table::call_handler(durable_context::call& current, const local_value& state,
+                                 const local_value& message) const {
+  auto& output = current.output;
+  auto returned = program_.run(current, {state.type_index, state.bytes.view()},
+                               {message.type_index, message.bytes.view()});
+  if (!returned.reply) {
+    output.failure = make_error(errc::malformed,
+                                "The message " + describe_tag(message.bytes.view())
+                                  + " or the entity's state doesn't have the fields of its type.");
+    output.kind = failure_kind::unknown_type;
+    return;
+  }
+  if (!current.accept(*returned.reply) && output.failure.code == errc::none)
+    output.failure.code = errc::handler_failed; // An error without a code.
+  if (output.failure.code != errc::none)
+    return;
+  auto reply = messages_.reply(message.type_index).write(std::move(**returned.reply));
+  if (current.accept(reply))
+    output.reply = std::move(*reply);
+  if (!returned.state)
+    return;
+  auto written = returned.state->empty()
+                   ? std::string{}
+                   : write_state(std::move(*returned.state), output.erases ? local_value{} : state,
+                                 current.input.state.view());
+  if (current.accept(written))
+    output.state = std::move(*written);
+  else if (output.failure.code == errc::malformed)
+    output.kind = failure_kind::unknown_type;
 }
 
 } // namespace api

@@ -4,24 +4,29 @@
 #include "quorate/client.hpp"
 #include "quorate/durable/behavior.hpp"
 #include "runtime/client/durable/handler.hpp"
+#include "runtime/client/durable/message_types.hpp"
 
-#include <cstdint>
+#include <cstddef>
+#include <mutex>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace quorate::api {
 
-/// The parts of a value from `fields::write_tagged`.
-struct tagged_value {
-  std::string type; ///< Empty if the value has no valid tag.
-  std::uint64_t version = 0;
-  std::string_view fields;
-};
+class type_registry;
 
-tagged_value split_tag(std::string_view bytes);
+/// Returns the mistakes that the compiler has found in the schemas of a type.
+std::vector<error> schema_problems(const detail::type_description& type);
 
-/// Thread safety: immutable.
+/// Reports a problem if this thread is in a handler, and now makes a request to an entity of `set`.
+void report_request_in_handler(const std::string& set);
+/// Returns whether this thread is in a handler of that entity.
+bool is_in_handler_of(const std::string& set, const std::string& key);
+
+/// Thread safety: all methods may be called from any thread after `register_types`.
 class handler_table {
 public:
   handler_table(std::string set, detail::durable_program program)
@@ -33,17 +38,40 @@ public:
   const std::string& set() const noexcept {
     return set_;
   }
-  /// Checks the types against each other and against their recorded layouts, and records the
-  /// layouts of new types. Blocks.
-  result<void> register_types(client store) const;
-  /// Fails unless the message has a handler.
-  result<void> check_handles(std::string_view message) const;
+  const durable::message_types& messages() const noexcept {
+    return messages_;
+  }
+  /// Checks the types against each other and against their recorded layouts, and updates those
+  /// records. Blocks. Returns the `schema_problems`.
+  result<std::vector<error>> register_types(const client& store);
+  /// Returns true once for each object, so that a lasting problem with it is reported once.
+  bool is_first_report(const void* subject) const;
   /// Calls the handler, and turns a `std::exception` into a failure.
   durable::handler_result run(const durable::invocation& input) const;
 
 private:
-  std::string set_;
-  detail::durable_program program_;
+  /// A value in the form that the handler's types read.
+  struct local_value {
+    std::size_t type_index = 0;
+    shared_bytes bytes{};
+    bool had_unknown_fields = false;
+  };
+
+  result<void> add_types(type_registry& registry);
+  static result<local_value> to_local(const durable::stored_type& type, std::size_t index,
+                                      const shared_bytes& stored);
+  result<local_value> read_state(const shared_bytes& stored) const;
+  result<std::string> write_state(std::string changed, const local_value& previous,
+                                  std::string_view stored) const;
+  void call_handler(durable_context::call& current, const local_value& state,
+                    const local_value& message) const;
+
+  const std::string set_;
+  const detail::durable_program program_;
+  std::vector<durable::stored_type> states_;
+  durable::message_types messages_;
+  mutable std::mutex mutex_; ///< Guards `reported_`.
+  mutable std::set<const void*> reported_;
 };
 
 } // namespace quorate::api

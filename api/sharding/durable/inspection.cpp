@@ -1,16 +1,16 @@
 #include "quorate/durable/inspection.hpp"
 
 #include "api/queues/queue_requests.hpp"
-#include "api/sharding/durable/handler_table.hpp"
+#include "api/sharding/durable/type_registry.hpp"
 #include "runtime/client/durable/keys.hpp"
-#include "runtime/client/durable/layout.hpp"
+#include "runtime/client/durable/layout_json.hpp"
+#include "runtime/client/durable/records.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_names.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
 #include <algorithm>
-#include <map>
 
 namespace quorate {
 
@@ -98,12 +98,9 @@ result<durable_page> list_durable_items(client store, const std::string& set,
   auto range = durable_range(keys, listed, key);
   range.from = std::max(range.from, cursor);
   const auto page = read_durable_page(store, std::move(range), page_keys_max);
-  const auto recorded = page ? store.range(prefix(keys.prefix(folder::layout))) : page.error();
-  if (!recorded)
-    return recorded.error();
-  std::map<std::string, std::string> layouts;
-  for (const auto& entry : recorded->entries)
-    layouts.emplace(entry.key, entry.value);
+  const auto types = page ? api::type_registry::read(std::move(store), set) : page.error();
+  if (!types)
+    return types.error();
   durable_page out;
   for (const auto& record : page->range.records) {
     if (page->range.has_more)
@@ -112,9 +109,11 @@ result<durable_page> list_durable_items(client store, const std::string& set,
     if (!entity_key)
       continue;
     for (const auto& each : deliveries_in(listed, record.value)) {
-      const auto value = api::split_tag(each.message.view());
-      const auto json = durable::fields_as_json(layouts[keys.layout(value.type, value.version)],
-                                                value.fields);
+      const auto bytes = each.message.view();
+      const auto value = durable::split_tag(bytes);
+      const bool has_own_layout = each.reminder.empty() && !each.annotation().empty();
+      const auto json = durable::value_as_json(
+        has_own_layout ? std::string{each.annotation()} : types->layout_of(bytes), bytes);
       out.items.push_back({*entity_key, value.type, value.version, std::string{value.fields},
                            json.value_or(""), each.reminder, each.due_ms, each.attempts,
                            std::string{each.cause()}});

@@ -1,6 +1,7 @@
 // The handlers of durable entities, and what a handler can do.
 #pragma once
 
+#include <quorate/durable/description.hpp>
 #include <quorate/durable/schema.hpp>
 #include <quorate/export.hpp>
 #include <quorate/queue.hpp>
@@ -67,24 +68,27 @@ public:
   template <class Message>
   void set_reminder(const std::string& name, std::chrono::milliseconds delay,
                     const Message& message) {
-    add_reminder(name, delay, detail::write_message(message));
+    add_reminder(name, delay, detail::description_of<Message>(), detail::write_message(message));
   }
-  /// Cancels a reminder if it exists, even if it is already due.
+  /// Cancels a reminder if it exists, even if it is already due or dead-lettered.
   void cancel_reminder(std::string name);
 
   /// Delivers `message` to an entity of the same set exactly once, after this entity's earlier
   /// messages to that entity. The reply is discarded.
   template <class Message>
   void send(const std::string& receiver, const Message& message) {
-    add_message(std::nullopt, receiver, detail::write_message(message));
+    add_message(std::nullopt, receiver, detail::description_of<Message>(),
+                detail::write_message(message));
   }
   /// Sends to an entity of another set. The message waits in the store until a process hosts `set`.
   template <class Message>
   void send(const std::string& set, const std::string& receiver, const Message& message) {
-    add_message(set, receiver, detail::write_message(message));
+    add_message(set, receiver, detail::description_of<Message>(), detail::write_message(message));
   }
 
-  /// Adds a job like `queue::add`. Use jobs for side effects and for slow work.
+  /// Adds a job like `queue::add`. Use jobs for side effects and for slow work. If the queue
+  /// already has a job of that name, the new job is dropped, and `durable_options::on_problem` is
+  /// called.
   void enqueue(const std::string& queue_name, const std::string& job_name, const std::string& value,
                const job_options& options = {});
 
@@ -96,9 +100,10 @@ protected:
   void cancel_all_reminders() noexcept;
 
 private:
-  void add_reminder(std::string name, std::chrono::milliseconds delay, result<std::string> message);
+  void add_reminder(std::string name, std::chrono::milliseconds delay,
+                    const detail::type_description& type, result<std::string> message);
   void add_message(std::optional<std::string> set, std::string receiver,
-                   result<std::string> message);
+                   const detail::type_description& type, result<std::string> message);
 
   call& call_;
 };
@@ -113,14 +118,27 @@ public:
   using durable_context::durable_context;
 
   /// Returns the state, which is `State{}` for a new entity. It is written if the handler changes
-  /// it.
+  /// it, or uses it in a request that has an idempotency key and no reply.
   State& state() noexcept {
+    is_state_used_ = true;
     return state_;
   }
-  /// Deletes the state and cancels all reminders. The next message finds a new entity.
+  /// Returns whether the entity had a stored state before this call, and hasn't been erased since.
+  bool exists() const noexcept {
+    return exists_;
+  }
+  /// Writes the state even if the handler doesn't change it. Call it after an assignment whose
+  /// value may equal the field's default: otherwise a later release with another default changes
+  /// the value.
+  void save() noexcept {
+    is_saved_ = true;
+  }
+  /// Deletes the state, the reminders and the dead letters. The next message finds a new entity.
   void erase() {
     state_ = State{};
+    unchanged_ = fields::write_tagged(state_).value_or("");
     is_erased_ = true;
+    exists_ = is_saved_ = is_state_used_ = false;
     cancel_all_reminders();
   }
 
@@ -128,17 +146,17 @@ private:
   friend class durable_behavior<State>;
 
   State state_{};
+  std::string unchanged_; ///< The encoded state after it was loaded or erased.
+  bool exists_ = false;
   bool is_erased_ = false;
+  bool is_saved_ = false;
+  bool is_state_used_ = false;
 };
 
 namespace detail {
 
 /// A `durable_behavior` without its types.
 struct durable_program {
-  struct type {
-    std::string tag;
-    std::string layout;
-  };
   /// A tagged value, and the index of its type in `states` or `messages`.
   struct value {
     std::size_t type_index = 0;
@@ -150,16 +168,18 @@ struct durable_program {
   };
 
   template <class T>
-  static type type_of() {
+  static const type_description* type_of() {
     static_assert(fields::has_schema<T>::value,
                   "quorate: a durable entity's state and messages need QUORATE_SCHEMA.");
-    return {fields::tag_of<T>(), fields::layout_of<T>()};
+    return &description_of<T>();
   }
 
-  std::vector<type> states; ///< Starts with the type that is written.
-  std::vector<type> messages;
-  std::vector<type> replies;
+  std::vector<const type_description*> states; ///< Starts with the type that is written.
+  std::vector<const type_description*> messages;
+  std::vector<const type_description*> replies; ///< One for each message.
   std::function<output(durable_context::call&, value state, value message)> run;
+  /// Returns a state in the type that is written, or nothing if it is unreadable.
+  std::function<std::string(value state)> convert;
 };
 
 } // namespace detail
@@ -184,8 +204,7 @@ public:
   template <class Message, class Handler>
   durable_behavior& on(Handler handler) {
     program_.messages.push_back(program::type_of<Message>());
-    if constexpr (fields::has_schema<reply_to<Message>>::value)
-      program_.replies.push_back(program::type_of<reply_to<Message>>());
+    program_.replies.push_back(&detail::description_of<reply_to<Message>>());
     handlers_.emplace_back(
       [function = std::move(handler)](durable_entity<State>& self, std::string_view bytes) {
         Message message{};
@@ -243,20 +262,22 @@ private:
     durable_entity<State> self{current};
     if (!state.bytes.empty() && !readers_[state.type_index](state.bytes, self.state_))
       return {};
+    self.exists_ = !state.bytes.empty();
     // The stored bytes may differ: by their version, or by the order of an unordered container.
-    auto before = fields::write_tagged(self.state_);
+    self.unchanged_ = fields::write_tagged(self.state_).value_or("");
     program::output out{handlers_[message.type_index](self, message.bytes)};
     if (!out.reply || !*out.reply)
       return out;
-    if (self.is_erased_) {
-      before = fields::write_tagged(State{});
-      out.state.emplace();
-    }
+    // A request without a reply isn't a read if its caller protects it from being repeated.
+    const bool is_write = self.is_state_used_ && !self.is_erased_ && (*out.reply)->empty()
+                          && !self.idempotency_key().empty();
     auto after = fields::write_tagged(self.state_);
     if (!after)
       out.reply.emplace(after.error());
-    else if (!before || *before != *after)
+    else if (self.is_saved_ || is_write || *after != self.unchanged_)
       out.state = std::move(*after);
+    else if (self.is_erased_)
+      out.state.emplace();
     return out;
   }
 
@@ -265,6 +286,11 @@ private:
     out.run = [behavior = *this](durable_context::call& current, program::value state,
                                  program::value message) {
       return behavior.run(current, state, message);
+    };
+    out.convert = [readers = readers_](program::value stored) {
+      State state{};
+      const bool is_read = readers[stored.type_index](stored.bytes, state);
+      return is_read ? fields::write_tagged(state).value_or("") : "";
     };
     return out;
   }

@@ -21,8 +21,8 @@
 #include <variant>
 
 /// `QUORATE_SCHEMA(name, version, fields...)` goes into the public part of a struct. The name and
-/// the version are stored with each value. Any change of the fields, except a rename, needs a new
-/// version. Members that aren't listed aren't stored.
+/// the version are stored with each value. Within a version, fields may be appended, renamed, or
+/// widened. Any other change needs a new version. Members that aren't listed aren't stored.
 #define QUORATE_SCHEMA(name, ...)                                                                  \
   static constexpr ::quorate::fields::schema quorate_schema() {                                    \
     return {name, QUORATE_SCHEMA_VERSION(__VA_ARGS__, 0), #__VA_ARGS__};                           \
@@ -51,7 +51,8 @@ std::tuple<Fields&...> tie_fields(std::uint32_t /*version*/, Fields&... members)
 
 // -- layouts (docs/storage_format.md) -------------------------------------------------------------
 
-/// Describes the encoding of `T`. `Outer` are the enclosing structs, which detect recursive types.
+/// Describes the encoding of `T`, without its meaning (description.hpp). `Outer` are the enclosing
+/// structs, which detect recursive types.
 template <class T, class... Outer>
 std::string layout_of();
 

@@ -219,8 +219,9 @@ bool visit(Inspector& f, T& object) {
   } else {
     static_assert(
       lists_fields<Inspector, type>::value,
-      "quorate: this type can't be sent to an entity. Give it an `inspect`, as messages "
-      "of CAF have it; quorate/entities/fields.hpp lists what can be sent without one.");
+      "quorate: this type can't be stored or sent to an entity. Declare its fields with "
+      "QUORATE_SCHEMA from quorate/durable/schema.hpp; quorate/entities/fields.hpp lists the "
+      "types that need no declaration.");
     if constexpr (lists_fields<Inspector, type>::value)
       return visit_at_least_a_byte(f, [&] { return is_done(inspect(f, value)); });
     else

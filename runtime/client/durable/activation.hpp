@@ -1,15 +1,18 @@
 // The in-memory state of an active durable entity. Private to `durable::engine`.
 #pragma once
 
+#include "runtime/base/shard_of.hpp"
 #include "runtime/client/durable/agenda.hpp"
 #include "runtime/client/durable/effects.hpp"
 #include "runtime/client/durable/handler.hpp"
+#include "runtime/client/durable/keys.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <list>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace quorate::durable {
@@ -23,7 +26,9 @@ struct task {
   call_id call{};
   std::uint64_t deadline_ms = never;
   std::string idempotency_key;
+  std::uint64_t request_hash = 0;
   std::string inbox_key;
+  bool is_inherited = false; ///< The shard's previous owner may have run this delivery.
   /// The store has refused the handler's changes, which counts as a failed attempt.
   std::optional<error> refusal;
 
@@ -31,7 +36,23 @@ struct task {
   bool has_changes = false;
   shared_bytes reply;
   std::optional<error> failure; ///< The cause, if the changes record a failed attempt.
+  bool is_dead = false;         ///< That attempt was the last.
+
+  /// Identifies a reminder or message among those of its entity. Never zero.
+  std::uint64_t delivery_hash() const {
+    return sharding::fnv1a(origin == source::inbox ? id_in(inbox_key)
+                                                   : std::string_view{content.reminder})
+           | 1U;
+  }
 };
+
+/// Returns a sentence about a reminder or message that hasn't been delivered.
+inline std::string describe_delivery(const task& x, const std::string& predicate) {
+  if (x.origin == task::source::reminder)
+    return "The reminder '" + x.content.reminder + "' " + predicate;
+  return "The message " + std::string{id_in(x.inbox_key)} + ' ' + predicate
+         + (x.is_dead ? "" : ", and blocks the entity's inbox");
+}
 
 /// The reply that is stored or staged under an idempotency key.
 struct reply_lookup {
@@ -43,12 +64,18 @@ struct reply_lookup {
 /// The delivery of an entity's due reminders and of one page of its inbox. An entity's next
 /// wake-up starts only when these deliveries are durable, so it never reads a handled message.
 struct wakeup_state {
+  std::uint64_t waiting_since_ms = 0; ///< Steady time, like the other times here.
   bool awaits_load = true;
-  bool awaits_inbox = false;
-  std::size_t tasks = 0;
+  request_id inbox_read{}; ///< Set while the inbox is being read.
+  /// False if a delivery that is due may not have been attempted.
+  bool is_complete = false;
+  std::list<task> deliveries{};        ///< The tasks that haven't started.
+  std::size_t tasks = 0;               ///< The tasks that aren't durable yet.
   bool is_inbox_blocked = false;       ///< A message has failed, and later messages must wait.
+  bool has_backlog = false;            ///< The oldest waiting delivery remains after this wake-up.
   std::uint64_t next_inbox_ms = never; ///< When the inbox has to be read again.
-  std::uint64_t next_reminder_ms_min = 0;
+  std::set<std::string> postponed_reminders{};
+  std::uint64_t retry_ms = never; ///< When postponed or dropped deliveries are tried again.
 };
 
 struct activation {
@@ -60,13 +87,17 @@ struct activation {
   bool is_loaded = false;
   shared_bytes state;      ///< Includes the staged changes.
   reminder_list reminders; ///< Includes the staged changes.
+  bool has_dead_letters = false;
+  std::multimap<std::string, std::string> dead_reminders; ///< Store keys, by the reminder's name.
   std::map<std::string, reply_lookup> lookups;
 
-  std::list<task> mailbox; ///< Starts with the running task.
+  std::list<task> mailbox; ///< The running task, and the waiting requests.
   std::list<task> staged;  ///< Handled tasks that wait for their own or an earlier commit.
   std::optional<wakeup_state> wakeup;
   bool is_scheduled = false;
   bool is_running = false;
+  bool is_delivering = false;   ///< The running handler has a reminder or a message.
+  bool prefers_request = false; ///< Requests and deliveries take turns.
   bool is_result_stale = false; ///< The running handler has seen changes that were rolled back.
   /// The last commit failed. Tasks are staged one at a time, so each failure rolls back one task.
   bool is_cautious = false;
@@ -76,10 +107,6 @@ struct activation {
   std::optional<std::list<activation*>::iterator> idle_position;
   std::uint64_t idle_since_ms = 0;
   std::size_t cached_bytes = 0;
-
-  std::uint64_t next_reminder_ms() const noexcept {
-    return reminders.empty() ? never : reminders.front().due_ms;
-  }
 };
 
 } // namespace quorate::durable

@@ -37,6 +37,10 @@ struct effects {
   /// An encoded `reply_record`, or an error that didn't come from a handler.
   std::vector<std::pair<call_id, result<shared_bytes>>> replies;
   std::vector<problem> problems;
+  /// The sets of a process take turns to run a delivery that is suspected of crashing it. The host
+  /// handles `ends_turn` first, and answers `requests_turn` with `engine::grant_turn`.
+  bool ends_turn = false;
+  bool requests_turn = false;
 };
 
 } // namespace quorate::durable

@@ -2,8 +2,6 @@
 
 #include "runtime/base/limits.hpp"
 #include "runtime/base/shard_of.hpp"
-#include "runtime/kv/key_ranges.hpp"
-#include "runtime/kv/txn_builder.hpp"
 
 #include <algorithm>
 
@@ -15,45 +13,12 @@ namespace {
 /// other requests stay in the key's call queue, where they can still follow a moving shard.
 constexpr std::size_t mailbox_window = 64;
 constexpr std::size_t mailbox_window_bytes = std::size_t{1} << 20;
-constexpr std::size_t reads_in_flight_max = 256;
-constexpr std::uint64_t inbox_page_max = 256;
-/// Bounds how late a reminder is after the wall clock has jumped forward.
+/// Bounds how long a step of the wall clock goes unnoticed.
 constexpr std::uint64_t clock_check_ms = 10'000;
 
 std::size_t request_size(const activation& entity, const task& request) {
   return sizeof(task) + entity.location.second.size() + request.idempotency_key.size()
          + request.content.message.size();
-}
-
-/// Copies the value, which would otherwise keep a whole network buffer alive.
-shared_bytes first_value(const kv::range_result& range) {
-  return range.records.empty() ? shared_bytes{}
-                               : shared_bytes::copy_of(range.records.front().value.view());
-}
-
-result<kv::range_result> range_in(store_response reply) {
-  if (!reply)
-    return reply.error();
-  auto* range = std::get_if<kv::range_reply>(&*reply);
-  if (range == nullptr)
-    return make_error(errc::malformed);
-  return std::move(range->range);
-}
-
-result<void> load_from(const store_response& reply, activation& entity) {
-  if (!reply)
-    return reply.error();
-  const auto* found = std::get_if<kv::txn_read_reply>(&*reply);
-  if (found == nullptr)
-    return make_error(errc::malformed);
-  const auto& steps = found->results.blocks.at(0).steps;
-  const auto encoded = first_value(std::get<kv::range_result>(steps.at(1)));
-  auto reminders = encoded.empty() ? reminder_list{} : read_record<reminder_list>(encoded.view());
-  if (!reminders)
-    return reminders.error();
-  entity.state = first_value(std::get<kv::range_result>(steps.at(0)));
-  entity.reminders = std::move(*reminders);
-  return {};
 }
 
 error shard_not_owned() {
@@ -73,25 +38,47 @@ result<void> check_request_keys(std::string_view key, std::string_view idempoten
 engine::engine(engine_options options, base::random rng)
   : options_(std::move(options)),
     keys_(options_.set),
-    scanner_(keys_, options_.shard_count, agenda_, effects_),
-    writer_(options_.set, options_.reply_retention_ms, rng) {
+    clock_(options_.retry_backoff),
+    scanner_(keys_, options_.shard_count, clock_, agenda_, effects_),
+    writer_(options_.set, options_.reply_retention_ms, rng),
+    guard_(keys_, options_.crashes_max) {
   // nop
+}
+
+void engine::set_time(instant measured) {
+  const auto step = clock_.set(measured);
+  if (step == delivery_clock::step::forward) {
+    report(
+      {}, errc::precondition_failed,
+      "The wall clock has jumped forward. Reminders follow it if it stays there for 30 seconds.");
+  } else if (step == delivery_clock::step::back) {
+    report(
+      {}, errc::precondition_failed,
+      "The wall clock has jumped back. Reminders that were set before wait for their whole delay at most.");
+    scanner_.rescan(false);
+  }
 }
 
 // -- shards ---------------------------------------------------------------------------------------
 
+std::uint32_t engine::shard_of(std::string_view key) const noexcept {
+  return sharding::shard_layout{options_.shard_count, shard_hash::mixed}.shard_of(key);
+}
+
 void engine::acquire(std::uint32_t shard, revision token) {
   release(shard);
-  tokens_.emplace(shard, token);
+  shards_.emplace(shard, owned_shard{token, now().wall_ms});
+  clock_.on_shard_acquired();
   writer_.observe(token);
+  guard_.add_shard(shard, token);
   scanner_.add_shard(shard);
 }
 
 void engine::release(std::uint32_t shard) {
-  const auto owned = tokens_.extract(shard);
+  const auto owned = shards_.extract(shard);
   if (!owned)
     return;
-  writer_.discard({shard, owned.mapped()});
+  writer_.discard({shard, owned.mapped().token});
   scanner_.remove_shard(shard);
   agenda_.remove_shard(shard);
   for (auto next = by_address_.lower_bound({shard, {}});
@@ -103,33 +90,29 @@ void engine::release(std::uint32_t shard) {
                           "The entity's shard moved before the write was confirmed."));
     while (!entity.mailbox.empty())
       complete(entity, entity.mailbox, shard_not_owned());
-    wakeups_ -= entity.wakeup ? 1 : 0;
+    wakeups_.erase(entity.id);
     passivate(entity);
   }
+  release_guard({shard, owned.mapped().token});
 }
 
 void engine::release_all() {
-  while (!tokens_.empty())
-    release(tokens_.begin()->first);
+  while (!shards_.empty())
+    release(shards_.begin()->first);
 }
 
 // -- requests -------------------------------------------------------------------------------------
 
-bool engine::request(call_id call, std::string key, std::string_view input,
+bool engine::request(call_id call, std::string key, incoming_request content,
                      std::uint64_t deadline_ms) {
   const auto refuse = [&](error reason) {
     effects_.replies.emplace_back(call, std::move(reason));
     return false;
   };
-  auto decoded = read_record<request_record>(input);
-  if (!decoded)
-    return refuse(make_error(
-      errc::malformed,
-      "The call is not a request to a durable entity. All processes that join under this name must use quorate::durable_entities."));
-  if (const auto valid = check_request_keys(key, decoded->idempotency_key); !valid)
+  if (const auto valid = check_request_keys(key, content.idempotency_key); !valid)
     return refuse(valid.error());
-  const auto shard = sharding::shard_layout{options_.shard_count, shard_hash::mixed}.shard_of(key);
-  if (tokens_.count(shard) == 0)
+  const auto shard = shard_of(key);
+  if (shards_.count(shard) == 0)
     return refuse(shard_not_owned());
   if (request_bytes_ >= options_.staged_bytes_max) {
     ++counts_.refused_total;
@@ -140,15 +123,17 @@ bool engine::request(call_id call, std::string key, std::string_view input,
   auto& added = entity.mailbox.emplace_back();
   added.call = call;
   added.deadline_ms = deadline_ms;
-  added.content.message = std::move(decoded->message);
-  added.idempotency_key = std::move(decoded->idempotency_key);
-  request_bytes_ += request_size(entity, added);
+  added.content.message = std::move(content.message);
+  added.idempotency_key = std::move(content.idempotency_key);
+  added.request_hash = content.hash;
+  const auto size = request_size(entity, added);
+  request_bytes_ += size;
   if (!added.idempotency_key.empty())
     if (auto& lookup = entity.lookups[added.idempotency_key]; lookup.tasks++ == 0)
       lookup.read = read({entity.id, folder::reply, added.idempotency_key});
   const auto waiting = entity.mailbox.size();
   advance(entity);
-  return waiting < mailbox_window && waiting * input.size() < mailbox_window_bytes;
+  return waiting < mailbox_window && waiting * size < mailbox_window_bytes;
 }
 
 /// Removes the first of `tasks`, and sends `reply` if that task is a request.
@@ -179,7 +164,7 @@ activation& engine::activate(address location) {
     const activation_id id{++counts_.activated_total};
     entity = &activations_[id];
     entity->id = id;
-    entity->token = tokens_.at(location.first);
+    entity->token = shards_.at(location.first).token;
     entity->location = std::move(location);
   }
   leave_cache(*entity);
@@ -189,11 +174,14 @@ activation& engine::activate(address location) {
 /// Takes the entity's next step after any event. May destroy the activation.
 void engine::advance(activation& entity) {
   if (entity.wakeup)
-    advance_wakeup(entity);
+    collect_reminders(entity);
+  const bool can_start = is_ready(entity) && (has_delivery(entity) || has_request(entity));
+  if (entity.wakeup)
+    end_wakeup_if_done(entity);
   const bool needs_state = !entity.mailbox.empty() || (entity.wakeup && entity.wakeup->awaits_load);
   if (needs_state && !entity.is_loaded && !entity.load)
     entity.load = read({entity.id, folder::state});
-  if (can_start(entity) && !std::exchange(entity.is_scheduled, true))
+  if (can_start && !std::exchange(entity.is_scheduled, true))
     runnable_.push_back(entity.id);
   if (needs_state || entity.wakeup || entity.load || entity.is_running || !entity.staged.empty()
       || entity.idle_position)
@@ -201,12 +189,14 @@ void engine::advance(activation& entity) {
   if (entity.passivates || !entity.is_loaded)
     return passivate(entity);
   entity.idle_position = idle_.insert(idle_.end(), &entity);
-  entity.idle_since_ms = now_.steady_ms;
+  entity.idle_since_ms = now().steady_ms;
   constexpr std::size_t index_bytes = 200; // The activation's nodes in the maps and the list.
   entity.cached_bytes = sizeof(activation) + index_bytes + 2 * entity.location.second.size()
                         + entity.state.size();
   for (const auto& each : entity.reminders)
     entity.cached_bytes += sizeof(delivery) + each.reminder.size() + each.message.size();
+  for (const auto& [name, letter] : entity.dead_reminders)
+    entity.cached_bytes += index_bytes + name.size() + letter.size();
   cached_bytes_ += entity.cached_bytes;
 }
 
@@ -223,99 +213,42 @@ void engine::passivate(activation& entity) {
   activations_.erase(activations_.find(entity.id));
 }
 
-// -- reads ----------------------------------------------------------------------------------------
-
-request_id engine::read(pending_read query) {
-  const request_id id{++last_request_};
-  queued_reads_.emplace_hint(queued_reads_.end(), id, std::move(query));
-  return id;
-}
-
-void engine::send_reads() {
-  while (!queued_reads_.empty() && sent_reads_.size() < reads_in_flight_max) {
-    auto next = queued_reads_.extract(queued_reads_.begin());
-    const auto& query = next.mapped();
-    const auto* entity = find(query.activation);
-    if (entity == nullptr)
-      continue;
-    const auto& key = entity->location.second;
-    kv::store_request content;
-    if (query.kind == folder::state) {
-      kv::txn_block both;
-      for (const auto kind : {folder::state, folder::reminders})
-        both.then.emplace_back(txns::key_value_query(kv::single_key(keys_.key(kind, key))));
-      content = kv::txn_read_request{txns::single_block_txn(std::move(both))};
-    } else if (query.kind == folder::reply) {
-      content = kv::range_request{txns::key_value_query(
-        kv::single_key(keys_.key(folder::reply, key, query.idempotency_key)))};
-    } else {
-      auto page = txns::key_value_query(kv::prefix_range(keys_.key(folder::inbox, key, {})));
-      page.limit = inbox_page_max;
-      content = kv::range_request{std::move(page)};
-    }
-    effects_.requests.emplace_back(next.key(), sharding::request{std::move(content)});
-    sent_reads_.insert(std::move(next));
-  }
-}
+// -- effects --------------------------------------------------------------------------------------
 
 void engine::on_reply(request_id id, store_response reply) {
   if (id == commit_request_)
-    return on_commit(writer_.on_reply(std::move(reply), now_.steady_ms));
-  if (id == scan_request_)
-    return scanner_.on_reply(reply, now_);
-  const auto query = sent_reads_.extract(id);
-  auto* entity = query ? find(query.mapped().activation) : nullptr;
-  if (entity == nullptr)
-    return;
-  const auto lookup = entity->lookups.find(query.mapped().idempotency_key);
-  if (id == entity->load) {
-    on_loaded(*entity, reply);
-  } else if (query.mapped().kind == folder::inbox) {
-    on_inbox(*entity, range_in(std::move(reply)));
-  } else if (lookup != entity->lookups.end() && lookup->second.read == id) {
-    const auto found = range_in(std::move(reply));
-    lookup->second.read = {};
-    lookup->second.reply = found ? result<shared_bytes>{first_value(*found)} : found.error();
-  }
-  advance(*entity);
+    on_commit(writer_.on_reply(std::move(reply), now().steady_ms));
+  else if (id == scan_request_)
+    on_records(scanner_.on_reply(reply));
+  else
+    on_read(id, std::move(reply));
 }
 
-void engine::on_loaded(activation& entity, const store_response& reply) {
-  entity.load = {};
-  const auto loaded = load_from(reply, entity);
-  entity.is_loaded = static_cast<bool>(loaded);
-  if (loaded)
-    return agenda_.set_reminder(entity.location, entity.next_reminder_ms());
-  if (!sharding::is_transient(loaded.error().code))
-    report(entity, "The entity can't be loaded", loaded.error());
-  while (!entity.mailbox.empty())
-    complete(entity, entity.mailbox, loaded.error());
-  if (entity.wakeup) {
-    entity.wakeup->awaits_load = false;
-    postpone(entity, task::source::reminder);
-    postpone(entity, task::source::inbox);
-  }
+void engine::report(std::string key, errc code, std::string message) {
+  effects_.problems.push_back({std::move(key), error{code, std::move(message)}});
 }
-
-// -- effects --------------------------------------------------------------------------------------
 
 void engine::report(const activation& entity, const std::string& context, const error& reason) {
-  effects_.problems.push_back(
-    {entity.location.second, make_error(reason.code, context + ": " + reason.message)});
+  report(entity.location.second, reason.code, context + ": " + reason.message);
 }
 
 effects engine::take_effects() {
-  start_wakeups();
+  if (control_.is_pending && writer_.is_idle())
+    apply_control();
+  if (now().steady_ms >= stuck_check_ms_)
+    report_stuck_handlers();
+  do
+    start_wakeups();
+  while (readmit());
+  take_guard_effects();
   while (!idle_.empty()
          && (cached_bytes_ > options_.cache_bytes_max
-             || now_.steady_ms >= idle_.front()->idle_since_ms + options_.idle_timeout_ms))
+             || now().steady_ms >= idle_.front()->idle_since_ms + options_.idle_timeout_ms))
     passivate(*idle_.front());
-  if (now_.steady_ms >= stuck_check_ms_)
-    report_stuck_handlers();
-  if (auto commit = writer_.next_request(now_.steady_ms))
+  if (auto commit = writer_.next_request(now().steady_ms))
     effects_.requests.emplace_back(commit_request_ = request_id{++last_request_},
                                    std::move(*commit));
-  if (auto page = scanner_.next_request(now_.steady_ms))
+  if (auto page = scanner_.next_request())
     effects_.requests.emplace_back(scan_request_ = request_id{++last_request_}, std::move(*page));
   send_reads();
   counts_.problems_total += effects_.problems.size();
@@ -323,12 +256,11 @@ effects engine::take_effects() {
 }
 
 std::uint64_t engine::due_ms() const {
-  auto out = std::min({writer_.due_ms(), scanner_.due_ms(), stuck_check_ms_});
+  auto out = std::min({writer_.due_ms(), scanner_.due_ms(), guard_.due_ms(), stuck_check_ms_});
   if (!idle_.empty())
     out = std::min(out, idle_.front()->idle_since_ms + options_.idle_timeout_ms);
-  if (const auto wall_ms = agenda_.earliest_ms(); wall_ms != never && can_wake())
-    out = std::min(out, now_.steady_ms
-                          + std::min(wall_ms - std::min(wall_ms, now_.wall_ms), clock_check_ms));
+  if (const auto delay_ms = agenda_.due_in_ms(now()); delay_ms != never && can_wake())
+    out = std::min(out, now().steady_ms + std::min(delay_ms, clock_check_ms));
   return out;
 }
 
@@ -337,7 +269,10 @@ engine_counts engine::counts() const {
   out.active = activations_.size();
   out.staged_bytes = writer_.staged_bytes();
   out.scheduled = agenda_.size();
-  out.overdue_ms = now_.wall_ms - std::min(now_.wall_ms, agenda_.earliest_ms());
+  auto since_ms = agenda_.waiting_since_ms(now());
+  for (const auto id : wakeups_)
+    since_ms = std::min(since_ms, activations_.at(id).wakeup->waiting_since_ms);
+  out.overdue_ms = now().steady_ms - since_ms;
   return out;
 }
 

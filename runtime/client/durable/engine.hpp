@@ -3,7 +3,7 @@
 //
 //   engine.set_time(now);                           // before each event
 //   engine.acquire(shard, token);
-//   engine.request(call, key, input, deadline_ms);
+//   engine.request(call, key, content, deadline_ms);
 //   while (auto next = engine.next_invocation())    // handlers may run concurrently
 //     engine.finished(next->activation, run_handler(*next));
 //   perform(engine.take_effects());                 // after each event, and at `due_ms`
@@ -14,6 +14,8 @@
 
 #include "runtime/base/backoff.hpp"
 #include "runtime/client/durable/activation.hpp"
+#include "runtime/client/durable/crash_guard.hpp"
+#include "runtime/client/durable/delivery_clock.hpp"
 #include "runtime/client/durable/group_commit.hpp"
 #include "runtime/client/durable/shard_scanner.hpp"
 
@@ -23,6 +25,7 @@
 #include <list>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -40,6 +43,9 @@ struct engine_options {
   base::backoff retry_backoff{1'000, 600'000};
   std::uint64_t handler_timeout_ms = 30'000; ///< A handler that runs longer is reported.
   std::uint64_t store_retry_ms = 5'000;      ///< The delay of a wake-up after the store failed it.
+  /// The delay of a delivery that this process can't read. An operator's edit ends it early.
+  std::uint64_t unknown_type_retry_ms = 60'000;
+  std::uint32_t crashes_max = 4;
 };
 
 struct engine_counts {
@@ -52,6 +58,7 @@ struct engine_counts {
   std::uint64_t problems_total = 0;
   std::uint64_t staged_bytes = 0;
   std::uint64_t scheduled = 0; ///< Entities that wait for a reminder or a message.
+  /// How long the oldest due reminder has waited, or the oldest inbox has had a backlog.
   std::uint64_t overdue_ms = 0;
 };
 
@@ -62,9 +69,7 @@ class engine {
 public:
   engine(engine_options options, base::random rng);
 
-  void set_time(instant now) noexcept {
-    now_ = now;
-  }
+  void set_time(instant measured);
 
   void acquire(std::uint32_t shard, revision token);
   /// Drops the shard's entities and fails their requests. A commit in flight needn't be awaited:
@@ -72,9 +77,8 @@ public:
   void release(std::uint32_t shard);
   void release_all();
 
-  /// Accepts an encoded `request_record`. Returns false if the key's next request should wait for
-  /// this request's reply.
-  bool request(call_id call, std::string key, std::string_view input, std::uint64_t deadline_ms);
+  /// Returns false if the key's next request should wait for this request's reply.
+  bool request(call_id call, std::string key, incoming_request content, std::uint64_t deadline_ms);
   bool has_runnable() const noexcept {
     return !runnable_.empty() && writer_.staged_bytes() < options_.staged_bytes_max;
   }
@@ -84,8 +88,15 @@ public:
 
   void on_reply(request_id id, store_response reply);
   void on_watch(kv::watch_id id, const client_side::watch_notification& update) {
-    scanner_.on_watch(id, update, now_);
+    on_records(scanner_.on_watch(id, update));
   }
+  /// Follows `effects::requests_turn`, when no other set of the process has a turn.
+  void grant_turn() noexcept {
+    guard_.grant_turn();
+  }
+
+  /// Adds a problem to the effects. `key` is empty if no single entity is concerned.
+  void report(std::string key, errc code, std::string message);
 
   effects take_effects();
   /// Returns the steady time at which `take_effects` has to be called again.
@@ -96,53 +107,105 @@ private:
   struct pending_read {
     activation_id activation{};
     folder kind{};
-    std::string idempotency_key{};
+    /// An idempotency key, the first key of a page of dead letters, or the name of another set.
+    std::string argument{};
+  };
+  struct owned_shard {
+    revision token{};
+    std::uint64_t acquired_wall_ms = 0;
+  };
+  /// The latest `control_record`, and the edits that the activations don't reflect yet.
+  struct control_state {
+    revision created{};
+    revision modified{}; ///< Zero until the record has been read.
+    std::uint64_t version = 0;
+    bool is_paused = false;
+    bool is_pending = false;
+    bool has_edited_all = false;
+    std::set<std::string> edited{};
   };
 
-  // -- engine.cpp: the lifecycle of activations, and reads
+  const instant& now() const noexcept {
+    return clock_.now();
+  }
+
+  // -- engine.cpp: the lifecycle of activations
+  std::uint32_t shard_of(std::string_view key) const noexcept;
   activation* find(activation_id id);
   activation& activate(address location);
   void advance(activation& entity);
   void leave_cache(activation& entity);
   void passivate(activation& entity);
-  request_id read(pending_read query);
-  void send_reads();
-  void on_loaded(activation& entity, const store_response& reply);
   void complete(activation& entity, std::list<task>& tasks, result<shared_bytes> reply);
   void report(const activation& entity, const std::string& context, const error& reason);
 
+  // -- engine_reads.cpp
+  request_id read(pending_read query);
+  kv::store_request to_request(const pending_read& query, const std::string& key) const;
+  void send_reads();
+  void on_read(request_id id, store_response reply);
+  void on_dead_reminders(activation& entity, const result<kv::range_result>& page);
+  void end_load(activation& entity, const result<void>& outcome);
+  void check_receiver(const std::string& set);
+
   // -- engine_handlers.cpp: from the mailbox to the commit
-  bool can_start(const activation& entity) const;
+  static bool is_ready(const activation& entity);
+  static bool has_request(const activation& entity);
   bool prepare_request(activation& entity);
+  void finish_request(activation& entity, const handler_result& outcome,
+                      result<change_set> changes);
+  void finish_delivery(activation& entity, failure_kind kind, result<change_set> changes);
   result<change_set> apply(activation& entity, handler_result& outcome);
   void stage(activation& entity, change_set changes);
-  void on_commit(const commit_result& outcome);
+  void report_stuck_handlers();
+
+  // -- engine_commits.cpp
+  void on_commit(commit_result outcome);
   void on_committed(activation& entity);
   void on_commit_failed(activation& entity, const error& reason);
   void roll_back(activation& entity);
-  void report_stuck_handlers();
 
-  // -- engine_wakeups.cpp: reminders and inboxes
+  // -- engine_wakeups.cpp
   bool can_wake() const noexcept;
   void start_wakeups();
-  void advance_wakeup(activation& entity);
+  void collect_reminders(activation& entity);
+  void end_wakeup_if_done(activation& entity);
   void on_inbox(activation& entity, const result<kv::range_result>& page);
+  void block_inbox(activation& entity, std::uint64_t delay_ms);
+  void postpone(activation& entity, const task& delayed, std::uint64_t delay_ms);
+  void abort_wakeup(activation& entity, std::uint64_t retry_ms);
+  bool has_delivery(activation& entity);
   bool prepare_delivery(activation& entity);
+
+  // -- engine_reminders.cpp
   result<void> change_reminders(activation& entity, const handler_result& outcome,
                                 change_set& changes);
-  void stage_failed_attempt(activation& entity, error reason);
-  void postpone(activation& entity, task::source origin);
+  result<void> cancel_dead_letters(const activation& entity, const handler_result& outcome,
+                                   change_set& changes) const;
+  void stage_failed_attempt(activation& entity, error reason, bool is_final);
+
+  // -- engine_control.cpp
+  void on_records(const shard_scanner::found_records& found);
+  void on_control(const kv::record& stored);
+  void apply_control();
+  void on_owner_record(std::uint32_t shard, std::string_view stored);
+  crash_guard::verdict admit(activation& entity);
+  bool readmit();
+  void take_guard_effects();
+  void release_guard(const ownership& shard);
 
   const engine_options options_;
   const set_keys keys_;
-  instant now_;
+  delivery_clock clock_;
   effects effects_;
   engine_counts counts_;
   agenda agenda_;
   shard_scanner scanner_;
   group_commit writer_;
+  crash_guard guard_;
+  control_state control_;
 
-  std::map<std::uint32_t, revision> tokens_; ///< The owned shards.
+  std::map<std::uint32_t, owned_shard> shards_;
   std::map<activation_id, activation> activations_;
   std::map<address, activation*> by_address_;
   std::deque<activation_id> runnable_;
@@ -151,7 +214,10 @@ private:
   std::list<activation*> idle_; ///< The least recently used entity first.
   std::size_t cached_bytes_ = 0;
   std::size_t request_bytes_ = 0;
-  std::size_t wakeups_ = 0;
+  std::set<activation_id> wakeups_;
+  std::set<activation_id> awaiting_guard_;
+  std::set<std::string> checked_receivers_;
+  std::uint64_t receivers_expire_ms_ = 0;
 
   std::uint64_t last_request_ = 0;
   request_id commit_request_{};

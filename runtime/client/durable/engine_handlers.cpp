@@ -1,11 +1,9 @@
-// The part of `engine` that takes a task from the mailbox through its handler to the commit.
+// The part of `engine` that takes a task from the mailbox through its handler, and stages its
+// changes.
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
-#include "runtime/base/shard_of.hpp"
 #include "runtime/client/durable/engine.hpp"
 #include "runtime/queues/transitions.hpp"
-
-#include <set>
 
 namespace quorate::durable {
 
@@ -13,10 +11,6 @@ namespace {
 
 /// Bounds the handler calls that one failed commit rolls back.
 constexpr std::size_t staged_per_entity_max = 1'024;
-
-std::uint64_t request_hash(const task& request) {
-  return request.idempotency_key.empty() ? 0 : sharding::fnv1a(request.content.message.view());
-}
 
 result<void> check_outputs(const handler_result& outcome) {
   if (outcome.messages.size() + outcome.jobs.size() > limits::durable_outputs_max)
@@ -35,9 +29,13 @@ result<void> check_outputs(const handler_result& outcome) {
 
 // -- starting handlers ----------------------------------------------------------------------------
 
-bool engine::can_start(const activation& entity) const {
-  if (!entity.is_loaded || entity.is_running || entity.mailbox.empty()
-      || entity.staged.size() >= (entity.is_cautious ? 1 : staged_per_entity_max))
+bool engine::is_ready(const activation& entity) {
+  return entity.is_loaded && !entity.is_running
+         && entity.staged.size() < (entity.is_cautious ? 1 : staged_per_entity_max);
+}
+
+bool engine::has_request(const activation& entity) {
+  if (entity.mailbox.empty())
     return false;
   const auto lookup = entity.lookups.find(entity.mailbox.front().idempotency_key);
   return lookup == entity.lookups.end() || !lookup->second.read;
@@ -50,17 +48,24 @@ std::optional<invocation> engine::next_invocation() {
     if (entity == nullptr)
       continue;
     entity->is_scheduled = false;
-    if (!can_start(*entity))
-      continue;
-    const auto& next = entity->mailbox.front();
-    if (next.origin == task::source::request ? prepare_request(*entity)
-                                             : prepare_delivery(*entity)) {
+    const bool takes_delivery = is_ready(*entity)
+                                && !(entity->prefers_request && has_request(*entity))
+                                && has_delivery(*entity);
+    entity->prefers_request = takes_delivery;
+    if (takes_delivery ? prepare_delivery(*entity)
+                       : is_ready(*entity) && has_request(*entity) && prepare_request(*entity)) {
       entity->is_running = true;
-      const auto deadline_ms = now_.steady_ms + options_.handler_timeout_ms;
+      entity->is_delivering = takes_delivery;
+      const auto deadline_ms = now().steady_ms + options_.handler_timeout_ms;
       handler_deadlines_.emplace(entity->id, deadline_ms);
       stuck_check_ms_ = std::min(stuck_check_ms_, deadline_ms);
-      return invocation{entity->id,           entity->location.second, entity->token, entity->state,
-                        next.content.message, next.idempotency_key,    now_.wall_ms};
+      const auto& next = entity->mailbox.front();
+      const bool is_message = next.origin == task::source::inbox && next.content.reminder.empty();
+      return invocation{
+        entity->id,           entity->location.second,
+        entity->token,        entity->state,
+        next.content.message, next.idempotency_key,
+        now().wall_ms,        std::string{is_message ? next.content.annotation() : ""}};
     }
     advance(*entity);
   }
@@ -74,7 +79,7 @@ bool engine::prepare_request(activation& entity) {
     complete(entity, entity.mailbox, std::move(reason));
     return false;
   };
-  if (now_.steady_ms >= next.deadline_ms)
+  if (now().steady_ms >= next.deadline_ms)
     return fail(
       make_error(errc::deadline_exceeded, "The request expired in the entity's mailbox."));
   if (next.idempotency_key.empty())
@@ -87,7 +92,8 @@ bool engine::prepare_request(activation& entity) {
   const auto record = read_record<reply_record>(earlier->view());
   if (!record)
     return fail(record.error());
-  if (record->request_hash != request_hash(next))
+  if (record->request_hash != next.request_hash && record->request_hash != 0
+      && next.request_hash != 0)
     return fail(
       make_error(errc::invalid_argument,
                  "The idempotency key was already used for a different request to this entity."));
@@ -99,11 +105,13 @@ bool engine::prepare_request(activation& entity) {
 void engine::report_stuck_handlers() {
   stuck_check_ms_ = never;
   for (auto& [id, deadline_ms] : handler_deadlines_) {
-    if (now_.steady_ms >= deadline_ms) {
+    if (now().steady_ms >= deadline_ms) {
       deadline_ms = never;
-      if (const auto* entity = find(id))
+      if (const auto* entity = find(id)) {
         report(*entity, "The entity is unavailable",
                make_error(errc::deadline_exceeded, "Its handler hasn't returned in time."));
+        guard_.on_stuck(entity->location);
+      }
     }
     stuck_check_ms_ = std::min(stuck_check_ms_, deadline_ms);
   }
@@ -117,37 +125,56 @@ void engine::finished(activation_id id, handler_result outcome) {
   if (entity == nullptr)
     return;
   entity->is_running = false;
+  if (std::exchange(entity->is_delivering, false))
+    guard_.leave(entity->location, true);
+  for (auto& each : outcome.problems)
+    report(entity->location.second, each.code, std::move(each.message));
   if (std::exchange(entity->is_result_stale, false))
     return advance(*entity);
-  auto& handled = entity->mailbox.front();
-  auto applied = apply(*entity, outcome);
-  auto failure = applied ? error{} : applied.error();
-  failure.message.resize(
-    queues::truncate_utf8(failure.message, limits::job_error_text_bytes_max).size());
-  auto changes = std::move(applied).value_or(change_set{});
-  if (handled.origin != task::source::request) {
-    if (failure.code == errc::none)
-      stage(*entity, std::move(changes));
-    else
-      stage_failed_attempt(*entity, std::move(failure));
-    return advance(*entity);
+  auto changes = apply(*entity, outcome);
+  if (!changes) {
+    auto failure = changes.error();
+    failure.message.resize(
+      queues::truncate_utf8(failure.message, limits::job_error_text_bytes_max).size());
+    changes = std::move(failure);
   }
-  if (outcome.is_undelivered || failure.code == errc::handler_failed)
-    report(*entity, "A request failed", failure);
-  if (outcome.is_undelivered) {
-    complete(*entity, entity->mailbox, std::move(failure));
-    return advance(*entity);
-  }
-  handled.reply = write_record(
-    reply_record{request_hash(handled), static_cast<std::uint16_t>(failure.code),
-                 failure.code == errc::none ? outcome.reply : failure.message});
-  if (const auto& key = handled.idempotency_key; !key.empty()) {
-    changes.writes.push_back(
-      {keys_.key(folder::reply, entity->location.second, key), handled.reply, true});
-    entity->lookups.at(key).reply = handled.reply;
-  }
-  stage(*entity, std::move(changes));
+  if (entity->mailbox.front().origin == task::source::request)
+    finish_request(*entity, outcome, std::move(changes));
+  else
+    finish_delivery(*entity, outcome.kind, std::move(changes));
   advance(*entity);
+}
+
+void engine::finish_request(activation& entity, const handler_result& outcome,
+                            result<change_set> changes) {
+  const auto failure = changes ? error{} : changes.error();
+  if (outcome.kind != failure_kind::attempt || failure.code == errc::handler_failed)
+    report(entity, "A request failed", failure);
+  if (outcome.kind != failure_kind::attempt)
+    return complete(entity, entity.mailbox, failure);
+  auto& handled = entity.mailbox.front();
+  handled.reply = write_record(reply_record{handled.request_hash,
+                                            static_cast<std::uint16_t>(failure.code),
+                                            changes ? outcome.reply : failure.message});
+  auto staged = std::move(changes).value_or(change_set{});
+  if (const auto& key = handled.idempotency_key; !key.empty()) {
+    staged.writes.push_back(
+      {keys_.key(folder::reply, entity.location.second, key), handled.reply, true});
+    entity.lookups.at(key).reply = handled.reply;
+  }
+  stage(entity, std::move(staged));
+}
+
+void engine::finish_delivery(activation& entity, failure_kind kind, result<change_set> changes) {
+  if (changes)
+    return stage(entity, std::move(*changes));
+  if (kind != failure_kind::unknown_type || mutated(mutant::durable_unknown_type_uses_attempts))
+    return stage_failed_attempt(entity, changes.error(), kind == failure_kind::permanent);
+  const auto& waiting = entity.mailbox.front();
+  report(entity, describe_delivery(waiting, "waits for a process that can handle it"),
+         changes.error());
+  postpone(entity, waiting, options_.unknown_type_retry_ms);
+  complete(entity, entity.mailbox, shared_bytes{});
 }
 
 /// Applies a handler's result to the activation, and returns the writes. Changes nothing on error.
@@ -161,12 +188,22 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
   for (const auto& each : outcome.messages)
     changes.writes.push_back(
       {set_keys{each.set}.key(folder::inbox, each.key, writer_.next_message_id()),
-       write_record(delivery{{}, 0, 0, each.message})});
+       write_record(delivery{{}, 0, 0, each.message, make_notes({}, each.layout)})});
   if (changes.bytes() > limits::durable_output_bytes_max)
     return make_error(errc::value_too_large,
                       "The messages and jobs of a handler call are limited to 4 MiB together.");
+  if (const auto cancelled = cancel_dead_letters(entity, outcome, changes); !cancelled)
+    return cancelled.error();
   if (const auto changed = change_reminders(entity, outcome, changes); !changed)
     return changed.error();
+  for (const auto& change : outcome.reminders)
+    entity.dead_reminders.erase(change.reminder);
+  if (outcome.erases) {
+    entity.dead_reminders.clear();
+    entity.has_dead_letters = false;
+  }
+  for (const auto& each : outcome.messages)
+    check_receiver(each.set);
   if (const auto& handled = entity.mailbox.front(); handled.origin == task::source::inbox)
     changes.writes.push_back({handled.inbox_key, {}});
   if (outcome.state && *outcome.state != entity.state) {
@@ -182,99 +219,18 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
 void engine::stage(activation& entity, change_set changes) {
   auto& handled = entity.mailbox.front();
   request_bytes_ += handled.reply.size();
-  handled.has_changes = !changes.writes.empty() || !changes.jobs.empty();
+  handled.has_changes = !changes.writes.empty() || !changes.jobs.empty()
+                        || !changes.erased_prefix.empty();
   if (!handled.has_changes
       && (entity.staged.empty() || mutated(mutant::durable_reply_before_commit)))
     return complete(entity, entity.mailbox, handled.reply);
   if (handled.has_changes) {
     changes.activation = entity.id;
     changes.shard = {entity.location.first, entity.token};
+    changes.is_inbox_delivery = handled.origin == task::source::inbox;
     writer_.stage(std::move(changes));
   }
   entity.staged.splice(entity.staged.end(), entity.mailbox, entity.mailbox.begin());
-}
-
-// -- commits --------------------------------------------------------------------------------------
-
-void engine::on_commit(const commit_result& outcome) {
-  const auto& failure = outcome.failure;
-  if (failure.code == errc::none) {
-    counts_.commits_total += outcome.decided.empty() ? 0 : 1;
-    counts_.changes_total += outcome.decided.size();
-    for (const auto id : outcome.decided)
-      if (auto* entity = find(id))
-        on_committed(*entity);
-  } else if (outcome.decided.empty()) {
-    effects_.problems.push_back(
-      {{},
-       make_error(failure.code, "Writes are blocked by a commit in doubt: " + failure.message)});
-  } else {
-    for (const auto id : outcome.decided)
-      if (auto* entity = find(id))
-        on_commit_failed(*entity, failure);
-    for (const auto id : std::set<activation_id>{outcome.decided.begin(), outcome.decided.end()})
-      if (auto* entity = find(id))
-        roll_back(*entity);
-  }
-  for (const auto& [shard, token] : outcome.lost)
-    if (const auto owned = tokens_.find(shard); owned != tokens_.end() && owned->second == token)
-      release(shard);
-}
-
-void engine::on_committed(activation& entity) {
-  entity.is_cautious = false;
-  if (const auto& done = entity.staged.front(); done.failure) {
-    const bool is_dead = done.content.attempts + 1 >= options_.attempts_max;
-    counts_.dead_letters_total += is_dead ? 1 : 0;
-    const std::string subject = done.origin == task::source::inbox
-                                  ? "A message"
-                                  : "The reminder '" + done.content.reminder + '\'';
-    report(entity, subject + (is_dead ? " was dead-lettered" : " will be retried"), *done.failure);
-  }
-  do
-    complete(entity, entity.staged, entity.staged.front().reply);
-  while (!entity.staged.empty() && !entity.staged.front().has_changes);
-  advance(entity);
-}
-
-/// Handles the first staged task that has changes. A refusal always concerns a single task.
-void engine::on_commit_failed(activation& entity, const error& reason) {
-  while (!entity.staged.front().has_changes)
-    complete(entity, entity.staged, reason);
-  if (reason.code != errc::outcome_unknown) {
-    ++counts_.refused_total;
-    report(entity, "The store refused a write", reason);
-  }
-  auto& failed = entity.staged.front();
-  if (failed.origin != task::source::request) {
-    const bool is_store_at_fault = reason.code == errc::outcome_unknown
-                                   || reason.code == errc::memory_full
-                                   || reason.code == errc::storage_full;
-    if (!is_store_at_fault && !failed.failure) {
-      failed.refusal = reason;
-      return;
-    }
-    postpone(entity, failed.origin);
-  }
-  complete(entity, entity.staged, reason);
-}
-
-/// Reloads the entity, and repeats the handler calls that have built on the failed changes.
-void engine::roll_back(activation& entity) {
-  for (auto& each : entity.staged) {
-    request_bytes_ -= std::exchange(each.reply, {}).size();
-    each.failure.reset();
-  }
-  entity.mailbox.splice(entity.mailbox.begin(), entity.staged);
-  entity.is_result_stale = entity.is_running;
-  entity.is_cautious = true;
-  entity.is_loaded = false;
-  entity.load = read({entity.id, folder::state});
-  for (auto& [key, lookup] : entity.lookups)
-    if (lookup.reply && !lookup.reply->empty())
-      lookup.read = read({entity.id, folder::reply, key});
-  // A cancelled reminder may be back. The load replaces this estimate, unless it fails.
-  agenda_.hint_reminder(entity.location, now_.wall_ms + options_.store_retry_ms);
 }
 
 } // namespace quorate::durable

@@ -1,10 +1,11 @@
 // Writes the changes of many handler calls in one fenced transaction, one transaction at a time.
 //
-// Each transaction requires that the process still owns all of its shards. It also writes the
-// commit marker of its first shard, provided that the marker is no newer than the last revision
-// that this writer has seen. After an unknown outcome the writer tries to write "aborted" to the
-// marker under the same conditions. At most one of the two transactions can succeed, however late
-// either arrives, and the marker's value shows which (ADR 39).
+// Each transaction requires that the process still owns all of its shards, and that no operator has
+// written the `control_record`. It also writes the commit marker of its first shard, provided that
+// the marker is no newer than the last revision that this writer has seen. After an unknown outcome
+// the writer tries to write "aborted" to the marker under the same conditions. At most one of the
+// two transactions can succeed, however late either arrives, and the marker's value shows which
+// (ADR 39).
 //
 // Thread safety: not thread-safe. Complexity: O(log batch) per write.
 #pragma once
@@ -20,6 +21,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -43,6 +45,10 @@ struct change_set {
   ownership shard;
   std::vector<key_write> writes{};
   std::vector<kv::txn_block> jobs{};
+  std::string erased_prefix{}; ///< If set, all keys with this prefix are deleted.
+  /// The changes remove a message from its inbox, or record its failed attempt. A store that is
+  /// full accepts such changes if they are alone in their transaction.
+  bool is_inbox_delivery = false;
 
   /// Estimates the memory that the changes occupy.
   std::size_t bytes() const noexcept;
@@ -56,6 +62,9 @@ struct commit_result {
   error failure{};
   /// The shards that the process no longer owns. Their change sets have been discarded.
   std::vector<ownership> lost{};
+  std::optional<kv::record> control{}; ///< Set if the `control_record` has changed.
+  /// The jobs that weren't added, because their names are taken: their store keys.
+  std::vector<std::pair<activation_id, std::string>> dropped_jobs{};
 };
 
 class group_commit {
@@ -73,13 +82,18 @@ public:
   void stage(change_set changes);
   /// Discards the shard's change sets, except those in flight.
   void discard(const ownership& shard);
+  /// Returns whether no change set is in flight or in doubt.
+  bool is_idle() const noexcept {
+    return batch_size_ == 0;
+  }
+  /// Accepts the `control_record` of that revision, and discards the change sets of the entities
+  /// that it concerns. Requires `is_idle`.
+  void accept_control(revision modified, const std::set<activation_id>& discarded);
 
   std::optional<sharding::request> next_request(std::uint64_t now_ms);
   commit_result on_reply(store_response reply, std::uint64_t now_ms);
-  /// Returns when a backoff ends.
-  std::uint64_t due_ms() const noexcept {
-    return backoff_.not_before_ms() != 0 ? backoff_.not_before_ms() : sharding::never;
-  }
+  /// Returns when a backoff ends, or a lease has to be revoked.
+  std::uint64_t due_ms() const noexcept;
   /// Includes the change sets in flight.
   std::size_t staged_bytes() const noexcept {
     return staged_bytes_;
@@ -92,6 +106,7 @@ private:
     committing,
     resolving, ///< The batch is in doubt.
     marking,   ///< The store is full, so the marker is created alone, from the store's reserve.
+    revoking,
   };
   struct reply_lease {
     lease_id id{};
@@ -99,10 +114,15 @@ private:
     std::size_t keys = 0;
   };
 
+  /// A lease is never renewed. It outlasts the retention by twice the time for which it is used.
+  std::uint64_t lease_ttl_ms() const noexcept {
+    return retention_ms_ + retention_ms_ / 4;
+  }
   kv::change start_batch(std::uint64_t now_ms);
   kv::txn_block fenced_block(const char* marker_value) const;
   commit_result on_error(const error& reason, std::uint64_t now_ms);
   commit_result on_conflict(const kv::block_result& reads);
+  commit_result on_success(const kv::txn_result& results);
   commit_result decide(error failure);
   void discard_if(const std::function<bool(const change_set&)>& matches);
   void end_batch();
@@ -125,7 +145,11 @@ private:
   /// Drops to one after a refusal, to find the refused change set, and doubles with each commit.
   std::size_t batch_size_max_;
   std::set<std::uint32_t> marked_shards_; ///< The shards that have been through `marking`.
+  revision control_revision_{};
+  std::map<std::string, std::size_t> job_blocks_; ///< The batch's block of each job, by its key.
   reply_lease lease_;
+  /// The times by which granted leases should have expired. Each new leader extends all leases.
+  std::deque<std::pair<std::uint64_t, lease_id>> lease_expiries_;
   sharding::retry_backoff backoff_;
 };
 

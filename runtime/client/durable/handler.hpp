@@ -16,6 +16,12 @@ namespace quorate::durable {
 /// Identifies an entity from its activation to its passivation.
 using activation_id = strong<struct durable_activation_tag, std::uint64_t>;
 
+struct incoming_request {
+  std::string idempotency_key; ///< Empty: the request isn't deduplicated.
+  shared_bytes message;
+  std::uint64_t hash = 0; ///< Detects the reuse of an idempotency key. Zero matches every hash.
+};
+
 struct invocation {
   activation_id activation{};
   std::string key;
@@ -24,27 +30,36 @@ struct invocation {
   shared_bytes message;
   std::string idempotency_key;
   std::uint64_t wall_ms = 0;
+  std::string sender_layout{}; ///< Set for a message from another set.
 };
 
 struct outgoing_message {
   std::string set;
   std::string key;
   shared_bytes message;
+  std::string layout{}; ///< Set for a message to another set.
+};
+
+enum class failure_kind : std::uint8_t {
+  attempt,
+  /// This process can't read the message or the state, but another release may. A delivery waits,
+  /// and a request's failure isn't stored under its idempotency key.
+  unknown_type,
+  permanent, ///< A delivery is dead-lettered at once.
 };
 
 struct handler_result {
-  /// If set, all other members except `is_undelivered` are ignored.
+  /// If set, all other members except `kind` and `problems` are ignored.
   error failure{};
-  /// This process can't read the message or the state. Another release may be able to, so the
-  /// failure isn't stored under the idempotency key.
-  bool is_undelivered = false;
+  failure_kind kind = failure_kind::attempt;
   shared_bytes reply{};
   std::optional<shared_bytes> state{}; ///< The new state, if it changed. Empty bytes delete it.
-  bool clears_reminders = false;       ///< Applied before `reminders`.
-  reminder_list reminders{};           ///< In call order. An entry without a message cancels.
+  bool erases = false; ///< Deletes all reminders and dead letters, before `reminders` are applied.
+  reminder_list reminders{}; ///< In call order. An entry without a message cancels.
   std::vector<outgoing_message> messages{};
   std::vector<kv::txn_block> jobs{}; ///< From `queues::add_job`.
   bool passivates = false;
+  std::vector<error> problems{}; ///< Mistakes that don't fail the call.
 };
 
 } // namespace quorate::durable

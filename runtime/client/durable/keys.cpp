@@ -53,6 +53,14 @@ std::string set_keys::layout(std::string_view type, std::uint64_t version) const
   return key(folder::layout, type, std::to_string(version));
 }
 
+std::string set_keys::type(std::string_view name, std::uint64_t version) const {
+  return types_prefix() + kv::escape_name(name) + '/' + std::to_string(version);
+}
+
+kv::key_range set_keys::dead_reminders(std::string_view entity) const {
+  return {key(folder::dead, entity, {}), key(folder::dead, entity, dead_message_id({}))};
+}
+
 kv::key_range set_keys::shard_range(folder kind, std::uint32_t shard, std::uint32_t count) const {
   const auto first_key = [&](std::uint64_t number) {
     return prefix(kind) + fixed_hex(((number << 32) + count - 1) / count, position_digits);

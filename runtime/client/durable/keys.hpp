@@ -30,9 +30,12 @@ public:
   /// Returns the key of one of an entity's messages, dead letters or replies. With an empty `id`,
   /// returns the prefix of all those keys.
   std::string key(folder kind, std::string_view entity, std::string_view id) const;
+  /// Returns the key of the layout that release 0.4.0 compares.
   std::string layout(std::string_view type, std::uint64_t version) const;
   /// Returns the part of `reminders` or `inbox` that belongs to one of `count` shards.
   kv::key_range shard_range(folder kind, std::uint32_t shard, std::uint32_t count) const;
+  /// Returns the entity's dead letters, except those with a `dead_message_id`.
+  kv::key_range dead_reminders(std::string_view entity) const;
   /// Returns the entity that a key in that folder belongs to, or nothing for a foreign key.
   std::optional<std::string> entity_of(folder kind, std::string_view store_key) const;
 
@@ -42,6 +45,11 @@ public:
   std::string commit_marker(std::uint32_t shard) const {
     return markers_ + std::to_string(shard);
   }
+  /// Returns the prefix of the recorded layouts, which may be written in a full store.
+  std::string types_prefix() const {
+    return markers_ + "type/";
+  }
+  std::string type(std::string_view name, std::uint64_t version) const;
   /// Returns the key of the set's `control_record`.
   std::string control() const {
     return markers_ + "control";

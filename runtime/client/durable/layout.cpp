@@ -1,193 +1,251 @@
 #include "runtime/client/durable/layout.hpp"
 
-#include "quorate/entities/fields.hpp"
-#include "runtime/base/utf8.hpp"
-
 #include <algorithm>
 #include <charconv>
-#include <cmath>
-#include <vector>
 
 namespace quorate::durable {
 
+// NOLINTBEGIN(misc-no-recursion): up to `layout_depth_max`.
+
 namespace {
 
-constexpr std::size_t json_bytes_max = std::size_t{64} << 20;
+// -- parsing --------------------------------------------------------------------------------------
 
-/// A parsed layout.
-struct type_node { // NOLINT(misc-no-recursion)
-  char kind = '?';
-  std::string_view name; ///< Set for the field of a struct.
-  std::vector<type_node> children;
-};
-
-// NOLINTBEGIN(misc-no-recursion): up to `fields::depth_max`.
-
-/// Parses and consumes one `[name:]kind[(child,...)]`.
-bool parse_type(std::string_view& text, type_node& node, std::size_t depth) {
-  const auto consume = [&text](char expected) {
-    const bool matches = !text.empty() && text.front() == expected;
-    text.remove_prefix(matches ? 1 : 0);
-    return matches;
-  };
-  if (const auto end = text.find_first_of(":(),"); end != text.npos && text[end] == ':') {
-    node.name = text.substr(0, end);
-    text.remove_prefix(end + 1);
-  }
-  if (text.empty() || depth > fields::depth_max)
-    return false;
-  node.kind = text.front();
-  text.remove_prefix(1);
-  if (!consume('(') || consume(')'))
-    return true;
-  do {
-    if (!parse_type(text, node.children.emplace_back(), depth + 1))
-      return false;
-  } while (consume(','));
-  return consume(')');
+bool consume(std::string_view& text, char expected) {
+  const bool matches = !text.empty() && text.front() == expected;
+  text.remove_prefix(matches ? 1 : 0);
+  return matches;
 }
 
-bool are_compatible(const type_node& stored, const type_node& current) {
-  if (stored.kind == '?' || current.kind == '?')
-    return true;
-  const auto matches = [&stored](const type_node& before, const type_node& after) {
-    const auto has_new_name = [&after](const type_node& x) { return x.name == after.name; };
-    return are_compatible(before, after)
-           && (before.name == after.name
-               || std::none_of(stored.children.begin(), stored.children.end(), has_new_name));
-  };
-  if (stored.kind != current.kind || stored.children.size() != current.children.size())
+std::string consume_until(std::string_view& text, std::string_view delimiters) {
+  std::string out{text.substr(0, text.find_first_of(delimiters))};
+  text.remove_prefix(out.size());
+  return out;
+}
+
+bool parse_member(std::string_view& text, layout& out, std::size_t depth) {
+  out.is_added = consume(text, '+');
+  out.is_absent = consume(text, '-');
+  if (const auto end = text.find_first_of(":(),"); end != text.npos && text[end] == ':') {
+    do
+      out.names.push_back(consume_until(text, "|:"));
+    while (consume(text, '|'));
+    consume(text, ':');
+  }
+  if (text.empty() || depth > layout_depth_max)
     return false;
-  for (std::size_t i = 0; i < stored.children.size(); ++i)
-    if (!matches(stored.children[i], current.children[i]))
+  out.kind = text.front();
+  const auto* end = text.data() + text.size();
+  text.remove_prefix(
+    static_cast<std::size_t>(std::from_chars(text.data() + 1, end, out.number).ptr - text.data()));
+  if (consume(text, '{')) {
+    out.detail = consume_until(text, "}");
+    if (!consume(text, '}'))
+      return false;
+  }
+  if (!consume(text, '(') || consume(text, ')'))
+    return true;
+  do {
+    if (!parse_member(text, out.members.emplace_back(), depth + 1))
+      return false;
+  } while (consume(text, ','));
+  return consume(text, ')');
+}
+
+// -- merging --------------------------------------------------------------------------------------
+
+bool is_integer(const layout& type) {
+  return std::string_view{"bcyiu"}.find(type.kind) != std::string_view::npos;
+}
+
+bool has_name(const layout& member, const std::string& name) {
+  return std::find(member.names.begin(), member.names.end(), name) != member.names.end();
+}
+
+/// Returns the type's own text, without its name and members.
+std::string summary_of(const layout& type) {
+  auto out = type.kind + (type.number != 0 || type.kind == '=' ? std::to_string(type.number) : "");
+  return type.detail.empty() || type.kind == 'S' ? out : out + '{' + type.detail + '}';
+}
+
+class layout_merger {
+public:
+  explicit layout_merger(layout_user user) noexcept : user_(user) {
+    // nop
+  }
+
+  bool merge(layout& recorded, const layout& current) {
+    if (recorded.kind == '?') {
+      recorded.kind = current.kind;
+      recorded.number = current.number;
+      recorded.detail = current.detail;
+      recorded.members = current.members;
+    }
+    if (current.kind == '?')
+      return true;
+    if (!merge_number(recorded, current))
+      return fail("has changed from " + summary_of(recorded) + " to " + summary_of(current));
+    const bool is_extensible = is_integer(recorded) || recorded.kind == 'S' || recorded.kind == 'V';
+    if (!is_extensible && recorded.members.size() != current.members.size())
+      return fail("has another number of elements");
+    return merge_members(recorded, current);
+  }
+
+  error conflict() const {
+    return make_error(errc::invalid_argument,
+                      (path_.empty() ? "the value " : '\'' + path_ + "' ") + reason_);
+  }
+
+private:
+  bool merge_number(layout& recorded, const layout& current) const {
+    if (recorded.kind != current.kind)
+      return false;
+    if (recorded.kind == '^' || recorded.kind == '=')
+      return recorded.number == current.number;
+    if (recorded.number == 0 || recorded.kind == 'L') {
+      recorded.number = current.number;
+      recorded.detail = current.detail;
+    }
+    if (recorded.kind == 'S')
+      return recorded.number == current.number || current.number == 0;
+    return recorded.detail == current.detail
+           && (recorded.number <= current.number || user_ == layout_user::caller);
+  }
+
+  bool merge_members(layout& recorded, const layout& current) {
+    auto& known = recorded.members;
+    const auto known_count = known.size();
+    // Enumerators are matched by their values, and other members by their positions.
+    std::vector<const layout*> matches(known_count);
+    std::vector<const layout*> added;
+    for (std::size_t index = 0; index < current.members.size(); ++index) {
+      const auto& member = current.members[index];
+      const auto has_value = [&member](const layout& x) { return x.number == member.number; };
+      const auto position = is_integer(recorded) ? static_cast<std::size_t>(
+                              std::find_if(known.begin(), known.end(), has_value) - known.begin())
+                                                 : index;
+      (position < known_count ? matches[position] : added.emplace_back()) = &member;
+    }
+    // Next to another change, a new name may just as well belong to another member.
+    bool may_rename = added.empty();
+    for (std::size_t i = 0; i < known_count; ++i)
+      may_rename = may_rename && known[i].is_absent == (matches[i] == nullptr);
+    for (const auto* member : added)
+      if (!check_position(known, matches, *member))
+        return false;
+    for (std::size_t i = 0; i < known_count; ++i) {
+      known[i].is_absent = matches[i] == nullptr;
+      if (matches[i] == nullptr)
+        continue;
+      const auto& names = matches[i]->names;
+      const bool is_renamed = !names.empty() && !known[i].names.empty()
+                              && !has_name(known[i], names.back());
+      if (is_renamed && !check_position(known, matches, *matches[i]))
+        return false;
+      if (is_renamed && !may_rename)
+        return fail("takes the place of '" + known[i].names.back()
+                      + "', which is a rename only if nothing is added or removed with it",
+                    names);
+      if (!merge(known[i], *matches[i]))
+        return fail(reason_, names);
+      if (!names.empty()) {
+        auto& history = known[i].names;
+        history.erase(std::remove(history.begin(), history.end(), names.back()), history.end());
+        history.push_back(names.back());
+      }
+    }
+    for (const auto* member : added)
+      known.emplace_back(*member).is_added = recorded.kind == 'S';
+    return true;
+  }
+
+  /// Fails if another member has had the name of `member`, and doesn't have that name now.
+  bool check_position(const std::vector<layout>& known, const std::vector<const layout*>& matches,
+                      const layout& member) {
+    for (std::size_t i = 0; i < known.size() && !member.names.empty(); ++i)
+      if (has_name(known[i], member.names.back())
+          && (matches[i] == nullptr || matches[i]->names != member.names))
+        return fail("has moved to another position", member.names);
+    return true;
+  }
+
+  /// Records the conflict, and prepends the name of a member to its path.
+  bool fail(std::string reason, const std::vector<std::string>& names = {}) {
+    reason_ = std::move(reason);
+    if (!names.empty())
+      path_ = names.back() + (path_.empty() ? "" : '.' + path_);
+    return false;
+  }
+
+  const layout_user user_;
+  std::string path_;
+  std::string reason_;
+};
+
+} // namespace
+
+layout parse_layout(std::string_view text) {
+  layout out;
+  return parse_member(text, out, 0) && text.empty() ? out : layout{};
+}
+
+std::string to_text(const layout& type) {
+  auto out = std::string{type.is_added ? "+" : ""} + (type.is_absent ? "-" : "");
+  for (const auto& name : type.names)
+    out += name + (&name == &type.names.back() ? ':' : '|');
+  out += summary_of(type);
+  for (const auto& member : type.members)
+    out += (&member == &type.members.front() ? '(' : ',') + to_text(member);
+  return type.members.empty() ? out : out + ')';
+}
+
+result<void> merge_layout(layout& recorded, const layout& current, layout_user user) {
+  layout_merger merger{user};
+  return merger.merge(recorded, current) ? result<void>{} : merger.conflict();
+}
+
+layout original_layout(layout recorded) {
+  auto& members = recorded.members;
+  members.erase(
+    std::find_if(members.begin(), members.end(), [](const layout& x) { return x.is_added; }),
+    members.end());
+  for (auto& member : members)
+    member = original_layout(std::move(member));
+  return recorded;
+}
+
+bool have_same_fields(const layout& a, const layout& b) {
+  if (a.kind == 'S' && b.kind == 'S' && a.members.size() != b.members.size())
+    return false;
+  for (std::size_t i = 0; i < std::min(a.members.size(), b.members.size()); ++i)
+    if (!have_same_fields(a.members[i], b.members[i]))
       return false;
   return true;
 }
 
-class json_printer {
-public:
-  explicit json_printer(std::string_view encoded) : in_(encoded) {
-    // nop
-  }
-
-  std::optional<std::string> print_all(const type_node& type) {
-    return print(type) && in_.left() == 0 ? std::optional{std::move(out_)} : std::nullopt;
-  }
-
-private:
-  /// Consumes at least one byte if it succeeds.
-  bool print(const type_node& type) {
-    const auto& children = type.children;
-    std::uint64_t number = 0;
-    std::string text;
-    if (out_.size() > json_bytes_max)
-      return false;
-    switch (type.kind) {
-    case 'b':
-      return in_.number(number) && append(number != 0 ? "true" : "false");
-    case 'c':
-      return print_number<std::int8_t>();
-    case 'y':
-      return print_number<std::uint8_t>();
-    case 'i':
-      return print_number<std::int64_t>();
-    case 'u':
-      return print_number<std::uint64_t>();
-    case 'f':
-      return print_number<float>();
-    case 'd':
-      return print_number<double>();
-    case 's':
-      return in_.text(text) && append_quoted(text);
-    case 'O':
-      return children.size() == 1 && in_.number(number)
-             && (number == 0 ? append("null") : print(children[0]));
-    case 'V':
-      return in_.number(number) && number < children.size() && print(children[number]);
-    case 'L':
-      return children.size() == 1 && in_.number(number) && append("[")
-             && print_elements(children[0], number) && append("]");
-    case 'T':
-      return append("[") && print_members(type) && append("]");
-    case 'S':
-      return append("{") && print_members(type) && append("}");
-    default:
-      return false;
-    }
-  }
-
-  bool print_elements(const type_node& element, std::uint64_t count) {
-    for (std::uint64_t i = 0; i < count; ++i)
-      if (!append(i == 0 ? "" : ",") || !print(element))
-        return false;
-    return true;
-  }
-
-  bool print_members(const type_node& type) {
-    for (const auto& member : type.children) {
-      append(&member == &type.children.front() ? "" : ",");
-      if (type.kind == 'S' && append_quoted(member.name))
-        append(":");
-      if (!print(member))
-        return false;
-    }
-    char padding = 0;
-    return !type.children.empty() || in_.raw(&padding, 1);
-  }
-
-  template <class Number>
-  bool print_number() {
-    Number value{};
-    if (!fields::visit(in_, value))
-      return false;
-    if (!std::isfinite(static_cast<double>(value)))
-      return append("null");
-    char digits[32];
-    out_.append(digits, std::to_chars(digits, digits + sizeof digits, value).ptr);
-    return true;
-  }
-
-  bool append_quoted(std::string_view text) {
-    constexpr const char* hex = "0123456789abcdef";
-    const bool is_text = base::is_utf8(text);
-    out_ += '"';
-    for (const char each : text) {
-      const auto byte = static_cast<unsigned char>(each);
-      if (byte < ' ' || each == '"' || each == '\\' || (byte > '~' && !is_text))
-        out_ += {'\\', 'u', '0', '0', hex[byte >> 4], hex[byte & 15]};
-      else
-        out_ += each;
-    }
-    return append("\"");
-  }
-
-  bool append(const char* text) {
-    out_ += text;
-    return true;
-  }
-
-  fields::reader in_;
-  std::string out_;
-};
+bool contains(const layout& type, bool (*matches)(const layout&)) {
+  for (const auto& member : type.members)
+    if (contains(member, matches))
+      return true;
+  return matches(type);
+}
 
 // NOLINTEND(misc-no-recursion)
 
-/// A malformed layout describes an unknown type.
-type_node parse_layout(std::string_view text) {
-  type_node out;
-  if (!parse_type(text, out, 0) || !text.empty())
-    out.kind = '?';
+layout_cursor layout_cursor::member(std::size_t index) const noexcept {
+  static const layout unknown;
+  if (index >= type_->members.size() || depth_ >= layout_depth_max)
+    return layout_cursor{unknown};
+  layout_cursor out{type_->members[index]};
+  out.enclosing_struct_ = type_->kind == 'S' ? this : enclosing_struct_;
+  if (out->kind == '^') {
+    const auto* target = out.enclosing_struct_;
+    for (auto left = out->number; left > 0 && target != nullptr; --left)
+      target = target->enclosing_struct_;
+    out = target != nullptr ? *target : layout_cursor{unknown};
+  }
+  out.depth_ = depth_ + 1;
   return out;
-}
-
-} // namespace
-
-bool are_compatible_layouts(std::string_view stored, std::string_view current) {
-  return are_compatible(parse_layout(stored), parse_layout(current));
-}
-
-std::optional<std::string> fields_as_json(std::string_view layout, std::string_view encoded) {
-  return json_printer{encoded}.print_all(parse_layout(layout));
 }
 
 } // namespace quorate::durable

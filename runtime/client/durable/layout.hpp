@@ -1,21 +1,80 @@
-// Layouts describe the fields of a service's types, so that tools can show stored values without
-// the service's code. `fields::layout_of` writes them, and docs/storage_format.md has the grammar.
+// Layouts describe the fields of a service's types, so that a set can detect a changed type, and
+// tools can show stored values without the service's code. quorate/durable/description.hpp writes
+// them, and docs/storage_format.md has the grammar.
 //
-// Thread safety: functions without shared state. Both accept any input.
+// Thread safety: values, and functions without shared state. All functions accept any input.
 #pragma once
 
-#include <optional>
+#include "quorate/result.hpp"
+
+#include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace quorate::durable {
 
-/// Returns whether values that were written with one layout mean the same in the other. Fields may
-/// be renamed, but a name must not move to another position.
-bool are_compatible_layouts(std::string_view stored, std::string_view current);
+/// Bounds the recursion over a layout, and over a value of a recursive type.
+inline constexpr std::size_t layout_depth_max = 256;
 
-/// Converts encoded fields to JSON. Returns nothing if the layout doesn't describe them. Bytes of
-/// strings that aren't UTF-8 appear as the code points U+0080 to U+00FF.
-std::optional<std::string> fields_as_json(std::string_view layout, std::string_view encoded);
+/// A parsed layout: `[+][-][name|...:]kind[number][{detail}][(member,...)]`.
+struct layout { // NOLINT(misc-no-recursion)
+  static constexpr std::uint64_t map_flag = 1;
+  static constexpr std::uint64_t unordered_flag = 2;
+
+  char kind = '?';
+  /// A number's bits, a struct's version, a container's flags, an enumerator's value, or how many
+  /// structs a recursive reference skips. Release 0.4.0 records none of these.
+  std::uint64_t number = 0;
+  /// The unit of a time, or the index of a struct's default value.
+  std::string detail{};
+  std::vector<layout> members{}; ///< For an enum, its enumerators.
+
+  std::vector<std::string> names{}; ///< All names that the member has had, the latest last.
+  bool is_added = false;            ///< The field was appended after the version's first use.
+  bool is_absent = false;           ///< The host that joined last lacks the member.
+};
+
+/// A malformed text describes an unknown type.
+layout parse_layout(std::string_view text);
+std::string to_text(const layout& type);
+
+/// Who uses a layout. A caller's integers may be narrower, because decoding checks their range.
+enum class layout_user : std::uint8_t { host, caller };
+
+/// Merges `current` into the layout that is recorded for the same type and version. Fails with
+/// `invalid_argument` unless each member means the same in both; `recorded` is then unspecified.
+///
+/// Either layout may have more members at the end of a struct or variant, or more enumerators.
+result<void> merge_layout(layout& recorded, const layout& current, layout_user user);
+
+/// Returns the layout without the fields that were added after its first use.
+layout original_layout(layout recorded);
+
+/// Returns whether the structs of two compatible layouts have equally many fields.
+bool have_same_fields(const layout& a, const layout& b);
+
+/// Returns whether `matches` holds for the type, or for a type within it.
+bool contains(const layout& type, bool (*matches)(const layout&));
+
+/// A position in a layout, which follows recursive references. Must not outlive its parent.
+class layout_cursor {
+public:
+  explicit layout_cursor(const layout& root) noexcept : type_(&root) {
+    // nop
+  }
+
+  const layout* operator->() const noexcept {
+    return type_;
+  }
+  /// Returns an unknown type if the member doesn't exist, or is nested too deeply.
+  layout_cursor member(std::size_t index) const noexcept;
+
+private:
+  const layout* type_;
+  const layout_cursor* enclosing_struct_ = nullptr;
+  std::size_t depth_ = 0;
+};
 
 } // namespace quorate::durable

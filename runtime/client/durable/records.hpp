@@ -7,6 +7,7 @@
 #include "messages/inspect.hpp"
 #include "runtime/base/codec.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -49,10 +50,22 @@ inline std::string make_notes(std::string_view cause, std::string_view annotatio
 /// All reminders of one entity, the earliest first.
 using reminder_list = std::vector<delivery>;
 
+inline reminder_list::iterator find_reminder(reminder_list& reminders, std::string_view name) {
+  return std::find_if(reminders.begin(), reminders.end(),
+                      [name](const delivery& x) { return x.reminder == name; });
+}
+
 /// The input of a shard call to a durable entity.
 struct request_record {
   std::string idempotency_key; ///< Empty: the request isn't deduplicated.
   shared_bytes message;
+};
+
+/// The metadata of that call: the caller's types. The reply's tag is empty for `void`.
+struct request_metadata {
+  std::string message_layout;
+  std::string reply_tag;
+  std::string reply_layout;
 };
 
 /// A handler's result, as it is sent to the caller and stored under an idempotency key.
@@ -112,6 +125,13 @@ template <class Inspector>
 inspected<Inspector, request_record> inspect(Inspector& f, request_record& x) {
   return f.object(x).fields(f.field("idempotency_key", x.idempotency_key),
                             f.field("message", x.message));
+}
+
+template <class Inspector>
+inspected<Inspector, request_metadata> inspect(Inspector& f, request_metadata& x) {
+  return f.object(x).fields(f.field("message_layout", x.message_layout),
+                            f.field("reply_tag", x.reply_tag),
+                            f.field("reply_layout", x.reply_layout));
 }
 
 template <class Inspector>

@@ -102,10 +102,9 @@ void worker_durable::make_request(const std::string& entity) {
   const auto text = std::to_string(index);
   const durable::call_id call{++last_call_};
   requests_.emplace(call, index);
-  engine().request(
-    call, commands[index].entity,
-    durable::write_record(durable::request_record{commands[index].is_idempotent ? text : "", text}),
-    world_.now() / 1'000 + rng_.below(3'000));
+  engine().request(call, commands[index].entity,
+                   {commands[index].is_idempotent ? text : "", text, index + 1},
+                   world_.now() / 1'000 + rng_.below(3'000));
 }
 
 durable::handler_result worker_durable::handle(const durable::invocation& input) {
@@ -123,7 +122,7 @@ durable::handler_result worker_durable::handle(const durable::invocation& input)
   const std::string journal{input.state.view()};
   out.state = out.reply = journal + std::to_string(checks_.calls.size()) + ' ';
   checks_.calls.push_back({index, input.token, created});
-  out.clears_reminders = command.kind == action::cancel;
+  out.erases = command.kind == action::cancel;
   if (command.kind == action::send) {
     const auto receiver = std::to_string(rng_.below(workload_.entities));
     checks_.commands.push_back({action::receive, receiver, input.key});
@@ -147,6 +146,8 @@ bool worker_durable::step() {
       rng_.below(workload_.handler_ms_max + 1),
       [this, id = next->activation, outcome = handle(*next)] { engine().finished(id, outcome); });
   auto effects = engine_.take_effects();
+  if (effects.requests_turn)
+    post_after(rng_.below(20), [this] { engine().grant_turn(); });
   for (const auto& [id, request] : effects.requests)
     submit(id, request);
   for (auto& watch : effects.opened_watches) {

@@ -1,0 +1,106 @@
+#include "runtime/client/durable/message_types.hpp"
+
+#include "runtime/base/shard_of.hpp"
+
+#include <utility>
+
+namespace quorate::durable {
+
+std::string describe_request(const detail::type_description& message,
+                             const detail::type_description& reply) {
+  return write_record(request_metadata{message.layout, reply.tag, reply.layout});
+}
+
+void message_types::add(stored_type message, stored_type reply) {
+  auto metadata = describe_request(message.description(), reply.description());
+  types_.push_back({std::move(message), std::move(reply), std::move(metadata)});
+}
+
+result<std::size_t> message_types::find(std::string_view bytes) const {
+  for (std::size_t index = 0; index < types_.size(); ++index)
+    if (types_[index].message.matches(bytes))
+      return index;
+  return make_error(errc::malformed, "The entity's owner has no handler for the message "
+                                       + describe_tag(bytes) + '.');
+}
+
+result<shared_bytes> message_types::to_stored(std::size_t index, shared_bytes bytes,
+                                              std::string_view sender_layout) const {
+  const auto is_stored = sender_layout.empty() ? true : message(index).check_peer(sender_layout);
+  if (!is_stored)
+    return is_stored.error();
+  if (*is_stored)
+    return bytes;
+  auto converted = message(index).write_for_peer(bytes.view(), sender_layout);
+  return converted ? result<shared_bytes>{std::move(*converted)} : converted.error();
+}
+
+/// Returns whether the caller can read the reply as it is stored.
+result<bool> message_types::check_reply(std::size_t index, const request_metadata& caller) const {
+  if (caller.reply_tag.empty()) // The caller ignores the reply.
+    return true;
+  const auto& tag = reply(index).description().tag;
+  auto checked = caller.reply_tag == tag
+                   ? reply(index).check_peer(caller.reply_layout)
+                   : make_error(errc::malformed,
+                                "The caller expects " + describe_tag(caller.reply_tag)
+                                  + ", but the handler returns "
+                                  + (tag.empty() ? "nothing" : describe_tag(tag)) + '.');
+  if (checked)
+    return checked;
+  return make_error(errc::malformed, "The reply to "
+                                       + describe_tag(message(index).description().tag)
+                                       + " wouldn't be readable. " + checked.error().message);
+}
+
+result<incoming_request> message_types::accept(std::string_view input, std::string_view metadata,
+                                               reply_form& form) const {
+  auto decoded = read_record<request_record>(input);
+  if (!decoded)
+    return make_error(
+      errc::malformed,
+      "The call is not a request to a durable entity. All processes that join under this name must use quorate::durable_entities.");
+  incoming_request out{std::move(decoded->idempotency_key), std::move(decoded->message)};
+  const auto index = find(out.message.view());
+  if (!index)
+    return out;
+  const auto& type = types_[*index];
+  form = {metadata.empty() ? reply_form::kind::original : reply_form::kind::stored, *index};
+  if (!metadata.empty()
+      && !(metadata == type.metadata && type.message.is_original() && type.reply.is_original())) {
+    const auto caller = read_record<request_metadata>(metadata);
+    const auto reads_stored = caller ? check_reply(*index, *caller) : caller.error();
+    auto stored = reads_stored ? to_stored(*index, out.message, caller->message_layout)
+                               : reads_stored.error();
+    if (!stored)
+      return stored.error();
+    out.message = std::move(*stored);
+    form.wanted = *reads_stored ? reply_form::kind::stored : reply_form::kind::framed;
+  }
+  // Added fields aren't compared, because a retry may come from another release.
+  if (!out.idempotency_key.empty())
+    if (const auto original = type.message.as_original(out.message.view()))
+      out.hash = sharding::fnv1a(*original);
+  return out;
+}
+
+result<std::string> message_types::reply_in(const reply_form& form, std::string_view record) const {
+  if (form.wanted == reply_form::kind::stored)
+    return std::string{record};
+  const auto& type = reply(form.message_index);
+  auto decoded = read_record<reply_record>(record);
+  if (!decoded || decoded->code != 0 || decoded->content.empty() || type.description().tag.empty()
+      || !type.matches(decoded->content.view()))
+    return std::string{record};
+  auto converted = form.wanted == reply_form::kind::framed
+                     ? type.as_framed(decoded->content.view())
+                     : type.as_original(decoded->content.view());
+  if (!converted)
+    return make_error(errc::outcome_unknown,
+                      "The request was handled, but the caller can't read its reply: "
+                        + converted.error().message);
+  decoded->content = std::move(*converted);
+  return write_record(*decoded);
+}
+
+} // namespace quorate::durable
