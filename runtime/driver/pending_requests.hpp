@@ -8,6 +8,7 @@
 #include "runtime/driver/effects.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/watches.hpp"
+#include "runtime/machine/write_admission.hpp"
 #include "runtime/raft/ready.hpp"
 
 #include <cstddef>
@@ -29,6 +30,7 @@ struct pending_write {
   /// The write's session and sequence number. Unset for a request that opens a session.
   std::optional<kv::write_id> id;
   std::uint64_t memory_growth_max = 0;
+  machine::memory_reserve reserve = machine::memory_reserve::none;
 };
 
 /// The proposed writes that wait for their replies. A retry is attached to the pending original
@@ -42,13 +44,14 @@ public:
   using iterator = std::map<log_index, pending_write>::iterator;
 
   void add(const raft::log_position& position, std::optional<kv::write_id> name,
-           request_token token, std::uint64_t memory_growth_max = 0) {
+           request_token token, std::uint64_t memory_growth_max = 0,
+           machine::memory_reserve reserve = machine::memory_reserve::none) {
     memory_growth_max_ += memory_growth_max;
     if (name)
       tokens_by_write_id_[*name] = token;
     const bool fresh = by_index_
                          .emplace(position.index, pending_write{position.entry_term, token, name,
-                                                                memory_growth_max})
+                                                                memory_growth_max, reserve})
                          .second;
     QUORATE_CHECK(fresh, "index", position.index.value);
   }

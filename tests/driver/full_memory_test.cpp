@@ -1,4 +1,5 @@
 // Tests a store at its memory limit: writes that add data are refused, and deletions free space.
+#include "runtime/client/durable/keys.hpp"
 #include "runtime/kv/commands.hpp"
 #include "tests/driver/cluster.hpp"
 
@@ -75,6 +76,29 @@ TEST_F(a_store_at_its_memory_limit, stays_full_after_a_leader_restart) {
   sim_cluster.restart(sim_cluster.leader());
   ASSERT_TRUE(sim_cluster.settles());
   EXPECT_EQ(put("more", 1'000).code, errc::memory_full);
+}
+
+TEST_F(a_store_at_its_memory_limit, keeps_separate_reserves_after_large_writes) {
+  constexpr std::size_t mib = 1 << 20;
+  const auto message = durable::set_keys{"set"}.key(durable::folder::inbox, "entity", "1");
+  ASSERT_EQ(put(message, 10).code, errc::none);
+  ASSERT_EQ(put("overshoot", 2 * mib).code, errc::none);
+  // A failed attempt overwrites its message.
+  EXPECT_EQ(put(message, 2 * mib - 1).code, errc::none);
+  EXPECT_EQ(put(message, 2 * mib).code, errc::memory_full);
+  EXPECT_EQ(put("_quorate/1/a", 2 * mib).code, errc::none);
+  EXPECT_EQ(put("_quorate/1/b", 1).code, errc::memory_full);
+  EXPECT_EQ(write(kv::erase{"_quorate/1/a", {}}).code, errc::none);
+  EXPECT_EQ(put("_quorate/1/b", 1).code, errc::none);
+}
+
+TEST_F(a_store_at_its_memory_limit, has_reserves_if_a_new_leader_finds_it_overfilled) {
+  ASSERT_EQ(put("overshoot", 2 << 20).code, errc::none);
+  ASSERT_EQ(put("_quorate/1/a", 1 << 20).code, errc::none);
+  sim_cluster.restart(sim_cluster.leader());
+  ASSERT_TRUE(sim_cluster.settles());
+  EXPECT_EQ(put("_quorate/1/b", 1).code, errc::none);
+  EXPECT_EQ(put("more", 1).code, errc::memory_full);
 }
 
 TEST_F(a_store_at_its_memory_limit, reports_its_memory_use) {

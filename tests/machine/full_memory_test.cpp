@@ -1,14 +1,17 @@
 // Tests which writes the leader still proposes at the memory limit.
 #include "runtime/base/codec.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/client/durable/keys.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/machine/machine.hpp"
 #include "runtime/machine/memory.hpp"
+#include "runtime/machine/write_admission.hpp"
 #include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/plan.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cstdint>
@@ -86,8 +89,9 @@ public:
   /// Returns true if the leader would propose the write.
   template <class What>
   bool is_write_accepted(What request, std::uint64_t limit = 1) {
-    const auto code = check_memory_limit(state_machine, encode_command(std::move(request)), limit)
-                        .code;
+    const auto reserve = write_admission{limit}.check(state_machine,
+                                                      encode_command(std::move(request)));
+    const auto code = reserve ? errc::none : reserve.error().code;
     EXPECT_TRUE(code == errc::none || code == errc::memory_full) << to_string(code);
     return code == errc::none;
   }
@@ -243,23 +247,6 @@ TEST_F(a_machine_at_memory_limit, drains_by_transactions_that_erase_two_keys_and
   EXPECT_EQ(state_machine.store().size(), before - rounds);
 }
 
-TEST_F(a_machine_at_memory_limit, has_a_reserve_for_internal_keys) {
-  const auto internal_key = std::string{kv::internal_keys_v1_prefix} + 'a';
-  put_ignoring_limit("old", limits::value_bytes_max);
-  put_ignoring_limit("other", limits::value_bytes_max);
-  const auto limit = expected_memory_bytes() - limits::internal_keys_memory_bytes_min; // The
-                                                                                       // reserve is
-                                                                                       // just used
-                                                                                       // up.
-  EXPECT_TRUE(is_write_accepted(kv::put{internal_key, "v", {}}, limit + 1));
-  EXPECT_TRUE(is_write_accepted(make_txn({make_put_step(internal_key, 1)}), limit + 1));
-  EXPECT_FALSE(is_write_accepted(kv::put{internal_key, "v", {}}, limit));
-  EXPECT_FALSE(is_write_accepted(make_txn({make_put_step(internal_key, 1)}), limit));
-  EXPECT_TRUE(
-    is_write_accepted(make_txn({make_erase_step("old"), make_put_step(internal_key, 1)}), limit))
-    << "as for any key";
-}
-
 TEST_F(a_machine_at_memory_limit, denies_the_reserve_to_user_keys) {
   const auto internal_key = std::string{kv::internal_keys_v1_prefix} + 'a';
   EXPECT_TRUE(is_write_accepted(
@@ -285,6 +272,188 @@ TEST_F(a_machine_at_memory_limit, refuses_every_growing_put_far_above_the_limit)
   EXPECT_TRUE(is_write_accepted(
     make_txn({make_erase_step("k0"), make_put_step("k1", limits::value_bytes_max)}), limit));
   EXPECT_TRUE(is_write_accepted(make_txn({make_erase_step("k0")}), limit));
+}
+
+// -- reserves and backpressure --------------------------------------------------------------------
+
+std::string inbox_key(const std::string& set, int number) {
+  return durable::set_keys{set}.key(durable::folder::inbox, "e", std::to_string(10'000 + number));
+}
+
+std::string state_key(int number) {
+  return durable::set_keys{"a"}.key(durable::folder::state, std::to_string(number));
+}
+
+std::string internal_key(int number) {
+  return std::string{kv::process_key_prefix} + std::to_string(number);
+}
+
+/// Admits and applies writes as a leader does.
+class a_leader_with_little_memory : public a_machine_at_memory_limit {
+public:
+  static constexpr std::uint64_t limit = 1'600'000;
+  /// With their keys, 4 of these values use up the reserve for internal keys, and 2 another
+  /// reserve.
+  static constexpr std::size_t large = limits::internal_keys_memory_bytes_min / 8;
+
+  bool write(std::vector<kv::txn_step> steps, base::work_budget budget = {}) {
+    const auto command = encode_command(make_txn(std::move(steps)));
+    admission.on_applied(state_machine, memory_reserve::none);
+    const auto reserve = admission.check(state_machine, command, budget);
+    if (!reserve) {
+      EXPECT_EQ(reserve.error().code, errc::memory_full);
+      refusal = reserve.error().message;
+      return false;
+    }
+    apply(command);
+    admission.on_applied(state_machine, *reserve);
+    return true;
+  }
+  bool send(const std::string& set, base::work_budget budget = {}) {
+    return write({make_put_step(inbox_key(set, next_message_++), 10)}, budget);
+  }
+  /// Handles a message of the set "a", and creates a state.
+  bool deliver(int number, std::size_t state_bytes) {
+    return write(
+      {make_erase_step(inbox_key("a", number)), make_put_step(state_key(number), state_bytes)});
+  }
+  bool join(int number) {
+    return write({make_put_step(internal_key(number), large)});
+  }
+
+  /// Adds messages of about 1,000 bytes of memory each, numbered from 0.
+  void add_backlog(const std::string& set, int messages) {
+    for (int i = 0; i < messages; ++i)
+      put_ignoring_limit(inbox_key(set, i), 310);
+  }
+  void fill_to(std::uint64_t bytes) {
+    while (expected_memory_bytes() < bytes)
+      put_ignoring_limit(
+        "user" + std::to_string(next_key_++),
+        std::min<std::uint64_t>((bytes - expected_memory_bytes()) / 2, limits::value_bytes_max));
+  }
+
+  write_admission admission{limit};
+  std::string refusal;
+
+private:
+  int next_message_ = 1'000;
+  int next_key_ = 0;
+};
+
+TEST_F(a_leader_with_little_memory, bounds_internal_keys_by_their_reserve) {
+  fill_to(limit);
+  for (int i = 0; i < 4; ++i)
+    EXPECT_TRUE(join(i));
+  EXPECT_FALSE(join(4));
+  EXPECT_TRUE(write({make_erase_step(internal_key(0)), make_put_step(internal_key(4), large)}))
+    << "as for any key";
+  EXPECT_TRUE(write({make_erase_step(internal_key(1))}));
+  EXPECT_TRUE(join(5));
+}
+
+TEST_F(a_leader_with_little_memory, lets_deliveries_add_data_up_to_their_reserve) {
+  add_backlog("a", 3);
+  fill_to(limit + 10'000);
+  EXPECT_TRUE(deliver(0, large + 1'000));
+  EXPECT_TRUE(deliver(1, large + 1'000));
+  EXPECT_FALSE(deliver(2, 1'000));
+  EXPECT_TRUE(deliver(2, 1)) << "this delivery frees memory";
+  for (int i = 0; i < 4; ++i)
+    EXPECT_TRUE(join(i));
+}
+
+TEST_F(a_leader_with_little_memory, records_failed_attempts_and_dead_letters_when_full) {
+  add_backlog("a", 1);
+  fill_to(limit);
+  EXPECT_TRUE(write({make_put_step(inbox_key("a", 0), 320)}));
+  EXPECT_TRUE(
+    write({make_erase_step(inbox_key("a", 0)),
+           make_put_step(durable::set_keys{"a"}.key(durable::folder::dead, "e", "0"), 500)}));
+}
+
+TEST_F(a_leader_with_little_memory, requires_exactly_one_existing_message_of_a_delivery) {
+  add_backlog("a", 2);
+  fill_to(limit);
+  const auto state = make_put_step(state_key(0), 5'000);
+  const auto first = make_erase_step(inbox_key("a", 0));
+  EXPECT_FALSE(deliver(2, 5'000));
+  EXPECT_FALSE(write({first, make_erase_step(inbox_key("a", 1)), state}));
+  EXPECT_FALSE(is_write_accepted(kv::txn{{{{key_exists("absent")}, {first, state}, {state}}}}));
+  EXPECT_TRUE(write({first, first, state}));
+}
+
+TEST_F(a_leader_with_little_memory, lets_the_receiver_of_a_fan_out_drain) {
+  add_backlog("source", 2);
+  fill_to(limit);
+  const auto forward = [&](int number) {
+    return write({make_erase_step(inbox_key("source", number)),
+                  make_put_step(inbox_key("a", 2 * number), 10),
+                  make_put_step(inbox_key("a", 2 * number + 1), 3 * large)});
+  };
+  EXPECT_TRUE(forward(0));
+  EXPECT_FALSE(forward(1));
+  EXPECT_TRUE(deliver(0, 1'000));
+  EXPECT_TRUE(deliver(1, 1'000));
+  EXPECT_TRUE(forward(1));
+}
+
+TEST_F(a_leader_with_little_memory, keeps_the_reserves_when_other_data_exceeds_the_limit) {
+  add_backlog("a", 2);
+  fill_to(limit);
+  EXPECT_TRUE(join(0));
+  EXPECT_TRUE(deliver(0, 1'000));
+  fill_to(limit + limits::memory_overshoot_bytes_max + limits::uncommitted_bytes_max);
+  EXPECT_TRUE(join(1));
+  EXPECT_TRUE(deliver(1, 1'000));
+}
+
+TEST_F(a_leader_with_little_memory, grants_no_reserve_above_its_ceiling) {
+  add_backlog("a", 1);
+  fill_to(limit + limits::memory_overshoot_bytes_max + 2 * limits::uncommitted_bytes_max + 10'000);
+  EXPECT_FALSE(deliver(0, 1'000));
+  EXPECT_TRUE(join(0));
+  fill_to(expected_memory_bytes() + limits::uncommitted_bytes_max);
+  EXPECT_FALSE(join(1));
+}
+
+TEST_F(a_leader_with_little_memory, refuses_senders_to_a_large_backlog_from_three_quarters) {
+  add_backlog("a/b", 110);
+  add_backlog("small", 90);
+  fill_to(limit / 4 * 3 - 5'000);
+  EXPECT_TRUE(send("a/b"));
+  fill_to(limit / 4 * 3);
+  EXPECT_FALSE(send("a/b"));
+  EXPECT_THAT(refusal, testing::HasSubstr("'a/b' has a backlog of 111 messages"));
+  EXPECT_FALSE(
+    write({make_put_step(inbox_key("a", 0), 1), make_put_step(inbox_key("a/b", 200), 1)}));
+  fill_to(limit - 10'000);
+  EXPECT_TRUE(send("small"));
+  EXPECT_TRUE(send("a"));
+  EXPECT_TRUE(write({make_put_step("unrelated", 1)}));
+}
+
+TEST_F(a_leader_with_little_memory, exempts_deliveries_and_retries_from_backpressure) {
+  add_backlog("a", 110);
+  const auto dead_letter = durable::set_keys{"a"}.key(durable::folder::dead, "e", "0");
+  put_ignoring_limit(dead_letter, 10);
+  fill_to(limit / 8 * 7);
+  const auto message = [](int number) { return make_put_step(inbox_key("a", number), 400); };
+  const auto handle = [](int number) { return make_erase_step(inbox_key("a", number)); };
+  EXPECT_FALSE(write({handle(0), handle(1), message(200), message(201), message(202)}));
+  EXPECT_TRUE(write({handle(0), handle(1), message(200), message(201)}));
+  EXPECT_TRUE(write({handle(2), message(202), message(203)}));
+  EXPECT_TRUE(write({make_erase_step(dead_letter), message(204)}));
+  EXPECT_FALSE(write({make_erase_step(dead_letter), message(205)}));
+}
+
+TEST_F(a_leader_with_little_memory, counts_a_backlog_over_several_budgets) {
+  add_backlog("a", 900);
+  fill_to(limit / 4 * 3);
+  int accepted = 0;
+  while (accepted < 100 && send("a", base::work_budget{100}))
+    ++accepted;
+  EXPECT_NEAR(accepted, 9, 2);
 }
 
 TEST(internal_keys_reserve, scales_with_the_limit_from_4_mib) {

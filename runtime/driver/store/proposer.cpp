@@ -19,8 +19,8 @@ void proposer::on_elected() {
       inherited_memory_growth_ += machine::memory_growth_max(entry.payload);
 }
 
-/// Returns why the node has no resources for `command`, or `none`.
-error proposer::check_resources(const shared_bytes& command) const {
+/// Returns the reserve to charge for `command`, or why the node has no resources for it.
+result<machine::memory_reserve> proposer::check_resources(const shared_bytes& command) const {
   auto refusal = node_.check_disk_space();
   if (refusal.code == errc::storage_full && node_.can_use_disk_reserve()
       && machine::only_removes_data(command))
@@ -31,7 +31,7 @@ error proposer::check_resources(const shared_bytes& command) const {
     return make_error(errc::overloaded, "The leader has too many entries to apply.");
   const auto limit = node_.settings().memory_limit_bytes;
   if (limit == 0)
-    return {};
+    return machine::memory_reserve::none;
   // The limit is checked against the applied state, so the pending writes may overshoot it.
   const auto overshoot_max = node_.settings().consensus.uncommitted_bytes_max / 4;
   const auto pending_growth = pending_.memory_growth_max()
@@ -40,16 +40,17 @@ error proposer::check_resources(const shared_bytes& command) const {
       && !mutated(mutant::memory_limit_ignores_pending_writes))
     return make_error(errc::overloaded, "The pending writes may reach the memory limit.");
   constexpr std::size_t checks_per_step = 8;
-  return machine::check_memory_limit(
-    node_.state(), command, limit, 1 + node_.settings().keys_per_loop_iteration / checks_per_step);
+  const base::work_budget step{node_.settings().keys_per_loop_iteration};
+  return admission_.check(node_.state(), command, step.slice(checks_per_step));
 }
 
 result<log_index> proposer::append(request_token token, const std::optional<kv::write_id>& id,
                                    shared_bytes command, const principal& caller) {
   const auto& state = node_.state();
-  if (auto refusal = check_resources(command); refusal.code != errc::none) {
-    node_.count_refusal(refusal.code);
-    return refusal;
+  const auto reserve = check_resources(command);
+  if (!reserve) {
+    node_.count_refusal(reserve.error().code);
+    return reserve.error();
   }
   const auto memory_growth_max = node_.settings().memory_limit_bytes != 0
                                    ? machine::memory_growth_max(command)
@@ -62,12 +63,14 @@ result<log_index> proposer::append(request_token token, const std::optional<kv::
     return position.error();
   if (changes_auth)
     auth_.on_change_proposed(position->index);
-  pending_.add(*position, id, token, memory_growth_max);
+  pending_.add(*position, id, token, memory_growth_max, *reserve);
   return position->index;
 }
 
-std::optional<pending_write> proposer::take(log_index index) {
+std::optional<pending_write> proposer::on_applied(log_index index) {
   const auto found = pending_.find(index);
+  admission_.on_applied(node_.state(), found != pending_.end() ? found->second.reserve
+                                                               : machine::memory_reserve::none);
   if (found == pending_.end())
     return std::nullopt;
   const auto write = found->second;

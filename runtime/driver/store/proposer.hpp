@@ -9,6 +9,7 @@
 #include "runtime/driver/pending_requests.hpp"
 #include "runtime/driver/store/auth_service.hpp"
 #include "runtime/driver/store/store_context.hpp"
+#include "runtime/machine/write_admission.hpp"
 
 #include <optional>
 
@@ -16,7 +17,10 @@ namespace quorate::driver {
 
 class proposer {
 public:
-  proposer(store_context node, auth_service& auth) : node_(node), auth_(auth) {}
+  proposer(store_context node, auth_service& auth)
+    : node_(node),
+      auth_(auth),
+      admission_(node.settings().memory_limit_bytes) {}
 
   /// Appends the command, unless the disks or the memory are full. On an error, the caller must
   /// reply to the request.
@@ -33,8 +37,9 @@ public:
     pending_.reserve_write_id(id, token);
   }
 
-  /// Removes and returns the write that this node proposed at the index, if any.
-  std::optional<pending_write> take(log_index index);
+  /// Must be called after each applied entry. Removes and returns the write that this node
+  /// proposed at the index, if any.
+  std::optional<pending_write> on_applied(log_index index);
 
   /// Replies to a request and to its retries.
   void complete(request_token token, reply_body&& body);
@@ -51,11 +56,12 @@ public:
   void on_elected();
 
 private:
-  error check_resources(const shared_bytes& command) const;
+  result<machine::memory_reserve> check_resources(const shared_bytes& command) const;
 
   store_context node_;
   auth_service& auth_;
   pending_writes pending_;
+  machine::write_admission admission_;
   /// What the entries of earlier leaders may add to the store. They are applied once the leadership
   /// is established.
   std::uint64_t inherited_memory_growth_ = 0;

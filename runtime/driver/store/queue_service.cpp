@@ -56,7 +56,7 @@ queues::leader_state queue_service::dispatcher_view() const {
   queues::leader_state out{state.store(), state.applied().index, node_.now_ms(), node_.wall_ms()};
   if (const auto limit = node_.settings().memory_limit_bytes; limit != 0) {
     const auto used = machine::memory_bytes(state);
-    // Job results may take half of the reserve. Processes and shards need the other half.
+    // Job results may exceed the limit by half the size of the reserve for internal keys.
     const auto output_limit = limit + machine::internal_keys_reserve_bytes(limit) / 2;
     out.is_store_full = used >= limit;
     out.job_result_budget_bytes = output_limit - std::min(output_limit, used);

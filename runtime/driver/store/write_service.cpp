@@ -53,7 +53,7 @@ void write_service::submit_auth_change(request_token token, auth::session_change
 }
 
 void write_service::on_applied(const raft::log_position& entry, machine::apply_outcome& outcome) {
-  const auto pending = proposer_.take(entry.index);
+  const auto pending = proposer_.on_applied(entry.index);
   if (!pending)
     return;
   const auto token = pending->token;

@@ -2,7 +2,7 @@
 
 #include "runtime/base/decoder.hpp"
 #include "runtime/kv/commands.hpp"
-#include "runtime/machine/memory.hpp"
+#include "runtime/machine/write_admission.hpp"
 #include "runtime/raft/quorum.hpp"
 #include "tests/sim/checks/violation.hpp"
 

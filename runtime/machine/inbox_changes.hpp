@@ -1,0 +1,61 @@
+// Finds out how a transaction changes the inboxes of durable entities, from its keys alone.
+// runtime/client/durable/keys.hpp defines those keys.
+#pragma once
+
+#include "runtime/base/work_budget.hpp"
+#include "runtime/kv/store.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::machine {
+
+bool is_inbox_key(std::string_view key) noexcept;
+
+/// The messages in all inboxes of one set.
+struct backlog {
+  std::string set;
+  std::uint64_t messages = 0;
+  std::uint64_t memory_bytes = 0; ///< Extrapolated from the first messages.
+};
+
+/// Ignores range deletions, which entity hosts don't use.
+///
+/// Thread safety: not thread-safe.
+class inbox_changes {
+public:
+  inbox_changes() = default;
+  /// The steps must outlive this object. O(steps * log steps).
+  inbox_changes(const kv::store& store, const std::vector<const kv::txn_step*>& steps);
+
+  /// Returns true if the steps delete or overwrite exactly one existing message.
+  bool is_delivery() const noexcept {
+    return handled_messages_ == 1;
+  }
+  /// Returns true if the steps create more messages than they delete messages and dead letters.
+  bool adds_messages() const noexcept {
+    return added_messages_ > 0;
+  }
+  /// Returns true if the new messages use more memory than the deleted messages.
+  bool adds_bytes() const noexcept {
+    return added_bytes_ > 0;
+  }
+
+  /// Returns the backlog of a receiving set, if it uses at least `bytes_min` of memory. Misses a
+  /// backlog that can't be counted within the budget; the next call continues to build the store's
+  /// `key_counts`.
+  std::optional<backlog> find_backlog(const kv::store& store, std::uint64_t bytes_min,
+                                      base::work_budget& budget) const;
+
+private:
+  std::uint64_t handled_messages_ = 0;
+  std::int64_t added_messages_ = 0;
+  std::int64_t added_bytes_ = 0;
+  std::set<std::string_view> receiving_sets_; ///< Escaped names.
+};
+
+} // namespace quorate::machine

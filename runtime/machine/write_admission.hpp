@@ -1,0 +1,76 @@
+// Decides which writes the leader proposes when memory is scarce. Replicas must apply every log
+// entry, so only the leader checks the memory limit, against its applied state.
+#pragma once
+
+#include "quorate/bytes.hpp"
+#include "quorate/result.hpp"
+#include "runtime/base/work_budget.hpp"
+
+#include <array>
+#include <cstdint>
+
+namespace quorate::machine {
+
+class machine;
+
+/// The reserves from which writes may add data to a full store, by descending priority. A
+/// *delivery* is a transaction that deletes or overwrites exactly one existing inbox key.
+enum class memory_reserve : std::uint8_t {
+  internal_keys, ///< `internal_keys_reserve_bytes`, for puts of only internal keys.
+  deliveries,    ///< Half as much, for deliveries that don't enlarge the inboxes.
+  fan_out,       ///< Half as much, for deliveries that send more bytes than they consume.
+  none,
+};
+
+/// Each reserve is charged only with the growth that its own writes have caused. Other data
+/// therefore can't use up a reserve, even if that data exceeds the limit. Like the limit, a reserve
+/// may be exceeded by the pending writes.
+///
+/// The charges are local to a node, so a new leader may grant the reserves again. A fixed ceiling
+/// above the limit bounds the sum.
+///
+/// Thread safety: not thread-safe.
+class write_admission {
+public:
+  /// A `limit` of zero means unlimited.
+  explicit write_admission(std::uint64_t limit) noexcept : limit_(limit) {}
+
+  /// Returns the reserve to charge for `command`, or `memory_full` if it must not be proposed.
+  ///
+  /// From three quarters of the limit, a transaction is refused if it adds data and messages, isn't
+  /// a delivery, and sends to a set whose inboxes use a sixteenth of the limit.
+  ///
+  /// At the limit, only these commands are accepted:
+  ///
+  /// - commands without puts, since clients need deletions and sessions to free memory;
+  /// - puts that don't enlarge any key;
+  /// - writes whose currently selected branches free at least as much as they add, up to
+  ///   `limits::memory_overshoot_bytes_max` above the limit;
+  /// - writes whose `memory_reserve` isn't used up.
+  ///
+  /// O(1) below three quarters of the limit, else O(size of the command + budget); deleted keys are
+  /// scanned only until they offset the puts. A transaction whose comparisons exceed the budget
+  /// counts as adding data, but no messages.
+  result<memory_reserve> check(const machine& state, const shared_bytes& command,
+                               base::work_budget budget = {}) const;
+
+  /// Must be called after each applied entry, with the reserve that `check` has returned for the
+  /// entry, if any. Memory that any entry frees refills the reserves. O(1).
+  void on_applied(const machine& state, memory_reserve reserve) noexcept;
+
+private:
+  bool is_available(memory_reserve reserve, const machine& state) const noexcept;
+
+  std::uint64_t limit_;
+  std::uint64_t store_bytes_ = 0; ///< The store's `memory_bytes` after the previous entry.
+  std::array<std::uint64_t, static_cast<std::size_t>(memory_reserve::none)> charged_bytes_{};
+};
+
+/// Returns an upper bound of what applying `command` adds to the store's `memory_bytes`. O(steps).
+std::uint64_t memory_growth_max(const shared_bytes& command);
+
+/// Returns true if a client needs `command` to empty the store: a deletion, a compaction, the
+/// revocation of a lease, or a new session. O(size of the command).
+bool only_removes_data(const shared_bytes& command);
+
+} // namespace quorate::machine
