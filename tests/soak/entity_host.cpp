@@ -87,7 +87,9 @@ quorate::result<void> serve(quorate::service::application& app) {
   while (std::cin >> request.action >> key >> request.version >> request.state_bytes
          >> message_bytes >> request.reply_bytes >> request.outputs >> request.output_bytes
          >> is_idempotent) {
-    if (!blobs) // A full store may refuse the join.
+    if (!blobs && blobs.error().code == quorate::errc::memory_full)
+      return blobs.error();
+    if (!blobs) // The members may have been down.
       blobs = join();
     if (!blobs) {
       std::cout << "error join: " << to_string(blobs.error().code) << std::endl;

@@ -100,8 +100,7 @@ class Soak:
             client.join()
         self.log(f"the data uses {self.metric('memory_bytes') // MIB} MiB; {self.monitor.summary()}")
         workloads = self.collect_outcomes()
-        # Entities come last, because their restarted host may need free space to join its set.
-        for workload in sorted(workloads, key=lambda each: isinstance(each, Entities)):
+        for workload in workloads:
             workload.verify()
             workload.clean_up()
         self.empty_store(workloads)
