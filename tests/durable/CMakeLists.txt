@@ -1,4 +1,4 @@
-quorate_test(NAME durable_tests SOURCES engine_test.cpp format_test.cpp)
+quorate_test(NAME durable_tests SOURCES edits_test.cpp engine_test.cpp format_test.cpp)
 quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp durable_api_test.cpp ACTORS)
 
 if(TARGET quorate_counter)
