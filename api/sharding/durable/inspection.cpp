@@ -2,6 +2,7 @@
 
 #include "api/queues/queue_requests.hpp"
 #include "api/sharding/durable/type_registry.hpp"
+#include "runtime/client/durable/edits.hpp"
 #include "runtime/client/durable/keys.hpp"
 #include "runtime/client/durable/layout_json.hpp"
 #include "runtime/client/durable/records.hpp"
@@ -15,16 +16,6 @@
 namespace quorate {
 
 namespace {
-
-/// Returns the keys of one entity in a folder, or of all entities if `key` is empty.
-kv::key_range durable_range(const durable::set_keys& keys, durable::folder kind,
-                            const std::string& key) {
-  if (key.empty())
-    return kv::prefix_range(keys.prefix(kind));
-  const bool is_single = kind == durable::folder::state || kind == durable::folder::reminders;
-  return is_single ? kv::single_key(keys.key(kind, key))
-                   : kv::prefix_range(keys.key(kind, key, {}));
-}
 
 /// Reads one response, which the store limits to about 1 MiB.
 result<kv::range_reply> read_durable_page(const client& store, kv::key_range keys,
@@ -59,6 +50,11 @@ result<durable_set_info> count_durable_keys(client& store, const std::string& se
       return found.error();
     *count = found->count;
   }
+  // A role that may read only the entities' keys can still list the sets.
+  const auto paused = is_durable_set_paused(store, set);
+  if (!paused && paused.error().code != errc::not_authorised)
+    return paused.error();
+  out.paused = paused.value_or(false);
   return out;
 }
 
@@ -95,7 +91,7 @@ result<durable_page> list_durable_items(client store, const std::string& set,
                       : kind == durable_item_kind::message  ? folder::inbox
                                                             : folder::dead;
   const durable::set_keys keys{set};
-  auto range = durable_range(keys, listed, key);
+  auto range = durable::range_of(keys, listed, key);
   range.from = std::max(range.from, cursor);
   const auto page = read_durable_page(store, std::move(range), page_keys_max);
   const auto types = page ? api::type_registry::read(std::move(store), set) : page.error();
@@ -117,54 +113,11 @@ result<durable_page> list_durable_items(client store, const std::string& set,
       out.items.push_back({*entity_key, value.type, value.version, std::string{value.fields},
                            json.value_or(""), each.reminder, each.due_ms, each.attempts,
                            std::string{each.cause()}});
+      if (listed == folder::inbox || listed == folder::dead)
+        out.items.back().id = durable::id_in(record.key);
     }
   }
   return out;
-}
-
-result<std::uint64_t> retry_dead_letters(const client& store, const std::string& set,
-                                         const std::string& key) {
-  using durable::folder;
-  constexpr std::uint64_t letters_per_txn = 100;
-  const durable::set_keys keys{set};
-  std::uint64_t retried = 0;
-  revision started{}; // A letter that fails again meanwhile isn't retried twice.
-  for (auto rest = durable_range(keys, folder::dead, key);;) {
-    const auto page = read_durable_page(store, rest, letters_per_txn);
-    if (!page)
-      return page.error();
-    if (page->range.records.empty())
-      return retried;
-    started = started ? started : page->store_revision;
-    rest.from = page->range.records.back().key + '\0';
-    txns::txn_builder batch;
-    for (const auto& record : page->range.records) {
-      const auto receiver = keys.entity_of(folder::dead, record.key);
-      if (!receiver || record.mod_revision > started)
-        continue;
-      const auto letter = deliveries_in(folder::dead, record.value).front();
-      const auto id = record.key.substr(record.key.rfind('/') + 1);
-      batch.add({{txns::mod_revision_equals(record.key, record.mod_revision)},
-                 {txns::erase(record.key), txns::put(keys.key(folder::inbox, *receiver, id),
-                                                     durable::write_record(durable::delivery{
-                                                       letter.reminder, 0, 0, letter.message}))},
-                 {}});
-    }
-    if (batch.empty())
-      continue;
-    const auto written = api::write_and_wait(store, std::move(batch).build());
-    if (!written)
-      return written.error();
-    for (std::size_t block = 1; block < written->blocks.size(); ++block)
-      retried += written->blocks[block].succeeded ? 1 : 0;
-  }
-}
-
-result<std::uint64_t> discard_dead_letters(client store, const std::string& set,
-                                           const std::string& key) {
-  const auto range = durable_range(durable::set_keys{set}, durable::folder::dead, key);
-  const auto erased = store.erase(erase_request{{range.from, range.to}});
-  return erased ? result<std::uint64_t>{erased->count} : erased.error();
 }
 
 } // namespace quorate

@@ -1,6 +1,6 @@
-// Inspects durable entities, and manages their dead letters. These functions use only the store, so
-// they need neither the service's types nor a running host. All of them block, and return the
-// errors of a store request.
+// Inspects, pauses and removes durable entities, and manages their dead letters. These functions
+// use only the store, so they need neither the service's types nor a running host. All of them
+// block, and return the errors of a store request.
 #pragma once
 
 #include <quorate/client.hpp>
@@ -20,6 +20,7 @@ struct durable_set_info {
   std::uint64_t with_reminders = 0; ///< Entities with at least one reminder.
   std::uint64_t messages = 0;       ///< Messages in inboxes.
   std::uint64_t dead_letters = 0;
+  bool paused = false; ///< See `pause_durable_set`.
 };
 
 /// Returns all sets. The leader counts their keys, in O(keys).
@@ -41,6 +42,7 @@ struct durable_item {
   std::uint64_t time_ms = 0;
   std::uint32_t attempts = 0; ///< The number of failed attempts.
   std::string cause{};        ///< A dead letter's last error.
+  std::string id{};           ///< Identifies a message or a dead letter within its entity.
 };
 
 /// A part of a listing.
@@ -55,13 +57,50 @@ QUORATE_EXPORT result<durable_page> list_durable_items(client store, const std::
                                                        const std::string& key = {},
                                                        const std::string& cursor = {});
 
-/// Moves the dead letters of the entity `key`, or of all entities if `key` is empty, to their
-/// inboxes, where they get all attempts again. Returns their number.
+/// Gives the dead letters of the entity `key`, or of all entities if `key` is empty, all attempts
+/// again, and returns their number. A message precedes the messages that wait in its inbox. A
+/// reminder is due immediately; while a host of 0.4.0 owns its entity, it goes to the inbox.
+///
+/// If the entity has a reminder or a newer dead letter of the same name, a reminder's letter is
+/// deleted, and isn't counted. If the entity's reminders are at their limit or unreadable, the
+/// letter stays, and the function fails with `too_many_keys` after it has retried the others.
 QUORATE_EXPORT result<std::uint64_t> retry_dead_letters(const client& store, const std::string& set,
                                                         const std::string& key);
 /// Deletes the dead letters of the entity `key`, or of all entities if `key` is empty. Returns
 /// their number.
 QUORATE_EXPORT result<std::uint64_t> discard_dead_letters(client store, const std::string& set,
                                                           const std::string& key);
+
+// -- pausing and removing -------------------------------------------------------------------------
+//
+// Hosts may keep running. A host of 0.4.0 would ignore a pause and undo a removal, so these fail
+// after three seconds with `feature_level_too_low` if such a host owns an affected shard. They fail
+// with `precondition_failed` if concurrent writes have prevented the change for ten seconds.
+
+/// Stops the delivery of the set's reminders and messages. Requests are still served. Returns false
+/// if the set was already paused. Errors: `key_absent` if the set doesn't exist.
+QUORATE_EXPORT result<bool> pause_durable_set(const client& store, const std::string& set);
+/// Ends a pause. Returns false if the set wasn't paused. Errors: `key_absent` as above.
+QUORATE_EXPORT result<bool> resume_durable_set(const client& store, const std::string& set);
+/// Returns whether the set is paused.
+QUORATE_EXPORT result<bool> is_durable_set_paused(client store, const std::string& set);
+
+/// Deletes an entity's state, reminders, pending messages and dead letters. Its stored replies
+/// stay, so that a repeated request isn't applied again. The removal is atomic up to 100,000 keys.
+/// Errors: `key_absent` if there is nothing to delete.
+QUORATE_EXPORT result<void> remove_durable_entity(const client& store, const std::string& set,
+                                                  const std::string& key);
+/// Deletes a reminder and its dead letters. Errors: `key_absent` if the entity has neither.
+QUORATE_EXPORT result<void> remove_durable_reminder(const client& store, const std::string& set,
+                                                    const std::string& key,
+                                                    const std::string& name);
+/// Deletes the pending message with this `durable_item::id`. Errors: `key_absent`.
+QUORATE_EXPORT result<void> remove_durable_message(const client& store, const std::string& set,
+                                                   const std::string& key, const std::string& id);
+/// Deletes the pending messages of the entity `key`, or of all entities if `key` is empty, in
+/// batches. Returns their number.
+QUORATE_EXPORT result<std::uint64_t> remove_durable_messages(const client& store,
+                                                             const std::string& set,
+                                                             const std::string& key);
 
 } // namespace quorate
