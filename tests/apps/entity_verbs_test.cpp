@@ -60,6 +60,77 @@ TEST(entity_verbs, inspect_entities_and_resolve_dead_letters_without_a_host) {
   EXPECT_EQ(counts()["dead_letters"], 0);
 }
 
+/// Stores entities with a state, a reminder, and a message that has failed once.
+void store_labels(command_cluster& quorate, std::initializer_list<const char*> keys) {
+  durable_options options;
+  options.first_backoff = options.longest_backoff = std::chrono::hours{1};
+  options.on_problem = [](const std::string&, const error&) {};
+  const auto labels = durable_entities::join(
+    quorate.nodes().client(), "labels", durable_behavior<label_text>{}.on<label_text>(set_label),
+    options);
+  ASSERT_TRUE(labels);
+  for (const auto* key : keys)
+    ASSERT_TRUE(labels->request(key, label_text{"text"}));
+}
+
+TEST(entity_verbs, list_all_items_with_a_limit_of_zero) {
+  command_cluster quorate{1};
+  store_labels(quorate, {"ada", "bob"});
+  EXPECT_EQ(
+    quorate.run({"entity", "ls", "labels", "--limit", "0", "--json"}).object()["items"].size(), 2U);
+  EXPECT_EQ(quorate.run({"entity", "show", "labels", "ada", "--limit", "0"}).code, exit_ok);
+  EXPECT_EQ(quorate.run({"entity", "ls", "labels", "--limit", "x"}).code, exit_usage);
+}
+
+TEST(entity_verbs, pause_and_resume_a_set) {
+  command_cluster quorate{1};
+  store_labels(quorate, {"ada"});
+  const auto sets = quorate.run({"entity", "ls"}).out;
+  const auto states = quorate.run({"entity", "ls", "labels"}).out;
+  EXPECT_EQ(quorate.run({"entity", "pause", "typo"}).code, exit_refused);
+  EXPECT_EQ(quorate.run({"entity", "resume", "labels"}).code, exit_failed);
+  EXPECT_EQ(quorate.run({"entity", "pause", "labels"}).out, "paused.\n");
+  EXPECT_EQ(quorate.run({"entity", "pause", "labels", "--json"}).object()["changed"], false);
+  EXPECT_THAT(quorate.run({"entity", "ls"}).out, HasSubstr("paused"));
+  EXPECT_EQ(quorate.run({"entity", "ls", "--json"}).object()["sets"][0]["paused"], true);
+  EXPECT_EQ(quorate.run({"entity", "ls", "labels"}).out, states);
+  EXPECT_THAT(quorate.run({"entity", "show", "labels", "ada"}).err, HasSubstr("paused"));
+  EXPECT_EQ(quorate.run({"entity", "show", "labels", "ada", "--json"}).object()["paused"], true);
+  EXPECT_EQ(quorate.run({"entity", "resume", "labels", "--json"}).object()["changed"], true);
+  EXPECT_EQ(quorate.run({"entity", "ls"}).out, sets);
+}
+
+TEST(entity_verbs, remove_entities_reminders_and_messages) {
+  command_cluster quorate{1};
+  store_labels(quorate, {"ada", "bob", "eve", "tom", "zoe"});
+  const auto rm = [&](std::vector<std::string> arguments) {
+    arguments.insert(arguments.begin(), {"entity", "rm", "labels"});
+    return quorate.run(arguments);
+  };
+  EXPECT_EQ(rm({}).code, exit_usage);
+  EXPECT_EQ(rm({"", "--messages"}).code, exit_usage);
+  EXPECT_EQ(rm({"--reminder", "later"}).code, exit_usage);
+  EXPECT_EQ(rm({"ada", "--reminder", ""}).code, exit_usage);
+  EXPECT_EQ(rm({"ada", "--reminder", "later", "--messages"}).code, exit_usage);
+  EXPECT_EQ(rm({"ada", "--message", ""}).code, exit_failed);
+  EXPECT_EQ(rm({"ada", "--message", "-m01"}).code, exit_failed); // The id of a retried message.
+
+  const auto shown = quorate.run({"entity", "show", "labels", "ada", "--json"}).object();
+  const auto id = shown.at("items").at(2).at("id").get<std::string>();
+  EXPECT_THAT(quorate.run({"entity", "ls", "labels", "messages"}).out, HasSubstr(", id " + id));
+  EXPECT_EQ(rm({"ada", "--message", id}).out, "removed.\n");
+  EXPECT_EQ(rm({"ada", "--reminder", "later", "--json"}).object()["changed"], true);
+  EXPECT_THAT(rm({"ada", "--reminder", "later"}).err, HasSubstr("no reminder"));
+  EXPECT_EQ(quorate.run({"entity", "show", "labels", "ada"}).out,
+            "state label/3 {\"text\":\"text\"}\n");
+
+  EXPECT_EQ(rm({"bob"}).code, exit_ok);
+  EXPECT_EQ(rm({"bob", "--json"}).object()["changed"], false);
+  EXPECT_EQ(rm({"eve", "--messages"}).out, "1 message removed.\n");
+  EXPECT_EQ(rm({"--messages", "--json"}).object()["count"], 2);
+  EXPECT_THAT(quorate.run({"entity", "ls"}).out, HasSubstr("labels  4         3               0"));
+}
+
 TEST(entity_verbs, have_a_grant_for_their_data) {
   command_cluster quorate{1};
   ASSERT_EQ(quorate.run({"role", "add", "r"}).code, exit_ok);

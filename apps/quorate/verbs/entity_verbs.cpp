@@ -1,11 +1,11 @@
-// The `entity` subcommands, which inspect durable entities and manage their dead letters.
+// The `entity` subcommands, which inspect, pause and remove durable entities, and manage their dead
+// letters.
 #include "quorate/durable/inspection.hpp"
 #include "web/base64.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/text.hpp"
 #include "apps/quorate/command/words.hpp"
-#include "apps/quorate/kv/kv_options.hpp"
 #include "apps/quorate/kv/kv_text.hpp"
 #include "apps/quorate/verbs/queue_arguments.hpp"
 #include "apps/quorate/verbs/verbs.hpp"
@@ -48,13 +48,17 @@ json_object object_of_item(const item_category& category, const durable_item& it
   out["time_ms"] = item.time_ms;
   out["attempts"] = item.attempts;
   set_bytes_field(out, "cause", item.cause);
+  if (!item.id.empty())
+    set_bytes_field(out, "id", item.id);
   return out;
 }
 
 /// The fields are printed as ASCII, so they can't contain a terminal's control characters.
-std::string text_of_item(const durable_item& item) {
+std::string text_of_item(const item_category& category, const durable_item& item) {
   auto out = quote_token(item.type) + '/' + std::to_string(item.version) + ' '
              + (item.json.empty() ? quote_token(item.bytes) : fields_of(item).dump(-1, ' ', true));
+  if (category.kind == durable_item_kind::message)
+    out += ", id " + quote_token(item.id);
   if (!item.reminder.empty())
     out += ", named " + quote_token(item.reminder);
   if (item.time_ms != 0)
@@ -67,9 +71,10 @@ std::string text_of_item(const durable_item& item) {
 /// Prints up to `--limit` items of each category: of the entity `key`, or of all entities.
 int print_items(call& context, const std::vector<item_category>& categories,
                 const std::string& key) {
-  const auto limit = context.given().has("limit") ? parse_number_option(context.given(), "limit")
-                                                  : result<std::uint64_t>{1'000};
-  auto cluster = limit ? context.cluster() : limit.error();
+  const auto limit = parse_number(context.given().value("limit").value_or("1000"), 0, UINT64_MAX);
+  if (!limit)
+    return context.misuse("--limit: " + limit.error().message);
+  auto cluster = context.cluster();
   if (!cluster)
     return context.fail(cluster.error());
   disable_default_timeout(context);
@@ -92,7 +97,8 @@ int print_items(call& context, const std::vector<item_category>& categories,
         else if (context.json())
           items.push_back(object_of_item(category, item));
         else
-          text += (key.empty() ? quote_token(item.key) : category.name) + ' ' + text_of_item(item);
+          text += (key.empty() ? quote_token(item.key) : category.name) + ' '
+                  + text_of_item(category, item);
       }
     } while (!cursor.empty() && count <= *limit);
   }
@@ -102,8 +108,15 @@ int print_items(call& context, const std::vector<item_category>& categories,
       "'quorate entity ls' lists the sets, and 'quorate entity ls SET' their entities.");
   if (has_more && !context.json())
     context.around().err << "There are more items; --limit 0 lists all.\n";
-  return context.answer("cli-entity-items", {{"items", std::move(items)}, {"more", has_more}},
-                        text);
+  json_object body{{"items", std::move(items)}, {"more", has_more}};
+  // A role may be allowed to read the items, but not whether the set is paused.
+  const auto paused = is_durable_set_paused(store, context.given().operands[0]);
+  if (paused)
+    body["paused"] = *paused;
+  if (paused.value_or(false) && !context.json())
+    context.around().err
+      << "The set is paused; 'quorate entity resume' continues its deliveries.\n";
+  return context.answer("cli-entity-items", std::move(body), text);
 }
 
 int print_entity_sets(call& context) {
@@ -114,6 +127,10 @@ int print_entity_sets(call& context) {
   json_object body{{"sets", json_object::array()}};
   std::vector<std::vector<std::string>> rows{
     {"SET", "ENTITIES", "WITH REMINDERS", "MESSAGES", "DEAD LETTERS"}};
+  const bool has_paused = std::any_of(sets->begin(), sets->end(),
+                                      [](const durable_set_info& x) { return x.paused; });
+  if (has_paused)
+    rows.back().emplace_back("STATE");
   for (const auto& set : *sets) {
     auto& object = body["sets"].emplace_back();
     set_bytes_field(object, "name", set.name);
@@ -124,6 +141,9 @@ int print_entity_sets(call& context) {
       object[name] = count;
       rows.back().push_back(std::to_string(count));
     }
+    object["paused"] = set.paused;
+    if (has_paused)
+      rows.back().emplace_back(set.paused ? "paused" : "active");
   }
   return context.answer("cli-entity-sets", std::move(body), table_text(rows));
 }
@@ -147,6 +167,93 @@ int show_entity(call& context) {
   return print_items(context, {item_categories.begin(), item_categories.end()}, key);
 }
 
+/// Reports a failed change. The usual advice for these codes concerns nodes and single keys.
+int fail_entity_change(call& context, const error& reason, const char* listed_items) {
+  const auto& set = context.given().operands[0];
+  switch (reason.code) {
+  case errc::key_absent:
+    return context.fail_with_advice(reason, "'quorate entity ls' lists the sets.");
+  case errc::feature_level_too_low:
+  case errc::precondition_failed:
+    return context.fail_with_advice(reason, "'quorate shards SET' lists the set's hosts.");
+  case errc::too_many_keys:
+    return context.fail_with_advice(reason, "'quorate entity ls SET dead' lists the dead letters.");
+  default:
+    return context.fail(reason, "entity ls", shell_quoted(set) + listed_items);
+  }
+}
+
+/// Prints `text`: as the result if the set has changed, and otherwise as the reason for exit
+/// code 1.
+int report_entity_change(call& context, bool has_changed, const std::string& text) {
+  json_object body;
+  set_bytes_field(body, "set", context.given().operands[0]);
+  body["changed"] = has_changed;
+  if (!has_changed)
+    context.around().err << "quorate " << context.given().which->path << ": " << text << '\n';
+  return context.answer(has_changed ? exit_ok : exit_failed, "cli-entity-change", std::move(body),
+                        has_changed ? text + '\n' : "");
+}
+
+template <bool Pauses>
+int pause_or_resume_set(call& context) {
+  const auto& set = context.given().operands[0];
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  const auto store = (*cluster)->client();
+  const auto changed = Pauses ? pause_durable_set(store, set) : resume_durable_set(store, set);
+  if (!changed)
+    return fail_entity_change(context, changed.error(), "");
+  if (*changed)
+    return report_entity_change(context, true, Pauses ? "paused." : "resumed.");
+  return report_entity_change(
+    context, false, '\'' + printable(set) + (Pauses ? "' is already paused." : "' isn't paused."));
+}
+
+int remove_pending_messages(call& context, const client& store, const std::string& key) {
+  const auto& set = context.given().operands[0];
+  const auto count = remove_durable_messages(store, set, key);
+  if (!count)
+    return fail_entity_change(context, count.error(), " messages");
+  json_object body;
+  set_bytes_field(body, "set", set);
+  body["count"] = *count;
+  return context.answer("cli-entity-cleared", std::move(body),
+                        std::to_string(*count)
+                          + (*count == 1 ? " message removed.\n" : " messages removed.\n"));
+}
+
+int remove_entity_items(call& context) {
+  const auto& given = context.given();
+  const auto& set = given.operands[0];
+  const auto key = given.operands.size() > 1 ? given.operands[1] : std::string{};
+  const auto reminder = given.value("reminder");
+  const auto message = given.value("message");
+  if (int{reminder.has_value()} + int{message.has_value()} + int{given.has("messages")} > 1)
+    return context.misuse("--reminder, --message and --messages are mutually exclusive.");
+  if (given.operands.size() > 1 && key.empty())
+    return context.misuse("an entity's key can't be empty.");
+  if (key.empty() && !given.has("messages"))
+    return context.misuse("give the key of an entity, or --messages.");
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  disable_default_timeout(context);
+  const auto store = (*cluster)->client();
+  if (given.has("messages"))
+    return remove_pending_messages(context, store, key);
+  const auto removed = reminder  ? remove_durable_reminder(store, set, key, *reminder)
+                       : message ? remove_durable_message(store, set, key, *message)
+                                 : remove_durable_entity(store, set, key);
+  if (removed)
+    return report_entity_change(context, true, "removed.");
+  if (removed.error().code == errc::key_absent)
+    return report_entity_change(context, false, removed.error().message);
+  return fail_entity_change(context, removed.error(),
+                            reminder ? " reminders" : (message ? " messages" : ""));
+}
+
 template <bool Retries>
 int resolve_dead_letters(call& context) {
   const auto& operands = context.given().operands;
@@ -161,10 +268,52 @@ int resolve_dead_letters(call& context) {
   const auto count = Retries ? retry_dead_letters(store, operands[0], key)
                              : discard_dead_letters(store, operands[0], key);
   if (!count)
-    return context.fail(count.error(), "entity ls", shell_quoted(operands[0]) + " dead");
+    return fail_entity_change(context, count.error(), " dead");
   return context.answer("cli-entity-dead-letters", {{"count", *count}},
                         std::to_string(*count) + (*count == 1 ? " dead letter " : " dead letters ")
                           + (Retries ? "retried.\n" : "discarded.\n"));
+}
+
+void add_entity_control_verbs(verb_table& table) {
+  table.push_back(
+    {"entity pause",
+     "SET",
+     1,
+     1,
+     "stop delivering the reminders and messages of a set",
+     "Requests are still served, and new reminders and messages are stored. Fails while a host of "
+     "0.4.0 owns a shard of the set; such a host ignores the pause if it starts later. Exits with "
+     "code 1 if the set is already paused.",
+     {{"entity pause accounts", "while a handler is being fixed"}},
+     with_connection(),
+     pause_or_resume_set<true>});
+  table.push_back({"entity resume",
+                   "SET",
+                   1,
+                   1,
+                   "end the pause of a set",
+                   "Exits with code 1 if the set isn't paused.",
+                   {{"entity resume accounts", "overdue reminders and messages are delivered"}},
+                   with_connection(),
+                   pause_or_resume_set<false>});
+  table.push_back(
+    {"entity rm",
+     "SET [KEY]",
+     1,
+     2,
+     "remove an entity, a reminder or messages",
+     "Without an option, deletes the entity's state, reminders, pending messages and dead letters. "
+     "Its stored replies stay, so that a repeated request isn't applied again. Exits with code 1 "
+     "if the entity, reminder or message doesn't exist.\n"
+     "Hosts may keep running, but the command fails while a host of 0.4.0 owns an affected shard.",
+     {{"entity rm accounts ada", "the whole entity"},
+      {"entity rm accounts ada --reminder hotel", "one reminder"},
+      {"entity rm acounts --messages", "all messages to a mistyped set"}},
+     with_connection(
+       {with_value("reminder", "NAME", "only this reminder, and its dead letters"),
+        with_value("message", "ID", "only this pending message; 'entity show' prints the ids"),
+        with_value("messages", "", "only the pending messages; without KEY, of all entities")}),
+     remove_entity_items});
 }
 
 } // namespace
@@ -202,7 +351,10 @@ void add_entity_verbs(verb_table& table) {
      1,
      2,
      "deliver dead letters again",
-     "Moves dead letters to their entities' inboxes, where they get all attempts again.",
+     "Gives dead letters all attempts again. A message goes in front of the messages that wait in "
+     "its inbox. A reminder is due immediately, and can be cancelled again; while a host of 0.4.0 "
+     "owns its entity, it goes to the inbox instead. If the entity has a reminder or a newer dead "
+     "letter of the same name, a reminder's letter is deleted, and isn't counted.",
      {{"entity retry accounts --all", "after fixing a handler"}},
      with_connection({all}),
      resolve_dead_letters<true>});
@@ -215,6 +367,7 @@ void add_entity_verbs(verb_table& table) {
                    {{"entity discard accounts ada", "give up on one account's dead letters"}},
                    with_connection({all}),
                    resolve_dead_letters<false>});
+  add_entity_control_verbs(table);
 }
 
 } // namespace quorate::app
