@@ -1,4 +1,4 @@
-quorate_test(NAME durable_tests SOURCES edits_test.cpp engine_test.cpp format_test.cpp)
+quorate_test(NAME durable_tests SOURCES delivery_test.cpp edits_test.cpp engine_test.cpp evolution_test.cpp format_test.cpp)
 quorate_test(NAME durable_tests SOURCES edits_test.cpp engine_test.cpp format_test.cpp)
 quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp durable_api_test.cpp operations_test.cpp ACTORS)
 

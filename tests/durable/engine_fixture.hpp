@@ -77,6 +77,7 @@ protected:
     for (bool is_busy = true; is_busy;) {
       while (const auto next = subject->next_invocation()) {
         handler_result out;
+        handler_wall_ms = next->wall_ms;
         const std::string message{next->message.view()};
         out.state = out.reply = std::string{next->state.view()} + (message == "?" ? "" : message);
         if (actions.count(message) != 0)
@@ -173,6 +174,7 @@ protected:
   std::vector<kv::watch_begin> watches;
   std::map<call_id, std::string> replies; ///< The reply, or the name of the error.
   std::string problems;
+  std::uint64_t handler_wall_ms = 0;
   bool is_crashing = false; ///< Set by an action, to crash the process in the handler.
   std::uint64_t last_call = 0;
   std::size_t reads = 0;
