@@ -118,6 +118,7 @@ TEST_F(durable_api, commits_all_actions_of_a_handler_or_none) {
     if (self.key() == "misuses")
       self.send("peer", unhandled{});
   };
+  join("others"); // A message to a set that was never hosted would be another problem.
   const auto notes = join();
   EXPECT_THAT(notes.request("throws", run_script{}).error().message, HasSubstr("broken"));
   EXPECT_EQ(code_of(notes.request("throws a number", run_script{})), errc::handler_failed);

@@ -1,0 +1,337 @@
+// Releases with different types on one set, through the public interface.
+#include "quorate/quorate.hpp"
+#include "runtime/client/durable/records.hpp"
+#include "tests/base/wait_until.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <map>
+#include <mutex>
+#include <unordered_map>
+
+namespace quorate {
+
+namespace changed_types {
+
+using namespace std::chrono_literals;
+using std::string;
+using testing::HasSubstr;
+
+struct item {
+  int count = 0;
+  QUORATE_SCHEMA("item", 1, count)
+};
+struct cart {
+  int total = 0;
+  std::vector<item> items{};
+  QUORATE_SCHEMA("cart", 1, total, items)
+};
+struct pay {
+  using reply = cart;
+  int amount = 0;
+  QUORATE_SCHEMA("pay", 1, amount)
+};
+
+/// The next release appends a field to each type.
+namespace next {
+
+struct item {
+  int count = 0;
+  string color = "none";
+  QUORATE_SCHEMA("item", 1, count, color)
+};
+struct cart {
+  int total = 0;
+  std::vector<item> items{};
+  string currency = "EUR";
+  QUORATE_SCHEMA("cart", 1, total, items, currency)
+};
+struct pay {
+  using reply = cart;
+  int amount = 0;
+  string currency{};
+  QUORATE_SCHEMA("pay", 1, amount, currency)
+};
+
+} // namespace next
+
+struct cart_v2 {
+  int total = 0;
+  std::vector<item> items{};
+  string currency{};
+  QUORATE_SCHEMA("cart", 2, total, items, currency)
+};
+
+template <class Field>
+struct box {
+  Field value{};
+  QUORATE_SCHEMA("box", 1, value)
+};
+template <class Field, class Reply = void>
+struct order {
+  using reply = Reply;
+  Field value{};
+  QUORATE_SCHEMA("order", 1, value)
+};
+struct touch {
+  QUORATE_SCHEMA("touch", 1)
+};
+
+enum class status { paid, refunded };
+enum class more_status { paid, refunded, disputed };
+enum class shifted_status { open, paid, refunded };
+
+struct incomplete {
+  int listed = 0;
+  std::optional<int> forgotten{};
+  QUORATE_SCHEMA("incomplete", 1, listed)
+};
+struct derived_item : item {
+  string note{};
+};
+
+class durable_types : public testing::Test {
+protected:
+  durable_types() {
+    options.shards.count = 2;
+    options.on_problem = [this](const string&, const error& reason) {
+      const std::lock_guard guard{mutex};
+      problems += reason.message + '\n';
+    };
+  }
+
+  static local_cluster start_cluster() {
+    local_cluster_options settings;
+    settings.nodes = 1;
+    settings.tick = 10ms;
+    settings.deadline = 30s;
+    return local_cluster::start(settings).value();
+  }
+  template <class State>
+  result<durable_entities> join(const durable_behavior<State>& behavior,
+                                const string& set = "set") {
+    return durable_entities::join(cluster.client(), set, behavior, options);
+  }
+  /// Returns why `Second` can't follow `First` as the type of a field.
+  template <class First, class Second>
+  string conflict() {
+    const auto set = std::to_string(++sets);
+    EXPECT_TRUE(join(durable_behavior<box<First>>{}, set));
+    const auto second = join(durable_behavior<box<Second>>{}, set);
+    return second ? "" : second.error().message;
+  }
+  /// Hosts a state whose only handler is `script`, for one request.
+  template <class State, class Script>
+  result<void> run(const string& key, Script script, const string& idempotency_key = {}) {
+    durable_behavior<State> behavior;
+    behavior.template on<touch>([script](auto& self, const touch&) { script(self); });
+    return join(behavior).value().request(key, touch{}, {idempotency_key});
+  }
+  std::vector<durable_item> items(durable_item_kind kind = durable_item_kind::state) {
+    return list_durable_items(cluster.client(), "set", kind).value().items;
+  }
+  bool reports(const string& text) {
+    return wait_until([&] {
+      const std::lock_guard guard{mutex};
+      return problems.find(text) != string::npos;
+    });
+  }
+
+  static durable_behavior<cart> old_release() {
+    durable_behavior<cart> out;
+    out.on<pay>([](auto& self, const pay& x) {
+      self.state().total += x.amount;
+      self.state().items.push_back({x.amount});
+      return self.state();
+    });
+    return out;
+  }
+  static durable_behavior<next::cart> new_release() {
+    durable_behavior<next::cart> out;
+    out.on<next::pay>([](auto& self, const next::pay& x) {
+      if (!x.currency.empty())
+        self.state().currency = self.state().items.at(0).color = x.currency;
+      return self.state();
+    });
+    return out;
+  }
+
+  std::mutex mutex;
+  string problems;
+  int sets = 0;
+  durable_options options;
+  local_cluster cluster = start_cluster();
+};
+
+// -- added fields ---------------------------------------------------------------------------------
+
+TEST_F(durable_types, keeps_added_fields_through_a_rollback) {
+  ASSERT_TRUE(join(old_release())->request("k", pay{1}));
+  EXPECT_EQ(join(new_release())->request("k", next::pay{})->currency, "EUR");
+  ASSERT_TRUE(join(new_release())->request("k", next::pay{0, "JPY"}));
+  EXPECT_EQ(join(old_release())->request("k", pay{2})->total, 3);
+  EXPECT_EQ(items().at(0).json,
+            R"({"total":3,"items":[{"count":1,"color":"JPY"},{"count":2}],"currency":"JPY"})");
+  const auto seen = join(new_release())->request("k", next::pay{}).value();
+  EXPECT_EQ(seen.currency + seen.items.at(0).color + seen.items.at(1).color, "JPYJPYnone");
+}
+
+TEST_F(durable_types, refuses_a_change_that_may_move_unknown_fields) {
+  ASSERT_TRUE(run<next::cart>("k", [](auto& self) { self.state().items = {{1, "a"}, {2, "b"}}; }));
+  EXPECT_TRUE(run<cart>("k", [](auto& self) { self.state().items[1].count = 3; }));
+  EXPECT_TRUE(run<cart>("k", [](auto& self) { self.state().items = {{3}, {1}}; }));
+  const auto refused = run<cart>("k", [](auto& self) { self.state().items = {{4}}; });
+  EXPECT_EQ(refused.error().code, errc::malformed);
+  EXPECT_THAT(items().at(0).json,
+              HasSubstr(R"([{"count":3,"color":"b"},{"count":1,"color":"a"}])"));
+  EXPECT_TRUE(run<cart>("k", [](auto& self) { self.erase(), self.state().total = 1; }));
+  EXPECT_EQ(items().at(0).json, R"({"total":1,"items":[]})");
+}
+
+TEST_F(durable_types, converts_messages_and_replies_between_releases) {
+  {
+    const auto host = join(old_release()).value();
+    EXPECT_EQ(host.request("k", next::pay{5, "JPY"}, {"id"})->items.at(0).color, "none");
+    EXPECT_TRUE(reports("which this process ignores"));
+  }
+  const auto host = join(new_release()).value();
+  EXPECT_EQ(host.request("k", pay{5}, {"id"})->total, 5);
+  EXPECT_EQ(host.request("k", pay{6}, {"id"}).error().code, errc::invalid_argument);
+  EXPECT_EQ(host.request("k", next::pay{0, "JPY"})->currency, "JPY");
+  EXPECT_EQ(host.request("k", pay{})->items.at(0).count, 5);
+  // A caller of release 0.4.0 sends no layouts, and reads only the original fields.
+  const auto reply = host.processes().call(
+    "k", durable::write_record(durable::request_record{{}, fields::write_tagged(pay{}).value()}));
+  EXPECT_EQ(durable::read_record<durable::reply_record>(reply.value())->content,
+            fields::write_tagged(cart{5, {{5}}}).value());
+}
+
+TEST_F(durable_types, keeps_the_fields_of_a_later_version_that_upgrade_from_drops) {
+  ASSERT_TRUE(run<cart_v2>("k", [](auto& self) { self.state().currency = "JPY"; }));
+  auto intermediate = old_release();
+  intermediate.upgrade_from<cart_v2>([](cart_v2 x) { return cart{x.total, std::move(x.items)}; });
+  ASSERT_TRUE(join(intermediate)->request("k", pay{7}));
+  EXPECT_EQ(items().at(0).json, R"({"total":7,"items":[{"count":7}],"currency":"JPY"})");
+}
+
+// -- checks ---------------------------------------------------------------------------------------
+
+TEST_F(durable_types, refuses_a_host_whose_fields_mean_something_else) {
+  using std::chrono::milliseconds;
+  using std::chrono::seconds;
+  EXPECT_THAT((conflict<seconds, milliseconds>()), HasSubstr("'value' has changed from i64{1/1}"));
+  EXPECT_THAT((conflict<std::int64_t, std::int32_t>()), HasSubstr("from i64 to i32"));
+  EXPECT_THAT((conflict<status, shifted_status>()), HasSubstr("has moved"));
+  EXPECT_THAT((conflict<std::variant<item, pay>, std::variant<pay, item>>()),
+              HasSubstr("has moved"));
+  EXPECT_EQ((conflict<std::int32_t, std::int64_t>()), "");
+  EXPECT_EQ((conflict<status, more_status>()), "");
+}
+
+TEST_F(durable_types, refines_a_layout_of_release_0_4_and_leaves_it_in_place) {
+  auto store = cluster.client();
+  const string key = "_quorate/1/entities/set/layout/box/1";
+  ASSERT_TRUE(store.put(key, "S(old_name:i)"));
+  EXPECT_FALSE(join(durable_behavior<box<unsigned>>{}));
+  EXPECT_TRUE(join(durable_behavior<box<std::chrono::seconds>>{}));
+  EXPECT_FALSE(join(durable_behavior<box<std::chrono::hours>>{}));
+  EXPECT_EQ(store.range(only(key))->entries.at(0).value, "S(old_name:i)");
+}
+
+TEST_F(durable_types, checks_callers_replies_and_senders) {
+  durable_behavior<box<int>> behavior;
+  behavior.on<order<int, int>>(
+    [](auto& self, const auto& x) { return self.state().value += x.value; });
+  {
+    const auto host = join(behavior).value();
+    EXPECT_EQ(host.request("k", order<unsigned, int>{1}).error().code, errc::malformed);
+    EXPECT_EQ(host.request("k", order<int, unsigned>{1}).error().code, errc::malformed);
+    EXPECT_EQ(host.request("k", order<int, item>{1}).error().code, errc::malformed);
+    durable_behavior<box<int>> sender;
+    sender.on<touch>([](auto& self, const touch&) {
+      self.send("set", "k", order<unsigned>{101});
+      self.send("set", "k", order<short>{2});
+    });
+    ASSERT_TRUE(join(sender, "senders")->request("k", touch{}));
+    for (int retries = 0; retries < 2; ++retries) {
+      ASSERT_TRUE(wait_until([&] { return items(durable_item_kind::message).empty(); }));
+      EXPECT_EQ(items(durable_item_kind::dead_letter).at(0).json, R"({"value":101})");
+      EXPECT_EQ(host.request("k", order<int, int>{}).value(), 2);
+      ASSERT_TRUE(retry_dead_letters(cluster.client(), "set", "k"));
+    }
+  }
+  durable_behavior<box<int>> other_reply;
+  other_reply.on<order<int, unsigned>>([](auto&, const auto&) { return 1U; });
+  EXPECT_THAT(join(other_reply).error().message, HasSubstr("In the reply to 'order'"));
+}
+
+TEST_F(durable_types, reports_a_member_that_its_schema_omits) {
+  EXPECT_TRUE(detail::description_of<next::cart>().incomplete_schemas.empty());
+  const auto host = join(durable_behavior<box<std::pair<incomplete, derived_item>>>{});
+  EXPECT_TRUE(reports("the schema 'incomplete' doesn't list"));
+  EXPECT_TRUE(reports("the schema 'item' doesn't list"));
+}
+
+// -- intent ---------------------------------------------------------------------------------------
+
+TEST_F(durable_types, stores_a_default_value_only_on_purpose) {
+  const auto assign = [](auto& self) { self.state().value = 0; };
+  ASSERT_TRUE(run<box<int>>("read", assign));
+  ASSERT_TRUE(run<box<int>>(
+    "unused", [](auto& self) { EXPECT_FALSE(self.exists()); }, "id"));
+  EXPECT_TRUE(items().empty());
+  ASSERT_TRUE(run<box<int>>("idempotent", assign, "id"));
+  ASSERT_TRUE(run<box<int>>("saved", [](auto& self) { self.save(); }));
+  EXPECT_EQ(items().size(), 2U);
+  const auto erase = [](auto& self) {
+    EXPECT_TRUE(self.exists());
+    self.erase();
+    EXPECT_FALSE(self.exists() || self.state().value != 0);
+  };
+  ASSERT_TRUE(run<box<int>>("saved", erase, "id"));
+  EXPECT_EQ(items().size(), 1U);
+}
+
+struct numbered {
+  static inline int last = 0;
+  int number = ++last;
+  QUORATE_SCHEMA("numbered", 1, number)
+};
+
+TEST_F(durable_types, erases_a_state_whose_default_varies) {
+  ASSERT_TRUE(run<numbered>("k", [](auto& self) { self.save(); }));
+  ASSERT_TRUE(run<numbered>("k", [](auto& self) { self.erase(); }));
+  EXPECT_TRUE(items().empty());
+}
+
+TEST_F(durable_types, treats_equal_messages_as_one_request) {
+  using message = order<std::unordered_map<int, double>, int>;
+  durable_behavior<box<int>> behavior;
+  behavior.on<message>([](auto& self, const message&) { return ++self.state().value; });
+  const auto host = join(behavior).value();
+  message first;
+  message second;
+  for (int i = 0; i < 100; ++i) {
+    first.value[i] = 0.0;
+    second.value[99 - i] = -0.0;
+  }
+  EXPECT_EQ(host.request("k", first, {"id"}).value(), 1);
+  EXPECT_EQ(host.request("k", second, {"id"}).value_or(0), 1);
+}
+
+TEST_F(durable_types, reports_a_request_inside_a_handler) {
+  std::optional<durable_entities> host;
+  durable_behavior<box<int>> behavior;
+  behavior.on<touch>([&host](auto& self, const touch&) {
+    return self.key() == "other" ? result<void>{} : host->request(self.idempotency_key(), touch{});
+  });
+  host = join(behavior).value();
+  EXPECT_TRUE(host->request("k", touch{}, {"other"}));
+  EXPECT_TRUE(reports("A handler made a request"));
+  EXPECT_THAT(host->request("k", touch{}, {"k"}).error().message, HasSubstr("its own entity"));
+}
+
+} // namespace changed_types
+
+} // namespace quorate

@@ -1,0 +1,349 @@
+// Reminders and messages under crashes, operators' actions, unknown types and clock steps.
+#include "runtime/client/durable/edits.hpp"
+#include "runtime/queues/transitions.hpp"
+#include "tests/durable/engine_fixture.hpp"
+
+#include <gmock/gmock.h>
+
+namespace quorate::durable {
+
+namespace {
+
+using testing::HasSubstr;
+
+constexpr std::uint64_t hour_ms = 3'600'000;
+
+class durable_delivery : public durable_engine {
+protected:
+  void add_message(const std::string& key, const std::string& message) {
+    const auto id = message_id(store.current_revision(), 0, 0);
+    execute(kv::change{txns::single_block_txn(
+      {{},
+       {txns::put(keys.key(folder::inbox, key, id), write_record(delivery{{}, 0, 0, message}))},
+       {}})});
+  }
+  void deliver() {
+    run();
+    settle();
+  }
+  void step_wall_clock(std::uint64_t wall_ms) {
+    subject->set_time(now = {now.steady_ms, wall_ms});
+    deliver();
+  }
+  void pass(std::uint64_t ms) {
+    advance(ms);
+    settle();
+  }
+  auto reminds_after(std::uint64_t delay_ms, const std::string& name) {
+    return [this, delay_ms, name](handler_result& out) {
+      out.reminders.push_back(
+        {name, handler_wall_ms + delay_ms, 0, name, make_notes({}, std::to_string(delay_ms))});
+    };
+  }
+  auto crashes(int& count) {
+    return [this, &count](handler_result&) { is_crashing = ++count < 50; };
+  }
+
+  std::vector<kv::record> records_in(const kv::key_range& range) const {
+    return store.range({range})->records;
+  }
+  set_editor editor() const {
+    return set_editor::from("set", records_in(kv::prefix_range("_quorate/"))).value();
+  }
+  void operate(const edit& change) {
+    EXPECT_FALSE(change.legacy_token);
+    EXPECT_TRUE(execute(change.transaction).results.blocks.at(0).succeeded);
+  }
+  void retry_all(const std::string& key) {
+    const auto letters = records_in(range_of(keys, folder::dead, key));
+    const auto list = records_in(range_of(keys, folder::reminders, key));
+    letter_index index;
+    for (const auto& each : letters)
+      index.add(each);
+    operate(editor().retry(letters, {{key, list.empty() ? kv::record{} : list[0]}}, index));
+  }
+};
+
+// -- crashes --------------------------------------------------------------------------------------
+
+TEST_F(durable_delivery, dead_letters_only_the_message_that_crashes_its_process) {
+  int count = 0;
+  actions["!"] = crashes(count);
+  for (int key = 0; key < 300; ++key)
+    for (const auto* message : {"a", key == 77 ? "!" : "b", "c"})
+      add_message(std::to_string(key), message);
+  deliver();
+  EXPECT_EQ(count, 4);
+  for (int key = 0; key < 300; ++key)
+    EXPECT_EQ(state_of(std::to_string(key)), key == 77 ? "ac" : "abc");
+  EXPECT_EQ(keys_in(folder::dead), 1U);
+  EXPECT_THAT(problems, HasSubstr("crashes_max is 4"));
+  actions.clear();
+  retry_all("77");
+  deliver();
+  EXPECT_EQ(state_of("77"), "ac!");
+}
+
+TEST_F(durable_delivery, counts_a_reminders_crashes_between_other_deliveries_of_its_entity) {
+  options.crashes_max = 6;
+  restart();
+  int count = 0;
+  actions = {{"s", reminds_after(10'000, "!")}, {"!", [&](handler_result& out) {
+                                                   add_message("k", "m");
+                                                   crashes(count)(out);
+                                                 }}};
+  request("k", "s");
+  settle();
+  pass(10'000);
+  EXPECT_EQ(count, 6);
+  EXPECT_EQ(state_of("k"), "smmmmmm");
+  EXPECT_EQ(keys_in(folder::reminders), 0U);
+}
+
+TEST_F(durable_delivery, writes_no_record_per_delivery_after_a_graceful_release) {
+  subject->release_all();
+  run();
+  EXPECT_TRUE(records_in(kv::prefix_range(keys.owners_prefix())).empty());
+  for (int key = 0; key < 1'000; ++key)
+    add_message(std::to_string(key), "m");
+  restart();
+  EXPECT_EQ(keys_in(folder::inbox), 0U);
+  for (const auto& record : records_in(kv::prefix_range(keys.owners_prefix())))
+    EXPECT_EQ(record.version, 1U);
+}
+
+// -- operators ------------------------------------------------------------------------------------
+
+TEST_F(durable_delivery, serves_requests_but_delivers_nothing_while_paused) {
+  actions["s"] = reminds_after(0, "r");
+  add_message("k", "m");
+  run(); // The delivery is in flight.
+  operate(editor().set_paused(true));
+  request("k", "s");
+  settle();
+  restart();
+  pass(hour_ms);
+  EXPECT_EQ(state_of("k"), "s");
+  EXPECT_EQ(subject->counts().overdue_ms, hour_ms);
+  operate(editor().set_paused(false));
+  deliver();
+  EXPECT_THAT(state_of("k"), testing::AnyOf("srm", "smr"));
+}
+
+TEST_F(durable_delivery, never_restores_a_removed_entity_from_its_cache) {
+  request("k", "a");
+  request("other", "a");
+  settle();
+  const auto in_flight = request("k", "b");
+  watches.clear(); // The commit's condition has to suffice.
+  operate(editor().erase("k", entity_ranges(keys, "k")));
+  settle();
+  EXPECT_EQ(replies[in_flight], "b");
+  const auto reads_before = reads;
+  EXPECT_EQ(replies[request("other", "?")], "a");
+  EXPECT_EQ(reads, reads_before);
+}
+
+TEST_F(durable_delivery, reloads_all_entities_after_it_has_missed_an_edit) {
+  for (const auto* key : {"a", "b"})
+    request(key, "x");
+  settle();
+  const auto lost = std::exchange(watches, {});
+  for (const auto* key : {"a", "b"})
+    operate(editor().erase(key, entity_ranges(keys, key)));
+  for (const auto& watch : lost)
+    subject->on_watch(watch.id, make_error(errc::compacted));
+  pass(1'000);
+  EXPECT_EQ(replies[request("a", "?")], "");
+}
+
+// -- dead letters ---------------------------------------------------------------------------------
+
+TEST_F(durable_delivery, deletes_the_dead_letters_of_cancelled_reminders_and_erased_entities) {
+  options.attempts_max = 1;
+  actions = {{"s", reminds(0, "bad")},
+             {"bad", fails},
+             {"cancel", reminds(0, "")},
+             {"replace", reminds(now.wall_ms + hour_ms, "r")},
+             {"erase", [](handler_result& out) { out.erases = true; }}};
+  for (const bool reloads : {false, true})
+    for (const std::string action : {"cancel", "replace", "erase"}) {
+      restart();
+      const auto key = action + (reloads ? " later" : "");
+      request(key, "s");
+      add_message(key, "bad");
+      deliver();
+      ASSERT_EQ(records_in(range_of(keys, folder::dead, key)).size(), 2U);
+      if (reloads)
+        restart();
+      request(key, action);
+      settle();
+      const auto left = records_in(range_of(keys, folder::dead, key));
+      ASSERT_EQ(left.size(), action == "erase" ? 0U : 1U) << key;
+      EXPECT_TRUE(left.empty() || reminder_of(left[0]).empty());
+    }
+}
+
+TEST_F(durable_delivery, delivers_retried_messages_before_their_waiting_successors) {
+  options.attempts_max = 2;
+  restart();
+  actions = {{"1", fails}, {"2", fails}, {"3", fails}};
+  for (const auto* message : {"1", "2", "3", "4"})
+    add_message("k", message);
+  deliver();
+  pass(1'000);
+  pass(1'000);
+  ASSERT_EQ(keys_in(folder::dead), 2U);
+  retry_all("k");
+  deliver();
+  pass(1'000); // The first message is dead-lettered again.
+  ASSERT_EQ(keys_in(folder::dead), 1U);
+  retry_all("k");
+  actions.clear();
+  deliver();
+  pass(1'000);
+  EXPECT_EQ(state_of("k"), "1234");
+}
+
+TEST_F(durable_delivery, lets_an_unknown_type_wait_without_attempts) {
+  options.attempts_max = 1;
+  restart();
+  actions = {{"s", reminds_after(0, "new")},
+             {"t", reminds_after(100, "r")},
+             {"new", [](handler_result& out) {
+                out = {make_error(errc::malformed), failure_kind::unknown_type};
+              }}};
+  request("k", "s");
+  request("k", "t");
+  add_message("k", "new");
+  add_message("k", "m");
+  deliver();
+  pass(100);
+  EXPECT_EQ(state_of("k"), "str");
+  pass(hour_ms);
+  EXPECT_EQ(subject->counts().overdue_ms, hour_ms + 100);
+  EXPECT_THAT(problems, HasSubstr("blocks the entity's inbox"));
+  actions.clear();
+  restart();
+  EXPECT_THAT(state_of("k"), testing::AnyOf("strnewnewm", "strnewmnew"));
+  EXPECT_EQ(keys_in(folder::dead), 0U);
+}
+
+// -- backlogs and clocks --------------------------------------------------------------------------
+
+TEST_F(durable_delivery, lets_requests_and_deliveries_take_turns) {
+  actions["1"] = [this](handler_result&) {
+    for (const auto* message : {"a", "b"})
+      subject->request(call_id{++last_call}, "k", {{}, message}, never);
+  };
+  for (const auto* message : {"1", "2", "3", "4"})
+    add_message("k", message);
+  deliver();
+  EXPECT_EQ(state_of("k"), "1a2b34");
+}
+
+TEST_F(durable_delivery, keeps_deliveries_apart_from_other_changes_after_a_refusal) {
+  request("k", "LARGE");
+  add_message("receiver", "m");
+  run();
+  for (int i = 0; i < 5; ++i)
+    request(std::to_string(i), "x");
+  reply_to_write(make_error(errc::memory_full));
+  for (int i = 0; i < 5; ++i)
+    request(std::to_string(i), "x");
+  for (; write; commit()) {
+    const auto text = base::encode(write->second);
+    EXPECT_FALSE(text.find("/inbox/") != text.npos && text.find("/state/0") != text.npos);
+  }
+  EXPECT_EQ(state_of("receiver"), "m");
+}
+
+TEST_F(durable_delivery, stalls_no_message_and_no_short_reminder_after_a_step_back) {
+  subject->set_time(now = {now.steady_ms, 10 * hour_ms});
+  restart();
+  actions = {{"s", reminds_after(200, "r")}, {"bad", fails}};
+  request("timer", "s");
+  add_message("failing", "bad");
+  deliver();
+  for (int i = 0; i < 300; ++i)
+    add_message("busy", "m");
+  run();
+  actions.erase("bad");
+  step_wall_clock(now.wall_ms - hour_ms);
+  EXPECT_EQ(state_of("busy").size(), 300U);
+  pass(199);
+  EXPECT_EQ(state_of("timer") + state_of("failing"), "s");
+  pass(801);
+  EXPECT_EQ(state_of("timer") + state_of("failing"), "srbad");
+}
+
+TEST_F(durable_delivery, follows_a_step_forward_only_if_it_lasts) {
+  actions = {{"s", reminds_after(hour_ms, "!")}, {"p", reminds_after(200, "p")}};
+  request("distant", "s");
+  request("periodic", "p");
+  settle();
+  step_wall_clock(now.wall_ms + 100 * hour_ms);
+  pass(2'000);
+  step_wall_clock(now.wall_ms - 100 * hour_ms);
+  pass(200);
+  EXPECT_EQ(state_of("distant") + state_of("periodic"), "sppp");
+  EXPECT_THAT(problems, HasSubstr("jumped forward"));
+  step_wall_clock(now.wall_ms + 100 * hour_ms);
+  pass(delivery_clock::forward_step_hold_ms);
+  EXPECT_EQ(state_of("distant"), "s!");
+}
+
+TEST_F(durable_delivery, reports_the_age_of_a_running_and_of_a_blocked_delivery) {
+  actions["bad"] = [this](handler_result& out) {
+    subject->set_time(now = {now.steady_ms + 500, now.wall_ms + 500});
+    EXPECT_EQ(subject->counts().overdue_ms, 500U);
+    fails(out);
+  };
+  add_message("k", "bad");
+  deliver();
+  pass(300);
+  EXPECT_EQ(subject->counts().overdue_ms, 800U);
+  actions.clear();
+  pass(700);
+  EXPECT_EQ(subject->counts().overdue_ms, 0U);
+}
+
+// -- reports and leases ---------------------------------------------------------------------------
+
+TEST_F(durable_delivery, reports_each_job_that_is_dropped_for_its_name) {
+  actions["j"] = [](handler_result& out) {
+    for (const auto* name : {"same", "same", "z"})
+      out.jobs.push_back(queues::add_job(queues::queue_keys{"q"}, name, {}, 0));
+  };
+  request("k", "j");
+  settle();
+  EXPECT_EQ(problems, "k: The job 'same' was dropped, because the queue 'q' has a recent job of "
+                      "that name.\n");
+  request("k", "j");
+  settle();
+  EXPECT_EQ(subject->counts().problems_total, 4U);
+}
+
+TEST_F(durable_delivery, reports_a_receiving_set_that_does_not_exist) {
+  put(set_keys{"hosted"}.layout("type", 1), "S()");
+  actions["s"] = [](handler_result& out) {
+    out.messages = {{"hosted", "k", "m"}, {"typo", "k", "m"}, {"typo", "l", "m"}};
+  };
+  request("k", "s");
+  settle();
+  EXPECT_THAT(problems, HasSubstr("'typo'"));
+  EXPECT_EQ(subject->counts().problems_total, 1U);
+}
+
+TEST_F(durable_delivery, revokes_a_reply_lease_that_new_leaders_have_extended) {
+  request("k", "a", "id");
+  settle();
+  pass(options.reply_retention_ms);
+  EXPECT_EQ(keys_in(folder::reply), 1U);
+  pass(options.reply_retention_ms / 4);
+  EXPECT_EQ(keys_in(folder::reply), 0U);
+}
+
+} // namespace
+
+} // namespace quorate::durable
