@@ -59,7 +59,7 @@ constexpr metric_definition metric_definitions[] = {
     "Reminders and messages that this process has dead-lettered."}},
   {metric::durable_overdue_ms,
    {"durable_overdue_ms", type::gauge, "shards",
-    "How long the next due entity has waited for its wake-up."}},
+    "How long the oldest due reminder has waited, or the oldest inbox has had a backlog."}},
   {metric::durable_problems_total,
    {"durable_problems_total", type::total, "shards",
     "Failed deliveries, exceptions, stuck handlers, unreadable data and refused writes."}},
