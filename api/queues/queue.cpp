@@ -2,6 +2,7 @@
 #include "quorate/queue.hpp"
 
 #include "actors/lease_signals.hpp"
+#include "api/callbacks/completion.hpp"
 #include "api/queues/queue_requests.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/queues/transitions.hpp"
@@ -73,9 +74,8 @@ void queue::add(const std::string& name, std::string value, job_options options,
                 client::callback<bool> done) {
   auto block = api::make_enqueue_block(name_, name, std::exchange(value, {}), options);
   if (!block) {
-    if (done)
-      done(block.error());
-    return;
+    const api::request_scope scope{client::state::handle_of(client_)};
+    return api::run_completion<bool>(std::move(done), block.error());
   }
   kv::txn transaction;
   transaction.blocks.push_back(std::move(*block));

@@ -281,6 +281,8 @@ void shards::state::close() {
   for (const auto& [number, queue] : queues)
     queue->close();
   shard_calls_->close();
+  if (!api::is_nonblocking_thread() && !actors::process_exit::is_exiting())
+    posted_replies_->wait_for(std::chrono::milliseconds{options_.callback_timeout_ms});
 }
 
 // -- the public class -----------------------------------------------------------------------------
@@ -346,6 +348,7 @@ std::future<result<std::string>> shards::async_call(std::string key, std::string
 
 void shards::call(std::string key, std::string input, std::chrono::milliseconds timeout,
                   client::callback<std::string> done) const {
+  const auto scope = state_->enter_request();
   state_->call_shard_owner(std::move(key), std::move(input), timeout, std::move(done));
 }
 

@@ -3,6 +3,7 @@
 
 #include "quorate/shards.hpp"
 #include "api/callbacks/callback_queue.hpp"
+#include "api/callbacks/completion.hpp"
 #include "api/facade.hpp"
 #include "api/replies.hpp"
 #include "api/sharding/calls/shard_set_calls.hpp"
@@ -46,6 +47,12 @@ public:
     return shard_calls_;
   }
   std::optional<shard_holder> owner_of(std::uint32_t number);
+  /// Returns the scope for a public method that takes a callback. `close` waits for the callbacks
+  /// that are posted in it.
+  api::request_scope enter_request() const {
+    return api::request_scope{client_->handle(), posted_replies_};
+  }
+  /// May call `done` before it returns, unless the caller holds the scope from `enter_request`.
   void call_shard_owner(std::string key, std::string input,
                         std::chrono::milliseconds requested_timeout,
                         client::callback<std::string> done, shared_bytes metadata = {});
@@ -68,6 +75,7 @@ private:
   const shard_callbacks callbacks_;
   const sharding::shard_options options_;
   const std::shared_ptr<api::shard_set_calls> shard_calls_;
+  const std::shared_ptr<api::wait_group> posted_replies_ = std::make_shared<api::wait_group>();
   std::atomic<bool> is_subscribed_to_owners_{false};
   std::atomic<bool> is_closed_{false};
   std::atomic<std::uint64_t> lease_valid_until_ms_{0};

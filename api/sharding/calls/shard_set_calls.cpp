@@ -1,5 +1,6 @@
 #include "api/sharding/calls/shard_set_calls.hpp"
 
+#include "api/callbacks/completion.hpp"
 #include "api/sharding/calls/call_host.hpp"
 #include "api/sharding/calls/incoming_call.hpp"
 #include "api/user_callbacks.hpp"
@@ -21,13 +22,8 @@ thread_local const calls::calling_shard* current_call_origin = nullptr;
 
 /// Passes the reply to the caller's callback, which must not block this shared thread.
 void deliver_reply(shard_set_calls::reply_callback& done, result<shared_bytes> answer) {
-  if (!done)
-    return;
-  invoke_user_callback(callback_kind::must_not_block, [&] {
-    // Move the callback out, so that its captures are destroyed inside the callback scope.
-    const auto once = std::exchange(done, nullptr);
-    once(answer ? result<std::string>{std::string{answer->view()}} : answer.error());
-  });
+  run_completion(std::exchange(done, nullptr),
+                 answer ? result<std::string>{std::string{answer->view()}} : answer.error());
 }
 
 } // namespace

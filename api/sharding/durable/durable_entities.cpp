@@ -146,8 +146,7 @@ private:
       reason = make_error(errc::outcome_unknown,
                           "An earlier attempt may have taken effect. The last attempt: "
                             + to_string(reason));
-    api::invoke_user_callback(api::callback_kind::must_not_block,
-                              [&] { std::exchange(done_, nullptr)(std::move(reason)); });
+    api::run_completion<std::string>(std::exchange(done_, nullptr), std::move(reason));
   }
 
   const std::weak_ptr<shards::state> set_;
@@ -222,11 +221,11 @@ const durable_entities::request_type& durable_entities::make_request_type(
 void durable_entities::send(std::string key, const request_type& type, result<std::string> message,
                             const request_options& options,
                             client::callback<std::string> done) const {
+  const auto scope = state_->set->enter_request();
   if (const auto valid = message ? durable::check_request_keys(key, options.idempotency_key)
                                  : message.error();
       !valid)
-    return api::invoke_user_callback(api::callback_kind::must_not_block,
-                                     [&] { done(valid.error()); });
+    return api::run_completion<std::string>(std::move(done), valid.error());
   const auto& set_name = state_->set->calls()->options().shard_set_name;
   type.report_schema_problems(set_name);
   api::report_request_in_handler(set_name);
