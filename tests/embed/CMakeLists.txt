@@ -16,6 +16,8 @@ set(programs
     destroy_the_node
     use_cluster_in_storage_factory
     callbacks_run_once_and_never_inline
+    all_callback_methods_are_tested
+    destructor_waits_for_a_refused_call
     buffered_updates_are_not_delivered_inline
     callbacks_run_once_on_shutdown
     callbacks_retry_during_shutdown
@@ -52,4 +54,6 @@ foreach(program IN LISTS programs)
   quorate_add_test(NAME embed.${program} COMMAND embedder ${program})
   set_tests_properties(embed.${program} PROPERTIES TIMEOUT 120)
 endforeach()
-quorate_quick_tests(embed.concurrent_bootstrap_forms_one_cluster NEEDS embedder)
+set_tests_properties(embed.all_callback_methods_are_tested PROPERTIES WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+quorate_quick_tests(embed.concurrent_bootstrap_forms_one_cluster embed.callbacks_run_once_and_never_inline
+                    embed.all_callback_methods_are_tested NEEDS embedder)

@@ -2,11 +2,15 @@
 // never after the destructor has returned.
 #include "tests/embed/program.hpp"
 
+#include <array>
 #include <atomic>
+#include <filesystem>
+#include <fstream>
 #include <future>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,8 +26,13 @@ using namespace std::chrono_literals;
 /// A service that holds its mutex while it sends a request, and locks it again in the callback.
 class mutex_holding_requester {
 public:
-  /// Returns a callback that accepts any reply.
+  /// Returns a callback that may run any number of times.
+  auto listener() {
+    return [this](const auto&...) { EXPECT(std::this_thread::get_id() != requesting_thread_); };
+  }
+  /// Returns a callback that must run once, and accepts any reply. Only inside `send_request`.
   auto callback() {
+    ++request_count_;
     return [this](const auto&...) {
       EXPECT(std::this_thread::get_id() != requesting_thread_);
       const std::lock_guard guard{mutex_};
@@ -37,7 +46,6 @@ public:
     requesting_thread_ = std::this_thread::get_id();
     call();
     requesting_thread_ = std::thread::id{};
-    ++request_count_;
   }
 
   bool has_all_replies() {
@@ -57,88 +65,233 @@ private:
   int reply_count_ = 0;
 };
 
-/// Objects that must stay alive until their callbacks have run.
-struct retained_handles {
-  std::vector<watch> watches;
-  std::vector<lock> locks;
+/// The arguments for a method, as far as it takes them.
+struct arguments {
+  bool is_valid = false;
+  std::string name;
+  std::string value;
+  lease_id lease{};
+  std::chrono::milliseconds ttl{};
 };
 
-std::vector<std::function<void()>> make_all_async_requests(client& c, mutex_holding_requester& s,
-                                                           retained_handles& kept) {
-  const auto keys = prefix("");
-  constexpr auto linearizable = read_level::linearizable;
-  return {
-    [&c, &s] { c.put("a", "b", any, s.callback()); },
-    [&c, &s] {
-      c.put(put_request{"a", "b"}, s.callback());
-    },
-    [&c, &s] { c.get("a", linearizable, s.callback()); },
-    [&c, &s] { c.erase("z", any, s.callback()); },
-    [&c, &s] { c.erase(erase_request{only("z")}, s.callback()); },
-    [&c, &s, keys] { c.range(keys, {}, s.callback()); },
-    [&c, &s] { c.run(txn{}, s.callback()); },
-    [&c, &s] { c.compact(revision{1}, s.callback()); },
-    [&c, &s] { c.limit_history(1 << 20, s.callback()); },
-    [&c, &s] { c.status(linearizable, s.callback()); },
-    [&c, &s, keys] { c.watch(keys, {}, client::callback<watch>{s.callback()}); },
-    [&c, &s] { c.lease(5s, {}, s.callback()); },
-    [&c, &s] { c.grant(5s, lease_id{7}, s.callback()); },
-    [&c, &s] { c.keep_alive({lease_id{7}}, s.callback()); },
-    [&c, &s] { c.time_to_live(lease_id{7}, s.callback()); },
-    [&c, &s] { c.time_to_live(lease_id{}, s.callback()); },
-    [&c, &s] { c.leases(s.callback()); },
-    [&c, &s] { c.revoke(lease_id{7}, s.callback()); },
-    [&c, &s, &kept] { kept.locks.push_back(c.lock("job", {}, s.callback())); },
-  };
+struct echo {
+  std::string text;
+  QUORATE_SCHEMA("echo", 1, text)
+};
+
+/// A process whose methods are called.
+struct process_under_test {
+  mutex_holding_requester& requester;
+  client store;
+  shards set; ///< Has no call handler, so calls fail as soon as they start.
+  durable_entities durable;
+  node* own_node = nullptr; ///< Null unless the client belongs to a node that still exists.
+  local_cluster* own_cluster = nullptr;
+  std::vector<std::shared_ptr<void>> objects{}; ///< Retained until their callbacks have run.
+
+  template <class T>
+  T& keep(T object) {
+    const auto kept = std::make_shared<T>(std::move(object));
+    objects.push_back(kept);
+    return *kept;
+  }
+};
+
+/// One overload of a public method. `call` passes `done` as a callback that must run exactly once,
+/// and `listener` as a callback that may run any number of times.
+struct async_method {
+  std::string name; ///< The header without its suffix, and the method.
+  std::function<void(process_under_test&, const arguments&)> call;
+};
+
+#define METHOD(name, ...)                                                                          \
+  async_method {                                                                                   \
+    name, [](process_under_test& p, [[maybe_unused]] const arguments& x) {                         \
+      [[maybe_unused]] const auto done = [&p] { return p.requester.callback(); };                  \
+      [[maybe_unused]] const auto listener = p.requester.listener();                               \
+      __VA_ARGS__;                                                                                 \
+    }                                                                                              \
+  }
+
+constexpr auto linearizable = read_level::linearizable;
+
+const std::vector<async_method> async_methods = {
+  METHOD("client put", p.store.put(x.name, x.value, any, done())),
+  METHOD("client put", p.store.put(put_request{x.name, x.value}, done())),
+  METHOD("client get", p.store.get(x.name, linearizable, done())),
+  METHOD("client erase", p.store.erase(x.name, any, done())),
+  METHOD("client erase", p.store.erase(erase_request{only(x.name)}, done())),
+  METHOD("client range", p.store.range(only(x.name), {}, done())),
+  METHOD("client run", p.store.run(txn{{}, {put_request{x.name, x.value}}}, done())),
+  METHOD("client compact", p.store.compact(revision{x.is_valid ? 1 : UINT64_MAX}, done())),
+  METHOD("client limit_history", p.store.limit_history(1 << 20, done())),
+  METHOD("client status", p.store.status(linearizable, done())),
+  METHOD("client call", p.store.call(x.name, x.value, done())),
+  METHOD("client watch", p.store.watch(only(x.name), {}, client::callback<watch>{done()})),
+  METHOD("client watch", p.keep(p.store.watch(only(x.name), {}, on_watch_update{listener}))),
+  METHOD("client lease", p.store.lease(x.ttl, listener, done())),
+  METHOD("client lease", p.keep(p.store.lease(x.ttl, listener))),
+  METHOD("client async_lease", p.keep(p.store.async_lease(x.ttl, listener).get())),
+  METHOD("client grant", p.store.grant(x.ttl, x.lease, done())),
+  METHOD("client keep_alive", p.store.keep_alive({x.lease}, done())),
+  METHOD("client time_to_live", p.store.time_to_live(x.lease, done())),
+  METHOD("client time_left", p.store.time_left(x.lease, done())),
+  METHOD("client leases", p.store.leases(done())),
+  METHOD("client revoke", p.store.revoke(x.lease, done())),
+  METHOD("client lock", p.keep(p.store.lock(x.name, {5s, 5s, x.value}, done()))),
+  // A watch that has an update callback refuses `next`.
+  METHOD("watch next",
+         p.keep(p.store.watch(prefix(""), {revision{1}}, x.is_valid ? on_watch_update{} : listener))
+           .next(done())),
+  METHOD("watched_map start", p.keep(watched_map::start(p.store, only(x.name), listener))),
+  METHOD("election campaign", p.keep(election{p.store, x.name}.campaign(x.value, {}, done()))),
+  METHOD("election observe", p.keep(election{p.store, x.name}.observe(listener))),
+  METHOD("presence announce", p.keep(presence::announce(p.store, x.value, listener))),
+  METHOD("access_control prolong_token",
+         access_control{p.store}.prolong_token(x.name, {proof::password, x.name}, x.ttl, done())),
+  METHOD("access_control find_token", access_control{p.store}.find_token(x.name, done())),
+  METHOD("access_control admit",
+         access_control{p.store}.admit({proof::password, x.name}, clearance::root, linearizable,
+                                       done())),
+  METHOD("queue add", queue{p.store, "jobs"}.add(x.name, x.value, {}, done())),
+  METHOD("queue work", p.keep(queue{p.store, x.name}.work(1,
+                                                          [listener](const job& started) {
+                                                            listener();
+                                                            return started.value;
+                                                          }))),
+  METHOD("shards join", p.keep(shards::join(p.store, x.name, {listener, listener}))),
+  METHOD("shards call", p.set.holder(0), p.set.call(x.name, x.value, 100ms, done())),
+  METHOD("durable request", p.durable.request(x.name, echo{x.value}, {"", 100ms}, done()),
+         p.durable.request(x.name, echo{x.value}, {"idempotency key", 100ms}, done())),
+  METHOD("node subscribe", if (p.own_node) p.keep(p.own_node->subscribe(listener, {true}))),
+  METHOD("node subscribe_refusals", if (p.own_node) p.own_node->subscribe_refusals(listener)),
+  METHOD("node watch_refusals", if (p.own_node) p.keep(p.own_node->watch_refusals(listener))),
+  METHOD("node run_on_leader",
+         if (p.own_node) p.keep(p.own_node->run_on_leader({listener, listener}))),
+  METHOD("local_cluster subscribe", if (p.own_cluster) p.own_cluster->subscribe(listener)),
+  METHOD("local_cluster subscribe",
+         if (p.own_cluster) p.keep(p.own_cluster->subscribe(listener, {true}))),
+  METHOD("local_cluster subscribe_refusals",
+         if (p.own_cluster) p.own_cluster->subscribe_refusals(listener)),
+  METHOD("local_cluster watch_refusals",
+         if (p.own_cluster) p.keep(p.own_cluster->watch_refusals(listener))),
+  METHOD("local_cluster run_on_leader",
+         if (p.own_cluster) p.keep(p.own_cluster->run_on_leader(x.name, {listener, listener}))),
+};
+
+#undef METHOD
+
+void call_all_methods(process_under_test& process, const std::set<std::string>& skipped = {}) {
+  const std::string oversized(5 << 20, 'x');
+  const std::vector<arguments> inputs{{true, "n1", "value", lease_id{7}, 5s},
+                                      {false, "", "", lease_id{}, -1s},
+                                      {false, oversized, "value"},
+                                      {false, "n1", oversized}};
+  for (const auto& method : async_methods) {
+    if (skipped.count(method.name) != 0)
+      continue;
+    std::fprintf(stderr, "calling %s\n", method.name.c_str());
+    for (const auto& input : inputs) {
+      process.requester.send_request([&] { method.call(process, input); });
+      EXPECT(wait_until([&] { return process.requester.has_all_replies(); }));
+      process.objects.clear();
+    }
+  }
 }
 
-/// Returns functions that each start a watch with a callback. Nothing is written in this test, so
-/// the callbacks run only if the node has stopped.
-std::vector<std::function<void()>> make_watch_requests(client& c, mutex_holding_requester& s,
-                                                       retained_handles& kept) {
-  const auto keys = prefix("");
-  return {[&c, &s, &kept, keys] {
-            kept.watches.push_back(c.watch(keys, {}, on_watch_update{s.callback()}));
-          },
-          [&c, &s, &kept, keys] {
-            kept.watches.push_back(c.watch(keys, {}, on_watch_update{}));
-            kept.watches.back().next(s.callback());
-          },
-          [&c, &s, &kept, keys] {
-            kept.watches.push_back(c.watch(keys, {}, on_watch_update{[](const auto&) {}}));
-            // This call fails, because the watch already has an update callback.
-            kept.watches.back().next(s.callback());
-          }};
-}
-
-void send_all_requests(client& c, bool is_stopped) {
-  mutex_holding_requester s;
-  retained_handles kept;
-  for (const auto& call : make_all_async_requests(c, s, kept))
-    s.send_request(call);
-  if (is_stopped)
-    for (const auto& call : make_watch_requests(c, s, kept))
-      s.send_request(call);
-  s.expect_one_reply_each();
+process_under_test join_sets(mutex_holding_requester& requester, const client& store,
+                             const std::string& name, bool has_node) {
+  durable_behavior<echo> behavior;
+  behavior.on<echo>([](auto&, const echo&) {});
+  return {requester, store, unwrap(shards::join(store, name, {})),
+          unwrap(has_node ? durable_entities::join(store, "durable", behavior)
+                          : durable_entities::connect(store, "durable"))};
 }
 
 void callbacks_run_once_and_never_inline() {
+  mutex_holding_requester requester;
   auto n = std::make_unique<node>(start_single_node());
   auto cluster = std::make_unique<local_cluster>(unwrap(local_cluster::start()));
   remote_options to;
   to.addresses = {n->address()};
   auto outside = std::make_unique<remote_cluster>(unwrap(remote_cluster::connect(to)));
-  std::vector<client> clients{n->client(), cluster->client(), outside->client()};
-  for (auto& each : clients)
-    send_all_requests(each, false);
-  EXPECT(n->stop());
-  send_all_requests(clients[0], true);
+  std::array processes{join_sets(requester, n->client(), "node", true),
+                       join_sets(requester, cluster->client(), "cluster", true),
+                       join_sets(requester, outside->client(), "remote", false)};
+  processes[0].own_node = n.get();
+  processes[1].own_cluster = cluster.get();
+  for (auto& each : processes)
+    call_all_methods(each);
   outside.reset();
+  EXPECT(n->stop());
+  // These two block until the request timeout while the stopped node exists.
+  call_all_methods(processes[0], {"queue work", "shards join"});
   n.reset();
   cluster.reset();
-  for (int i = 0; i < 3; ++i)
-    for (auto& each : clients)
-      send_all_requests(each, true);
+  processes[0].own_node = nullptr;
+  processes[1].own_cluster = nullptr;
+  for (auto& each : processes)
+    call_all_methods(each);
+  requester.expect_one_reply_each();
+}
+
+std::string read_without_comments(const std::filesystem::path& header) {
+  std::ifstream file{header};
+  std::string text;
+  for (std::string line; std::getline(file, line);)
+    text += line.substr(0, line.find("//")) + ' ';
+  return text;
+}
+
+/// Returns the functions in `text` that have a callback parameter, by their positions.
+std::map<std::size_t, std::string> find_callback_functions(const std::string& text) {
+  constexpr auto letters = "abcdefghijklmnopqrstuvwxyz_";
+  std::map<std::size_t, std::string> out;
+  // Callback types are named `on_...` or `..._callbacks`, unless they are spelled out.
+  for (const auto* type : {"callback<", "std::function<", "_callbacks ", " on_", "(on_"})
+    for (auto at = text.find(type); at != std::string::npos; at = text.find(type, at + 1)) {
+      auto open = at;
+      for (int depth = 0; open > 0 && text[open] != ';'; --open) {
+        depth += text[open] == ')' ? 1 : 0;
+        if (text[open] == '(' && depth-- == 0)
+          break;
+      }
+      const auto start = text.find_last_not_of(letters, open - 1) + 1;
+      if (text[open] == '(')
+        out[open] = text.substr(start, open - start);
+    }
+  return out;
+}
+
+void all_callback_methods_are_tested() {
+  std::multiset<std::string> listed{"durable send"}; // Private; implements `request`.
+  for (const auto& method : async_methods)
+    listed.insert(method.name);
+  const std::set<std::string> adapters{"asio", "coroutine", "in_actor"}; // They create callbacks.
+  std::multiset<std::string> declared;
+  for (const auto& file : std::filesystem::directory_iterator{"include/quorate"})
+    if (const auto header = file.path().stem().string();
+        file.is_regular_file() && adapters.count(header) == 0)
+      for (const auto& [at, name] : find_callback_functions(read_without_comments(file.path())))
+        declared.insert(header + ' ' + name);
+  for (const auto* names : {&declared, &listed})
+    for (const auto& name : *names)
+      if (declared.count(name) != listed.count(name))
+        std::fprintf(stderr, "async_methods needs one row per overload of: %s\n", name.c_str());
+  EXPECT(declared == listed);
+}
+
+/// The destructor of a set waits for the callback of a call that failed immediately.
+void destructor_waits_for_a_refused_call() {
+  auto n = start_single_node();
+  std::optional set{unwrap(shards::join(n.client(), "set", {}))};
+  std::atomic<bool> has_returned{false};
+  set->call(std::string(5 << 20, 'x'), "", {}, [&](const auto&) {
+    std::this_thread::sleep_for(20ms); // Gives a destructor that doesn't wait time to return.
+    has_returned = true;
+  });
+  set.reset();
+  EXPECT(has_returned);
 }
 
 /// Callbacks aren't called inline even if a watch update is already buffered.
@@ -220,6 +373,8 @@ void callback_holds_last_reference() {
 
 test_registry callback_contract_tests() {
   return {{"callbacks_run_once_and_never_inline", callbacks_run_once_and_never_inline},
+          {"all_callback_methods_are_tested", all_callback_methods_are_tested},
+          {"destructor_waits_for_a_refused_call", destructor_waits_for_a_refused_call},
           {"buffered_updates_are_not_delivered_inline", buffered_updates_are_not_delivered_inline},
           {"callbacks_run_once_on_shutdown", callbacks_run_once_on_shutdown},
           {"callbacks_retry_during_shutdown", callbacks_retry_during_shutdown},
