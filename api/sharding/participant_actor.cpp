@@ -256,7 +256,7 @@ void participant_actor::report_owner_changes(sharding::shard_set_id id,
   out.reserve(moved.size());
   for (const auto number : moved)
     out.emplace_back(number, holders->find(number));
-  found->second->update_owners(std::move(out));
+  found->second->update_owners(participant_.shard_count(id), std::move(out));
 }
 
 void participant_actor::set_alarm() {

@@ -42,7 +42,9 @@ public:
   virtual void set_lease_valid_until(std::uint64_t ms) = 0;
   virtual void set_status(const sharding::shard_set_status& status) = 0;
   /// Reports the shards whose owner changed. The first call reports all current owners.
+  /// `shard_count` changes only in a process that follows the hosts' count.
   virtual void update_owners(
+    std::uint32_t shard_count,
     std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>>) = 0;
   /// Called when the process at `address`, which was reported as unreachable, has left the shard
   /// set.

@@ -172,6 +172,7 @@ void shards::state::set_status(const sharding::shard_set_status& status) {
   if (status.is_registered && !status.is_drained)
     process.shard_call_host()->route_incoming_calls_to(shard_calls_);
   shard_calls_->update_state_machine([&](auto& all, std::uint64_t) {
+    all.outbound().set_refusal(status.has_other_layout ? status.membership_error : error{});
     for (const auto number : status.stuck_shards)
       all.inbound().on_shard_lost(number);
   });
@@ -187,8 +188,10 @@ void shards::state::set_status(const sharding::shard_set_status& status) {
 }
 
 void shards::state::update_owners(
+  std::uint32_t shard_count,
   std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>> moved) {
   shard_calls_->update_state_machine([&](auto& all, std::uint64_t now) {
+    shard_calls_->set_shard_count_locked(shard_count);
     for (const auto& [number, owner] : moved)
       all.set_owner(
         number,
@@ -318,7 +321,7 @@ shards::~shards() {
 }
 
 std::uint32_t shards::of(std::string_view key) const noexcept {
-  return state_->calls()->options().layout.shard_of(key);
+  return state_->calls()->shard_of(key);
 }
 
 std::optional<shard_holder> shards::holder(std::uint32_t number) const {

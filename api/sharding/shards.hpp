@@ -37,6 +37,10 @@ public:
   state(std::shared_ptr<client::state> store, const std::string& name, shard_callbacks callbacks,
         const shards_options& options, bool has_entities);
 
+  /// Makes a process with weight 0 use the hosts' shard count. Must be called before `join`.
+  void follow_shard_count() noexcept {
+    options_.follows_shard_count = true;
+  }
   /// Blocks like `shards::join`. The caller must call `close` later, even after an error.
   result<void> join();
   void drain();
@@ -65,6 +69,7 @@ public:
   void set_lease_valid_until(std::uint64_t ms) override;
   void set_status(const sharding::shard_set_status& status) override;
   void update_owners(
+    std::uint32_t shard_count,
     std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>> moved) override;
   void on_unreachable_process_left(const std::string& address) override;
 
@@ -73,7 +78,7 @@ private:
 
   const std::shared_ptr<client::state> client_;
   const shard_callbacks callbacks_;
-  const sharding::shard_options options_;
+  sharding::shard_options options_; ///< Constant after `join`.
   const std::shared_ptr<api::shard_set_calls> shard_calls_;
   const std::shared_ptr<api::wait_group> posted_replies_ = std::make_shared<api::wait_group>();
   std::atomic<bool> is_subscribed_to_owners_{false};

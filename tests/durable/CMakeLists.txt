@@ -1,5 +1,7 @@
-quorate_test(NAME durable_tests SOURCES delivery_test.cpp edits_test.cpp engine_test.cpp evolution_test.cpp format_test.cpp)
-quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp changed_types_test.cpp durable_api_test.cpp operations_test.cpp ACTORS)
+quorate_test(NAME durable_tests SOURCES delivery_test.cpp edits_test.cpp engine_test.cpp evolution_test.cpp
+                                        format_test.cpp)
+quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp changed_types_test.cpp connect_test.cpp
+                                            durable_api_test.cpp operations_test.cpp ACTORS)
 
 if(TARGET quorate_counter)
   quorate_add_test(NAME example.counter_applies_a_repeated_request_once COMMAND quorate_counter)

@@ -55,6 +55,34 @@ protected:
   std::map<wire::call_id, errc> outcomes_;
 };
 
+TEST_F(outbound_calls_test, moves_unsent_calls_when_the_shard_count_changes) {
+  set_owner_and_connect(owner_n2_);
+  const auto sent = start_call();
+  calls_.set_owner(7, std::nullopt, 0);
+  const auto first = start_call();
+  const auto second = start_call();
+  const sharding::shard_layout layout{128};
+  ASSERT_NE(layout.shard_of("key"), 7U);
+  calls_.change_layout(layout);
+  calls_.set_owner(7, owner_n2_, 0);
+  calls_.set_owner(layout.shard_of("key"), owner_n2_, 0);
+  collect_effects();
+  EXPECT_EQ(outcomes_.at(sent), errc::outcome_unknown);
+  ASSERT_EQ(sent_call_ids(), (ids{first, second}));
+  const auto& request = last_effects_.calls_to_send.front().message.content;
+  EXPECT_EQ(request.shard_number, layout.shard_of("key"));
+  EXPECT_EQ(request.shard_count, 128U);
+}
+
+TEST_F(outbound_calls_test, fails_unsent_and_new_calls_while_a_refusal_is_set) {
+  const auto queued = start_call();
+  calls_.set_refusal(make_error(errc::invalid_argument));
+  EXPECT_FALSE(start_call());
+  EXPECT_EQ(outcomes_.at(queued), errc::invalid_argument);
+  calls_.set_refusal({});
+  EXPECT_TRUE(start_call());
+}
+
 TEST_F(outbound_calls_test, connects_to_the_owner_and_sends_queued_calls_in_order) {
   const auto first = start_call();
   const auto second = start_call();

@@ -28,11 +28,11 @@ shard_options make_shard_options(const world_options& options, std::uint32_t wei
 
 // -- a process ------------------------------------------------------------------------------------
 
-process::process(world& sim, std::string name, std::uint32_t weight)
+process::process(world& sim, std::string name, const shard_options& options)
   : world_(sim),
     name_(std::move(name)),
     participant_({name_, sim.options_.ttl_ms}, sim.rng_.fork(sim.rng_.next())),
-    joined_set_id_(participant_.join(make_shard_options(sim.options_, weight))),
+    joined_set_id_(participant_.join(options)),
     watcher_{++sim.last_watcher_id_} {
   sim.watchers_[watcher_] = this;
 }
@@ -154,9 +154,13 @@ world::world(std::uint64_t seed, world_options options) : options_(options), rng
 }
 
 process& world::start(const std::string& name, std::uint32_t weight) {
+  return start(name, make_shard_options(options_, weight));
+}
+
+process& world::start(const std::string& name, const shard_options& options) {
   auto& out = processes_[name];
   EXPECT_EQ(out, nullptr) << name << " lives";
-  out = std::make_unique<process>(*this, name, weight);
+  out = std::make_unique<process>(*this, name, options);
   out->run_effects();
   return *out;
 }

@@ -46,7 +46,7 @@ struct running_shard {
 /// One incarnation of a simulated process.
 class process {
 public:
-  process(world& sim, std::string name, std::uint32_t weight);
+  process(world& sim, std::string name, const shard_options& options);
 
   /// Starts to release all shards.
   void drain();
@@ -115,6 +115,7 @@ public:
   world(std::uint64_t seed, world_options options);
 
   process& start(const std::string& name, std::uint32_t weight = 1);
+  process& start(const std::string& name, const shard_options& options);
   /// Kills the process without a graceful shutdown.
   void kill(const std::string& name);
   bool has_process(const std::string& name) const {

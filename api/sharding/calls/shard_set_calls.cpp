@@ -173,14 +173,13 @@ void shard_set_calls::start_call(std::string key, std::string input,
                        "The call's key and input have " + std::to_string(key.size()) + " and "
                          + std::to_string(input.size()) + " bytes; the limit is 4 MiB together."));
   std::optional<error> refused;
-  const auto number = options().layout.shard_of(key);
   update_state_machine([&](auto& state, std::uint64_t now) {
     if (is_closed_ || host_->is_closed()) {
       refused = make_error(errc::shutting_down);
       return;
     }
     calls::call_to_shard request;
-    request.shard_number = number;
+    request.shard_number = shard_of(key);
     request.key = std::move(key);
     request.input = std::move(input);
     request.metadata = std::move(metadata);

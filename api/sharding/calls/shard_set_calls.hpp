@@ -72,6 +72,15 @@ public:
     perform_effects_and_unlock(lock, now_ms);
   }
 
+  std::uint32_t shard_of(std::string_view key) const noexcept {
+    return sharding::shard_layout{shard_count_, options().layout.hash}.shard_of(key);
+  }
+  /// Sets the shard count for outgoing calls. Only inside `update_state_machine`.
+  void set_shard_count_locked(std::uint32_t count) {
+    if (shard_count_.exchange(count) != count)
+      state_machine_.outbound().change_layout({count, options().layout.hash});
+  }
+
   void start_call(std::string key, std::string input, std::chrono::milliseconds timeout,
                   reply_callback done, shared_bytes metadata);
   void complete_call(calls::started_call_id id, result<std::string> reply);
@@ -152,6 +161,7 @@ private:
   std::function<void(std::vector<counter>&)> counter_source_;
   wait_group pending_one_way_messages_;
   std::atomic<std::uint64_t> lost_message_count_{0};
+  std::atomic<std::uint32_t> shard_count_{settings_.inbound.layout.count};
 
   std::mutex mutex_; ///< Guards the members below.
   calls::shard_calls state_machine_;

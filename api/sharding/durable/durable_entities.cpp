@@ -186,6 +186,8 @@ result<durable_entities> durable_entities::join_program(const client& store,
           alive->add_counters(counters);
       });
   }
+  if (host == nullptr)
+    (*set)->follow_shard_count();
   durable_entities out{std::make_shared<state>(store, host, *set)};
   if (const auto joined = (*set)->join(); !joined)
     return joined.error();

@@ -32,27 +32,42 @@ kv::txn member_txn_factory::make_join_txn(const shard_layout& layout,
   const auto erase_successor = erase(keys_.successor_key(process_));
   const auto joined = keys_only_query(kv::single_key(keys_.member_key(process_)));
   const kv::erase_step no_assignments{kv::prefix_range(keys_.prefix() + "assigned/")};
-  const kv::comparison has_no_members{kv::prefix_range(keys_.members_prefix()),
-                                      kv::compare_target::created,
-                                      kv::relation::equal,
-                                      0,
-                                      {}};
-  return txns::first_match_txn({
+  const auto is_empty = [](const std::string& prefix) {
+    return kv::comparison{
+      kv::prefix_range(prefix), kv::compare_target::created, kv::relation::equal, 0, {}};
+  };
+  std::vector<kv::txn_block> cases{
     {{key_absent(keys_.layout_key())},
      {put_layout, make_member_put_step(member), erase_successor, joined},
      {}},
     {{txns::value_equals(keys_.layout_key(), to_text(layout))},
      {make_member_put_step(member), erase_successor, joined},
      {}},
-    {{has_no_members},
+    {{is_empty(keys_.members_prefix())},
      {put_layout, no_assignments, make_member_put_step(member), erase_successor, joined},
-     {key_value_query(kv::single_key(keys_.layout_key()))}},
-  });
+     {}},
+  };
+  // A member's value starts with its weight. A draining host has weight 0 too, but owns shards.
+  const auto members = kv::prefix_range(keys_.members_prefix());
+  const kv::comparison all_weights_zero{members, kv::compare_target::value, kv::relation::less, 0,
+                                        std::string{"1"}};
+  // The callers' member keys are deleted, because the oldest member is the coordinator, and would
+  // plan with the replaced shard count.
+  const auto own_key = kv::single_key(keys_.member_key(process_));
+  const kv::erase_step erase_before{{members.from, own_key.from}};
+  const kv::erase_step erase_after{{own_key.from + '\0', members.to}};
+  if (member.weight > 0)
+    cases.push_back({{all_weights_zero, is_empty(keys_.ownership_prefix())},
+                     {put_layout, no_assignments, erase_before, erase_after,
+                      make_member_put_step(member), erase_successor, joined},
+                     {}});
+  cases.back().otherwise = {key_value_query(kv::single_key(keys_.layout_key()))};
+  return txns::first_match_txn(std::move(cases));
 }
 
 kv::txn member_txn_factory::make_register_successor_txn() const {
-  auto members = keys_only_query(kv::prefix_range(keys_.members_prefix()));
-  members.limit = 2;
+  auto members = key_value_query(kv::prefix_range(keys_.members_prefix()));
+  members.limit = 16;
   kv::txn_block out;
   out.then = {key_value_query(kv::single_key(keys_.layout_key())), members,
               put(keys_.successor_key(process_), {}, lease_)};

@@ -22,11 +22,12 @@ public:
   }
 
   /// Returns a transaction that joins the set if `layout` matches the stored layout. If the set has
-  /// no members, it replaces the stored layout and joins. Its last executed step reads this
+  /// no members, it replaces the stored layout and joins. A host does the same if all members are
+  /// callers (weight 0), and removes them from the set. Its last executed step reads this
   /// member's key on success, and the stored layout otherwise.
   kv::txn make_join_txn(const shard_layout& layout, const member_value& member) const;
   /// Returns a transaction that registers this process as the successor of the process that still
-  /// holds its name. Its first two steps read the layout and up to two member keys.
+  /// holds its name. Its first two steps read the layout and the first few members.
   kv::txn make_register_successor_txn() const;
   /// Publishes that the member accepts no more shards. `member` must have weight 0.
   kv::txn_block make_drain_block(revision joined, const member_value& member) const;

@@ -1,5 +1,7 @@
 #include "runtime/client/sharding/participant.hpp"
 
+#include "runtime/base/limits.hpp"
+
 #include <algorithm>
 #include <utility>
 #include <variant>
@@ -39,8 +41,15 @@ void participant::subscribe_to_owners(shard_set_id id) {
   if (found == shard_sets_.end() || found->second.owner_cache)
     return;
   auto& x = found->second;
-  x.owner_cache.emplace(shard_keys{x.config.name}.ownership_and_member_range());
-  x.owners.emplace(x.config.name, x.config.shard_count);
+  const shard_keys keys{x.config.name};
+  auto range = keys.ownership_and_member_range();
+  // With the layout in the same watch, a caller never sees the owners of a layout before the
+  // layout.
+  if (x.config.weight == 0)
+    range.from = keys.layout_key();
+  x.owner_cache.emplace(std::move(range));
+  x.owners.emplace(x.config.name,
+                   x.config.follows_shard_count ? limits::shards_max : x.config.shard_count);
 }
 
 const known_owners* participant::owners(shard_set_id id) const {
@@ -52,6 +61,13 @@ const known_owners* participant::owners(shard_set_id id) const {
 
 void participant::update_owners(shard_set_id id, shard_set& x,
                                 const std::vector<client_side::range_cache::change>& updates) {
+  const auto layout_key = shard_keys{x.config.name}.layout_key();
+  for (const auto& [key, current] : updates)
+    if (key == layout_key && current) {
+      x.owner.on_layout_changed(*current);
+      if (const auto count = count_to_follow(x.config, current->value.view()))
+        x.config.shard_count = *count;
+    }
   if (x.owner_cache->current_revision())
     owner_changes_.emplace_back(id, x.owners->on_change(updates));
 }
@@ -181,7 +197,12 @@ void participant::collect_set_effects(shard_set_id id, shard_set& set, effects& 
   owner.set_leave_postponed(
     set.election.is_coordinator()
     && !set.coordinator->has_assigned_free_shards(owner.last_release_revision(), now_ms));
-  send_request({id, component::owner}, owner.next_request(now_ms), out);
+  // Read the stored shard count before joining, or the join would replace it while the hosts are
+  // down. If the read fails, the join reports the error.
+  const bool awaits_count = set.config.follows_shard_count && owners(id) == nullptr
+                            && !set.read_backoff.has_failed() && !owner.is_draining();
+  if (!awaits_count)
+    send_request({id, component::owner}, owner.next_request(now_ms), out);
   for (const auto& each : owner.take_events())
     out.callbacks.push_back({id, each});
   send_request({id, component::election}, set.election.next_request(now_ms), out);
@@ -216,7 +237,7 @@ void participant::update_coordinator_role(shard_set_id id, shard_set& set) {
   }
   if (!plans)
     return;
-  set.coordinator.emplace(set.config.name, set.config.shard_count, process_entry_.name(),
+  set.coordinator.emplace(set.config.name, set.owner.shard_count(), process_entry_.name(),
                           set.owner.join_revision(), set.election.is_standby());
   set.coordinator_cache.emplace(set.coordinator->watched_key_range());
 }

@@ -43,6 +43,7 @@ struct shard_set_status {
   error membership_error;
   std::vector<std::uint32_t> stuck_shards; ///< Shards whose callback has timed out or thrown.
   bool is_drained = false;
+  bool has_other_layout = false; ///< True if `membership_error` is a layout mismatch.
 };
 
 class participant {
@@ -83,6 +84,10 @@ public:
   /// Returns the set's owners, or null until `subscribe_to_owners` was called and they have been
   /// read.
   const known_owners* owners(shard_set_id id) const;
+  /// Returns the shard count that matches `owners`. The set must exist.
+  std::uint32_t shard_count(shard_set_id id) const {
+    return shard_sets_.at(id).config.shard_count;
+  }
   /// Reports that a callback from `effects::callbacks` has returned.
   void on_callback_returned(shard_set_id id, std::uint32_t number, bool failed,
                             std::uint64_t now_ms);

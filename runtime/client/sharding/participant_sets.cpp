@@ -38,6 +38,8 @@ std::optional<result<void>> participant::announce_result(std::uint64_t now_ms) c
 shard_set_id participant::join(const shard_options& options) {
   const shard_set_id id{++last_id_};
   shard_sets_.try_emplace(id, options, process_entry_.name());
+  if (options.weight == 0)
+    subscribe_to_owners(id); // The same cache reports when a host replaces the layout.
   return id;
 }
 
@@ -116,11 +118,12 @@ void participant::report_status(shard_set_id id, shard_set& set, effects& out) c
   shard_set_status now{set.registration_state == registration::accepted,
                        {},
                        holder.stuck_shards(),
-                       holder.is_drained()};
+                       holder.is_drained(),
+                       holder.layout_mismatch_error().code != errc::none};
   if (set.registration_state == registration::refused)
     now.membership_error = make_error(errc::invalid_argument,
                                       "This process has already joined '" + set.config.name + "'.");
-  else if (holder.layout_mismatch_error().code != errc::none)
+  else if (now.has_other_layout)
     now.membership_error = holder.layout_mismatch_error();
   else if (now.is_drained)
     now.membership_error = make_error(errc::shutting_down);
@@ -132,7 +135,8 @@ void participant::report_status(shard_set_id id, shard_set& set, effects& out) c
   else if (!holder.join_revision())
     now.membership_error = make_membership_error(holder.last_error());
   const auto fields = [](const shard_set_status& x) {
-    return std::tie(x.is_registered, x.membership_error.code, x.stuck_shards, x.is_drained);
+    return std::tie(x.is_registered, x.membership_error.code, x.stuck_shards, x.is_drained,
+                    x.has_other_layout);
   };
   if (set.last_reported_status && fields(*set.last_reported_status) == fields(now))
     return;

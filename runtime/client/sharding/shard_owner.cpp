@@ -19,6 +19,14 @@ constexpr std::uint64_t drain_publish_delay_ms = 10;
 
 } // namespace
 
+std::optional<std::uint32_t> count_to_follow(const shard_options& options,
+                                             std::string_view recorded) {
+  const auto layout = parse_layout(recorded);
+  return options.follows_shard_count && layout && layout->hash == options.hash
+           ? std::optional{layout->count}
+           : std::nullopt;
+}
+
 shard_owner::shard_owner(shard_options options, std::string process)
   : options_(std::move(options)),
     keys_(options_.name),

@@ -40,11 +40,17 @@ struct shard_options {
   /// A shard is released if its callback takes longer than this.
   std::uint64_t callback_timeout_ms = 30'000;
   shard_hash hash = shard_hash::fnv1a;
+  /// If true, `shard_count` applies only until the set has a stored count. Requires weight 0.
+  bool follows_shard_count = false;
 
   shard_layout layout() const noexcept {
     return {shard_count, hash};
   }
 };
+
+/// Returns the count of the stored layout `recorded`, if a process with `options` follows it.
+std::optional<std::uint32_t> count_to_follow(const shard_options& options,
+                                             std::string_view recorded);
 
 /// A request to run the user's `on_begin` or `on_end` for a shard.
 struct shard_event {
@@ -69,6 +75,9 @@ public:
   void set_lease(lease_id lease, name_registration_state name, std::uint64_t now_ms);
   void on_assignments_changed(const std::vector<client_side::range_cache::change>& updates,
                               revision as_of, std::uint64_t now_ms);
+  /// Reports the stored layout to a process with weight 0. If a host has replaced the layout, which
+  /// deletes the callers' member keys, the process joins again.
+  void on_layout_changed(const kv::record& stored);
   /// Returns the key range of this process's assignments.
   kv::key_range assignment_key_range() const;
   /// Schedules a comparison of the locally owned shards with the store. Needed when watch events
@@ -133,6 +142,9 @@ public:
   bool is_waiting_as_successor() const noexcept {
     return is_waiting_as_successor_;
   }
+  std::uint32_t shard_count() const noexcept {
+    return options_.shard_count;
+  }
   /// Returns an error if the process can't join because the set has a different layout.
   const error& layout_mismatch_error() const noexcept {
     return layout_mismatch_error_;
@@ -196,7 +208,9 @@ private:
 
   void on_successor_published(const kv::change_result& done);
   void on_ownership_verified(const kv::change_result& done);
-  void record_layout_mismatch(std::string_view recorded);
+  bool adopt_shard_count(std::string_view recorded);
+  void on_other_layout(std::string_view recorded);
+  void rejoin_if_layout_replaced();
   void on_joined(const kv::change_result& done);
   void on_batch_applied(const kv::change_result& done, std::uint64_t now_ms);
   void on_claim_result(shard& entry, const kv::block_result& done, revision applied_at,
@@ -211,6 +225,8 @@ private:
   revision join_revision_{};
   bool may_be_member_ = false; ///< True if a join request may have been applied.
   error layout_mismatch_error_;
+  revision layout_written_at_{};  ///< The latest revision from `on_layout_changed`.
+  revision layout_compared_at_{}; ///< When a request last compared the stored layout, or zero.
   bool is_draining_ = false;
   bool drain_published_ = false;
   /// True if the in-flight transaction also publishes that this process is draining.

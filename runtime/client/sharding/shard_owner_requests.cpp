@@ -148,21 +148,28 @@ void shard_owner::on_reply(store_response reply, std::uint64_t now_ms) {
     join_revision_ = {};
     may_be_member_ = false;
   }
+  if (completed == request_kind::join || completed == request_kind::register_successor) {
+    layout_compared_at_ = done->at_revision;
+    rejoin_if_layout_replaced();
+  }
   if (completed == request_kind::join)
     reconcile_all_shards(now_ms);
 }
 
 /// Checks the stored layout after registering as a successor. A different layout is an error only
-/// if the set has a member other than this process's previous incarnation.
+/// if the set has a member other than this process's previous incarnation. A host ignores callers.
 void shard_owner::on_successor_published(const kv::change_result& done) {
   is_waiting_as_successor_ = true;
   const auto& steps = done.results.blocks.at(0).steps;
   const auto* layout = first_record_of(steps.at(0));
   if (layout == nullptr || layout->value.view() == to_text(options_.layout()))
     return;
-  for (const auto& member : std::get<kv::range_result>(steps.at(1)).records)
-    if (member.key != keys_.member_key(process_name_))
-      record_layout_mismatch(layout->value.view());
+  for (const auto& member : std::get<kv::range_result>(steps.at(1)).records) {
+    const auto value = parse_member_value(member.value.view());
+    const bool yields = options_.weight > 0 && value && value->weight == 0;
+    if (member.key != keys_.member_key(process_name_) && !yields)
+      on_other_layout(layout->value.view());
+  }
 }
 
 void shard_owner::on_ownership_verified(const kv::change_result& done) {
@@ -193,10 +200,34 @@ void shard_owner::on_joined(const kv::change_result& done) {
     return;
   }
   may_be_member_ = false;
-  record_layout_mismatch(found != nullptr ? found->value.view() : "?");
+  on_other_layout(found != nullptr ? found->value.view() : "?");
 }
 
-void shard_owner::record_layout_mismatch(std::string_view recorded) {
+void shard_owner::on_layout_changed(const kv::record& stored) {
+  layout_written_at_ = stored.mod_revision;
+  rejoin_if_layout_replaced();
+  if (!join_revision_ && request_in_flight_ != request_kind::join)
+    adopt_shard_count(stored.value.view());
+}
+
+/// Runs after both the watch event and the reply to a join, which can arrive in either order.
+void shard_owner::rejoin_if_layout_replaced() {
+  if (!layout_compared_at_ || layout_written_at_ <= layout_compared_at_)
+    return;
+  join_revision_ = layout_compared_at_ = {};
+  layout_mismatch_error_ = {};
+}
+
+bool shard_owner::adopt_shard_count(std::string_view recorded) {
+  const auto count = count_to_follow(options_, recorded);
+  options_.shard_count = count.value_or(options_.shard_count);
+  return count.has_value();
+}
+
+/// Adopts the recorded shard count for the next attempt to join, or else refuses the join.
+void shard_owner::on_other_layout(std::string_view recorded) {
+  if (adopt_shard_count(recorded))
+    return;
   const auto layout = parse_layout(recorded);
   const auto difference =
     !layout || layout->count == options_.shard_count

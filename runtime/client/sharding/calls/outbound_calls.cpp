@@ -32,6 +32,8 @@ error outcome_unknown_error(const std::string& reason) {
 // -- user requests --------------------------------------------------------------------------------
 
 result<wire::call_id> outbound_calls::start(call_to_shard content, std::uint64_t now_ms) {
+  if (refusal_.code != errc::none)
+    return refusal_;
   const auto ticket = budget_.acquire(content.key, bytes_of(content));
   if (!ticket)
     return make_error(errc::overloaded,
@@ -75,6 +77,29 @@ void outbound_calls::close(const error& reason) {
 }
 
 // -- ownership and connection events --------------------------------------------------------------
+
+/// The previous owners have stopped. Waiting for their refusals would let later calls overtake.
+void outbound_calls::change_layout(const sharding::shard_layout& layout) {
+  options_.shard_count = layout.count;
+  for (auto next = calls_.begin(); next != calls_.end();) {
+    auto& [id, call] = *next;
+    if (!call.sent_to_address.empty()) {
+      next = complete_call(next, outcome_unknown_error("The shard count changed during the call."));
+      continue;
+    }
+    auto& number = call.content.shard_number;
+    queues_[number].unsent_calls.erase(id);
+    number = layout.shard_of(call.content.key);
+    queues_[number].unsent_calls.insert(id);
+    ++next;
+  }
+}
+
+void outbound_calls::set_refusal(const error& reason) {
+  refusal_ = reason;
+  for (auto next = calls_.begin(); reason.code != errc::none && next != calls_.end();)
+    next = next->second.sent_to_address.empty() ? complete_call(next, reason) : std::next(next);
+}
 
 void outbound_calls::set_owner(std::uint32_t number, std::optional<owner_endpoint> owner,
                                std::uint64_t now_ms) {

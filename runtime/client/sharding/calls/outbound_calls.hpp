@@ -22,6 +22,7 @@
 #include "quorate/types.hpp"
 #include "messages/calls.hpp"
 #include "messages/wire.hpp"
+#include "runtime/base/shard_of.hpp"
 #include "runtime/client/sharding/calls/call_budget.hpp"
 #include "runtime/client/sharding/request.hpp"
 
@@ -105,6 +106,11 @@ public:
 
   // -- ownership and connection events ------------------------------------------------------------
 
+  /// Changes the shard count. Unsent calls move to their keys' new shards, and sent calls fail with
+  /// `outcome_unknown`. The caller must then set the owners of the new layout.
+  void change_layout(const sharding::shard_layout& layout);
+  /// Fails the unsent and all future calls with `reason`, until it is reset to `errc::none`.
+  void set_refusal(const error& reason);
   /// Sets a shard's owner. Nullopt means that no owner is known.
   void set_owner(std::uint32_t number, std::optional<owner_endpoint> owner, std::uint64_t now_ms);
   /// Reports that a connection requested by `effects::connections_to_open` is open.
@@ -199,7 +205,8 @@ private:
                                                 const std::string& reason);
   std::string timeout_reason(const pending_call& call) const;
 
-  const outbound_options options_;
+  outbound_options options_;
+  error refusal_;
   std::uint64_t next_id_;
   pending_call_map calls_;
   std::set<std::pair<std::uint64_t, wire::call_id>> deadlines_;
