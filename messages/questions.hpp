@@ -311,10 +311,11 @@ inspected<Inspector, page_reply> inspect(Inspector& f, page_reply& x) {
   return f.object(x).fields(f.field("refusal", x.refusal), f.field("page", x.page));
 }
 
-/// Visits the fields that were added at feature level 5 (runtime/wire/late_fields.hpp).
+/// Visits the fields that were added at feature levels 5 and 6 (runtime/wire/late_fields.hpp).
 template <class Visitor>
 void late_fields(Visitor& f, page_reply& x) {
   f(1, x.page.nodes.labels);
+  f(2, x.page.waiting_servers);
 }
 
 } // namespace quorate::ops

@@ -77,9 +77,9 @@ public:
                                        const durable_options& options = {}) {
     return join_program(store, name, behavior.to_program(), options);
   }
-  /// Joins only to send requests, which also works with a remote client. The process uses the hosts'
-  /// shard count, and follows when it changes; `shard_count` applies only while the set has none.
-  /// Errors: those of `shards::join`.
+  /// Joins only to send requests, which also works with a remote client. The process uses the
+  /// hosts' shard count, and follows when it changes; `shard_count` applies only while the set has
+  /// none. Errors: those of `shards::join`.
   static result<durable_entities> connect(const client& store, const std::string& name,
                                           std::uint32_t shard_count = shards_options{}.count);
 

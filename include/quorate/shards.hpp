@@ -42,7 +42,7 @@ struct shard_callbacks {
 /// Options of `shards::join`.
 struct shards_options {
   /// The number of shards: 1 to 4,096, and the same in all processes. To change it, stop all
-  /// processes first.
+  /// processes with a weight above 0 first.
   std::uint32_t count = 64;
   /// This process's relative share of the shards, up to 1,000,000; 0: it owns none, but can observe
   /// and call.

@@ -144,6 +144,8 @@ struct nodes_page {
   std::uint64_t parked = 0;  ///< Of the whole table.
   std::uint64_t waiting = 0; ///< Likewise: `auto_join`, without a part in consensus, and alive.
   node_id next{};            ///< There are more behind this id; none: these were the last.
+  /// The `waiting` nodes that aren't workers. Unset if the leader is older than 0.5.0.
+  std::optional<std::uint64_t> waiting_servers{};
 };
 
 /// What one member or learner has shown since its leader was asked.

@@ -10,12 +10,12 @@ spare_counts count_spares(const nodes_page& page, const std::vector<node_row>& r
       continue;
     }
     ++out.workers;
-    // The leader doesn't count a dead worker as waiting, so until it removes the row a few seconds
-    // later, the spares may be undercounted.
     auto& counted_as = record.state == node_state::standby ? out.parked : out.waiting;
     if (role == node_role::outsider && counted_as != 0)
       --counted_as;
   }
+  // `page.waiting` omits dead workers, so the subtraction above may hide a live spare.
+  out.waiting = page.waiting_servers.value_or(out.waiting);
   return out;
 }
 

@@ -75,6 +75,7 @@ TEST(a_page, lists_the_replicas_and_counts_other_nodes) {
   EXPECT_EQ(page.nodes.rows.back().role, node_role::learner);
   EXPECT_EQ(page.parked, 2U);
   EXPECT_EQ(page.waiting, 5'000U);
+  EXPECT_EQ(page.waiting_servers, 5'000U);
   EXPECT_FALSE(page.next);
   EXPECT_EQ(page.nodes.version, driver.config().version());
   EXPECT_EQ(page.nodes.leader, node_id{1});

@@ -238,6 +238,14 @@ TEST(health_metrics, have_one_series_per_label_whatever_a_queue_is_called) {
               HasSubstr("\nquorate_health_unserved_jobs{queue=\"\\\"\\n\xEF\xBF\xBD\"} 3\n"));
 }
 
+TEST(workers, hide_no_live_spare_when_they_are_dead) {
+  std::vector<node_row> rows(2); // A waiting server, and a dead worker.
+  rows[1].record.versions.kind = node_kind::worker;
+  nodes_page page;
+  page.waiting_servers = page.waiting = 1;
+  EXPECT_EQ(count_spares(page, rows).waiting, 1U);
+}
+
 TEST(workers, are_no_spares_in_the_metrics_or_on_the_dashboard) {
   const auto status = good_status();
   cluster_overview overview;

@@ -58,12 +58,14 @@ std::set<node_id> replica_and_requested_ids(const nodes_config& config,
 }
 
 /// Counts the outsiders that could fill a vacancy. O(rows).
-std::uint64_t count_waiting_nodes(const nodes_config& config, const observations& observed) {
-  const auto& rows = config.rows();
-  return static_cast<std::uint64_t>(std::count_if(rows.begin(), rows.end(), [&](const auto& x) {
-    return position_of(x.second) == position::auto_join_outsider
-           && !observed.is_presumed_dead(x.first);
-  }));
+void count_waiting_nodes(nodes_page& page, const nodes_config& config,
+                         const observations& observed) {
+  auto& servers = page.waiting_servers.emplace();
+  for (const auto& [id, row] : config.rows())
+    if (position_of(row) == position::auto_join_outsider && !observed.is_presumed_dead(id)) {
+      ++page.waiting;
+      servers += row.versions.kind != node_kind::worker ? 1 : 0;
+    }
 }
 
 /// Adds the row to the page. If the page is full, sets the cursor for the next page instead and
@@ -249,7 +251,7 @@ result<nodes_page> make_nodes_page(const nodes_config& config, const observation
   nodes.log_time_ms = log_time_ms(config, observed);
   nodes.joint = config.is_joint();
   out.parked = config.parked_count();
-  out.waiting = count_waiting_nodes(config, observed);
+  count_waiting_nodes(out, config, observed);
   if (filter.parked || filter.waiting)
     add_matching_rows(out, config, filter);
   else
