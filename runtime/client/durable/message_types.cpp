@@ -28,7 +28,9 @@ result<shared_bytes> message_types::to_stored(std::size_t index, shared_bytes by
                                               std::string_view sender_layout) const {
   const auto is_stored = sender_layout.empty() ? true : message(index).check_peer(sender_layout);
   if (!is_stored)
-    return is_stored.error();
+    return make_error(errc::malformed, "The sender's type conflicts with the set's: in "
+                                         + describe_tag(bytes.view()) + ", "
+                                         + is_stored.error().message + '.');
   if (*is_stored)
     return bytes;
   auto converted = message(index).write_for_peer(bytes.view(), sender_layout);
@@ -42,15 +44,15 @@ result<bool> message_types::check_reply(std::size_t index, const request_metadat
   const auto& tag = reply(index).description().tag;
   auto checked = caller.reply_tag == tag
                    ? reply(index).check_peer(caller.reply_layout)
-                   : make_error(errc::malformed,
-                                "The caller expects " + describe_tag(caller.reply_tag)
-                                  + ", but the handler returns "
-                                  + (tag.empty() ? "nothing" : describe_tag(tag)) + '.');
+                   : make_error(errc::malformed, "the caller expects "
+                                                   + describe_tag(caller.reply_tag)
+                                                   + ", but the handler returns "
+                                                   + (tag.empty() ? "nothing" : describe_tag(tag)));
   if (checked)
     return checked;
-  return make_error(errc::malformed, "The reply to "
-                                       + describe_tag(message(index).description().tag)
-                                       + " wouldn't be readable. " + checked.error().message);
+  return make_error(errc::malformed, "The caller's type conflicts with the set's: in the reply to "
+                                       + describe_tag(message(index).description().tag) + ", "
+                                       + checked.error().message + '.');
 }
 
 result<incoming_request> message_types::accept(std::string_view input, std::string_view metadata,

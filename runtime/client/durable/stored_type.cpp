@@ -160,9 +160,7 @@ result<bool> stored_type::check_peer(std::string_view peer_layout) const {
   const auto peer = parse_layout(peer_layout);
   auto merged = recorded_;
   if (const auto valid = merge_layout(merged, peer, layout_user::caller); !valid)
-    return make_error(errc::malformed, "The sender has other fields for "
-                                         + describe_tag(description_->tag)
-                                         + " than the set: " + valid.error().message + '.');
+    return valid.error();
   return have_same_fields(original_, peer);
 }
 

@@ -59,6 +59,7 @@ public:
   result<std::string> write(std::string local, std::string_view previous = {}) const;
 
   /// Checks the layout of a caller or sender, and returns whether its values are stored unchanged.
+  /// Errors: those of `merge_layout`.
   result<bool> check_peer(std::string_view peer_layout) const;
   /// Converts a value of a peer for which `check_peer` has returned false.
   result<std::string> write_for_peer(std::string_view value, std::string_view peer_layout) const;
