@@ -168,9 +168,9 @@ bool engine::prepare_delivery(activation& entity) {
   else if (is_poison)
     stage_failed_attempt(
       entity,
-      make_error(errc::handler_failed, "Its process has crashed "
-                                         + std::to_string(options_.crashes_max)
-                                         + " times while the handler was running."),
+      make_error(errc::handler_failed,
+                 "Its process has crashed too often while the handler was running; crashes_max is "
+                   + std::to_string(options_.crashes_max) + '.'),
       true);
   return !refusal && !is_poison;
 }
