@@ -100,6 +100,21 @@ TEST_F(durable_delivery, counts_a_reminders_crashes_between_other_deliveries_of_
   EXPECT_EQ(keys_in(folder::reminders), 0U);
 }
 
+TEST_F(durable_delivery, keeps_a_suspect_whose_inbox_is_blocked) {
+  int count = 0;
+  int runs = 0;
+  actions = {{"!", crashes(count)}, {"m", [&runs](handler_result& out) {
+                                       if (++runs == 3)
+                                         fails(out);
+                                     }}};
+  add_message("k", "m");
+  add_message("k", "!");
+  deliver();
+  restart(); // The next owner finds the message in its backoff.
+  pass(1'000);
+  EXPECT_EQ(count, 4);
+}
+
 TEST_F(durable_delivery, writes_no_record_per_delivery_after_a_graceful_release) {
   subject->release_all();
   run();

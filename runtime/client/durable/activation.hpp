@@ -67,7 +67,7 @@ struct wakeup_state {
   std::uint64_t waiting_since_ms = 0; ///< Steady time, like the other times here.
   bool awaits_load = true;
   request_id inbox_read{}; ///< Set while the inbox is being read.
-  /// False if a delivery that is due may not have been attempted.
+  /// False if a delivery that an earlier owner may have run hasn't been attempted.
   bool is_complete = false;
   std::list<task> deliveries{};        ///< The tasks that haven't started.
   std::size_t tasks = 0;               ///< The tasks that aren't durable yet.

@@ -84,7 +84,6 @@ void engine::on_inbox(activation& entity, const result<kv::range_result>& page) 
   if (!page) {
     if (!sharding::is_transient(page.error().code))
       report(entity, "The inbox can't be read", page.error());
-    wakeup.is_complete = false;
     return block_inbox(entity, options_.store_retry_ms);
   }
   for (const auto& record : page->records) {
@@ -93,6 +92,7 @@ void engine::on_inbox(activation& entity, const result<kv::range_result>& page) 
                      .value_or(delivery{{}, 0, 0, record.value});
     if (const auto due_ms = clock_.due_ms(message); due_ms > now().wall_ms) {
       wakeup.has_backlog = true;
+      wakeup.is_complete = false;
       return read_inbox_by(wakeup, now().steady_ms + (due_ms - now().wall_ms));
     }
     auto& added = add_delivery(wakeup, task::source::inbox, std::move(message));
@@ -109,6 +109,7 @@ void engine::on_inbox(activation& entity, const result<kv::range_result>& page) 
 
 void engine::block_inbox(activation& entity, std::uint64_t delay_ms) {
   entity.wakeup->is_inbox_blocked = entity.wakeup->has_backlog = true;
+  entity.wakeup->is_complete = false;
   entity.wakeup->next_inbox_ms = now().steady_ms + delay_ms;
 }
 
