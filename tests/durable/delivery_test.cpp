@@ -115,6 +115,21 @@ TEST_F(durable_delivery, keeps_a_suspect_whose_inbox_is_blocked) {
   EXPECT_EQ(count, 4);
 }
 
+TEST_F(durable_delivery, counts_the_crashes_of_a_reminder_from_a_clock_that_was_ahead) {
+  int count = 0;
+  actions = {{"s", reminds_after(200, "!")}, {"!", crashes(count)}};
+  now.wall_ms = 10 * hour_ms;
+  restart();
+  request("k", "s");
+  settle();
+  now.wall_ms -= hour_ms;
+  restart();
+  for (int round = 0; round < 10; ++round)
+    pass(200);
+  EXPECT_LE(count, 4);
+  EXPECT_EQ(keys_in(folder::dead), 1U);
+}
+
 TEST_F(durable_delivery, writes_no_record_per_delivery_after_a_graceful_release) {
   subject->release_all();
   run();

@@ -61,6 +61,11 @@ crash_guard::listed_entity* crash_guard::find(const address& entity) {
   return found != entities.end() ? &found->second : nullptr;
 }
 
+bool crash_guard::is_suspect(const address& entity) {
+  const auto* entry = find(entity);
+  return entry != nullptr && entry->is_suspect;
+}
+
 crash_guard::verdict crash_guard::admit(const address& entity, std::uint64_t delivery_hash,
                                         bool is_inherited) {
   auto& shard = shards_.at(entity.first);

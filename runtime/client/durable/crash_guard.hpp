@@ -56,6 +56,7 @@ public:
 
   /// Decides on an entity's next delivery. After `wait`, ask again when `take_progress` is true.
   verdict admit(const address& entity, std::uint64_t delivery_hash, bool is_inherited);
+  bool is_suspect(const address& entity);
   bool take_progress() noexcept {
     return std::exchange(has_progressed_, false);
   }

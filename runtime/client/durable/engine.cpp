@@ -67,7 +67,7 @@ std::uint32_t engine::shard_of(std::string_view key) const noexcept {
 
 void engine::acquire(std::uint32_t shard, revision token) {
   release(shard);
-  shards_.emplace(shard, owned_shard{token, now().wall_ms});
+  shards_.emplace(shard, owned_shard{token, now().steady_ms});
   clock_.on_shard_acquired();
   writer_.observe(token);
   guard_.add_shard(shard, token);

@@ -112,7 +112,7 @@ private:
   };
   struct owned_shard {
     revision token{};
-    std::uint64_t acquired_wall_ms = 0;
+    std::uint64_t acquired_ms = 0; ///< Steady time.
   };
   /// The latest `control_record`, and the edits that the activations don't reflect yet.
   struct control_state {
@@ -168,6 +168,7 @@ private:
   // -- engine_wakeups.cpp
   bool can_wake() const noexcept;
   void start_wakeups();
+  bool is_inherited(const activation& entity, const delivery& reminder) const;
   void collect_reminders(activation& entity);
   void end_wakeup_if_done(activation& entity);
   void on_inbox(activation& entity, const result<kv::range_result>& page);

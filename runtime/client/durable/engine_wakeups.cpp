@@ -43,21 +43,32 @@ void engine::start_wakeups() {
     }
     wakeups_.insert(entity.id);
     entity.wakeup.emplace().waiting_since_ms = std::min(due.waiting_since_ms, now().steady_ms);
-    entity.wakeup->is_complete = due.reads_inbox;
-    if (due.reads_inbox)
+    // Only a wake-up that reads the inbox can clear a suspect.
+    entity.wakeup->is_complete = due.reads_inbox || guard_.is_suspect(entity.location);
+    if (entity.wakeup->is_complete)
       entity.wakeup->inbox_read = read({entity.id, folder::inbox});
     advance(entity);
   }
 }
 
+/// Returns whether the reminder may have been due for the shard's previous owner. That is unknown
+/// if its due time comes from a clock that was ahead.
+bool engine::is_inherited(const activation& entity, const delivery& reminder) const {
+  const auto owned_ms = now().steady_ms - shards_.at(entity.location.first).acquired_ms;
+  return reminder.due_ms + owned_ms <= now().wall_ms + delivery_clock::step_ms_min
+         || clock_.due_ms(reminder) != reminder.due_ms;
+}
+
 void engine::collect_reminders(activation& entity) {
   auto& wakeup = *entity.wakeup;
-  if (entity.is_loaded && std::exchange(wakeup.awaits_load, false))
-    for (const auto& reminder : entity.reminders)
-      if (clock_.due_ms(reminder) <= now().wall_ms)
-        add_delivery(wakeup, task::source::reminder, reminder)
-          .is_inherited = reminder.due_ms <= shards_.at(entity.location.first).acquired_wall_ms
-                                               + delivery_clock::step_ms_min;
+  if (!entity.is_loaded || !std::exchange(wakeup.awaits_load, false))
+    return;
+  for (const auto& reminder : entity.reminders)
+    if (clock_.due_ms(reminder) <= now().wall_ms)
+      add_delivery(wakeup, task::source::reminder, reminder).is_inherited = is_inherited(entity,
+                                                                                         reminder);
+    else if (is_inherited(entity, reminder))
+      wakeup.is_complete = false;
 }
 
 void engine::end_wakeup_if_done(activation& entity) {
@@ -147,8 +158,12 @@ bool engine::has_delivery(activation& entity) {
     if (next.origin == task::source::reminder) { // An earlier handler may have changed the
                                                  // reminder.
       const auto current = find_reminder(entity.reminders, next.content.reminder);
-      if (current == entity.reminders.end() || clock_.due_ms(*current) > now().wall_ms)
+      if (current == entity.reminders.end())
         continue;
+      if (clock_.due_ms(*current) > now().wall_ms) {
+        entity.wakeup->is_complete &= !is_inherited(entity, *current);
+        continue;
+      }
       next.content = *current;
     } else if (entity.wakeup->is_inbox_blocked && !next.refusal) {
       continue;
