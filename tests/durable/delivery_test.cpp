@@ -130,6 +130,18 @@ TEST_F(durable_delivery, counts_the_crashes_of_a_reminder_from_a_clock_that_was_
   EXPECT_EQ(keys_in(folder::dead), 1U);
 }
 
+TEST_F(durable_delivery, does_not_blame_a_reminder_for_the_one_that_it_has_replaced) {
+  int count = 0;
+  actions["!"] = [&](handler_result& out) {
+    crashes(count)(out);
+    if (count == 3) // The fixture has crashed once already.
+      put(keys.key(folder::reminders, "k"), write_record(reminder_list{{"timer", 0, 0, "r"}}));
+  };
+  put(keys.key(folder::reminders, "k"), write_record(reminder_list{{"timer", 0, 0, "!"}}));
+  restart();
+  EXPECT_EQ(state_of("k"), "r");
+}
+
 TEST_F(durable_delivery, writes_no_record_per_delivery_after_a_graceful_release) {
   subject->release_all();
   run();

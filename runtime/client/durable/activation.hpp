@@ -38,11 +38,12 @@ struct task {
   std::optional<error> failure; ///< The cause, if the changes record a failed attempt.
   bool is_dead = false;         ///< That attempt was the last.
 
-  /// Identifies a reminder or message among those of its entity. Never zero.
+  /// Identifies a reminder or message among those of its entity. Never zero. A reminder that
+  /// replaces another has the same name, so its message counts, too.
   std::uint64_t delivery_hash() const {
-    return sharding::fnv1a(origin == source::inbox ? id_in(inbox_key)
-                                                   : std::string_view{content.reminder})
-           | 1U;
+    if (origin == source::inbox)
+      return sharding::fnv1a(id_in(inbox_key)) | 1U;
+    return (31 * sharding::fnv1a(content.reminder) + sharding::fnv1a(content.message.view())) | 1U;
   }
 };
 

@@ -55,6 +55,7 @@ public:
   // -- deliveries
 
   /// Decides on an entity's next delivery. After `wait`, ask again when `take_progress` is true.
+  /// Only a suspect needs `delivery_hash`.
   verdict admit(const address& entity, std::uint64_t delivery_hash, bool is_inherited);
   bool is_suspect(const address& entity);
   bool take_progress() noexcept {
