@@ -44,6 +44,22 @@ protected:
     return [this, &count](handler_result&) { is_crashing = ++count < 50; };
   }
 
+  /// Restarts with one suspected entity in each of the shards 0 and 1, and returns the first.
+  std::string restart_with_suspects(const std::string& first, const std::string& second) {
+    std::string entities[2];
+    for (int key = 0; entities[0].empty() || entities[1].empty(); ++key)
+      if (const auto shard = sharding::shard_layout{4, shard_hash::mixed}.shard_of(
+            std::to_string(key));
+          shard < 2)
+        entities[shard] = std::to_string(key);
+    for (const std::uint32_t shard : {0U, 1U}) {
+      add_message(entities[shard], shard == 0 ? first : second);
+      put(keys.owner(shard), write_record(owner_record{{}, {{entities[shard], 0, 0}}}));
+    }
+    replace_engine();
+    return entities[0];
+  }
+
   std::vector<kv::record> records_in(const kv::key_range& range) const {
     return store.range({range})->records;
   }
@@ -140,6 +156,28 @@ TEST_F(durable_delivery, does_not_blame_a_reminder_for_the_one_that_it_has_repla
   put(keys.key(folder::reminders, "k"), write_record(reminder_list{{"timer", 0, 0, "!"}}));
   restart();
   EXPECT_EQ(state_of("k"), "r");
+}
+
+TEST_F(durable_delivery, isolates_a_running_suspect_after_an_edit_or_a_release) {
+  for (const bool releases : {false, true}) {
+    std::string key;
+    std::string order;
+    actions["b"] = [&](handler_result&) { order += 'b'; };
+    actions["a"] = [&](handler_result&) {
+      if (!order.empty())
+        return;
+      order += '(';
+      if (releases)
+        subject->release(0);
+      else
+        operate(editor().erase(key, entity_ranges(keys, key)));
+      deliver();
+      order += ')';
+    };
+    key = restart_with_suspects("a", "b");
+    settle();
+    EXPECT_EQ(order, "()b") << releases;
+  }
 }
 
 TEST_F(durable_delivery, writes_no_record_per_delivery_after_a_graceful_release) {

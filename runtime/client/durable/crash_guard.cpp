@@ -77,7 +77,7 @@ crash_guard::verdict crash_guard::admit(const address& entity, std::uint64_t del
   if (!shard.has_crashed || !is_inherited)
     return verdict::run;
   // This delivery may be another poison message, whose crash a running suspect would be blamed for.
-  if (isolated_ || !waiting_suspects_.empty()
+  if (is_isolating() || !waiting_suspects_.empty()
       || (entry == nullptr && shard.key_bytes >= listed_key_bytes_max))
     return verdict::wait;
   if (entry == nullptr) {
@@ -130,6 +130,18 @@ void crash_guard::on_stuck(const address& entity) {
     isolated_.reset();
 }
 
+void crash_guard::on_abandoned(const address& entity, activation_id handler) {
+  if (isolated_ == entity)
+    abandoned_ = handler;
+}
+
+void crash_guard::end_abandoned(activation_id handler) noexcept {
+  if (handler != abandoned_)
+    return;
+  abandoned_ = {};
+  has_progressed_ = true;
+}
+
 void crash_guard::on_dead_letter(const address& entity, std::uint64_t delivery_hash) {
   if (auto* entry = find(entity); entry != nullptr && entry->crashes.erase(delivery_hash) != 0)
     change(entity.first);
@@ -154,8 +166,7 @@ bool crash_guard::take_turn_request() noexcept {
 }
 
 bool crash_guard::take_ended_turn() noexcept {
-  if (turn_ == turn::used ? isolated_.has_value()
-                          : turn_ != turn::granted || !waiting_suspects_.empty())
+  if (turn_ == turn::used ? is_isolating() : turn_ != turn::granted || !waiting_suspects_.empty())
     return false;
   turn_ = turn::none;
   return true;

@@ -65,6 +65,10 @@ public:
   void leave(const address& entity, bool has_returned);
   /// Lets other suspects run although this entity's handler hasn't returned.
   void on_stuck(const address& entity);
+  /// Precedes `remove_shard` if the entity's handler is running, and may still crash the process.
+  void on_abandoned(const address& entity, activation_id handler);
+  /// Must be called when any handler has returned or is stuck.
+  void end_abandoned(activation_id handler) noexcept;
   /// Forgets a delivery's crashes, so that it runs again after an operator's retry.
   void on_dead_letter(const address& entity, std::uint64_t delivery_hash);
   /// Forgets an entity whose deliveries have been attempted. A suspect stays unless `is_complete`.
@@ -110,6 +114,10 @@ private:
     activation_id write{};
   };
 
+  /// Returns whether a crash now would be blamed on a suspect, or may be caused by one.
+  bool is_isolating() const noexcept {
+    return isolated_ || abandoned_;
+  }
   listed_entity* find(const address& entity);
   verdict admit_suspect(const address& entity, listed_entity& entry, std::uint64_t delivery_hash);
   std::uint64_t change(std::uint32_t shard);
@@ -125,6 +133,7 @@ private:
 
   std::set<address> waiting_suspects_;
   std::optional<address> isolated_;
+  activation_id abandoned_{}; ///< An isolated handler that has outlasted its shard.
   turn turn_ = turn::none;
   bool has_progressed_ = false;
 };

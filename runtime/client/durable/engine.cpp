@@ -90,6 +90,8 @@ void engine::release(std::uint32_t shard) {
                           "The entity's shard moved before the write was confirmed."));
     while (!entity.mailbox.empty())
       complete(entity, entity.mailbox, shard_not_owned());
+    if (entity.is_delivering)
+      guard_.on_abandoned(entity.location, entity.id);
     wakeups_.erase(entity.id);
     passivate(entity);
   }

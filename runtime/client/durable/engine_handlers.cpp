@@ -107,6 +107,7 @@ void engine::report_stuck_handlers() {
   for (auto& [id, deadline_ms] : handler_deadlines_) {
     if (now().steady_ms >= deadline_ms) {
       deadline_ms = never;
+      guard_.end_abandoned(id);
       if (const auto* entity = find(id)) {
         report(*entity, "The entity is unavailable",
                make_error(errc::deadline_exceeded, "Its handler hasn't returned in time."));
@@ -121,6 +122,7 @@ void engine::report_stuck_handlers() {
 
 void engine::finished(activation_id id, handler_result outcome) {
   handler_deadlines_.erase(id);
+  guard_.end_abandoned(id);
   auto* entity = find(id);
   if (entity == nullptr)
     return;

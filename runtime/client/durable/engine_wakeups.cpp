@@ -73,7 +73,8 @@ void engine::collect_reminders(activation& entity) {
 
 void engine::end_wakeup_if_done(activation& entity) {
   auto& wakeup = *entity.wakeup;
-  if (wakeup.awaits_load || wakeup.inbox_read || wakeup.tasks > 0 || entity.load)
+  if (wakeup.awaits_load || wakeup.inbox_read || wakeup.tasks > 0 || entity.load
+      || entity.is_delivering)
     return;
   auto reminder_ms = never;
   for (const auto& reminder : entity.reminders)
