@@ -180,6 +180,24 @@ TEST_F(durable_delivery, isolates_a_running_suspect_after_an_edit_or_a_release) 
   }
 }
 
+TEST_F(durable_delivery, runs_a_suspect_only_when_no_other_crash_is_counted_in_advance) {
+  std::string order;
+  actions["a"] = [&](handler_result&) { order += 'a'; };
+  actions["b"] = [&](handler_result&) {
+    order += 'b';
+    const auto stored = records_in(kv::single_key(keys.owner(0))).at(0).value;
+    const auto record = read_record<owner_record>(stored.view()).value();
+    for (const auto& listed : record.suspects)
+      EXPECT_EQ(listed.crashes, 0U);
+  };
+  restart_with_suspects("a", "b");
+  while (order.empty())
+    commit();
+  settle(keys.owner(0), errc::not_authorised);
+  pass(options.store_retry_ms);
+  EXPECT_EQ(order, "ab");
+}
+
 TEST_F(durable_delivery, writes_no_record_per_delivery_after_a_graceful_release) {
   subject->release_all();
   run();

@@ -48,6 +48,7 @@ kv::txn_block crash_guard::remove_shard(std::uint32_t shard) {
                          ? txns::erase(keys_.owner(shard))
                          : txns::put(keys_.owner(shard), write_record(record)));
   writes_.erase(guarded.write);
+  has_progressed_ |= acquittals_.erase(shard) != 0;
   changed_shards_.erase(shard);
   shards_.erase(shard);
   return out;
@@ -120,7 +121,7 @@ void crash_guard::leave(const address& entity, bool has_returned) {
     return;
   if (has_returned || --counted->second == 0)
     entry->crashes.erase(counted);
-  change(entity.first);
+  acquittals_[entity.first] = change(entity.first);
 }
 
 void crash_guard::on_stuck(const address& entity) {
@@ -221,6 +222,9 @@ void crash_guard::on_written(activation_id id, const error& failure, std::uint64
   else
     retry_ms_ = retry_ms;
   shard.staged_version = 0;
+  if (const auto acquittal = acquittals_.find(written.mapped());
+      acquittal != acquittals_.end() && acquittal->second <= shard.durable_version)
+    acquittals_.erase(acquittal);
   has_progressed_ = true;
   if (shard.durable_version != shard.version)
     changed_shards_.insert(written.mapped());

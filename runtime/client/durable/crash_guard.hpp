@@ -116,7 +116,7 @@ private:
 
   /// Returns whether a crash now would be blamed on a suspect, or may be caused by one.
   bool is_isolating() const noexcept {
-    return isolated_ || abandoned_;
+    return isolated_ || abandoned_ || !acquittals_.empty();
   }
   listed_entity* find(const address& entity);
   verdict admit_suspect(const address& entity, listed_entity& entry, std::uint64_t delivery_hash);
@@ -134,6 +134,9 @@ private:
   std::set<address> waiting_suspects_;
   std::optional<address> isolated_;
   activation_id abandoned_{}; ///< An isolated handler that has outlasted its shard.
+  /// The shards whose stored record counts a crash that hasn't happened, and the version without
+  /// it.
+  std::map<std::uint32_t, std::uint64_t> acquittals_;
   turn turn_ = turn::none;
   bool has_progressed_ = false;
 };
