@@ -375,6 +375,16 @@ TEST_F(durable_delivery, stalls_no_message_and_no_short_reminder_after_a_step_ba
   EXPECT_EQ(state_of("timer") + state_of("failing"), "srbad");
 }
 
+TEST_F(durable_delivery, stalls_no_reminder_whose_commit_is_in_flight_during_a_step_back) {
+  now.wall_ms = 10 * hour_ms;
+  restart();
+  actions["s"] = reminds_after(200, "r");
+  request("k", "s");
+  step_wall_clock(now.wall_ms - hour_ms);
+  pass(200);
+  EXPECT_EQ(state_of("k"), "sr");
+}
+
 TEST_F(durable_delivery, follows_a_step_forward_only_if_it_lasts) {
   actions = {{"s", reminds_after(hour_ms, "!")}, {"p", reminds_after(200, "p")}};
   request("distant", "s");

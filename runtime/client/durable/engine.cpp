@@ -56,6 +56,8 @@ void engine::set_time(instant measured) {
       {}, errc::precondition_failed,
       "The wall clock has jumped back. Reminders that were set before wait for their whole delay at most.");
     scanner_.rescan(false);
+    for (const auto& [id, entity] : activations_) // The scan misses staged reminders.
+      agenda_.hint_reminder(entity.location, clock_.due_ms(entity.reminders));
   }
 }
 
