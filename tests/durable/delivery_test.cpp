@@ -242,6 +242,17 @@ TEST_F(durable_delivery, never_restores_a_removed_entity_from_its_cache) {
   EXPECT_EQ(reads, reads_before);
 }
 
+TEST_F(durable_delivery, never_repeats_a_commit_of_a_released_shard_after_an_edit) {
+  request("k", "a");
+  settle();
+  request("k", "b"); // The commit is in flight.
+  const auto removal = editor().erase("k", entity_ranges(keys, "k"));
+  subject->release_all();
+  operate(removal);
+  settle();
+  EXPECT_EQ(state_of("k"), "");
+}
+
 TEST_F(durable_delivery, reloads_all_entities_after_it_has_missed_an_edit) {
   for (const auto* key : {"a", "b"})
     request(key, "x");

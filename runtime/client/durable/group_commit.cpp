@@ -149,6 +149,8 @@ void group_commit::stage(change_set changes) {
 }
 
 void group_commit::discard(const ownership& shard) {
+  if (batch_shards_.count(shard) != 0)
+    discarded_shards_.insert(shard);
   discard_if([&shard](const change_set& x) { return x.shard == shard; });
 }
 
@@ -356,6 +358,8 @@ void group_commit::end_batch() {
   batch_size_ = 0;
   batch_shards_.clear();
   job_blocks_.clear();
+  for (const auto& shard : std::exchange(discarded_shards_, {}))
+    discard(shard);
 }
 
 } // namespace quorate::durable

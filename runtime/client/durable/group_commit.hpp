@@ -80,7 +80,7 @@ public:
     return message_id(clock_, writer_id_, ++last_message_);
   }
   void stage(change_set changes);
-  /// Discards the shard's change sets, except those in flight.
+  /// Discards the shard's change sets. Those in flight are still decided, but never sent again.
   void discard(const ownership& shard);
   /// Returns whether no change set is in flight or in doubt.
   bool is_idle() const noexcept {
@@ -141,6 +141,7 @@ private:
   bool is_in_flight_ = false;
   std::size_t batch_size_ = 0;
   std::set<ownership> batch_shards_;
+  std::set<ownership> discarded_shards_; ///< The part of `batch_shards_` that has been discarded.
   revision batch_clock_{};
   /// Drops to one after a refusal, to find the refused change set, and doubles with each commit.
   std::size_t batch_size_max_;
