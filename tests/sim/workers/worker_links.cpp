@@ -104,7 +104,7 @@ void worker::deliver(const client_side::outgoing_request& request, const reply_c
     return then(refusal);
   const auto between = next < world_.size() ? world_.connect(
                          next, rng_.fork(rng_.next()), [](const auto&) {},
-                         [then] { then(make_error(errc::unreachable)); })
+                         [then] { then(make_error(errc::outcome_unknown)); })
                                             : kv::watcher_id{};
   if (!between)
     return then(make_error(errc::unreachable));
