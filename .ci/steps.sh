@@ -38,6 +38,7 @@ released             long        build                    upgrades from releases
 more-seeds-1         long        build                    10,000 seeds of the simulator
 more-seeds-2         long        build                    the next 10,000
 more-seeds-3         long        build                    the next 10,000
+durable-seeds        long        build                    20,000 seeds of the simulator's durable workload
 mutants              long        build                    the simulator finds the planted bugs; renews the known seeds
 plain-fuzzers        long        .                        a minute for each fuzzer, without sanitizers
 release              long        build                    the steps demo and package, fully optimized
@@ -77,10 +78,10 @@ step_process_tests() {
 }
 
 # The seeds depend on the state of the code: a change gets new seeds, and a rerun gets the same seeds.
-simulate() { # SKIPPED-SEEDS SEEDS
+simulate() { # SKIPPED-SEEDS SEEDS [OPTION...]
   local checksum
   checksum=$(git ls-files -z runtime messages tests/sim | xargs -0 cat | cksum | cut -d ' ' -f 1)
-  build/unity/tests/sim/quorate_sim --seed $((checksum * 1000 + $1)) --seeds "$2" --jobs 2
+  build/unity/tests/sim/quorate_sim --seed $((checksum * 1000 + $1)) --seeds "$2" --jobs 2 "${@:3}"
 }
 
 step_simulator() { simulate 0 1500; }
@@ -151,6 +152,7 @@ step_released() {
 }
 
 step_more_seeds() { simulate $((1500 + 10000 * ($1 - 1))) 10000; }
+step_durable_seeds() { simulate 0 20000 --workload durable; }
 
 step_mutants() {
   build/unity/tests/sim/quorate_mutants --cpu-seconds-each 600 --jobs 2 --known tests/sim/known_seeds.txt

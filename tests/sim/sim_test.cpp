@@ -12,6 +12,7 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::uint64_t seeds_per_shard = 750;
+constexpr auto first_durable_situation = static_cast<std::size_t>(situation::durable_unknown_type);
 
 void run_shard(std::uint64_t shard) {
   farm_order order;
@@ -25,8 +26,7 @@ void run_shard(std::uint64_t shard) {
   EXPECT_GE(result.fewest_operations, 100U);
   EXPECT_GE(result.simulated, result.seeds * seconds(10));
   // A farm whose situations never come up proves nothing. (A part of its seeds may miss some.)
-  for (std::size_t i = 0;
-       base::seeds_percent() >= 100 && i < static_cast<std::size_t>(situation::count); ++i) {
+  for (std::size_t i = 0; base::seeds_percent() >= 100 && i < first_durable_situation; ++i) {
     const auto x = static_cast<situation>(i);
     if (x == situation::lost_member_replaced)
       continue; // One seed in 240: the long run in docs/testing.md has it.
@@ -40,6 +40,19 @@ TEST(simulator, finds_nothing_in_the_seeds_of_shard_0) {
 
 TEST(simulator, finds_nothing_in_the_seeds_of_shard_1) {
   run_shard(1);
+}
+
+TEST(simulator, reaches_every_situation_of_the_durable_workload) {
+  farm_order order;
+  order.first = to_durable_seed(1'000'001);
+  order.replay_every = 10;
+  order.count = 100;
+  const auto result = run_farm(order);
+  if (result.failure)
+    FAIL() << "seed " << result.failure->seed << ": " << result.failure->what;
+  for (auto i = first_durable_situation; i < static_cast<std::size_t>(situation::count); ++i)
+    EXPECT_GT(result.situations.of(static_cast<situation>(i)), 0U)
+      << to_string(static_cast<situation>(i));
 }
 
 TEST(simulator, finds_nothing_in_seeds_that_were_false_alarms) {

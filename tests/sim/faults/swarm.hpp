@@ -46,15 +46,30 @@ struct swarm {
   std::size_t zones = 0;     ///< The number of zones that nodes are drawn from; 0: they have none.
   bool large_values = false; ///< some of which have 400 KiB.
   std::size_t workers = 0;   ///< Processes that share shards; one in twelve seeds has them.
-  bool procedures = false;   ///< Users call them in one of eight seeds;
+  bool is_durable_workload = false; ///< The workers have durable entities with all their faults.
+  bool has_shard_calls = true;      ///< The workers call each other.
+  bool procedures = false;          ///< Users call them in one of eight seeds;
   std::size_t lacks_procedures = SIZE_MAX; ///< this node has none.
   std::size_t hasty_callers = 0;
   std::size_t operators = 1;
   micros operator_pause = seconds(1);
   micros duration = seconds(10);      ///< With faults.
+  bool ends_with_the_workers = false; ///< The checks of the idle cluster are left out.
   bool ends_with_copies = false;      ///< Of a disk, which have to be noticed.
   bool ends_with_a_hung_disk = false; ///< Of the leader, whom others have to follow.
 };
+
+/// The seeds from here on run the durable workload. A seed's number therefore identifies its run
+/// completely, in a replay and in known_seeds.txt.
+inline constexpr std::uint64_t first_durable_seed = 1'000'000'000'000'000'000;
+
+constexpr bool is_durable_seed(std::uint64_t seed) noexcept {
+  return seed >= first_durable_seed;
+}
+
+constexpr std::uint64_t to_durable_seed(std::uint64_t seed) noexcept {
+  return is_durable_seed(seed) ? seed : first_durable_seed + seed;
+}
 
 swarm draw_swarm(std::uint64_t seed);
 

@@ -89,6 +89,13 @@ result<void> read_mutant(const std::string& text, arguments& out) {
   return {};
 }
 
+result<void> read_workload(const std::string& text, arguments& out) {
+  if (text != "durable")
+    return bad("there is no workload \"" + text + "\".");
+  out.is_durable_workload = true;
+  return {};
+}
+
 /// An option that is a number, at least `low`.
 template <class Set>
 reader count(std::uint64_t low, Set set) {
@@ -122,6 +129,7 @@ const std::map<std::string, reader>& options() {
            [](arguments& x, std::uint64_t n) { x.farm.cpu_seconds_max = static_cast<double>(n); })},
     {"--jobs", count(1, [](arguments& x, std::uint64_t n) { x.farm.jobs = n; })},
     {"--mutant", read_mutant},
+    {"--workload", read_workload},
     {"--only-faults", list([](arguments & x) -> auto& { return x.only_faults; })},
     {"--only-clients", list([](arguments & x) -> auto& { return x.left.clients; })},
     {"--only-operators", list([](arguments & x) -> auto& { return x.left.operators; })},
@@ -148,6 +156,8 @@ bool read_switch(const std::string& word, arguments& out) {
 
 result<void> check(arguments& out, bool counted) {
   out.trace |= out.json;
+  if (out.is_durable_workload)
+    out.farm.first = to_durable_seed(out.farm.first);
   if (out.farm.cpu_seconds_max > 0 && !counted)
     out.farm.count = ~std::uint64_t{0} - out.farm.first; // As many as fit into the time.
   if ((out.one_seed() || out.shrink) && out.farm.count != 1)
@@ -189,7 +199,7 @@ result<arguments> parse(const std::vector<std::string>& words) {
 std::string usage() {
   return R"(quorate_sim plays simulated clusters, and says which seed broke a promise.
 
-  quorate_sim --seed S [--seeds N] [--seconds BUDGET] [--jobs N] [--mutant M]
+  quorate_sim --seed S [--seeds N] [--seconds BUDGET] [--jobs N] [--mutant M] [--workload durable]
   quorate_sim --seed S --trace | --trace-json
   quorate_sim --seed S --shrink
 
@@ -198,6 +208,7 @@ std::string usage() {
   --seconds BUDGET   CPU-seconds of each process; without --seeds: as many seeds as fit
   --jobs N           processes that share the seeds (1)
   --mutant M         with a planted bug, by name or number
+  --workload durable every seed has durable entities; adds 10^18 to a smaller seed
   --trace            every line of one seed; a lane for each node
   --trace-json       the same as JSON lines
   --shrink           leaves out of a failing seed whatever it fails without, and prints the command

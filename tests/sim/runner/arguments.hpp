@@ -16,6 +16,7 @@ struct arguments {
   farm_order farm;
   cuts left;
   std::optional<std::vector<std::size_t>> only_faults;
+  bool is_durable_workload = false;
   bool help = false;
   bool fresh = false;  ///< The seed is drawn, and printed.
   bool trace = false;  ///< One seed, line by line,

@@ -171,6 +171,19 @@ constexpr std::string_view situation_names[] = {
   "rollout_completed",
   "rollout_empty_disk",
   "rollout_new_name",
+  "durable_unknown_type",
+  "durable_handler_crashed",
+  "durable_turn_granted",
+  "durable_poison_dead_lettered",
+  "durable_paused",
+  "durable_entity_removed",
+  "durable_delivery_removed",
+  "durable_retry_delivered",
+  "durable_dead_letter_cancelled",
+  "durable_backpressure",
+  "durable_store_full",
+  "durable_clock_stepped",
+  "durable_reminder_by_delay",
 };
 
 static_assert(std::size(situation_names) == static_cast<std::size_t>(situation::count));

@@ -173,6 +173,20 @@ enum class situation : std::uint8_t {
   rollout_completed,
   rollout_empty_disk,
   rollout_new_name,
+  // Seeds of the durable workload reach the remaining situations.
+  durable_unknown_type,
+  durable_handler_crashed,
+  durable_turn_granted,
+  durable_poison_dead_lettered,
+  durable_paused,
+  durable_entity_removed,
+  durable_delivery_removed,
+  durable_retry_delivered,
+  durable_dead_letter_cancelled,
+  durable_backpressure,
+  durable_store_full,
+  durable_clock_stepped,
+  durable_reminder_by_delay,
   count, ///< How many there are.
 };
 

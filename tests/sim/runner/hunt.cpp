@@ -1,6 +1,7 @@
 #include "tests/sim/runner/hunt.hpp"
 
 #include "runtime/base/check.hpp"
+#include "tests/sim/faults/swarm.hpp"
 #include "tests/sim/runner/farm.hpp"
 #include "tests/sim/runner/mutant_table.hpp"
 
@@ -64,8 +65,8 @@ void work(const hunt_order& order, std::atomic<std::size_t>& next, int to) {
 
 hunted hunt(base::mutant planted, std::uint64_t first_seed, double cpu_seconds) {
   farm_order order;
-  order.first = first_seed;
-  order.count = ~std::uint64_t{0} - first_seed;
+  order.first = needs_durable_workload(planted) ? to_durable_seed(first_seed) : first_seed;
+  order.count = ~std::uint64_t{0} - order.first;
   order.cpu_seconds_max = cpu_seconds;
   order.planted = planted;
   order.trace_failure = false;

@@ -291,6 +291,11 @@ std::vector<base::mutant> quickly_found_mutants() {
   return out;
 }
 
+bool needs_durable_workload(base::mutant m) {
+  return m >= mutant::durable_reply_before_commit
+         && m <= mutant::durable_unknown_type_uses_attempts;
+}
+
 std::optional<base::mutant> find_mutant(const std::string& text) {
   for (const auto& bug : mutant_table)
     if (text == bug.name || text == std::to_string(static_cast<unsigned>(bug.id)))

@@ -17,6 +17,9 @@ std::vector<base::mutant> all_mutants();
 /// tests (docs/testing.md).
 std::vector<base::mutant> quickly_found_mutants();
 
+/// Returns whether the mutant is hunted with seeds of the durable workload.
+bool needs_durable_workload(base::mutant m);
+
 /// Looks up a mutant by number or name.
 std::optional<base::mutant> find_mutant(const std::string& text);
 std::string name_of(base::mutant m);

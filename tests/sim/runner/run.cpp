@@ -105,6 +105,8 @@ public:
     require_no_impostors();
     if (workers_ && world_.log().state().store().has_history())
       workers_->require_convergence();
+    if (swarm_.ends_with_the_workers)
+      return;
     require_leases_end();
     probe();
     require_watchers_see_all();
@@ -185,7 +187,8 @@ private:
       return world_.run_for(*order_.left.until);
     world_.run_for(swarm_.duration);
     // Under the worst faults a little longer: a seed in which nobody gets to ask shows nothing.
-    world_.run_until([this] { return workload_.operations >= operations_min; }, seconds(120));
+    if (swarm_.clients > 0)
+      world_.run_until([this] { return workload_.operations >= operations_min; }, seconds(120));
     world_.run_for(0); // All of this moment, as when the run is played again up to it.
   }
 
@@ -244,7 +247,8 @@ private:
   }
 
   void start_callers() {
-    workload_.notes = order_.second_opinion.value_or(order_.seed % 100 == 0) ? &notes_ : nullptr;
+    const bool keeps_notes = order_.seed % 100 == 0 && !swarm_.is_durable_workload;
+    workload_.notes = order_.second_opinion.value_or(keeps_notes) ? &notes_ : nullptr;
     workload_.trusting = order_.trusting;
     workload_.keys = swarm_.keys;
     workload_.large_values = swarm_.large_values;
@@ -289,8 +293,7 @@ private:
     begin_all(limit_clients_, swarm_.limit_clients, first_limit_client);
     if (swarm_.workers == 0)
       return;
-    workers_ = std::make_unique<workers>(world_, world_.stream(sharing), swarm_.workers,
-                                         swarm_.large_values);
+    workers_ = std::make_unique<workers>(world_, world_.stream(sharing), swarm_);
     workers_->begin();
   }
 
@@ -439,9 +442,9 @@ run_result run(const run_order& order) {
   {
     scenario play{order, lines, out};
     try {
-      if (order.seed % founded_together_every == 0)
+      if (order.seed % founded_together_every == 0 && !is_durable_seed(order.seed))
         simulate_bootstrap(order.seed, lines, out.situations);
-      if (order.seed % rollout_every == rollout_every / 2)
+      if (order.seed % rollout_every == rollout_every / 2 && !is_durable_seed(order.seed))
         simulate_rollout(order.seed, lines, out.situations);
       play.play();
       play.give_second_opinion();

@@ -4,9 +4,11 @@
 // Thread safety: not thread-safe. Errors: a broken guarantee is a `violation`.
 #pragma once
 
-#include "runtime/client/durable/keys.hpp"
+#include "runtime/client/durable/engine.hpp"
 #include "runtime/client/sharding/keys.hpp"
 #include "tests/sim/models/ledger.hpp"
+#include "tests/sim/workers/crash_checks.hpp"
+#include "tests/sim/workers/delivery_checks.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -18,34 +20,16 @@
 
 namespace quorate::sim {
 
-/// A request, reminder or message. It travels as its index in `durable_checks::commands`.
-struct durable_command {
-  enum class action : std::uint8_t { read, write, fail, send, remind, cancel, receive, fire };
-
-  action kind = action::read;
-  std::string entity{};
-  std::string sender{};     ///< For `receive`.
-  std::uint64_t due_ms = 0; ///< For `fire`.
-  bool is_idempotent = false;
-
-  revision applied_at{};
-  bool is_denied = false; ///< The caller was told that the request has no effect.
-};
-
-/// A handler call. A journal lists indexes in `durable_checks::calls`, each followed by a space.
-struct durable_call {
-  std::size_t command = 0;
-  revision token{};
-  std::size_t created = 0; ///< The command that `send` or `remind` has created.
-};
-
 class durable_checks {
 public:
-  durable_checks(const ledger& log, const std::string& set, std::uint32_t shard_count)
-    : log_(log),
-      keys_(set),
-      shard_keys_(set),
-      layout_{shard_count, shard_hash::mixed} {
+  durable_checks(const ledger& log, coverage& situations, const durable::engine_options& options)
+    : deliveries(history, situations),
+      crashes(history, deliveries, situations, options.crashes_max),
+      log_(log),
+      situations_(situations),
+      keys_(options.set),
+      shard_keys_(options.set),
+      layout_{options.shard_count, shard_hash::mixed} {
     // nop
   }
 
@@ -56,30 +40,35 @@ public:
   void check_log();
   /// Checks a reply. A handler replies with the journal that it leaves behind.
   void on_reply(std::size_t request, const result<shared_bytes>& reply);
-  /// Returns the number of reminders and messages that still have to be delivered.
-  std::size_t undelivered() const noexcept {
-    return pending_.size();
+  bool is_owner(std::uint32_t shard, revision token) const;
+  bool is_paused() const noexcept {
+    return is_paused_;
   }
 
-  std::vector<durable_command> commands;
-  std::vector<durable_call> calls;
+  durable_history history;
+  delivery_checks deliveries;
+  crash_checks crashes;
 
 private:
+  /// A key and its new value, which is empty after a deletion.
+  using changed_keys = std::map<std::string_view, shared_bytes>;
+
+  void on_revision(const changed_keys& changes, revision written);
+  void on_owner_key(std::string_view key, std::string_view value);
   void on_state(const std::string& entity, std::string_view journal, revision written);
   void on_call(const durable_call& call, revision written);
   std::string reply_key(std::size_t request) const;
 
   const ledger& log_;
+  coverage& situations_;
   const durable::set_keys keys_;
   const sharding::shard_keys shard_keys_;
   const sharding::shard_layout layout_;
   std::size_t checked_events_ = 0;
+  bool is_paused_ = false;
   std::map<std::string, std::string> journals_;
-  std::set<std::size_t> pending_;
-  /// The last message that was delivered, by sender and receiver.
-  std::map<std::pair<std::string, std::string>, std::size_t> last_received_;
+  std::map<std::string, std::vector<std::string>> removed_journals_;
   std::set<std::pair<std::string, std::string>> stored_replies_; ///< Keys and values.
-  std::set<std::string> inbox_keys_;
 };
 
 } // namespace quorate::sim

@@ -66,10 +66,15 @@ worker::worker(world& sim_world, base::random rng, const worker_options& options
   participant_.subscribe_to_owners(shard_set_id_);
   if (options.durable)
     durable_.emplace(sim_world, rng_.fork(6), *options.durable, common.durable,
-                     worker_durable::host{[this](action task) { run_when_active(std::move(task)); },
+                     worker_durable::host{options.process.name,
+                                          [this](action task) { run_when_active(std::move(task)); },
                                           [this](sharding::request request, store_callback then) {
                                             submit_store_request(std::move(request),
                                                                  std::move(then));
+                                          },
+                                          [this] {
+                                            kill();
+                                            options_.on_crash();
                                           },
                                           watch_client_});
   if (options.jobs.concurrency != 0)

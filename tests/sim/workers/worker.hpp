@@ -37,6 +37,7 @@ struct worker_options {
   call_profile calls;
   job_profile jobs;
   std::optional<durable_workload> durable;
+  std::function<void()> on_crash; ///< Called after a handler has crashed the process.
 };
 
 /// The checkers and connections that all workers share.
@@ -104,8 +105,11 @@ public:
   worker_jobs* jobs() noexcept {
     return jobs_ ? &*jobs_ : nullptr;
   }
-  bool awaits_durable_replies() const noexcept {
+  bool has_durable_work() const {
     return is_alive_ && durable_ && !durable_->is_idle();
+  }
+  bool is_old_release() const noexcept {
+    return durable_ && durable_->is_old_release();
   }
   bool is_shutting_down() const noexcept {
     return is_shutting_down_;

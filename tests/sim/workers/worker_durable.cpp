@@ -1,5 +1,6 @@
 #include "tests/sim/workers/worker_durable.hpp"
 
+#include "runtime/kv/txn_rules.hpp"
 #include "tests/sim/checks/violation.hpp"
 
 namespace quorate::sim {
@@ -8,32 +9,19 @@ namespace {
 
 /// Separates the engine's watch ids from the participant's.
 constexpr std::uint64_t durable_watch_offset = std::uint64_t{1} << 40;
+constexpr std::int64_t wall_hour_ms = 3'600'000;
+constexpr std::int64_t clock_error_hours_max = 2;
+
+bool puts_key_with_prefix(const sharding::request& request, const std::string& prefix) {
+  const auto* change = std::get_if<kv::change>(&request.content);
+  const auto* transaction = change != nullptr ? std::get_if<kv::txn>(change) : nullptr;
+  return transaction != nullptr && kv::any_step_matches(*transaction, [&](const kv::txn_step& x) {
+           const auto* put = std::get_if<kv::put_step>(&x);
+           return put != nullptr && put->key.rfind(prefix, 0) == 0;
+         });
+}
 
 } // namespace
-
-durable_workload random_durable_workload(base::random rng, const std::string& set,
-                                         std::uint32_t shard_count) {
-  const auto percent = [&rng](std::uint64_t most) {
-    return rng.chance(60) ? rng.between(1, most) : 0;
-  };
-  durable_workload out;
-  out.engine.set = set;
-  out.engine.shard_count = shard_count;
-  out.engine.idle_timeout_ms = rng.below(rng.chance(50) ? 200 : 20'000);
-  out.engine.cache_bytes_max = rng.below(rng.chance(30) ? 2'000 : 1'000'000);
-  out.engine.staged_bytes_max = rng.between(1, rng.chance(20) ? 4'000 : 1'000'000);
-  out.engine.reply_retention_ms = 3'000; // A run ends when all leases have expired.
-  out.engine.attempts_max = static_cast<std::uint32_t>(rng.between(1, 4));
-  out.engine.retry_backoff = {20, 300};
-  out.engine.store_retry_ms = rng.between(10, 500);
-  out.entities = rng.between(1, 8);
-  out.pause_ms_max = rng.between(30, 200);
-  out.handler_ms_max = rng.below(10);
-  out.fail_percent = percent(30);
-  out.late_percent = percent(20);
-  out.refused_percent = percent(15);
-  return out;
-}
 
 worker_durable::worker_durable(world& cluster, base::random rng, const durable_workload& workload,
                                durable_checks& checks, host process)
@@ -43,61 +31,104 @@ worker_durable::worker_durable(world& cluster, base::random rng, const durable_w
     checks_(checks),
     host_(std::move(process)),
     clock_offset_ms_(first_wall_ms + rng_.below(wall_skew_ms_max)),
-    engine_(workload.engine, rng_.fork(1)) {
+    engine_(workload.engine, rng_.fork(1)),
+    handler_(cluster, rng_.fork(2), workload_, checks),
+    operator_(rng_.fork(3), workload_, checks,
+              {[this](std::uint64_t delay_ms, auto action) { post_after(delay_ms, action); },
+               [this](const auto& request, const auto& then) { submit(request, then); }}) {
   // nop
-}
-
-durable::engine& worker_durable::engine() {
-  const auto now_ms = world_.now() / 1'000;
-  engine_.set_time({now_ms, clock_offset_ms_ + now_ms});
-  return engine_;
 }
 
 void worker_durable::post_after(std::uint64_t delay_ms, std::function<void()> action) {
   world_.time().after(ms(delay_ms), [this, posted = std::move(action)] { host_.post(posted); });
 }
 
+void worker_durable::start() {
+  if (is_old_release())
+    log(" has the old release");
+  schedule_requests();
+  schedule_clock_step();
+  operator_.start();
+}
+
 void worker_durable::quiesce() noexcept {
   is_quiescing_ = true;
-  workload_.late_percent = workload_.refused_percent = 0;
+  workload_.late_percent = workload_.refused_percent = workload_.slow_handler_percent = 0;
+  handler_.quiesce();
+  operator_.quiesce();
 }
 
 void worker_durable::acquire(std::uint32_t shard, revision token) {
-  shards_.insert(shard);
+  tokens_[shard] = token;
   engine().acquire(shard, token);
 }
 
 void worker_durable::release(std::uint32_t shard) {
-  shards_.erase(shard);
+  if (const auto owned = tokens_.extract(shard); owned && checks_.is_owner(shard, owned.mapped()))
+    checks_.crashes.on_interference(shard);
   engine().release(shard);
+}
+
+// -- the clock ------------------------------------------------------------------------------------
+
+std::uint64_t worker_durable::wall_ms() const {
+  const auto shift_ms = (clock_error_hours_max + clock_error_hours_) * wall_hour_ms;
+  return clock_offset_ms_ + static_cast<std::uint64_t>(shift_ms) + world_.now() / 1'000;
+}
+
+durable::engine& worker_durable::engine() {
+  engine_.set_time({world_.now() / 1'000, wall_ms()});
+  return engine_;
+}
+
+void worker_durable::schedule_clock_step() {
+  if (workload_.clock_step_pause_ms_max == 0)
+    return;
+  post_after(rng_.chance(15) ? 0 : rng_.below(workload_.clock_step_pause_ms_max), [this] {
+    if (is_quiescing_)
+      return;
+    if (rng_.chance(50))
+      post_after(rng_.below(2'000), [this, hours = clock_error_hours_] { set_clock_error(hours); });
+    set_clock_error(static_cast<std::int64_t>(rng_.below(2 * clock_error_hours_max + 1))
+                    - clock_error_hours_max);
+    schedule_clock_step();
+  });
+}
+
+void worker_durable::set_clock_error(std::int64_t hours) {
+  log(" has a wall clock that is wrong by hours ", hours);
+  if (std::exchange(clock_error_hours_, hours) != hours)
+    world_.situations().hit(situation::durable_clock_stepped);
 }
 
 // -- requests and handlers ------------------------------------------------------------------------
 
-void worker_durable::start() {
+void worker_durable::schedule_requests() {
   post_after(rng_.between(1, workload_.pause_ms_max), [this] {
     if (is_quiescing_)
       return;
     for (auto left = rng_.between(1, 5); left > 0; --left)
       if (const auto entity = std::to_string(rng_.below(workload_.entities));
-          shards_.count(checks_.shard_of(entity)) != 0)
+          tokens_.count(checks_.shard_of(entity)) != 0)
         make_request(entity);
-    start();
+    schedule_requests();
   });
 }
 
 /// Repeats a recent idempotent request of any process, or makes a new request.
 void worker_durable::make_request(const std::string& entity) {
-  auto& commands = checks_.commands;
+  using action = durable_command::action;
+  constexpr action kinds[] = {action::read,   action::read,   action::write,
+                              action::fail,   action::send,   action::send,
+                              action::send,   action::send,   action::remind,
+                              action::remind, action::remind, action::cancel_reminder};
+  auto& commands = checks_.history.commands;
   auto index = commands.size() - std::min<std::size_t>(commands.size(), rng_.below(12));
   if (index == commands.size() || !commands[index].is_idempotent) {
-    constexpr auto last_kind = static_cast<std::uint64_t>(durable_command::action::cancel);
     index = commands.size();
-    commands.push_back({static_cast<durable_command::action>(rng_.below(last_kind + rng_.below(2))),
-                        entity,
-                        {},
-                        0,
-                        rng_.chance(40)});
+    commands.push_back(
+      {rng_.chance(4) ? action::erase : kinds[rng_.below(std::size(kinds))], entity});
+    commands.back().is_idempotent = rng_.chance(40);
   }
   const auto text = std::to_string(index);
   const durable::call_id call{++last_call_};
@@ -107,49 +138,60 @@ void worker_durable::make_request(const std::string& entity) {
                    world_.now() / 1'000 + rng_.below(3'000));
 }
 
-durable::handler_result worker_durable::handle(const durable::invocation& input) {
-  using action = durable_command::action;
-  const auto index = sharding::parse_decimal(input.message.view()).value();
-  const auto command = checks_.commands.at(index);
-  require(command.entity == input.key, "a message reaches its own entity", index);
-  require(input.wall_ms >= command.due_ms, "no reminder fires early", index);
-  durable::handler_result out;
-  out.reply = input.state;
-  out.passivates = rng_.chance(5);
-  if (command.kind == action::read)
-    return out;
-  const auto created = checks_.commands.size();
-  const std::string journal{input.state.view()};
-  out.state = out.reply = journal + std::to_string(checks_.calls.size()) + ' ';
-  checks_.calls.push_back({index, input.token, created});
-  out.erases = command.kind == action::cancel;
-  if (command.kind == action::send) {
-    const auto receiver = std::to_string(rng_.below(workload_.entities));
-    checks_.commands.push_back({action::receive, receiver, input.key});
-    out.messages.push_back({workload_.engine.set, receiver, std::to_string(created)});
-  } else if (command.kind == action::remind) {
-    const auto due_ms = input.wall_ms + rng_.below(rng_.chance(50) ? 50 : 6'000);
-    checks_.commands.push_back({action::fire, input.key, {}, due_ms});
-    out.reminders.push_back({std::to_string(created), due_ms, 0, std::to_string(created)});
+void worker_durable::run_handler(const durable::invocation& input) {
+  require(input.wall_ms <= wall_ms(), "an engine's time is never ahead of its wall clock");
+  const auto index = command_in(input.message);
+  const auto shard = checks_.shard_of(input.key);
+  const auto duration_ms = rng_.below(
+    rng_.chance(workload_.slow_handler_percent) ? 400 : workload_.handler_ms_max + 1);
+  auto outcome = handler_.handle(input);
+  const auto& command = checks_.history.commands[index];
+  if (command.kind != durable_command::action::read)
+    log(command.is_delivery() ? " delivers " : " hands request ", index, " ", command.reminder,
+        " to entity ", input.key, " of shard ", shard,
+        !outcome                              ? ", which is poison"
+        : outcome->failure.code != errc::none ? ", which fails"
+                                              : "");
+  if (outcome) {
+    if (command.is_poison)
+      checks_.crashes.on_interference(shard);
+    return post_after(duration_ms, [this, id = input.activation, done = std::move(*outcome)] {
+      engine().finished(id, done);
+    });
   }
-  if (command.kind == action::fail
-      || (command.kind >= action::receive && rng_.chance(workload_.fail_percent)))
-    out.failure = {errc::precondition_failed, journal};
-  return out;
+  checks_.check_log();
+  const bool is_suspect = checks_.is_owner(shard, input.token)
+                          && checks_.crashes.is_counted(shard, index);
+  post_after(duration_ms,
+             [this, index, token = input.token, is_suspect] { crash(index, token, is_suspect); });
+}
+
+void worker_durable::crash(std::size_t command, revision token, bool is_suspect) {
+  const auto& poison = checks_.history.commands[command];
+  const auto shard = checks_.shard_of(poison.entity);
+  const auto owned = tokens_.find(shard);
+  log(" crashes in delivery ", command, is_suspect ? ", a suspect" : "");
+  world_.situations().hit(situation::durable_handler_crashed);
+  checks_.check_log();
+  if (is_unprotected_ || world_.now() / 1'000 + wall_skew_ms_max < poison.delay_ends_ms)
+    checks_.crashes.on_interference(shard);
+  else if (owned != tokens_.end() && owned->second == token && checks_.is_owner(shard, token))
+    checks_.crashes.on_crash(shard, command);
+  if (is_suspect && !is_unprotected_)
+    for (const auto& [number, lost] : tokens_)
+      checks_.crashes.on_crash_by_suspect(lost);
+  host_.crash();
 }
 
 // -- effects --------------------------------------------------------------------------------------
 
 bool worker_durable::step() {
   while (const auto next = engine().next_invocation())
-    post_after(
-      rng_.below(workload_.handler_ms_max + 1),
-      [this, id = next->activation, outcome = handle(*next)] { engine().finished(id, outcome); });
+    run_handler(*next);
   auto effects = engine_.take_effects();
-  if (effects.requests_turn)
-    post_after(rng_.below(20), [this] { engine().grant_turn(); });
+  take_turns(effects);
   for (const auto& [id, request] : effects.requests)
-    submit(id, request);
+    submit_for_engine(id, request);
   for (auto& watch : effects.opened_watches) {
     watch.id.value += durable_watch_offset;
     host_.watches.start(watch, false, world_.now() / 1'000);
@@ -161,12 +203,41 @@ bool worker_durable::step() {
     require(!request.empty(), "a request to an entity gets one reply", call.value);
     checks_.on_reply(request.mapped(), reply);
   }
+  for (const auto& each : effects.problems)
+    log(" reports for entity '", each.key, "': ", each.reason.message.substr(0, 120));
   return !effects.requests.empty() || engine_.has_runnable();
 }
 
-void worker_durable::submit(durable::request_id id, const sharding::request& request) {
-  const auto fail = [this, id](errc code) {
-    post_after(rng_.below(200), [this, id, code] { engine().on_reply(id, make_error(code)); });
+/// Grants each turn after a delay, as if other sets of the process had their turns first.
+void worker_durable::take_turns(const durable::effects& effects) {
+  if (effects.ends_turn)
+    require(std::exchange(turn_, turn::none) == turn::granted, "only a granted turn ends");
+  if (!effects.requests_turn)
+    return;
+  require(std::exchange(turn_, turn::requested) == turn::none,
+          "a set requests a turn only after its last turn has ended");
+  post_after(rng_.chance(50) ? 0 : rng_.below(rng_.chance(80) ? 20 : 500), [this] {
+    world_.situations().hit(situation::durable_turn_granted);
+    turn_ = turn::granted;
+    engine().grant_turn();
+  });
+}
+
+void worker_durable::submit_for_engine(durable::request_id id, const sharding::request& request) {
+  const bool writes_owner_record = puts_key_with_prefix(
+    request, durable::set_keys{workload_.engine.set}.owners_prefix());
+  submit(request, [this, id, writes_owner_record](durable::store_response reply) {
+    if (!reply)
+      log(" gets ", to_string(reply.error().code), " for its engine's request ", id.value);
+    if (!reply && reply.error().code == errc::memory_full && writes_owner_record)
+      is_unprotected_ = true;
+    engine().on_reply(id, std::move(reply));
+  });
+}
+
+void worker_durable::submit(const sharding::request& request, const store_callback& then) {
+  const auto fail = [this, &then](errc code) {
+    post_after(rng_.below(200), [then, code] { then(make_error(code)); });
   };
   if (rng_.chance(workload_.refused_percent))
     return fail(rng_.chance(50) ? errc::memory_full : errc::not_authorised);
@@ -175,8 +246,12 @@ void worker_durable::submit(durable::request_id id, const sharding::request& req
                [this, request] { host_.submit(request, [](const durable::store_response&) {}); });
     return fail(errc::outcome_unknown);
   }
-  host_.submit(request, [this, id](durable::store_response reply) {
-    engine().on_reply(id, std::move(reply));
+  host_.submit(request, [this, then](durable::store_response reply) {
+    if (!reply && reply.error().code == errc::memory_full)
+      world_.situations().hit(reply.error().message.find("backlog") != std::string::npos
+                                ? situation::durable_backpressure
+                                : situation::durable_store_full);
+    then(std::move(reply));
   });
 }
 

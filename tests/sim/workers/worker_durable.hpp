@@ -1,6 +1,6 @@
 // The part of a simulated process that hosts durable entities on its shards with a
 // `durable::engine`, and makes requests to them. In addition to the cluster's faults, its store
-// requests are refused, or time out and arrive late.
+// requests are refused, or time out and arrive late, and its wall clock is stepped.
 //
 // Thread safety: not thread-safe.
 #pragma once
@@ -8,34 +8,26 @@
 #include "runtime/client/durable/engine.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/workers/durable_checks.hpp"
+#include "tests/sim/workers/durable_handler.hpp"
+#include "tests/sim/workers/durable_operator.hpp"
+#include "tests/sim/workers/durable_workload.hpp"
 
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <set>
+#include <string>
 
 namespace quorate::sim {
-
-struct durable_workload {
-  durable::engine_options engine;
-  std::uint64_t entities = 1;
-  std::uint64_t pause_ms_max = 0; ///< Between bursts of requests.
-  std::uint64_t handler_ms_max = 0;
-  std::uint64_t fail_percent = 0;    ///< Deliveries whose handler fails.
-  std::uint64_t late_percent = 0;    ///< Store requests that time out, and may arrive later.
-  std::uint64_t refused_percent = 0; ///< Store requests that are refused.
-};
-
-durable_workload random_durable_workload(base::random rng, const std::string& set,
-                                         std::uint32_t shard_count);
 
 class worker_durable {
 public:
   /// The interface to the process.
   struct host {
+    std::string name;
     /// Runs the action when the process isn't paused, and never if the process has died.
     std::function<void(std::function<void()>)> post;
     std::function<void(sharding::request, std::function<void(durable::store_response)>)> submit;
+    std::function<void()> crash;
     client_side::watch_client& watches;
   };
 
@@ -43,7 +35,7 @@ public:
                  durable_checks& checks, host process);
 
   void start();
-  /// Stops the requests and the injected faults.
+  /// Stops the requests and the injected faults. A wall clock that is wrong stays wrong.
   void quiesce() noexcept;
   void acquire(std::uint32_t shard, revision token);
   void release(std::uint32_t shard);
@@ -54,17 +46,34 @@ public:
   std::uint64_t due_ms() const {
     return engine_.due_ms();
   }
-  bool is_idle() const noexcept {
-    return requests_.empty();
+  bool is_idle() const {
+    return requests_.empty() && turn_ == turn::none && !operator_.has_final_work();
+  }
+  bool is_old_release() const noexcept {
+    return handler_.is_old_release();
   }
 
 private:
+  using store_callback = std::function<void(durable::store_response)>;
+  enum class turn : std::uint8_t { none, requested, granted };
+
+  std::uint64_t wall_ms() const;
   /// Returns the engine, set to the current time.
   durable::engine& engine();
+  void schedule_requests();
   void make_request(const std::string& entity);
-  durable::handler_result handle(const durable::invocation& input);
-  void submit(durable::request_id id, const sharding::request& request);
+  void schedule_clock_step();
+  void set_clock_error(std::int64_t hours);
+  void run_handler(const durable::invocation& input);
+  void crash(std::size_t command, revision token, bool is_suspect);
+  void take_turns(const durable::effects& effects);
+  void submit_for_engine(durable::request_id id, const sharding::request& request);
+  void submit(const sharding::request& request, const store_callback& then);
   void post_after(std::uint64_t delay_ms, std::function<void()> action);
+  template <class... Parts>
+  void log(const Parts&... parts) {
+    world_.lines().line(world_.now(), trace::nobody, "process", host_.name, parts...);
+  }
 
   world& world_;
   base::random rng_;
@@ -72,10 +81,16 @@ private:
   durable_checks& checks_;
   const host host_;
   const std::uint64_t clock_offset_ms_;
+  std::int64_t clock_error_hours_ = 0;
   durable::engine engine_;
-  std::set<std::uint32_t> shards_;
+  durable_handler handler_;
+  durable_operator operator_;
+  std::map<std::uint32_t, revision> tokens_;         ///< By shard.
   std::map<durable::call_id, std::size_t> requests_; ///< The commands that await a reply.
   std::uint64_t last_call_ = 0;
+  turn turn_ = turn::none;
+  /// The store has had no memory for an `owner_record`. The engine then doesn't count crashes.
+  bool is_unprotected_ = false;
   bool is_quiescing_ = false;
 };
 

@@ -21,6 +21,9 @@ constexpr micros ownership_timeout = seconds(20);
 /// Time allowed for the shards to become balanced. A process that gave up a shard can get it back
 /// only after a minute.
 constexpr micros balance_timeout = seconds(75);
+/// Time allowed for the durable workload to drain, including the crashes of poison deliveries. Far
+/// shorter than a step of a wall clock.
+constexpr micros durable_timeout = seconds(600);
 
 call_profile random_call_profile(base::random& rng, std::uint64_t ttl_ms) {
   call_profile out;
@@ -83,7 +86,7 @@ job_profile random_job_profile(base::random rng, bool large_values) {
   return out;
 }
 
-worker_options random_worker_options(base::random& rng, bool large_values) {
+worker_options random_worker_options(base::random& rng, const swarm& plan) {
   auto durable_rng = rng.fork(22'596); // This label leaves the other mutants' known seeds
                                        // unchanged.
   worker_options out;
@@ -99,18 +102,24 @@ worker_options random_worker_options(base::random& rng, bool large_values) {
   out.calls = random_call_profile(rng, out.process.ttl_ms);
   out.calls.handoff_awaits_nested_calls = out.shards.callback_timeout_ms >= 1'500;
   randomize_handlers(rng.fork(7), out);
-  out.jobs = random_job_profile(rng.fork(6), large_values);
-  if (durable_rng.chance(55))
+  if (durable_rng.chance(55) || plan.is_durable_workload)
     out.durable = random_durable_workload(durable_rng, out.shards.name, out.shards.shard_count);
+  if (plan.is_durable_workload)
+    add_durable_faults(durable_rng.fork(1), plan.options.memory_limit_bytes != 0, *out.durable);
+  else
+    out.jobs = random_job_profile(rng.fork(6), plan.large_values);
+  if (!plan.has_shard_calls)
+    out.calls.call_interval_ms_max = 1'000'000'000;
   return out;
 }
 
 } // namespace
 
-workers::workers(world& sim_world, base::random rng, std::size_t count, bool large_values)
+workers::workers(world& sim_world, base::random rng, const swarm& plan)
   : world_(sim_world),
     rng_(rng),
-    options_(random_worker_options(rng_, large_values)),
+    is_durable_workload_(plan.is_durable_workload),
+    options_(random_worker_options(rng_, plan)),
     environment_{{sim_world.log(),
                   sim_world.situations(),
                   {options_.shards.name, options_.shards.shard_count,
@@ -118,8 +127,9 @@ workers::workers(world& sim_world, base::random rng, std::size_t count, bool lar
                  {environment_.shard_checker, sim_world.situations()},
                  {sim_world, rng_.fork(5)},
                  {sim_world.log(), sim_world.situations()},
-                 {sim_world.log(), options_.shards.name, options_.shards.shard_count}} {
-  for (std::size_t i = 0; i < count; ++i) {
+                 {sim_world.log(), sim_world.situations(),
+                  options_.durable ? options_.durable->engine : durable::engine_options{}}} {
+  for (std::size_t i = 0; i < plan.workers; ++i) {
     worker_slots_.push_back({options_, nullptr, 0, false});
     worker_slots_.back().options.process.name = worker_slots_.back()
                                                   .options.shards.address = "p" + std::to_string(i);
@@ -140,6 +150,7 @@ void workers::begin() {
 void workers::start_worker(worker_slot& slot) {
   if (slot.current_incarnation != nullptr && slot.current_incarnation->is_alive())
     return;
+  slot.options.on_crash = [this, &slot] { start_worker_later(slot, ms(rng_.between(20, 1'000))); };
   incarnations_.push_back(std::make_unique<worker>(world_, rng_.fork(rng_.next()), slot.options,
                                                    environment_, incarnations_.size()));
   slot.current_incarnation = incarnations_.back().get();
@@ -223,6 +234,8 @@ void workers::quiesce() {
   for (std::size_t i = 0; i < worker_slots_.size(); ++i) {
     auto& slot = worker_slots_[i];
     slot.options.callback_hang_percent = slot.options.callback_failure_percent = 0;
+    if (slot.options.durable)
+      slot.options.durable->old_release_percent = 0;
     slot.stays_down = i != returns && rng_.chance(30);
     if (!slot.stays_down)
       start_worker(slot);
@@ -271,7 +284,37 @@ bool workers::is_balanced() const {
   return all_shards_active() && most - least <= 1;
 }
 
+bool workers::are_durable_entities_idle() const {
+  return environment_.durable.deliveries.waiting().empty()
+         && std::none_of(incarnations_.begin(), incarnations_.end(),
+                         [](const auto& x) { return x->has_durable_work(); });
+}
+
+/// Upgrades the processes of the old release, and restarts those that crash, until nothing is left
+/// to deliver. Crashes delay the balancing of shards for minutes, so the placement isn't checked.
+void workers::require_durable_convergence() {
+  const auto is_done = [this] {
+    for (auto& slot : worker_slots_) {
+      if (!slot.stays_down)
+        start_worker(slot);
+      if (auto* running = slot.current_incarnation; running != nullptr && running->is_old_release()
+                                                    && !running->is_shutting_down()
+                                                    && !running->is_paused())
+        running->shut_down_gracefully();
+    }
+    return are_durable_entities_idle();
+  };
+  const auto& waiting = environment_.durable.deliveries.waiting();
+  const bool has_converged = run_until(is_done, durable_timeout);
+  require_in_time(has_converged,
+                  "durable entities get all reminders and messages, and reply to all requests",
+                  "waiting", waiting.size(), "first", waiting.empty() ? 0 : *waiting.begin());
+  require_exit_of_all();
+}
+
 void workers::require_convergence() {
+  if (is_durable_workload_)
+    return require_durable_convergence();
   const auto is_ready = [this] {
     return std::none_of(incarnations_.begin(), incarnations_.end(), [](const auto& x) {
       return x->is_alive() && (x->is_paused() || x->is_shutting_down());
@@ -305,13 +348,8 @@ void workers::require_convergence() {
                       seconds(60)),
                     "all jobs are done, and no claim stays", "keys",
                     environment_.job_checker.count_unfinished_keys());
-  const auto are_delivered = [this] {
-    return environment_.durable.undelivered() == 0
-           && std::none_of(incarnations_.begin(), incarnations_.end(),
-                           [](const auto& x) { return x->awaits_durable_replies(); });
-  };
   if (options_.durable)
-    require_in_time(run_until(are_delivered, seconds(60)),
+    require_in_time(run_until([this] { return are_durable_entities_idle(); }, seconds(60)),
                     "durable entities get all reminders and messages, and reply to all requests");
   const auto are_done = [this, so_far = environment_.call_checker.sent_call_count()] {
     return environment_.call_checker.have_first_calls_completed(so_far);
@@ -323,12 +361,16 @@ void workers::require_convergence() {
   require_minimal_moves_on_join();
   require_graceful_exit({late_joiner_.current_incarnation});
   environment_.call_checker.expect_success(false); // Soon no process will be left to reply.
+  require_exit_of_all();
+  require(shard_checks_.owned_shard_count() == 0, "whoever leaves gives back what it has", "held",
+          shard_checks_.owned_shard_count());
+}
+
+void workers::require_exit_of_all() {
   std::vector<worker*> all;
   for (const auto& x : incarnations_)
     all.push_back(x.get());
   require_graceful_exit(all);
-  require(shard_checks_.owned_shard_count() == 0, "whoever leaves gives back what it has", "held",
-          shard_checks_.owned_shard_count());
 }
 
 /// Checks that shards stop moving. Retries, because earlier moves may still be completing.

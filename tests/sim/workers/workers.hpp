@@ -6,6 +6,7 @@
 
 #include "runtime/base/random.hpp"
 #include "tests/sim/cluster/world.hpp"
+#include "tests/sim/faults/swarm.hpp"
 #include "tests/sim/workers/shard_checks.hpp"
 #include "tests/sim/workers/worker.hpp"
 
@@ -18,7 +19,7 @@ namespace quorate::sim {
 
 class workers {
 public:
-  workers(world& sim_world, base::random rng, std::size_t count, bool large_values);
+  workers(world& sim_world, base::random rng, const swarm& plan);
 
   void begin();
   /// Stops injecting faults. Some processes stay down permanently, and the rest restart.
@@ -44,12 +45,16 @@ private:
   bool run_until(const std::function<bool()>& condition, micros timeout);
   bool all_shards_active() const;
   bool is_balanced() const;
+  bool are_durable_entities_idle() const;
+  void require_durable_convergence();
+  void require_exit_of_all();
   void require_stable_placement();
   void require_minimal_moves_on_join();
   void require_graceful_exit(const std::vector<worker*>& leaving);
 
   world& world_;
   base::random rng_;
+  const bool is_durable_workload_;
   worker_options options_; ///< Options common to all workers.
   worker_environment environment_;
   shard_checks& shard_checks_ = environment_.shard_checker;

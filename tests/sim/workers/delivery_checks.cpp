@@ -1,0 +1,176 @@
+#include "tests/sim/workers/delivery_checks.hpp"
+
+#include "runtime/client/durable/activation.hpp"
+#include "tests/sim/checks/violation.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::sim {
+
+// -- the store ------------------------------------------------------------------------------------
+
+void delivery_checks::on_record(durable::folder kind, const std::string& key,
+                                std::string_view value) {
+  if (const auto previous = commands_by_key_.extract(key))
+    for (const auto command : previous.mapped()) {
+      --(kind == durable::folder::dead ? stored_[command].letters : stored_[command].queued);
+      changed_.insert(command);
+    }
+  if (value.empty())
+    return;
+  if (kind != durable::folder::reminders)
+    return add_copy(kind, key, durable::read_record<durable::delivery>(value).value());
+  const auto list = durable::read_record<durable::reminder_list>(value).value();
+  for (const auto& each : list)
+    add_copy(kind, key, each);
+}
+
+void delivery_checks::add_copy(durable::folder kind, const std::string& key,
+                               const durable::delivery& copy) {
+  const auto command = command_in(copy.message);
+  commands_by_key_[key].push_back(command);
+  changed_.insert(command);
+  auto& stored = stored_[command];
+  const bool is_blamed = copy.cause().find("crashed") != std::string_view::npos;
+  require(copy.attempts <= history_.commands.at(command).runs + (is_blamed ? 1 : 0),
+          "only a handler that knows the types uses up attempts", command);
+  if (kind == durable::folder::dead) {
+    ++stored.letters;
+    stored.is_blamed_for_crashes = is_blamed;
+    return;
+  }
+  ++stored.queued;
+  durable::task queued;
+  queued.origin = kind == durable::folder::inbox ? durable::task::source::inbox
+                                                 : durable::task::source::reminder;
+  queued.content = copy;
+  queued.inbox_key = key;
+  stored.hash = queued.delivery_hash();
+}
+
+// -- handler calls --------------------------------------------------------------------------------
+
+void delivery_checks::on_call(const durable_call& call) {
+  using action = durable_command::action;
+  const auto& command = history_.commands[call.command];
+  if (command.is_delivery())
+    deliver(call.command);
+  if (call.effect == action::erase)
+    erased_entities_.insert(command.entity);
+  if (call.effect == action::erase || !call.reminder.empty())
+    cancel(command.entity, call.reminder);
+  if (call.effect == action::send || call.effect == action::remind) {
+    waiting_.insert(call.created);
+    changed_.insert(call.created);
+    stored_[call.created].last_event = "created";
+  }
+}
+
+void delivery_checks::deliver(std::size_t command) {
+  require(waiting_.erase(command) == 1, "only a committed and uncancelled delivery arrives, once",
+          command, stored_[command].last_event);
+  stored_[command].last_event = "delivered";
+  require(overtaken_.count(command) == 0, "messages between two entities keep their order",
+          command);
+  changed_.insert(command);
+  delivered_.insert(command);
+  if (stored_[command].was_dead_lettered)
+    situations_.hit(situation::durable_retry_delivered);
+  const auto& message = history_.commands[command];
+  if (message.kind != durable_command::action::receive)
+    return;
+  for (auto next = waiting_.begin(); next != waiting_.end() && *next < command; ++next)
+    if (const auto& earlier = history_.commands[*next];
+        earlier.sender == message.sender && earlier.entity == message.entity)
+      overtaken_.insert(*next);
+}
+
+/// An empty `reminder` stands for all reminders and all dead letters.
+void delivery_checks::cancel(const std::string& entity, const std::string& reminder) {
+  for (auto* commands : {&waiting_, &dead_})
+    for (auto next = commands->begin(); next != commands->end();) {
+      const auto& command = history_.commands[*next];
+      const bool matches = reminder.empty() ? commands == &dead_ || !command.reminder.empty()
+                                            : command.reminder == reminder;
+      if (!matches || command.entity != entity) {
+        ++next;
+        continue;
+      }
+      if (commands == &dead_)
+        situations_.hit(situation::durable_dead_letter_cancelled);
+      changed_.insert(*next);
+      stored_[*next].last_event = reminder.empty() ? "erased" : "cancelled";
+      next = commands->erase(next);
+    }
+}
+
+// -- revisions ------------------------------------------------------------------------------------
+
+/// An operator may retry a dead letter, and remove any delivery.
+void delivery_checks::follow_edit(std::size_t command) {
+  const auto& stored = stored_[command];
+  if (stored.queued > 0 && dead_.erase(command) == 1)
+    waiting_.insert(command);
+  else if (stored.queued + stored.letters == 0
+           && waiting_.erase(command) + dead_.erase(command) > 0)
+    situations_.hit(situation::durable_delivery_removed);
+}
+
+std::vector<delivery_checks::dead_letter> delivery_checks::end_revision(bool is_edit,
+                                                                        bool is_paused) {
+  std::vector<dead_letter> out;
+  for (const auto command : std::exchange(changed_, {})) {
+    auto& stored = stored_[command];
+    if (is_edit) {
+      follow_edit(command);
+      stored.last_event = "edited";
+    } else if (stored.letters > 0 && waiting_.erase(command) == 1) {
+      dead_.insert(command);
+      stored.was_dead_lettered = true;
+      stored.last_event = "dead-lettered";
+      out.push_back({command, stored.is_blamed_for_crashes});
+    } else if (stored.queued == 0 && history_.commands[command].runs > 0
+               && erased_entities_.count(history_.commands[command].entity) != 0) {
+      waiting_.erase(command); // The same commit has dead-lettered it, and deleted the letter.
+    }
+    const auto queued = static_cast<int>(waiting_.count(command));
+    const auto letters = static_cast<int>(dead_.count(command));
+    require(stored.queued <= queued, "a handled, cancelled or removed delivery never returns",
+            command, stored.last_event);
+    require(stored.letters <= letters, "a cancelled or handled delivery has no dead letter",
+            command, stored.last_event);
+    require(stored.queued == queued && stored.letters == letters, "no delivery is lost", command);
+  }
+  for (const auto command : overtaken_)
+    require(waiting_.count(command) == 0, "messages between two entities keep their order",
+            command);
+  require(!is_paused || (delivered_.empty() && out.empty()), "a paused set delivers nothing");
+  overtaken_.clear();
+  delivered_.clear();
+  erased_entities_.clear();
+  return out;
+}
+
+// -- state ----------------------------------------------------------------------------------------
+
+bool delivery_checks::has_waiting_messages() const {
+  return std::any_of(waiting_.begin(), waiting_.end(), [this](std::size_t x) {
+    return history_.commands[x].kind == durable_command::action::receive;
+  });
+}
+
+bool delivery_checks::was_dead_lettered(std::size_t command) const {
+  const auto found = stored_.find(command);
+  return found != stored_.end() && found->second.was_dead_lettered;
+}
+
+std::optional<std::size_t> delivery_checks::find(const durable::suspect& listed) const {
+  for (const auto command : waiting_)
+    if (history_.commands[command].entity == listed.entity
+        && stored_.at(command).hash == listed.delivery_hash)
+      return command;
+  return std::nullopt;
+}
+
+} // namespace quorate::sim

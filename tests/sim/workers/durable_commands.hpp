@@ -1,0 +1,71 @@
+// The history of a run with durable entities: every request, reminder, message and handler call.
+// The processes append to it, and the checks look up the indexes that they find in the log.
+#pragma once
+
+#include "runtime/client/durable/handler.hpp"
+#include "runtime/client/sharding/keys.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::sim {
+
+/// A request, reminder or message. It travels as its index, optionally followed by spaces.
+struct durable_command {
+  enum class action : std::uint8_t {
+    read,
+    write,
+    fail,
+    send,
+    remind,
+    cancel_reminder,
+    erase,
+    receive,
+    fire,
+  };
+
+  action kind = action::read;
+  std::string entity{};
+  std::string sender{};            ///< For `receive`.
+  std::string reminder{};          ///< For `fire`, like the next two members.
+  std::uint64_t due_ms = 0;        ///< On the wall clock of the process that has set the reminder.
+  std::uint64_t delay_ends_ms = 0; ///< On the simulation's clock.
+  bool is_idempotent = false;
+  bool needs_new_release = false;
+  bool is_poison = false; ///< The handler crashes its process.
+
+  std::uint32_t runs = 0; ///< The handler calls by releases that know the types.
+  revision applied_at{};
+  bool is_denied = false; ///< The caller was told that the request has no effect.
+
+  bool is_delivery() const noexcept {
+    return kind >= action::receive;
+  }
+};
+
+/// A handler call. A journal lists indexes of calls, each followed by a space.
+struct durable_call {
+  std::size_t command = 0;
+  revision token{};
+  /// A request's own kind. A delivery acts like a randomly chosen request.
+  durable_command::action effect = durable_command::action::write;
+  std::size_t created = 0;        ///< The command that `send` or `remind` has created.
+  std::string reminder{};         ///< For `remind` and `cancel_reminder`.
+  bool needs_new_release = false; ///< The old release can't read the state that the call leaves.
+};
+
+struct durable_history {
+  std::vector<durable_command> commands;
+  std::vector<durable_call> calls;
+};
+
+/// Returns the index of the command in a message.
+inline std::size_t command_in(const shared_bytes& message) {
+  const auto text = message.view();
+  return sharding::parse_decimal(text.substr(0, text.find(' '))).value();
+}
+
+} // namespace quorate::sim

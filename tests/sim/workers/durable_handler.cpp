@@ -1,0 +1,120 @@
+#include "tests/sim/workers/durable_handler.hpp"
+
+#include "tests/sim/checks/violation.hpp"
+
+#include <algorithm>
+
+namespace quorate::sim {
+
+std::optional<durable::handler_result> durable_handler::handle(const durable::invocation& input) {
+  using action = durable_command::action;
+  auto& history = checks_.history;
+  const auto index = command_in(input.message);
+  const auto command = history.commands.at(index);
+  require(command.entity == input.key, "a message reaches its own entity", index);
+  if (command.kind == action::fire)
+    check_due(input, index);
+  if (!knows_types(input, command)) {
+    world_.situations().hit(situation::durable_unknown_type);
+    return durable::handler_result{make_error(errc::malformed),
+                                   durable::failure_kind::unknown_type};
+  }
+  ++history.commands[index].runs;
+  if (command.is_poison)
+    return std::nullopt;
+  durable::handler_result out;
+  out.reply = input.state;
+  out.passivates = rng_.chance(5);
+  if (command.kind == action::read)
+    return out;
+  durable_call call{index, input.token, command.kind};
+  if (command.is_delivery())
+    call.effect = is_quiescing_ || rng_.chance(80)
+                    ? action::write
+                    : static_cast<action>(rng_.between(static_cast<std::uint64_t>(action::send),
+                                                       static_cast<std::uint64_t>(action::erase)));
+  call.needs_new_release = draws_new_type();
+  perform(input, call, out);
+  const std::string journal{input.state.view()};
+  out.state = out.reply = journal + std::to_string(history.calls.size()) + ' ';
+  history.calls.push_back(std::move(call));
+  if (command.kind == action::fail
+      || (command.is_delivery() && rng_.chance(workload_.fail_percent)))
+    out.failure = {errc::precondition_failed, journal};
+  if (command.is_delivery() && out.failure.code != errc::none && rng_.chance(20))
+    out.kind = durable::failure_kind::permanent;
+  return out;
+}
+
+bool durable_handler::knows_types(const durable::invocation& input,
+                                  const durable_command& command) const {
+  if (!is_old_release_)
+    return true;
+  auto journal = input.state.view();
+  if (command.needs_new_release || journal.empty())
+    return !command.needs_new_release;
+  journal.remove_suffix(1);
+  const auto last_call = sharding::parse_decimal(journal.substr(journal.rfind(' ') + 1)).value();
+  return !checks_.history.calls.at(last_call).needs_new_release;
+}
+
+/// Checks only the first attempt, because a retry has its own due time.
+void durable_handler::check_due(const durable::invocation& input, std::size_t index) {
+  const auto& reminder = checks_.history.commands[index];
+  checks_.check_log();
+  if (reminder.runs > 0 || checks_.deliveries.was_dead_lettered(index)
+      || input.wall_ms >= reminder.due_ms)
+    return;
+  require(world_.now() / 1'000 >= reminder.delay_ends_ms, "no reminder fires early", index);
+  world_.situations().hit(situation::durable_reminder_by_delay);
+}
+
+void durable_handler::perform(const durable::invocation& input, durable_call& call,
+                              durable::handler_result& out) {
+  using action = durable_command::action;
+  call.created = checks_.history.commands.size();
+  out.erases = call.effect == action::erase;
+  if (call.effect == action::send) {
+    const auto receiver = std::to_string(rng_.below(workload_.entities));
+    out.messages.push_back(
+      {workload_.engine.set, receiver, create({action::receive, receiver, input.key})});
+  } else if (call.effect == action::cancel_reminder) {
+    call.reminder = "r" + std::to_string(rng_.below(3));
+    out.reminders.push_back({call.reminder, 0, 0, {}});
+  } else if (call.effect == action::remind) {
+    call.reminder = "r" + std::to_string(rng_.chance(70) ? rng_.below(3) : call.created);
+    const auto delay_ms = rng_.below(rng_.chance(50) ? 50 : workload_.reminder_delay_ms_max);
+    const auto due_ms = input.wall_ms + delay_ms;
+    out.reminders.push_back(
+      {call.reminder, due_ms, 0,
+       create(
+         {action::fire, input.key, {}, call.reminder, due_ms, world_.now() / 1'000 + delay_ms}),
+       durable::make_notes({}, std::to_string(delay_ms))});
+  }
+}
+
+/// Adds a reminder or message to the history, and returns its bytes.
+std::string durable_handler::create(durable_command delivery) {
+  auto& commands = checks_.history.commands;
+  delivery.needs_new_release = draws_new_type();
+  delivery.is_poison = draws_poison();
+  // A full store refuses a reminder's dead letter, so a poison reminder must not keep it full.
+  const bool is_padded = !delivery.is_poison || delivery.reminder.empty();
+  commands.push_back(std::move(delivery));
+  return std::to_string(commands.size() - 1)
+         + std::string(is_padded ? rng_.below(workload_.padding_bytes_max + 1) : 0, ' ');
+}
+
+bool durable_handler::draws_new_type() {
+  return !is_old_release_ && rng_.chance(workload_.new_type_percent);
+}
+
+bool durable_handler::draws_poison() {
+  const auto& commands = checks_.history.commands;
+  return workload_.poison_max > 0 && rng_.chance(8)
+         && static_cast<std::uint64_t>(std::count_if(commands.begin(), commands.end(),
+                                                     [](const auto& x) { return x.is_poison; }))
+              < workload_.poison_max;
+}
+
+} // namespace quorate::sim

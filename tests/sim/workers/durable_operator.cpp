@@ -1,0 +1,130 @@
+#include "tests/sim/workers/durable_operator.hpp"
+
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/txn_builder.hpp"
+
+#include <map>
+
+namespace quorate::sim {
+
+void durable_operator::start() {
+  constexpr std::uint64_t final_pause_ms_max = 1'000;
+  const bool edits = !is_quiescing_ && workload_.edit_pause_ms_max > 0;
+  if (!edits && workload_.edit_pause_ms_max + workload_.padding_bytes_max == 0)
+    return;
+  host_.post_after(rng_.between(1, edits ? workload_.edit_pause_ms_max : final_pause_ms_max),
+                   [this, edits] {
+                     if (is_quiescing_ ? has_final_work() : edits)
+                       read();
+                     start();
+                   });
+}
+
+bool durable_operator::has_final_work() const {
+  const auto& deliveries = checks_.deliveries;
+  return checks_.is_paused()
+         || (workload_.padding_bytes_max > 0 && deliveries.has_dead_letters()
+             && !deliveries.has_waiting_messages());
+}
+
+void durable_operator::read() {
+  using durable::folder;
+  kv::txn_block all{{}, durable::set_editor::queries(workload_.engine.set), {}};
+  for (const auto kind : {folder::reminders, folder::dead})
+    all.then.emplace_back(txns::key_value_query(durable::range_of(keys_, kind, {})));
+  all.then.emplace_back(txns::keys_only_query(durable::range_of(keys_, folder::inbox, {})));
+  const auto on_reply = [this](const durable::store_response& reply) {
+    const auto* found = reply ? std::get_if<kv::txn_read_reply>(&*reply) : nullptr;
+    if (found == nullptr)
+      return;
+    record_list records;
+    for (const auto& step : found->results.blocks.at(0).steps)
+      for (const auto& record : std::get<kv::range_result>(step).records)
+        records.push_back(record);
+    host_.post_after(rng_.chance(70) ? 0 : rng_.below(300),
+                     [this, change = choose_edit(records)] { write(change); });
+  };
+  host_.submit({kv::store_request{kv::txn_read_request{txns::single_block_txn(std::move(all))}}},
+               on_reply);
+}
+
+void durable_operator::write(const durable::edit& change) {
+  if (change.transaction.blocks.empty() || change.legacy_token)
+    return;
+  host_.submit({kv::change{change.transaction}}, [this, announcement = change.announcement](
+                                                   durable::store_response reply) {
+    const auto written = sharding::to_change_result(std::move(reply));
+    if (!announcement.then.empty() && (!written || !written->results.blocks.at(0).succeeded))
+      host_.submit({kv::change{txns::single_block_txn(announcement)}},
+                   [](const durable::store_response&) {});
+  });
+}
+
+durable::edit durable_operator::choose_edit(const record_list& records) {
+  using durable::folder;
+  const auto editor = durable::set_editor::from(workload_.engine.set, records).value();
+  if (checks_.is_paused() && (is_quiescing_ || rng_.chance(60)))
+    return editor.set_paused(false);
+  if (is_quiescing_)
+    return has_final_work() ? editor.erase({}, {durable::range_of(keys_, folder::dead, {})})
+                            : durable::edit{};
+  const auto entity = std::to_string(rng_.below(workload_.entities));
+  const auto roll = rng_.below(100);
+  if (roll < 12)
+    return editor.set_paused(true);
+  if (roll < 55)
+    return retry(editor, records, rng_.chance(50) ? entity : "");
+  if (roll < 70)
+    return remove_reminder(editor, records, entity);
+  if (roll < 85) {
+    const auto inbox = select(records, folder::inbox, entity);
+    return inbox.empty()
+             ? durable::edit{}
+             : editor.erase(entity, {kv::single_key(inbox[rng_.below(inbox.size())].key)});
+  }
+  const auto removed = roll < 98 ? entity : "";
+  return editor.erase(removed, durable::entity_ranges(keys_, removed));
+}
+
+durable::edit durable_operator::retry(const durable::set_editor& editor, const record_list& records,
+                                      const std::string& entity) const {
+  const auto letters = select(records, durable::folder::dead, entity);
+  durable::letter_index index;
+  std::map<std::string, kv::record> lists;
+  for (const auto& letter : letters) {
+    index.add(letter);
+    const auto owner = keys_.entity_of(durable::folder::dead, letter.key).value();
+    const auto list = select(records, durable::folder::reminders, owner);
+    lists[owner] = list.empty() ? kv::record{} : list.front();
+  }
+  auto retried = editor.retry(letters, lists, index);
+  return {std::move(retried.transaction), std::move(retried.announcement), retried.legacy_token};
+}
+
+durable::edit durable_operator::remove_reminder(const durable::set_editor& editor,
+                                                const record_list& records,
+                                                const std::string& entity) {
+  const auto name = "r" + std::to_string(rng_.below(3));
+  std::vector<std::string> letter_keys;
+  for (const auto& letter : select(records, durable::folder::dead, entity))
+    if (durable::reminder_of(letter) == name)
+      letter_keys.push_back(letter.key);
+  const auto list = select(records, durable::folder::reminders, entity);
+  return editor
+    .remove_reminder(entity, name, list.empty() ? kv::record{} : list.front(), letter_keys)
+    .value();
+}
+
+/// Returns the records of one entity in a folder, or of all entities if `entity` is empty.
+durable_operator::record_list durable_operator::select(const record_list& records,
+                                                       durable::folder kind,
+                                                       const std::string& entity) const {
+  const auto range = durable::range_of(keys_, kind, entity);
+  record_list out;
+  for (const auto& record : records)
+    if (kv::in_range(range, record.key))
+      out.push_back(record);
+  return out;
+}
+
+} // namespace quorate::sim

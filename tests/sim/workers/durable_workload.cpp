@@ -1,0 +1,51 @@
+#include "tests/sim/workers/durable_workload.hpp"
+
+namespace quorate::sim {
+
+durable_workload random_durable_workload(base::random rng, const std::string& set,
+                                         std::uint32_t shard_count) {
+  const auto percent = [&rng](std::uint64_t most) {
+    return rng.chance(60) ? rng.between(1, most) : 0;
+  };
+  durable_workload out;
+  out.engine.set = set;
+  out.engine.shard_count = shard_count;
+  out.engine.idle_timeout_ms = rng.below(rng.chance(50) ? 200 : 20'000);
+  out.engine.cache_bytes_max = rng.below(rng.chance(30) ? 2'000 : 1'000'000);
+  out.engine.staged_bytes_max = rng.between(1, rng.chance(20) ? 4'000 : 1'000'000);
+  out.engine.reply_retention_ms = 3'000; // A run ends when all leases have expired.
+  out.engine.attempts_max = static_cast<std::uint32_t>(rng.between(1, 4));
+  out.engine.retry_backoff = {20, 300};
+  out.engine.store_retry_ms = rng.between(10, 500);
+  out.entities = rng.between(1, 8);
+  out.pause_ms_max = rng.between(30, 200);
+  out.handler_ms_max = rng.below(10);
+  out.fail_percent = percent(30);
+  out.late_percent = percent(20);
+  out.refused_percent = percent(15);
+  return out;
+}
+
+void add_durable_faults(base::random rng, bool has_memory_limit, durable_workload& workload) {
+  workload.engine.unknown_type_retry_ms = rng.between(200, 3'000);
+  workload.engine.crashes_max = static_cast<std::uint32_t>(rng.between(3, 5));
+  if (rng.chance(40))
+    workload.slow_handler_percent = rng.between(1, 20);
+  if (rng.chance(40)) {
+    workload.old_release_percent = rng.between(30, 70);
+    workload.new_type_percent = rng.between(2, 30);
+  }
+  if (rng.chance(40))
+    workload.poison_max = rng.between(1, 3);
+  if (rng.chance(60))
+    workload.edit_pause_ms_max = rng.between(200, 3'000);
+  if (rng.chance(35)) {
+    workload.clock_step_pause_ms_max = rng.between(1'000, 10'000);
+    if (rng.chance(15)) // The run lasts until the engines follow a step forward.
+      workload.reminder_delay_ms_max = 2 * durable::delivery_clock::forward_step_hold_ms;
+  }
+  if (has_memory_limit)
+    workload.padding_bytes_max = rng.between(4'000, 16'000);
+}
+
+} // namespace quorate::sim

@@ -1,0 +1,38 @@
+// The random parameters of a run with durable entities.
+#pragma once
+
+#include "runtime/base/random.hpp"
+#include "runtime/client/durable/engine.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace quorate::sim {
+
+struct durable_workload {
+  durable::engine_options engine;
+  std::uint64_t entities = 1;
+  std::uint64_t pause_ms_max = 0; ///< Between bursts of requests.
+  std::uint64_t handler_ms_max = 0;
+  std::uint64_t fail_percent = 0;    ///< Deliveries whose handler fails.
+  std::uint64_t late_percent = 0;    ///< Store requests that time out, and may arrive later.
+  std::uint64_t refused_percent = 0; ///< Store requests that are refused.
+
+  // Set by `add_durable_faults`. Zero turns a feature off.
+  std::uint64_t slow_handler_percent = 0;
+  std::uint64_t old_release_percent = 0; ///< Processes that start with the old release.
+  std::uint64_t new_type_percent = 0;    ///< Outputs of the new release that the old can't read.
+  std::uint64_t poison_max = 0;          ///< Deliveries that crash their process.
+  std::uint64_t edit_pause_ms_max = 0;   ///< Between the actions of each process's operator.
+  std::uint64_t clock_step_pause_ms_max = 0;
+  std::uint64_t padding_bytes_max = 0; ///< Enlarges reminders and messages, to fill the store.
+  std::uint64_t reminder_delay_ms_max = 6'000;
+};
+
+durable_workload random_durable_workload(base::random rng, const std::string& set,
+                                         std::uint32_t shard_count);
+
+/// Adds a random subset of: two releases, crashing handlers, operators and clock steps.
+void add_durable_faults(base::random rng, bool has_memory_limit, durable_workload& workload);
+
+} // namespace quorate::sim
