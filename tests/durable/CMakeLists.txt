@@ -1,5 +1,5 @@
-quorate_test(NAME durable_tests SOURCES delivery_test.cpp edits_test.cpp engine_test.cpp evolution_test.cpp
-                                        format_test.cpp)
+quorate_test(NAME durable_tests SOURCES crash_test.cpp delivery_test.cpp edits_test.cpp engine_test.cpp
+                                        evolution_test.cpp format_test.cpp)
 quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp changed_types_test.cpp connect_test.cpp
                                             durable_api_test.cpp operations_test.cpp ACTORS)
 

@@ -1,0 +1,140 @@
+// Reminders and messages whose handlers crash their process.
+#include "tests/durable/delivery_fixture.hpp"
+
+namespace quorate::durable {
+
+namespace {
+
+using testing::HasSubstr;
+
+TEST_F(durable_delivery, dead_letters_only_the_message_that_crashes_its_process) {
+  int count = 0;
+  actions["!"] = crashes(count);
+  for (int key = 0; key < 300; ++key)
+    for (const auto* message : {"a", key == 77 ? "!" : "b", "c"})
+      add_message(std::to_string(key), message);
+  deliver();
+  EXPECT_EQ(count, 4);
+  for (int key = 0; key < 300; ++key)
+    EXPECT_EQ(state_of(std::to_string(key)), key == 77 ? "ac" : "abc");
+  EXPECT_EQ(keys_in(folder::dead), 1U);
+  EXPECT_THAT(problems, HasSubstr("crashes_max is 4"));
+  actions.clear();
+  retry_all("77");
+  deliver();
+  EXPECT_EQ(state_of("77"), "ac!");
+}
+
+TEST_F(durable_delivery, counts_a_reminders_crashes_between_other_deliveries_of_its_entity) {
+  options.crashes_max = 6;
+  restart();
+  int count = 0;
+  actions = {{"s", reminds_after(10'000, "!")}, {"!", [&](handler_result& out) {
+                                                   add_message("k", "m");
+                                                   crashes(count)(out);
+                                                 }}};
+  request("k", "s");
+  settle();
+  pass(10'000);
+  EXPECT_EQ(count, 6);
+  EXPECT_EQ(state_of("k"), "smmmmmm");
+  EXPECT_EQ(keys_in(folder::reminders), 0U);
+}
+
+TEST_F(durable_delivery, keeps_a_suspect_whose_inbox_is_blocked) {
+  int count = 0;
+  int runs = 0;
+  actions = {{"!", crashes(count)}, {"m", [&runs](handler_result& out) {
+                                       if (++runs == 3)
+                                         fails(out);
+                                     }}};
+  add_message("k", "m");
+  add_message("k", "!");
+  deliver();
+  restart(); // The next owner finds the message in its backoff.
+  pass(1'000);
+  EXPECT_EQ(count, 4);
+}
+
+TEST_F(durable_delivery, counts_the_crashes_of_a_reminder_from_a_clock_that_was_ahead) {
+  int count = 0;
+  actions = {{"s", reminds_after(200, "!")}, {"!", crashes(count)}};
+  now.wall_ms = 10 * hour_ms;
+  restart();
+  request("k", "s");
+  settle();
+  now.wall_ms -= hour_ms;
+  restart();
+  for (int round = 0; round < 10; ++round)
+    pass(200);
+  EXPECT_LE(count, 4);
+  EXPECT_EQ(keys_in(folder::dead), 1U);
+}
+
+TEST_F(durable_delivery, does_not_blame_a_reminder_for_the_one_that_it_has_replaced) {
+  int count = 0;
+  actions["!"] = [&](handler_result& out) {
+    crashes(count)(out);
+    if (count == 3) // The fixture has crashed once already.
+      put(keys.key(folder::reminders, "k"), write_record(reminder_list{{"timer", 0, 0, "r"}}));
+  };
+  put(keys.key(folder::reminders, "k"), write_record(reminder_list{{"timer", 0, 0, "!"}}));
+  restart();
+  EXPECT_EQ(state_of("k"), "r");
+}
+
+TEST_F(durable_delivery, isolates_a_running_suspect_after_an_edit_or_a_release) {
+  for (const bool releases : {false, true}) {
+    std::string key;
+    std::string order;
+    actions["b"] = [&](handler_result&) { order += 'b'; };
+    actions["a"] = [&](handler_result&) {
+      if (!order.empty())
+        return;
+      order += '(';
+      if (releases)
+        subject->release(0);
+      else
+        operate(editor().erase(key, entity_ranges(keys, key)));
+      deliver();
+      order += ')';
+    };
+    key = restart_with_suspects("a", "b");
+    settle();
+    EXPECT_EQ(order, "()b") << releases;
+  }
+}
+
+TEST_F(durable_delivery, runs_a_suspect_only_when_no_other_crash_is_counted_in_advance) {
+  std::string order;
+  actions["a"] = [&](handler_result&) { order += 'a'; };
+  actions["b"] = [&](handler_result&) {
+    order += 'b';
+    const auto stored = records_in(kv::single_key(keys.owner(0))).at(0).value;
+    const auto record = read_record<owner_record>(stored.view()).value();
+    for (const auto& listed : record.suspects)
+      EXPECT_EQ(listed.crashes, 0U);
+  };
+  restart_with_suspects("a", "b");
+  while (order.empty())
+    commit();
+  settle(keys.owner(0), errc::not_authorised);
+  pass(options.store_retry_ms);
+  EXPECT_EQ(order, "ab");
+}
+
+TEST_F(durable_delivery, writes_no_record_per_delivery_after_a_graceful_release) {
+  subject->release_all();
+  run();
+  EXPECT_TRUE(records_in(kv::prefix_range(keys.owners_prefix())).empty());
+  for (int key = 0; key < 1'000; ++key)
+    add_message(std::to_string(key), "m");
+  restart();
+  EXPECT_EQ(keys_in(folder::inbox), 0U);
+  for (const auto& record : records_in(kv::prefix_range(keys.owners_prefix())))
+    EXPECT_EQ(record.version, 1U);
+}
+
+} // namespace
+
+} // namespace quorate::durable
