@@ -123,6 +123,16 @@ TEST_F(durable_delivery, runs_a_suspect_only_when_no_other_crash_is_counted_in_a
   EXPECT_EQ(order, "ab");
 }
 
+TEST_F(durable_delivery, delivers_without_a_record_that_a_full_store_refuses_and_writes_it_later) {
+  add_message("k", "m");
+  replace_engine();
+  settle("/owner/", errc::memory_full);
+  EXPECT_EQ(state_of("k"), "m");
+  EXPECT_TRUE(editor().set_paused(true).legacy_token);
+  pass(options.store_retry_ms);
+  EXPECT_FALSE(editor().set_paused(true).legacy_token);
+}
+
 TEST_F(durable_delivery, writes_no_record_per_delivery_after_a_graceful_release) {
   subject->release_all();
   run();

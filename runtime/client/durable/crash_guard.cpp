@@ -50,6 +50,7 @@ kv::txn_block crash_guard::remove_shard(std::uint32_t shard) {
   writes_.erase(guarded.write);
   has_progressed_ |= acquittals_.erase(shard) != 0;
   changed_shards_.erase(shard);
+  unwritten_shards_.erase(shard);
   shards_.erase(shard);
   return out;
 }
@@ -196,6 +197,11 @@ owner_record crash_guard::record_of(const guarded_shard& shard, bool only_suspec
 
 std::vector<change_set> crash_guard::take_writes(std::uint64_t now_ms) {
   std::vector<change_set> out;
+  if (now_ms >= rewrite_ms_) {
+    rewrite_ms_ = never;
+    for (const auto shard : std::exchange(unwritten_shards_, {}))
+      change(shard);
+  }
   if (changed_shards_.empty() || now_ms < retry_ms_)
     return out;
   retry_ms_ = 0;
@@ -221,6 +227,10 @@ void crash_guard::on_written(activation_id id, const error& failure, std::uint64
     shard.durable_version = shard.staged_version;
   else
     retry_ms_ = retry_ms;
+  if (failure.code == errc::memory_full) {
+    unwritten_shards_.insert(written.mapped());
+    rewrite_ms_ = std::min(rewrite_ms_, retry_ms);
+  }
   shard.staged_version = 0;
   if (const auto acquittal = acquittals_.find(written.mapped());
       acquittal != acquittals_.end() && acquittal->second <= shard.durable_version)

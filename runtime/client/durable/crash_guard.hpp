@@ -16,6 +16,7 @@
 #include "runtime/client/durable/agenda.hpp"
 #include "runtime/client/durable/group_commit.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -91,7 +92,7 @@ public:
   /// A failed write is repeated at `retry_ms`.
   void on_written(activation_id id, const error& failure, std::uint64_t retry_ms);
   std::uint64_t due_ms() const noexcept {
-    return changed_shards_.empty() || retry_ms_ == 0 ? never : retry_ms_;
+    return std::min(changed_shards_.empty() || retry_ms_ == 0 ? never : retry_ms_, rewrite_ms_);
   }
 
 private:
@@ -130,6 +131,9 @@ private:
   std::map<activation_id, std::uint32_t> writes_;
   std::uint64_t last_write_ = first_write.value;
   std::uint64_t retry_ms_ = 0;
+  /// A full store has refused these records. No delivery waits for them, but operators do.
+  std::set<std::uint32_t> unwritten_shards_;
+  std::uint64_t rewrite_ms_ = never;
 
   std::set<address> waiting_suspects_;
   std::optional<address> isolated_;
