@@ -212,9 +212,11 @@ bool watches::scan_new_events(const store& source) {
   auto next = std::exchange(scan_cursor_, 0);
   if (next == 0) {
     next = events.first_at_or_after(unseen);
+    // Events that aren't pinned may be freed before a later step could continue the scan.
     const bool complete = next != end && events.event_at(next).rev == unseen
-                          && (unseen >= source.oldest_event_revision()
-                              || source.is_event_pinned(next));
+                          && (source.is_event_pinned(next)
+                              || (unseen >= source.oldest_event_revision()
+                                  && end - next <= events_per_scan_));
     if (!complete) {
       mark_all_lagging(unseen);
       next = end;

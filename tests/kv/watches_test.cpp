@@ -123,6 +123,20 @@ TEST_F(store_with_watches, catches_up_a_slow_watch_from_the_history) {
   EXPECT_EQ(received_events[2], expected_events(single_key("b"), 0));
 }
 
+TEST_F(store_with_watches, keeps_no_position_in_events_that_may_be_freed) {
+  for (int i = 0; i < 10'500; ++i) // More than one scan reads, as after a restart.
+    put_or_erase("a", std::to_string(i));
+  const auto next = kv_store.current_revision().value + 1;
+  watch_registry.start(test_watcher, make_watch_request(1, single_key("b"), next), kv_store);
+  scan_and_deliver();
+  ASSERT_FALSE(watch_registry.has_unscanned_events());
+  kv_store.execute(compaction{kv_store.current_revision()});
+  kv_store.free_compacted_events(SIZE_MAX);
+  put_or_erase("b", "1");
+  scan_and_deliver();
+  EXPECT_EQ(received_events[1], expected_events(single_key("b"), next));
+}
+
 TEST_F(store_with_watches, delivers_compacted_events_to_an_up_to_date_watch) {
   watch_registry.start(test_watcher, make_watch_request(1, single_key("a"), 2), kv_store);
   scan_and_deliver();
