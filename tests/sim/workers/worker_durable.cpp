@@ -33,9 +33,10 @@ worker_durable::worker_durable(world& cluster, base::random rng, const durable_w
     clock_offset_ms_(first_wall_ms + rng_.below(wall_skew_ms_max)),
     engine_(workload.engine, rng_.fork(1)),
     handler_(cluster, rng_.fork(2), workload_, checks),
-    operator_(rng_.fork(3), workload_, checks,
-              {[this](std::uint64_t delay_ms, auto action) { post_after(delay_ms, action); },
-               [this](const auto& request, const auto& then) { submit(request, then); }}) {
+    operator_(
+      rng_.fork(3), workload_, checks,
+      {[this](std::uint64_t delay_ms, auto action) { post_after(delay_ms, std::move(action)); },
+       [this](const auto& request, const auto& then) { submit(request, then); }}) {
   // nop
 }
 
