@@ -32,7 +32,7 @@ struct job {
   fencing_token token{}; ///< Increases with each attempt.
   /// A transaction condition that is true only while this attempt still owns the job.
   comparison still_claimed{};
-  /// Returns false once the job is cancelled, has timed out, or this process has lost it.
+  /// Returns false once the job is cancelled or has timed out, or this process's lease has expired.
   std::function<bool()> is_wanted{};
   std::chrono::milliseconds timeout{}; ///< The time limit of this attempt; zero: none.
 };
@@ -48,6 +48,40 @@ struct job_options {
   std::optional<std::chrono::system_clock::time_point> run_at{};
 };
 
+/// A job in `queue::add_batch`.
+struct new_job {
+  std::string name{};
+  std::string value{};
+  job_options options{};
+};
+
+/// The return value of a handler of `queue::work_with_writes`.
+struct job_completion {
+  std::string result{};
+  /// Commits atomically with the job's completion. If `writes.when` doesn't hold, nothing is
+  /// written, and the attempt fails. `otherwise` must be empty. Each list may have 120 elements.
+  txn writes{};
+};
+
+/// How an attempt has ended.
+enum class attempt_state : std::uint8_t {
+  done,   ///< The cluster has recorded the result.
+  failed, ///< The cluster has recorded the failure.
+  /// The job was cancelled, or the worker lost its claim or its lease, before the cluster confirmed
+  /// an outcome. The job may run again.
+  lost,
+};
+
+/// The argument of `work_options::on_attempt_ended`.
+struct attempt_report {
+  std::string name{};
+  std::uint32_t attempt = 1;
+  fencing_token token{};
+  attempt_state state = attempt_state::done;
+  std::string cause{};         ///< The error text of a failed attempt.
+  bool is_dead_letter = false; ///< The failure has moved the job to the failed list.
+};
+
 /// The retry policy of a worker.
 struct work_options {
   /// After this many failed attempts the job moves to the failed (dead-letter) list.
@@ -57,22 +91,25 @@ struct work_options {
   std::chrono::milliseconds first_pause = std::chrono::seconds{1};
   std::chrono::milliseconds longest_pause = std::chrono::minutes{10};
   /// A job is dead-lettered when this many workers have crashed or lost their lease while running
-  /// it.
+  /// it. With a limit above 1, the job runs alone on a worker before the last crash.
   std::uint32_t crashes_max = 5;
   /// The time limit of an attempt, unless the job has its own. Zero: none.
   std::chrono::milliseconds timeout{};
   /// How long a job stays in the failed list. Zero: until it is retried or removed.
   std::chrono::milliseconds failed_retention = std::chrono::hours{30 * 24};
-  /// Receives problems that no handler sees: refusals of the cluster, dropped results, and
-  /// schedules that don't fire. A lasting problem is reported once.
+  /// Receives problems that no handler sees: refusals of the cluster, dropped or unconfirmed
+  /// results, and schedules that don't fire. A lasting problem is reported once.
   std::function<void(const error&)> on_problem{};
+  /// Called once for each started attempt, when its outcome is known. A handler's return alone
+  /// doesn't complete a job.
+  std::function<void(const attempt_report&)> on_attempt_ended{};
 };
 
 /// The state of a job, which also selects the jobs to list or clear.
 enum class job_state : std::uint8_t {
   waiting, ///< Includes running jobs.
   running,
-  done, ///< Completed within the last ten minutes.
+  done, ///< Completed within `queue_settings::result_retention`.
   failed,
 };
 
@@ -90,6 +127,8 @@ struct job_info {
   std::uint64_t failed_ms = 0; ///< When the last attempt failed, in Unix milliseconds; zero:
                                ///< unknown.
   std::uint32_t crashes = 0;   ///< The number of times that a worker crashed while running the job.
+  /// The job is done, but its result was discarded because the store was nearly full.
+  bool is_result_dropped = false;
 };
 
 /// One page of `queue::list`.
@@ -136,6 +175,15 @@ struct queue_info {
   std::string problem{};
 };
 
+/// The settings of a queue. They are stored in the cluster, and apply to all workers.
+struct queue_settings {
+  /// The maximum number of jobs that run at a time, across all workers. Zero: unlimited.
+  std::uint64_t concurrency_limit = 0;
+  /// The minimum time for which a completed job's name and result are kept. During that time, the
+  /// name can't be added again.
+  std::chrono::milliseconds result_retention = std::chrono::minutes{10};
+};
+
 /// Options of `queue::claim`.
 struct claim_options {
   std::string worker{}; ///< The worker name that job listings show.
@@ -143,6 +191,9 @@ struct claim_options {
   std::chrono::milliseconds wait{};                         ///< How long to wait for a ready job.
   std::uint32_t crashes_max = 5;                            ///< See `work_options::crashes_max`.
   std::function<bool()> keep_waiting{}; ///< Polled about once a second; false stops waiting.
+  /// The retry policy that the leader applies if the job times out. `crashes_max` above replaces
+  /// the policy's own.
+  work_options timeout_policy{};
 };
 
 /// Identifies a claim made by `queue::claim`. Any process may pass it to `heartbeat` or `complete`.
@@ -161,6 +212,12 @@ struct claimed_job {
   claim_handle handle{};
 };
 
+/// An element of `queue::complete_batch`.
+struct claim_outcome {
+  claim_handle claim{};
+  result<std::string> outcome = std::string{};
+};
+
 /// This process's workers for a queue. They run until this object is destroyed, or `node::stop`.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.
@@ -173,7 +230,7 @@ public:
   /// Calls `drain`.
   ~queue_workers();
 
-  /// Stops taking jobs, and waits until the running jobs have finished and are recorded.
+  /// Stops taking jobs, and waits until the running jobs have finished and are recorded or lost.
   void drain();
 
 private:
@@ -182,8 +239,9 @@ private:
 
 /// A job queue. One process at a time runs a job, until an attempt returns a result. If a process
 /// crashes, another process takes its jobs when its lease expires (`node_options::work_lease`).
-/// **Execution is at-least-once; the result is recorded exactly once.** Fence side effects with
-/// `job::token`, or in quorate's store with `job::still_claimed`.
+/// **Execution is at-least-once; the result is recorded exactly once**, and so are the writes that
+/// a handler of `work_with_writes` returns. Other side effects must be idempotent: fencing with
+/// `job::token` or `job::still_claimed` stops an outdated attempt, but not a repetition.
 ///
 /// Names are arbitrary bytes, up to 255. A value and a result are limited to 1 MiB each.
 ///
@@ -193,14 +251,22 @@ public:
   /// Refers to the queue `name`; makes no request.
   queue(client store, std::string name);
 
-  /// Enqueues a job. Returns false if a job of that name exists, or was completed in the last ten
-  /// minutes, so a call with an unknown outcome is safe to retry. Errors: `memory_full`, and those
-  /// of a write.
+  /// Enqueues a job. Returns false if a job of that name exists, or was completed within the
+  /// result retention, so a call with an unknown outcome is safe to retry. Errors: `memory_full`,
+  /// and those of a write.
   result<bool> add(std::string name, std::string value, job_options options = {});
   std::future<result<bool>> async_add(std::string name, std::string value,
                                       job_options options = {});
   void add(const std::string& name, std::string value, job_options options,
            client::callback<bool> done);
+  /// Enqueues jobs in their order, and returns for each job what `add` would. An invalid job fails
+  /// the call before any job is added. Up to 100 jobs with up to 4 MiB in total are added
+  /// atomically; a larger batch takes several writes, and is safe to retry after an error.
+  result<std::vector<bool>> add_batch(const std::vector<new_job>& jobs);
+
+  /// Returns a job's state and its value or result, or `nullopt` if there is no such job. The state
+  /// `waiting` excludes running jobs here.
+  result<std::optional<job_info>> find(const std::string& name);
 
   /// Removes a waiting, running or failed job. Returns false if there is no such job.
   result<bool> cancel(const std::string& name);
@@ -208,8 +274,8 @@ public:
   result<bool> retry(const std::string& name);
   /// Retries all failed jobs, and returns their number.
   result<std::uint64_t> retry_all();
-  /// Removes all `failed` jobs, or all `waiting` jobs that aren't running. Returns their number.
-  /// After an error, the remaining jobs stay.
+  /// Removes all `failed` jobs, all `done` jobs, or all `waiting` jobs that aren't running. Returns
+  /// their number. After an error, the remaining jobs stay. The names can then be added again.
   result<std::uint64_t> clear(job_state state);
   /// Returns one page of up to 1,000 jobs. `cursor` is `job_page::next` of the previous page.
   result<job_page> list(job_state state, const std::string& cursor = {});
@@ -222,6 +288,15 @@ public:
   result<bool> pause();
   /// Ends a pause. Returns false if the queue wasn't paused.
   result<bool> resume();
+
+  /// Returns the queue's settings.
+  result<queue_settings> settings();
+  /// Sets `queue_settings::concurrency_limit`. Running jobs continue, and workers of 0.3.0 ignore
+  /// the limit. Needs feature level 6.
+  result<void> set_concurrency_limit(std::uint64_t jobs);
+  /// Sets `queue_settings::result_retention` for the jobs that complete from now on: one second to
+  /// 100 years. Needs feature level 6.
+  result<void> set_result_retention(std::chrono::milliseconds retention);
 
   /// Adds or replaces a schedule. `rule` is `every 15m`, `@daily`, or `30 2 * * 1-5 Europe/Berlin`
   /// with the usual five cron fields and an optional time zone (default UTC). A new rule starts
@@ -242,18 +317,32 @@ public:
   result<queue_workers> work(std::size_t concurrency,
                              std::function<result<std::string>(const job&)> handler,
                              const work_options& options = {});
+  /// Like `work`, but the handler also returns writes to the store. They commit in one transaction
+  /// with the job's completion, so they apply exactly once. If the cluster refuses the writes, the
+  /// attempt fails. Needs feature level 6.
+  result<queue_workers> work_with_writes(std::size_t concurrency,
+                                         std::function<result<job_completion>(const job&)> handler,
+                                         const work_options& options = {});
 
   // -- claiming single jobs, for workers with their own loop; needs feature level 5 ---------------
 
   /// Claims the ready job with the highest priority under a new lease. Returns `nullopt` if no job
   /// became ready in time.
   result<std::optional<claimed_job>> claim(const claim_options& options);
+  /// Claims up to `count_max` (1 to 1,000) ready jobs, in their order, and waits only for the first
+  /// job. The claims share one lease, so a heartbeat for any of them renews all. A batch ends once
+  /// its values exceed 4 MiB.
+  result<std::vector<claimed_job>> claim_batch(std::size_t count_max, const claim_options& options);
   /// Renews the claim's lease. Returns false if the job was cancelled, has timed out or is lost.
   result<bool> heartbeat(const claim_handle& claim, const work_options& options = {});
   /// Records the job's result or error. Returns false if the claim no longer exists, or the job has
   /// timed out.
   result<bool> complete(const claim_handle& claim, result<std::string> outcome,
                         const work_options& options = {});
+  /// Records several outcomes, and returns for each what `complete` would. The outcomes of one
+  /// `claim_batch` share a write.
+  std::vector<result<bool>> complete_batch(std::vector<claim_outcome> outcomes,
+                                           const work_options& options = {});
 
 private:
   client client_;
@@ -261,8 +350,9 @@ private:
 };
 
 /// Appends a step to `transaction.then` that enqueues a job atomically with the other steps. The
-/// step is a nested transaction, whose `succeeded` is what `queue::add` would return. Errors:
-/// `invalid_argument`, `value_too_large`.
+/// step is a nested transaction, whose `succeeded` is what `queue::add` would return. Jobs of one
+/// transaction start in the order of their steps, and a transaction with jobs may have 125 steps.
+/// Errors: `invalid_argument`, `value_too_large`.
 QUORATE_EXPORT result<void> enqueue(txn& transaction, const std::string& queue,
                                     const std::string& name, const std::string& value,
                                     const job_options& options = {});
