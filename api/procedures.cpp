@@ -47,7 +47,12 @@ public:
     throw aborted{};
   }
 
+  static state& of(procedure_call& call) noexcept {
+    return call.state_;
+  }
+
   procedures::execution_context& context;
+  std::size_t enqueued_job_count = 0;
 
 private:
   static std::uintptr_t stack_position() noexcept {
@@ -99,6 +104,10 @@ void procedure_call::put(std::string key, std::string value, lease_id lease) {
 void procedure_call::erase(std::string key) {
   state_.context.erase(std::move(key));
   state_.abort_if_failed(true);
+}
+
+std::size_t api::next_job_position(procedure_call& call) noexcept {
+  return procedure_call::state::of(call).enqueued_job_count++;
 }
 
 // -- running a procedure --------------------------------------------------------------------------

@@ -16,4 +16,7 @@ std::shared_ptr<const procedures::table> wrap_procedures(const procedure_table& 
 
 std::set<std::string> non_retryable_procedure_names(const procedure_table& all);
 
+/// Counts a job that the procedure enqueues, and returns the number of its earlier jobs.
+std::size_t next_job_position(procedure_call& call) noexcept;
+
 } // namespace quorate::api

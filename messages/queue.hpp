@@ -13,6 +13,13 @@
 namespace quorate::kv {
 
 inline constexpr std::uint16_t job_dispatch_feature_level = 5;
+/// From this level on, every leader applies a queue's settings, and expires the results that
+/// workers have written together with their own writes.
+inline constexpr std::uint16_t queue_settings_feature_level = 6;
+
+/// Polls with this sequence number or the next one are *single requests*: the heartbeats and
+/// results of `queue::claim`, which any process may send. They don't supersede each other.
+inline constexpr std::uint64_t single_request_sequence = UINT64_MAX - 1;
 
 /// Identifies one attempt of a job.
 struct job_claim {
@@ -74,7 +81,7 @@ struct assigned_job {
 enum class job_result_status : std::uint8_t {
   recorded = 1,
   output_dropped, ///< The job is done, but its output was discarded because the store is full.
-  stale_claim,    ///< The claim no longer exists.
+  stale_claim,    ///< The claim has ended without this result.
   resend_later,   ///< Nothing was recorded: the worker must send the result again.
 };
 
@@ -116,6 +123,7 @@ struct queue_list_reply {
   std::vector<queue_summary> queues;
   /// The queue name at which the next page starts. Empty on the last page.
   std::string next_start_name;
+  std::uint16_t feature_level = 0; ///< The cluster's feature level; zero from older leaders.
 };
 
 // -- fields ---------------------------------------------------------------------------------------
@@ -183,6 +191,12 @@ inspected<Inspector, queue_summary> inspect(Inspector& f, queue_summary& x) {
 template <class Inspector>
 inspected<Inspector, queue_list_reply> inspect(Inspector& f, queue_list_reply& x) {
   return f.object(x).fields(f.field("queues", x.queues), f.field("next", x.next_start_name));
+}
+
+/// Visits the field that was added at feature level 6 (runtime/wire/late_fields.hpp).
+template <class Visitor>
+void late_fields(Visitor& f, queue_list_reply& x) {
+  f(1, x.feature_level);
 }
 
 } // namespace quorate::kv

@@ -21,7 +21,9 @@ job_info parse_job_info(job_state state, std::string name, const std::string& te
   if (state == job_state::running) {
     out.process = text;
   } else if (state == job_state::done) {
-    out.value = text;
+    out.is_result_dropped = text == queues::dropped_result;
+    if (!out.is_result_dropped)
+      out.value = text;
   } else {
     const auto stored = state == job_state::failed
                           ? queues::parse_failed_job_record(text)
@@ -36,36 +38,61 @@ job_info parse_job_info(job_state state, std::string name, const std::string& te
   return out;
 }
 
-/// Reads the failure details of the jobs in `listed`, and fills them in. `created[i]` is the
-/// creation revision of job i; older details belong to an earlier job of that name and are ignored.
+/// Fills in the failure details of a job whose key has the create revision `created`. Older details
+/// belong to an earlier job of that name, and are ignored.
+void add_failure_details(job_info& info, revision created, const std::optional<key_value>& stored) {
+  if (!stored || stored->modified < created)
+    return;
+  const auto details = queues::parse_job_details(stored->value);
+  info.cause = details.failure_cause;
+  info.failed_ms = details.last_failure_ms;
+  info.crashes = details.crashes;
+  if (info.why.empty())
+    info.why = info.cause.substr(0, info.cause.find('\n'));
+}
+
+/// Reads the failure details of the jobs in `listed`. `created[i]` is the create revision of job i.
 result<void> load_failure_details(client& store, const queues::queue_keys& keys,
                                   std::vector<job_info>& listed,
                                   const std::vector<revision>& created) {
   for (std::size_t first = 0; first < listed.size(); first += job_details_per_txn) {
-    const auto count = std::min(job_details_per_txn, listed.size() - first);
-    txn read;
-    for (std::size_t i = 0; i < count; ++i)
-      read.then.emplace_back(range_request{only(keys.details_key(listed[first + i].name))});
-    const auto found = store.run(read);
+    std::vector<std::string> details_keys;
+    for (auto i = first; i < std::min(first + job_details_per_txn, listed.size()); ++i)
+      details_keys.push_back(keys.details_key(listed[i].name));
+    const auto found = api::read_keys(store, details_keys);
     if (!found)
       return found.error();
-    for (std::size_t i = 0; i < count; ++i) {
-      const auto& entries = std::get<range_result>(found->steps.at(i)).entries;
-      if (entries.empty() || entries.front().modified < created[first + i])
-        continue;
-      const auto details = queues::parse_job_details(entries.front().value);
-      auto& info = listed[first + i];
-      info.cause = details.failure_cause;
-      info.failed_ms = details.last_failure_ms;
-      info.crashes = details.crashes;
-      if (info.why.empty())
-        info.why = info.cause.substr(0, info.cause.find('\n'));
-    }
+    for (std::size_t i = 0; i < found->size(); ++i)
+      add_failure_details(listed[first + i], created[first + i], (*found)[i]);
   }
   return {};
 }
 
 } // namespace
+
+result<std::optional<job_info>> queue::find(const std::string& name) {
+  if (auto valid = api::check_job_name(name_, name); !valid)
+    return valid.error();
+  const queues::queue_keys keys{name_};
+  const auto found = api::read_keys(client_, {keys.waiting_key(name), keys.failed_key(name),
+                                              keys.done_key(name), keys.claim_key(name),
+                                              keys.details_key(name)});
+  if (!found)
+    return found.error();
+  const auto& waiting = found->at(0);
+  const auto& job = waiting ? waiting : found->at(1);
+  const auto& done = found->at(2);
+  const auto& claim = found->at(3);
+  if (!job)
+    return done ? std::optional{parse_job_info(job_state::done, name, done->value)} : std::nullopt;
+  auto out = parse_job_info(waiting ? job_state::waiting : job_state::failed, name, job->value);
+  add_failure_details(out, job->created, found->at(4));
+  if (waiting && claim) {
+    out.state = job_state::running;
+    out.process = claim->value;
+  }
+  return std::optional{std::move(out)};
+}
 
 result<job_page> queue::list(job_state state, const std::string& cursor) {
   return list(state, cursor, jobs_per_page_max);
@@ -73,10 +100,7 @@ result<job_page> queue::list(job_state state, const std::string& cursor) {
 
 result<job_page> queue::list(job_state state, const std::string& cursor, std::size_t limit) {
   const queues::queue_keys keys{name_};
-  const auto span = state == job_state::waiting   ? keys.jobs_and_schedules_range()
-                    : state == job_state::running ? keys.claims_range()
-                    : state == job_state::done    ? keys.done_jobs_range()
-                                                  : keys.failed_jobs_range();
+  const auto span = api::key_range_of(state, keys);
   range_options options;
   options.limit = std::clamp<std::size_t>(limit, 1, jobs_per_page_max);
   const auto found = client_.range({std::max(span.from, cursor), span.to}, options);

@@ -1,9 +1,8 @@
-// Adds, cancels and retries jobs, and pauses a queue.
+// Cancels, retries and removes jobs, and changes the settings of a queue.
 #include "quorate/queue.hpp"
 
-#include "actors/lease_signals.hpp"
-#include "api/callbacks/completion.hpp"
 #include "api/queues/queue_requests.hpp"
+#include "runtime/base/limits.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/queues/transitions.hpp"
 
@@ -17,14 +16,6 @@ namespace {
 
 /// Number of jobs to remove or retry per batch. Must stay below a transaction's limit of 128 steps.
 constexpr std::size_t jobs_per_batch = 100;
-
-std::uint64_t job_due_time_ms(const job_options& options) {
-  const auto delay_ms = api::clamp_job_duration_ms(options.delay);
-  if (!options.run_at)
-    return delay_ms != 0 ? actors::unix_time_ms() + delay_ms : 0;
-  const auto at = std::chrono::ceil<std::chrono::milliseconds>(options.run_at->time_since_epoch());
-  return at.count() > 0 ? static_cast<std::uint64_t>(at.count()) + delay_ms : 0;
-}
 
 /// Calls `visit` with the names of the jobs in `keys`, a page at a time, and sums up its results.
 template <class Visit>
@@ -52,87 +43,19 @@ result<std::uint64_t> sum_over_job_pages(const client& store, kv::key_range keys
   }
 }
 
-} // namespace
-
-result<kv::txn_block> api::make_enqueue_block(const std::string& queue, const std::string& name,
-                                              const std::string& value,
-                                              const job_options& options) {
-  if (auto valid = check_new_job(queue, name, value); !valid)
-    return valid.error();
-  return queues::add_job(queues::queue_keys{queue}, name,
-                         {options.priority, 0, job_due_time_ms(options), value},
-                         clamp_job_duration_ms(options.timeout));
+/// Stores a setting, or erases its key if `value` is zero.
+result<void> write_setting(const client& store, const std::string& key, std::uint64_t value) {
+  if (auto supported = api::require_queue_settings_level(store, "A queue's setting"); !supported)
+    return supported;
+  const auto step = value != 0 ? queues::put(key, std::to_string(value)) : queues::erase(key);
+  const auto written = api::write_and_wait(store, txns::single_block_txn({{}, {step}, {}}));
+  return written ? result<void>{} : written.error();
 }
+
+} // namespace
 
 queue::queue(client store, std::string name) : client_(std::move(store)), name_(std::move(name)) {
   // nop
-}
-
-// -- adding ---------------------------------------------------------------------------------------
-
-void queue::add(const std::string& name, std::string value, job_options options,
-                client::callback<bool> done) {
-  auto block = api::make_enqueue_block(name_, name, std::exchange(value, {}), options);
-  if (!block) {
-    const api::request_scope scope{client::state::handle_of(client_)};
-    return api::run_completion<bool>(std::move(done), block.error());
-  }
-  kv::txn transaction;
-  transaction.blocks.push_back(std::move(*block));
-  client::state::handle_of(client_).submit(
-    kv::change{std::move(transaction)},
-    api::make_reply_callback<bool>(
-      std::move(done), [](client_side::client_reply answer) -> result<bool> {
-        const auto written = api::extract_reply<kv::change_result>(std::move(answer));
-        if (!written)
-          return written.error();
-        if (written->outcome != errc::none)
-          return make_error(written->outcome);
-        return !written->results.blocks.empty() && written->results.blocks.front().succeeded;
-      }));
-}
-
-std::future<result<bool>> queue::async_add(std::string name, std::string value,
-                                           job_options options) {
-  return api::call_async<bool>(
-    [&](auto done) { add(name, std::move(value), options, std::move(done)); });
-}
-
-result<bool> queue::add(std::string name, std::string value, job_options options) {
-  if (auto may = api::check_may_block(); !may)
-    return may.error();
-  return async_add(std::move(name), std::move(value), options).get();
-}
-
-result<void> enqueue(txn& transaction, const std::string& queue, const std::string& name,
-                     const std::string& value, const job_options& options) {
-  const auto block = api::make_enqueue_block(queue, name, value, options);
-  if (!block)
-    return block.error();
-  auto adding = std::make_shared<txn>();
-  for (const auto& absent : block->conditions)
-    adding->when.push_back(is_absent(absent.keys.from));
-  for (const auto& step : block->then) {
-    const auto& put = std::get<kv::put_step>(step);
-    adding->then.emplace_back(put_request{put.key, std::string{put.value.view()}});
-  }
-  transaction.then.emplace_back(std::shared_ptr<const txn>{std::move(adding)});
-  return {};
-}
-
-result<bool> enqueue(procedure_call& call, const std::string& queue, const std::string& name,
-                     const std::string& value, const job_options& options) {
-  const auto block = api::make_enqueue_block(queue, name, value, options);
-  if (!block)
-    return block.error();
-  for (const auto& absent : block->conditions)
-    if (call.get(absent.keys.from))
-      return false;
-  for (const auto& step : block->then) {
-    const auto& put = std::get<kv::put_step>(step);
-    call.put(put.key, std::string{put.value.view()});
-  }
-  return true;
 }
 
 // -- removing and retrying ------------------------------------------------------------------------
@@ -144,6 +67,8 @@ result<bool> queue::cancel(const std::string& name) {
     return valid.error();
   const queues::queue_keys keys{name_};
   kv::txn_block block;
+  // The leader needs the details of a job that `complete_job_with_writes` has just completed.
+  block.conditions.push_back(txns::key_absent(keys.done_key(name)));
   for (const auto& key : {keys.waiting_key(name), keys.claim_key(name), keys.failed_key(name),
                           keys.details_key(name)})
     block.then.push_back(queues::erase(key));
@@ -151,21 +76,23 @@ result<bool> queue::cancel(const std::string& name) {
   if (!written)
     return written.error();
   const auto& steps = written->blocks.at(0).steps;
-  return std::any_of(steps.begin(), steps.end() - 1,
-                     [](const auto& step) { return std::get<kv::erase_done>(step).count > 0; });
+  return !steps.empty() && std::any_of(steps.begin(), steps.end() - 1, [](const auto& step) {
+    return std::get<kv::erase_done>(step).count > 0;
+  });
 }
 
 result<std::uint64_t> queue::clear(job_state state) {
   if (auto valid = api::check_queue_name(name_); !valid)
     return valid.error();
-  if (state != job_state::waiting && state != job_state::failed)
-    return make_error(errc::invalid_argument, "Only waiting or failed jobs can be cleared.");
+  if (state == job_state::running)
+    return make_error(errc::invalid_argument, "Running jobs can't be cleared; cancel them.");
   const queues::queue_keys keys{name_};
-  const bool is_waiting = state == job_state::waiting;
   const auto remove = [&](const std::vector<std::string>& names) -> result<std::uint64_t> {
     queues::txn_builder batch;
     for (const auto& name : names) {
-      const auto key = is_waiting ? keys.waiting_key(name) : keys.failed_key(name);
+      const auto key = state == job_state::waiting ? keys.waiting_key(name)
+                       : state == job_state::done  ? keys.done_key(name)
+                                                   : keys.failed_key(name);
       const kv::comparison exists{
         kv::single_key(key), kv::compare_target::version, kv::relation::greater, 0, {}};
       batch.add({{exists, queues::mod_revision_equals(keys.claim_key(name), {})},
@@ -179,32 +106,28 @@ result<std::uint64_t> queue::clear(job_state state) {
       std::count_if(written->blocks.begin() + 1, written->blocks.end(),
                     [](const auto& block) { return block.succeeded; }));
   };
-  return sum_over_job_pages(
-    client_, is_waiting ? keys.jobs_and_schedules_range() : keys.failed_jobs_range(), remove);
+  return sum_over_job_pages(client_, api::key_range_of(state, keys), remove);
 }
 
 result<bool> queue::retry(const std::string& name) {
   if (auto valid = api::check_job_name(name_, name); !valid)
     return valid.error();
   const queues::queue_keys keys{name_};
-  txn read;
-  read.then = {range_request{only(keys.failed_key(name))},
-               range_request{only(keys.details_key(name))}};
-  const auto found = client_.run(read);
+  const auto found = api::read_keys(client_, {keys.failed_key(name), keys.details_key(name)});
   if (!found)
     return found.error();
-  const auto& failed = std::get<range_result>(found->steps.at(0)).entries;
-  const auto& details = std::get<range_result>(found->steps.at(1)).entries;
-  if (failed.empty())
+  const auto& failed = found->at(0);
+  const auto& details = found->at(1);
+  if (!failed)
     return false;
-  auto record = queues::parse_failed_job_record(failed.front().value).job;
+  auto record = queues::parse_failed_job_record(failed->value).job;
   record.failed_attempts = 0;
   record.due_ms = 0;
   queues::job_details kept;
-  if (!details.empty() && details.front().modified >= failed.front().created)
-    kept.timeout_ms = queues::parse_job_details(details.front().value).timeout_ms;
+  if (details && details->modified >= failed->created)
+    kept.timeout_ms = queues::parse_job_details(details->value).timeout_ms;
   kv::txn_block block;
-  block.conditions = {queues::mod_revision_equals(keys.failed_key(name), failed.front().modified)};
+  block.conditions = {queues::mod_revision_equals(keys.failed_key(name), failed->modified)};
   block.then = {queues::erase(keys.failed_key(name)),
                 queues::put(keys.waiting_key(name), to_text(record)),
                 kept.timeout_ms != 0 ? queues::put(keys.details_key(name), to_text(kept))
@@ -229,7 +152,7 @@ result<std::uint64_t> queue::retry_all() {
   return sum_over_job_pages(client_, queues::queue_keys{name_}.failed_jobs_range(), retry_page);
 }
 
-// -- pausing --------------------------------------------------------------------------------------
+// -- settings -------------------------------------------------------------------------------------
 
 result<bool> queue::pause() {
   if (auto valid = api::check_queue_name(name_); !valid)
@@ -244,6 +167,42 @@ result<bool> queue::resume() {
     return valid.error();
   const auto erased = client_.erase(erase_request{only(queues::queue_keys{name_}.paused_key())});
   return erased ? result<bool>{erased->count > 0} : erased.error();
+}
+
+result<queue_settings> queue::settings() {
+  if (auto valid = api::check_queue_name(name_); !valid)
+    return valid.error();
+  const queues::queue_keys keys{name_};
+  const auto found = api::read_keys(client_,
+                                    {keys.concurrency_limit_key(), keys.result_retention_key()});
+  if (!found)
+    return found.error();
+  const auto number_at = [&found](std::size_t i) {
+    return found->at(i) ? queues::parse_setting(found->at(i)->value) : 0;
+  };
+  queue_settings out{number_at(0)};
+  if (const auto retention_ms = std::min(number_at(1), limits::job_duration_ms_max);
+      retention_ms != 0)
+    out.result_retention = std::chrono::milliseconds{retention_ms};
+  return out;
+}
+
+result<void> queue::set_concurrency_limit(std::uint64_t jobs) {
+  if (auto valid = api::check_queue_name(name_); !valid)
+    return valid;
+  return write_setting(client_, queues::queue_keys{name_}.concurrency_limit_key(), jobs);
+}
+
+result<void> queue::set_result_retention(std::chrono::milliseconds retention) {
+  if (auto valid = api::check_queue_name(name_); !valid)
+    return valid;
+  const auto retention_ms = api::clamp_job_duration_ms(retention);
+  if (retention_ms < limits::lease_ttl_ms_min
+      || std::chrono::milliseconds{retention_ms} != retention)
+    return make_error(errc::invalid_argument,
+                      "The result retention must be one second to 100 years.");
+  return write_setting(client_, queues::queue_keys{name_}.result_retention_key(),
+                       retention == queue_settings{}.result_retention ? 0 : retention_ms);
 }
 
 } // namespace quorate

@@ -35,8 +35,8 @@ void queue_host::drain(const queue_worker_listener* user) {
 void queue_host::on_handlers_returned(const handlers_returned& returned) {
   for (auto& [number, hosted] : workers_)
     if (hosted.listener == returned.listener)
-      for (auto& [id, outcome] : returned.take_handler_results())
-        hosted.worker->on_handler_returned(id, std::move(outcome));
+      for (auto& [id, outcome, writes] : returned.take_handler_results())
+        hosted.worker->on_handler_returned(id, std::move(outcome), std::move(writes));
 }
 
 void queue_host::on_reply(std::uint64_t worker, queues::queue_worker::request_id id,
@@ -50,8 +50,8 @@ bool queue_host::has_older_worker(std::uint64_t number, const std::string& queue
                      [&](const auto& entry) { return entry.second.queue == queue; });
 }
 
-void queue_host::run_effects(lease_id lease, const error& lease_refusal,
-                             const request_sender& send) {
+void queue_host::run_effects(const sharding::process_entry& process, const request_sender& send) {
+  const auto lease = process.lease(actors::boottime_ms());
   for (auto next = workers_.begin(); next != workers_.end();) {
     auto& [number, hosted] = *next;
     auto& worker = *hosted.worker;
@@ -60,7 +60,7 @@ void queue_host::run_effects(lease_id lease, const error& lease_refusal,
     auto effects = worker.take_effects(actors::boottime_ms(), actors::unix_time_ms());
     for (auto& [id, request] : std::exchange(effects.requests, {}))
       send(number, id, std::move(request));
-    const auto& refusal = lease ? worker.last_poll_error() : lease_refusal;
+    const auto& refusal = lease ? worker.last_poll_error() : process.last_error();
     const bool is_refused = refusal.code != errc::none && !sharding::is_transient(refusal.code);
     if ((worker.has_joined() || is_refused) && !std::exchange(hosted.has_reported_join, true))
       hosted.listener->on_joined(worker.has_joined() ? result<void>{} : refusal);
@@ -69,6 +69,7 @@ void queue_host::run_effects(lease_id lease, const error& lease_refusal,
     if (!worker.has_joined())
       effects.problems.clear();
     hosted.listener->apply_effects(std::move(effects));
+    hosted.listener->set_lease_valid_until(process.lease_valid_until_ms());
     if (!worker.is_drained()) {
       ++next;
       continue;
@@ -88,7 +89,7 @@ std::uint64_t queue_host::due_ms() const {
 
 void queue_host::close() {
   for (auto& [number, hosted] : std::exchange(workers_, {})) {
-    hosted.worker->set_lease({});
+    hosted.worker->close();
     hosted.listener->apply_effects(
       hosted.worker->take_effects(actors::boottime_ms(), actors::unix_time_ms()));
     hosted.listener->on_drained();

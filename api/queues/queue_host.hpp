@@ -4,6 +4,7 @@
 #pragma once
 
 #include "runtime/client/queues/queue_worker.hpp"
+#include "runtime/client/sharding/process_entry.hpp"
 
 #include <functional>
 #include <map>
@@ -24,6 +25,8 @@ public:
   /// Starts and cancels job handlers and reports problems, as `effects` specifies. The host has
   /// already sent and removed `effects.requests`.
   virtual void apply_effects(queues::queue_worker::effects effects) = 0;
+  /// Called after `apply_effects`, so that a new lease can't make a lost claim appear valid again.
+  virtual void set_lease_valid_until(std::uint64_t boottime_ms) = 0;
   /// Called when the worker has drained. No other method is called afterwards.
   virtual void on_drained() = 0;
 };
@@ -39,13 +42,18 @@ struct drain_queue {
   std::shared_ptr<queue_worker_listener> listener;
 };
 
+struct handler_result {
+  queues::attempt_id id{};
+  result<std::string> outcome;
+  kv::txn writes; ///< Has no blocks if there is nothing to commit with the result.
+};
+
 /// Tells the actor that job handlers have returned.
 struct handlers_returned {
   std::shared_ptr<queue_worker_listener> listener;
   /// Returns all handler results collected so far. The actor calls it when it handles this message,
   /// so that results arriving meanwhile join the batch.
-  std::function<std::vector<std::pair<queues::attempt_id, result<std::string>>>()>
-    take_handler_results;
+  std::function<std::vector<handler_result>()> take_handler_results;
 };
 
 class queue_host {
@@ -64,9 +72,8 @@ public:
   void on_reply(std::uint64_t worker, queues::queue_worker::request_id id,
                 sharding::store_response answer);
 
-  /// Executes the pending effects of all workers. If the process has no lease, `lease_refusal` says
-  /// why.
-  void run_effects(lease_id lease, const error& lease_refusal, const request_sender& send);
+  /// Executes the pending effects of all workers, under the lease of `process`.
+  void run_effects(const sharding::process_entry& process, const request_sender& send);
   std::uint64_t due_ms() const;
   bool empty() const noexcept {
     return workers_.empty();

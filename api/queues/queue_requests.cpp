@@ -27,6 +27,25 @@ result<void> check_new_job(const std::string& queue, const std::string& name,
   return {};
 }
 
+result<void> require_queue_settings_level(const client& store, const std::string& operation) {
+  // No queue name sorts after this name, so the reply lists no queues.
+  const kv::queue_list_request request{std::string(limits::name_bytes_max + 1, '\xff')};
+  const auto page = request_and_wait<kv::queue_list_reply>(store, kv::store_request{request});
+  if (!page && page.error().code != errc::feature_level_too_low)
+    return page.error();
+  if (!page || page->feature_level < kv::queue_settings_feature_level)
+    return make_error(errc::feature_level_too_low,
+                      operation + " needs feature level 6; upgrade all members to 0.5.0.");
+  return {};
+}
+
+kv::key_range key_range_of(job_state state, const queues::queue_keys& keys) {
+  return state == job_state::waiting   ? keys.jobs_and_schedules_range()
+         : state == job_state::running ? keys.claims_range()
+         : state == job_state::done    ? keys.done_jobs_range()
+                                       : keys.failed_jobs_range();
+}
+
 std::uint64_t clamp_job_duration_ms(std::chrono::milliseconds duration) {
   return duration.count() <= 0
            ? 0
@@ -55,6 +74,22 @@ job to_public(kv::assigned_job assigned, const queues::queue_keys& keys) {
 std::uint32_t long_poll_wait_ms(std::chrono::milliseconds deadline) {
   return static_cast<std::uint32_t>(
     std::min<std::uint64_t>(limits::poll_wait_ms_max, clamp_job_duration_ms(deadline) / 2));
+}
+
+result<std::vector<std::optional<key_value>>> read_keys(client& store,
+                                                        const std::vector<std::string>& keys) {
+  txn read;
+  for (const auto& key : keys)
+    read.then.emplace_back(range_request{only(key)});
+  auto found = store.run(read);
+  if (!found)
+    return found.error();
+  std::vector<std::optional<key_value>> out;
+  for (auto& step : found->steps) {
+    auto& entries = std::get<range_result>(step).entries;
+    out.push_back(entries.empty() ? std::nullopt : std::optional{std::move(entries.front())});
+  }
+  return out;
 }
 
 result<kv::txn_result> write_and_wait(const client& store, kv::txn transaction) {

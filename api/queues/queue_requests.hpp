@@ -8,8 +8,10 @@
 #include "runtime/queues/keys.hpp"
 
 #include <chrono>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace quorate::api {
 
@@ -21,9 +23,18 @@ result<void> check_new_job(const std::string& queue, const std::string& name,
 /// schedules generate longer names.
 result<void> check_job_name(const std::string& queue, const std::string& name);
 
-/// Validates a new job, and returns the conditional block that adds it.
+/// Validates a new job, and returns the conditional block that adds it. `position` orders the
+/// jobs of one transaction.
 result<kv::txn_block> make_enqueue_block(const std::string& queue, const std::string& name,
-                                         const std::string& value, const job_options& options);
+                                         const std::string& value, const job_options& options,
+                                         std::size_t position);
+
+/// Fails with `feature_level_too_low`, naming `operation`, below
+/// `kv::queue_settings_feature_level`.
+result<void> require_queue_settings_level(const client& store, const std::string& operation);
+
+/// Returns the keys of the jobs in a state. The range of the waiting jobs includes the schedules.
+kv::key_range key_range_of(job_state state, const queues::queue_keys& keys);
 
 /// Converts a duration to milliseconds, clamped to the range from zero to a century.
 std::uint64_t clamp_job_duration_ms(std::chrono::milliseconds duration);
@@ -43,6 +54,10 @@ result<Reply> request_and_wait(const client& store, client_side::client_request 
       [done](client_side::client_reply answer) { done(extract_reply<Reply>(std::move(answer))); });
   });
 }
+
+/// Reads up to 128 keys at one revision. An absent key yields `nullopt`.
+result<std::vector<std::optional<key_value>>> read_keys(client& store,
+                                                        const std::vector<std::string>& keys);
 
 /// Runs a transaction, and returns the results of its blocks.
 result<kv::txn_result> write_and_wait(const client& store, kv::txn transaction);

@@ -3,6 +3,7 @@
 #include "api/callbacks/callback_queue.hpp"
 #include "api/queues/queue_requests.hpp"
 #include "api/queues/zones.hpp"
+#include "api/records.hpp"
 #include "api/sharding/participant_actor.hpp"
 #include "api/sharding/sharding_host.hpp"
 #include "runtime/base/limits.hpp"
@@ -16,23 +17,48 @@
 
 namespace quorate {
 
+namespace {
+
+/// No handler starts while this many reports wait for `work_options::on_attempt_ended`.
+constexpr std::size_t undelivered_reports_max = 10'000;
+
+attempt_report to_report(queues::queue_worker::ended_attempt ended, std::uint32_t attempts_max) {
+  auto& [claim, outcome, text] = ended.result;
+  attempt_report out{std::move(claim.name), ended.attempt_number,
+                     fencing_token{claim.claim_token.value}};
+  if (!ended.is_recorded) {
+    out.state = attempt_state::lost;
+  } else if (outcome != kv::attempt_outcome::done) {
+    out.state = attempt_state::failed;
+    out.cause = text.view();
+    out.is_dead_letter = outcome == kv::attempt_outcome::rejected || out.attempt >= attempts_max;
+  }
+  return out;
+}
+
+} // namespace
+
 /// Thread safety: the `queue_worker_listener` overrides are called by the actor; the other methods
 /// may be called from any thread.
 class queue_workers::state final : public api::queue_worker_listener,
                                    public std::enable_shared_from_this<queue_workers::state> {
 public:
-  using handler = std::function<result<std::string>(const job&)>;
+  using handler = std::function<result<job_completion>(const job&)>;
 
   state(std::shared_ptr<client::state> owner, const std::string& queue, std::size_t concurrency,
-        handler handle, std::function<void(const error&)> on_problem)
+        handler handle, work_options options)
     : client_(std::move(owner)),
       queue_name_(queue),
       keys_(queue),
       job_handler_(std::move(handle)),
-      on_problem_(std::move(on_problem)),
+      options_(std::move(options)),
       callback_queue_(client_->handle().make_callback_queue()),
       handler_pool_(std::make_shared<api::thread_pool>(api::thread_pool::thread_lifetime::transient,
                                                        concurrency)) {}
+
+  static result<queue_workers> start(const client& store, const std::string& queue,
+                                     std::size_t concurrency, handler handle,
+                                     const work_options& options);
 
   /// Registers the worker, and blocks until the cluster accepts or refuses it, or the request times
   /// out.
@@ -56,7 +82,7 @@ public:
     if (!api::check_may_block() || api::within_callback())
       return;
     std::unique_lock lock{mutex_};
-    state_changed_.wait(lock, [this] { return is_drained_; });
+    state_changed_.wait(lock, [this] { return is_drained_ && undelivered_report_count_ == 0; });
   }
 
   /// Drains the worker, and waits for running user callbacks.
@@ -91,11 +117,17 @@ public:
     }
     for (auto& problem : effects.problems) {
       update_job_counts([](auto& counts) { ++counts.problems_total; });
-      if (on_problem_)
+      if (options_.on_problem)
         callback_queue_->add_callback([self = shared_from_this(), problem = std::move(problem)] {
-          self->on_problem_(problem);
+          self->options_.on_problem(problem);
         });
     }
+    if (!effects.ended_attempts.empty())
+      report_ended_attempts(std::move(effects.ended_attempts));
+  }
+
+  void set_lease_valid_until(std::uint64_t boottime_ms) override {
+    *lease_valid_until_ms_ = boottime_ms;
   }
 
   void on_drained() override {
@@ -110,16 +142,48 @@ private:
     client_->sharding().update_job_counts(queue_name_, change);
   }
 
+  void report_ended_attempts(std::vector<queues::queue_worker::ended_attempt> attempts) {
+    update_job_counts([&](auto& counts) {
+      for (const auto& each : attempts)
+        if (each.is_recorded)
+          ++(each.result.outcome == kv::attempt_outcome::done ? counts.done_total
+                                                              : counts.failed_total);
+    });
+    if (!options_.on_attempt_ended)
+      return;
+    {
+      const std::lock_guard guard{mutex_};
+      undelivered_report_count_ += attempts.size();
+    }
+    for (auto& each : attempts)
+      callback_queue_->add_job(
+        [self = shared_from_this(), report = to_report(std::move(each), options_.attempts_max)] {
+          self->callback_queue_->invoke_unless_closed(
+            api::callback_kind::may_block, [&] { self->options_.on_attempt_ended(report); });
+          const std::lock_guard guard{self->mutex_};
+          --self->undelivered_report_count_;
+          self->state_changed_.notify_all();
+        });
+  }
+
   void start_job(queues::queue_worker::started_job started) {
     auto is_lost = std::make_shared<std::atomic<bool>>(false);
     {
       const std::lock_guard guard{mutex_};
       claim_lost_flags_.emplace(started.id, is_lost);
     }
+    // The clocks are read here, because the actor hasn't set the flag yet right after a pause.
+    auto is_wanted = [is_lost = std::move(is_lost), lease_valid_until_ms = lease_valid_until_ms_,
+                      deadline_ms = started.job.timeout_ms != 0
+                                      ? actors::boottime_ms() + started.job.timeout_ms
+                                      : actors::never] {
+      return actors::boottime_ms() < std::min(lease_valid_until_ms->load(), deadline_ms)
+             && !*is_lost;
+    };
     std::function<void()> run = [self = shared_from_this(), started = std::move(started),
-                                 is_lost = std::move(is_lost)]() mutable {
+                                 is_wanted = std::move(is_wanted)]() mutable {
       auto content = api::to_public(std::move(started.job), self->keys_);
-      content.is_wanted = [is_lost] { return !*is_lost; };
+      content.is_wanted = std::move(is_wanted);
       self->finish_attempt(started.id, self->call_handler(content));
     };
     if (actors::process_exit::is_exiting())
@@ -128,9 +192,14 @@ private:
       handler_pool_->run(run);
   }
 
-  result<std::string> call_handler(const job& content) {
-    result<std::string> out = make_error(errc::shutting_down,
-                                         "The worker stopped before the handler returned.");
+  result<job_completion> call_handler(const job& content) {
+    if (options_.on_attempt_ended && !actors::process_exit::is_exiting()) {
+      std::unique_lock lock{mutex_};
+      state_changed_.wait(lock,
+                          [this] { return undelivered_report_count_ < undelivered_reports_max; });
+    }
+    result<job_completion> out = make_error(errc::shutting_down,
+                                            "The worker stopped before the handler returned.");
     callback_queue_->invoke_unless_closed(api::callback_kind::may_block, [&] {
       out = make_error(errc::outcome_unknown, "The handler threw an exception.");
       try {
@@ -143,15 +212,19 @@ private:
     return out;
   }
 
-  void finish_attempt(queues::attempt_id id, result<std::string> outcome) {
-    update_job_counts([&](auto& counts) {
-      --counts.running;
-      ++(outcome ? counts.done_total : counts.failed_total);
-    });
+  void finish_attempt(queues::attempt_id id, result<job_completion> returned) {
+    update_job_counts([](auto& counts) { --counts.running; });
+    api::handler_result finished{
+      id, returned ? result<std::string>{std::move(returned->result)} : returned.error(), {}};
+    if (returned) {
+      const auto& writes = returned->writes;
+      if (!writes.when.empty() || !writes.then.empty() || !writes.otherwise.empty())
+        finished.writes = api::to_message(writes);
+    }
     {
       const std::lock_guard guard{mutex_};
       claim_lost_flags_.erase(id);
-      unreported_results_.emplace_back(id, std::move(outcome));
+      unreported_results_.push_back(std::move(finished));
       // The actor was already notified and will collect this result too.
       if (unreported_results_.size() > 1)
         return;
@@ -167,46 +240,71 @@ private:
   const std::string queue_name_;
   const queues::queue_keys keys_;
   const handler job_handler_;
-  const std::function<void(const error&)> on_problem_;
+  const work_options options_;
   const std::shared_ptr<api::callback_queue> callback_queue_;
   const std::shared_ptr<api::thread_pool> handler_pool_;
+  const std::shared_ptr<std::atomic<std::uint64_t>>
+    lease_valid_until_ms_ = std::make_shared<std::atomic<std::uint64_t>>(0);
 
   std::mutex mutex_; ///< Guards the following members.
   std::condition_variable state_changed_;
   std::optional<result<void>> join_result_;
   bool is_drained_ = false;
   std::map<queues::attempt_id, std::shared_ptr<std::atomic<bool>>> claim_lost_flags_;
-  std::vector<std::pair<queues::attempt_id, result<std::string>>> unreported_results_;
+  std::vector<api::handler_result> unreported_results_;
+  std::size_t undelivered_report_count_ = 0;
 };
 
-result<queue_workers> queue::work(std::size_t concurrency,
-                                  std::function<result<std::string>(const job&)> handler,
-                                  const work_options& options) {
-  if (auto valid = api::check_queue_name(name_); !valid)
+result<queue_workers> queue_workers::state::start(const client& store, const std::string& queue,
+                                                  std::size_t concurrency, handler handle,
+                                                  const work_options& options) {
+  if (auto valid = api::check_queue_name(queue); !valid)
     return valid.error();
-  if (concurrency == 0 || concurrency > limits::job_concurrency_max || !handler
+  if (concurrency == 0 || concurrency > limits::job_concurrency_max || !handle
       || options.attempts_max == 0 || options.crashes_max == 0)
     return make_error(errc::invalid_argument,
                       "queue::work needs a handler, a concurrency of 1 to 10,000, and limits of at "
                       "least one attempt and one crash.");
   if (auto may = api::check_may_block(); !may)
     return may.error();
-  const auto& owner = client::state::state_of(client_);
+  const auto& owner = client::state::state_of(store);
   queues::worker_options worker;
-  worker.queue = name_;
+  worker.queue = queue;
   worker.process = owner->sharding().options().name;
   worker.concurrency = concurrency;
   worker.policy = api::retry_policy_of(options);
   worker.default_job_timeout_ms = api::clamp_job_duration_ms(options.timeout);
   worker.long_poll_wait_ms = api::long_poll_wait_ms(owner->sharding().options().request_timeout);
   worker.time_zones = api::find_time_zone;
-  auto started = std::make_shared<queue_workers::state>(owner, name_, concurrency,
-                                                        std::move(handler), options.on_problem);
+  auto started = std::make_shared<state>(owner, queue, concurrency, std::move(handle), options);
   const auto joined = started->join(std::move(worker));
   if (joined)
     return queue_workers{std::move(started)};
   started->abandon_join();
   return joined.error();
+}
+
+result<queue_workers> queue::work(std::size_t concurrency,
+                                  std::function<result<std::string>(const job&)> handler,
+                                  const work_options& options) {
+  queue_workers::state::handler without_writes;
+  if (handler)
+    without_writes = [handler = std::move(handler)](const job& x) -> result<job_completion> {
+      auto returned = handler(x);
+      return returned ? result<job_completion>{job_completion{std::move(*returned)}}
+                      : returned.error();
+    };
+  return queue_workers::state::start(client_, name_, concurrency, std::move(without_writes),
+                                     options);
+}
+
+result<queue_workers> queue::work_with_writes(
+  std::size_t concurrency, std::function<result<job_completion>(const job&)> handler,
+  const work_options& options) {
+  if (auto supported = api::require_queue_settings_level(client_, "queue::work_with_writes");
+      !supported)
+    return supported.error();
+  return queue_workers::state::start(client_, name_, concurrency, std::move(handler), options);
 }
 
 queue_workers::queue_workers(std::shared_ptr<state> implementation)

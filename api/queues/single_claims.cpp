@@ -1,6 +1,5 @@
-// Claims, renews and completes individual jobs without a long-lived worker. Each claim has its own
-// lease, so the leader treats it as a worker with one slot, and the client process keeps no state
-// for it.
+// Claims, renews and completes jobs without a long-lived worker. Each call that claims jobs gets
+// its own lease, so the leader treats the call as a worker, and the client process keeps no state.
 #include "quorate/queue.hpp"
 #include "actors/lease_signals.hpp"
 #include "api/queues/queue_requests.hpp"
@@ -9,17 +8,17 @@
 #include "runtime/client/queues/queue_worker.hpp"
 
 #include <algorithm>
-#include <limits>
+#include <iterator>
+#include <map>
 #include <utility>
 
 namespace quorate {
 
 namespace {
 
-/// Sequence numbers of the poll requests that carry a claimed job's heartbeats and result. They are
-/// constants because any process may send these requests. Both exceed every number that
-/// `queue::claim` uses while it waits for a job.
-constexpr std::uint64_t heartbeat_poll_sequence = std::numeric_limits<std::uint64_t>::max() - 1;
+/// The sequence numbers of heartbeats and results. A leader of 0.4.0 lets only a result supersede a
+/// heartbeat.
+constexpr std::uint64_t heartbeat_poll_sequence = kv::single_request_sequence;
 constexpr std::uint64_t result_poll_sequence = heartbeat_poll_sequence + 1;
 
 result<kv::poll_reply> send_poll(const client& store, const kv::poll_request& poll) {
@@ -48,9 +47,9 @@ result<bool> renew_lease(client& store, lease_id lease) {
                  : renewed.error();
 }
 
-/// Polls until a job arrives or the wait is over.
-result<std::optional<kv::assigned_job>> await_job(client& store, kv::poll_request poll,
-                                                  const claim_options& options) {
+/// Polls until jobs arrive or the wait is over.
+result<kv::poll_reply> await_jobs(client& store, kv::poll_request& poll,
+                                  const claim_options& options) {
   const auto until_ms = actors::boottime_ms() + api::clamp_job_duration_ms(options.wait);
   const auto wait_ms_max = api::long_poll_wait_ms(
     std::min(std::max(options.ttl, std::chrono::milliseconds{limits::lease_ttl_ms_min}),
@@ -65,82 +64,178 @@ result<std::optional<kv::assigned_job>> await_job(client& store, kv::poll_reques
     const bool is_last = actors::boottime_ms() >= until_ms
                          || (options.keep_waiting && !options.keep_waiting());
     if (reply->jobs.empty() && is_last)
-      return std::optional<kv::assigned_job>{};
+      return reply;
     const auto is_alive = renew_lease(store, poll.lease);
     if (!is_alive || !*is_alive)
       return is_alive ? make_error(errc::lease_unknown) : is_alive.error();
     if (!reply->jobs.empty())
-      return std::optional{std::move(reply->jobs.front())};
+      return reply;
   }
+}
+
+/// Returns all jobs that the leader assigns to the lease of `poll`.
+result<std::vector<kv::assigned_job>> receive_jobs(client& store, kv::poll_request poll,
+                                                   const claim_options& options) {
+  std::vector<kv::assigned_job> out;
+  for (auto reply = await_jobs(store, poll, options);; reply = send_poll(store, poll)) {
+    if (!reply)
+      return reply.error();
+    std::move(reply->jobs.begin(), reply->jobs.end(), std::back_inserter(out));
+    if (reply->jobs.empty() || out.size() >= poll.free_slots)
+      return out;
+    // The leader may have proposed further claims before it replied.
+    ++poll.sequence;
+    poll.last_received_token = reply->last_received_token;
+    poll.held_claim_count = static_cast<std::uint32_t>(out.size());
+    poll.wait_ms = 0;
+    poll.is_draining = true;
+  }
+}
+
+/// A result for a claim, and where the caller expects its status.
+struct unrecorded_result {
+  kv::attempt_result content;
+  bool is_late = false; ///< The result is the attempt's timeout instead of the caller's outcome.
+  result<bool>* status = nullptr;
+};
+
+/// Sends the results of claims that share the lease of `poll`, and sets their statuses. Revokes the
+/// lease once it has no claims.
+void record_results(client& store, kv::poll_request poll, std::vector<unrecorded_result> remaining,
+                    const work_options& options) {
+  poll.sequence = result_poll_sequence;
+  while (!remaining.empty()) {
+    poll.results.clear();
+    for (std::size_t bytes = 0;
+         poll.results.size() < std::min(remaining.size(), limits::jobs_per_batch_max)
+         && bytes < limits::job_batch_bytes;)
+      bytes += poll.results.emplace_back(remaining[poll.results.size()].content)
+                 .output_or_error.size();
+    const auto reply = send_poll(store, poll);
+    std::vector<unrecorded_result> unsettled;
+    for (std::size_t i = 0; i < remaining.size(); ++i) {
+      const auto status = reply && i < reply->results.size() ? reply->results[i]
+                                                             : kv::job_result_status::resend_later;
+      if (status == kv::job_result_status::output_dropped && options.on_problem)
+        options.on_problem(queues::dropped_result_error(remaining[i].content.claim.name));
+      if (status == kv::job_result_status::resend_later)
+        unsettled.push_back(std::move(remaining[i]));
+      else
+        *remaining[i].status = status != kv::job_result_status::stale_claim
+                               && !remaining[i].is_late;
+    }
+    if (unsettled.size() == remaining.size()) {
+      const auto failure = reply ? make_error(errc::overloaded,
+                                              "The result wasn't recorded; send it again.")
+                                 : reply.error();
+      for (const auto& each : unsettled)
+        *each.status = failure.code == errc::lease_unknown ? result<bool>{false} : failure;
+      return;
+    }
+    remaining = std::move(unsettled);
+    // Only the request that has ended the last claim revokes the lease. Otherwise the retry of that
+    // request could find the lease gone, and report its recorded result as lost.
+    const bool has_recorded = std::any_of(reply->results.begin(), reply->results.end(), [](auto x) {
+      return x != kv::job_result_status::stale_claim;
+    });
+    if (remaining.empty() && has_recorded && !reply->has_claim_list && !reply->last_received_token)
+      store.revoke(poll.lease, {});
+  }
+}
+
+claimed_job to_claimed_job(kv::assigned_job assigned, const kv::poll_request& poll) {
+  auto content = api::to_public(std::move(assigned), queues::queue_keys{poll.queue});
+  claim_handle handle{content.name, content.token, poll.lease, poll.worker, 0};
+  if (content.timeout.count() != 0)
+    handle.deadline_ms = actors::unix_time_ms() + api::clamp_job_duration_ms(content.timeout);
+  return {std::move(content), std::move(handle)};
 }
 
 } // namespace
 
-result<std::optional<claimed_job>> queue::claim(const claim_options& options) {
+result<std::vector<claimed_job>> queue::claim_batch(std::size_t count_max,
+                                                    const claim_options& options) {
   if (auto valid = api::check_queue_name(name_); !valid)
     return valid.error();
+  if (count_max == 0 || count_max > limits::jobs_per_batch_max)
+    return make_error(errc::invalid_argument, "A batch of claims must have 1 to 1,000 jobs.");
   const auto lease = client_.grant(options.ttl, lease_id{});
   if (!lease)
     return lease.error();
-  work_options policy;
-  policy.crashes_max = options.crashes_max;
-  claim_handle handle{{}, {}, lease->id, options.worker, 0};
-  auto poll = make_claim_poll(name_, handle, policy);
-  poll.free_slots = 1;
-  auto assigned = await_job(client_, poll, options);
-  if (!assigned || !*assigned) {
-    client_.revoke(handle.lease, {});
-    return assigned ? result<std::optional<claimed_job>>{std::nullopt} : assigned.error();
-  }
-  auto content = api::to_public(std::move(**assigned), queues::queue_keys{name_});
-  handle.name = content.name;
-  handle.token = content.token;
-  if (content.timeout.count() != 0)
-    handle.deadline_ms = actors::unix_time_ms() + api::clamp_job_duration_ms(content.timeout);
-  if (options.keep_waiting && !options.keep_waiting()) { // The caller has cancelled.
-    poll = make_claim_poll(name_, handle, policy);
+  auto poll = make_claim_poll(name_, {{}, {}, lease->id, options.worker, 0},
+                              options.timeout_policy);
+  poll.policy.crashes_max = options.crashes_max;
+  poll.free_slots = static_cast<std::uint32_t>(count_max);
+  auto assigned = receive_jobs(client_, poll, options);
+  std::vector<claimed_job> out;
+  if (assigned && !assigned->empty() && options.keep_waiting && !options.keep_waiting()) {
+    // The caller has cancelled. If the release fails, revoking the lease frees the jobs.
     poll.sequence = result_poll_sequence;
-    poll.results = {{{handle.name, poll.last_received_token}, kv::attempt_outcome::released, {}}};
-    static_cast<void>(send_poll(client_, poll)); // If this fails, revoking the lease frees the job.
-    client_.revoke(handle.lease, {});
-    return std::optional<claimed_job>{};
+    poll.free_slots = 0;
+    for (auto& each : std::exchange(*assigned, {}))
+      poll.results.push_back({std::move(each.claim), kv::attempt_outcome::released, {}});
+    static_cast<void>(send_poll(client_, poll));
   }
-  return std::optional{claimed_job{std::move(content), std::move(handle)}};
+  if (!assigned || assigned->empty())
+    client_.revoke(lease->id, {});
+  if (!assigned)
+    return assigned.error();
+  for (auto& each : *assigned)
+    out.push_back(to_claimed_job(std::move(each), poll));
+  return out;
+}
+
+result<std::optional<claimed_job>> queue::claim(const claim_options& options) {
+  auto claimed = claim_batch(1, options);
+  if (!claimed)
+    return claimed.error();
+  return claimed->empty() ? std::nullopt : std::optional{std::move(claimed->front())};
 }
 
 result<bool> queue::heartbeat(const claim_handle& claim, const work_options& options) {
-  if (has_timed_out(claim))
-    return complete(claim, std::string{}, options);
+  // Renew first, because the other claims of a batch need the lease even if this job has timed out.
   auto is_alive = renew_lease(client_, claim.lease);
   if (!is_alive || !*is_alive)
     return is_alive;
+  if (has_timed_out(claim))
+    return complete(claim, std::string{}, options);
+  // The poll admits to no claims, so its reply lists all claims of the lease.
   auto poll = make_claim_poll(name_, claim, options);
   poll.sequence = heartbeat_poll_sequence;
-  poll.held_claim_count = 1;
   const auto reply = send_poll(client_, poll);
   if (!reply)
     return reply.error().code == errc::lease_unknown ? result<bool>{false} : reply.error();
-  return !reply->has_claim_list;
+  return std::any_of(reply->claims.begin(), reply->claims.end(), [&](const auto& each) {
+    return each.name == claim.name && each.claim_token.value == claim.token.value;
+  });
+}
+
+std::vector<result<bool>> queue::complete_batch(std::vector<claim_outcome> outcomes,
+                                                const work_options& options) {
+  std::vector<result<bool>> out(outcomes.size(), false);
+  std::map<lease_id, std::pair<kv::poll_request, std::vector<unrecorded_result>>> by_lease;
+  for (std::size_t i = 0; i < outcomes.size(); ++i) {
+    auto& [claim, outcome] = outcomes[i];
+    const bool is_late = has_timed_out(claim);
+    if (is_late)
+      outcome = make_error(errc::deadline_exceeded, "The job timed out.");
+    auto& [poll, results] = by_lease[claim.lease];
+    if (results.empty() || claim.token.value > poll.last_received_token.value)
+      poll = make_claim_poll(name_, claim, options);
+    results.push_back(
+      {queues::to_attempt_result({claim.name, revision{claim.token.value}}, std::move(outcome)),
+       is_late, &out[i]});
+  }
+  for (auto& [lease, request] : by_lease)
+    record_results(client_, std::move(request.first), std::move(request.second), options);
+  return out;
 }
 
 result<bool> queue::complete(const claim_handle& claim, result<std::string> outcome,
                              const work_options& options) {
-  const bool is_late = has_timed_out(claim);
-  if (is_late)
-    outcome = make_error(errc::deadline_exceeded, "The job timed out.");
-  auto poll = make_claim_poll(name_, claim, options);
-  poll.sequence = result_poll_sequence;
-  poll.results = {
-    queues::to_attempt_result({claim.name, poll.last_received_token}, std::move(outcome))};
-  const auto reply = send_poll(client_, poll);
-  if (!reply)
-    return reply.error().code == errc::lease_unknown ? result<bool>{false} : reply.error();
-  if (reply->results.empty() || reply->results.front() == kv::job_result_status::resend_later)
-    return make_error(errc::overloaded, "The result wasn't recorded; send it again.");
-  if (reply->results.front() == kv::job_result_status::stale_claim)
-    return false;
-  client_.revoke(claim.lease, {});
-  return !is_late;
+  std::vector<claim_outcome> single;
+  single.push_back({claim, std::move(outcome)});
+  return complete_batch(std::move(single), options).front();
 }
 
 } // namespace quorate

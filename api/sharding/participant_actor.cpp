@@ -166,16 +166,14 @@ void participant_actor::run_effects() {
 }
 
 void participant_actor::run_queue_workers() {
-  const auto& entry = participant_.own_process_entry();
-  queue_host_.run_effects(
-    entry.lease(actors::boottime_ms()), entry.last_error(),
-    [this](std::uint64_t worker, auto id, sharding::request request) {
-      client_->submit(
-        to_client_request(std::move(request)),
-        [self = caf::actor_cast<caf::actor>(this), worker, id](client_side::client_reply x) {
-          actors::anon_send(self, queue_poll_reply{worker, id, std::move(x)});
-        });
-    });
+  queue_host_.run_effects(participant_.own_process_entry(), [this](std::uint64_t worker, auto id,
+                                                                   sharding::request request) {
+    client_->submit(
+      to_client_request(std::move(request)),
+      [self = caf::actor_cast<caf::actor>(this), worker, id](client_side::client_reply x) {
+        actors::anon_send(self, queue_poll_reply{worker, id, std::move(x)});
+      });
+  });
 }
 
 void participant_actor::notify_waiters_if_done(completion_callbacks& waiting,

@@ -330,13 +330,14 @@ public:
   /// became ready in time.
   result<std::optional<claimed_job>> claim(const claim_options& options);
   /// Claims up to `count_max` (1 to 1,000) ready jobs, in their order, and waits only for the first
-  /// job. The claims share one lease, so a heartbeat for any of them renews all. A batch ends once
-  /// its values exceed 4 MiB.
+  /// job. The claims share one lease, so a heartbeat for any of them renews all. A batch of
+  /// large values has fewer jobs.
   result<std::vector<claimed_job>> claim_batch(std::size_t count_max, const claim_options& options);
   /// Renews the claim's lease. Returns false if the job was cancelled, has timed out or is lost.
   result<bool> heartbeat(const claim_handle& claim, const work_options& options = {});
-  /// Records the job's result or error. Returns false if the claim no longer exists, or the job has
-  /// timed out.
+  /// Records the job's result or error. Returns false if the claim has ended without that
+  /// outcome, or the job has timed out. If the store is too full for the result, the job is done,
+  /// and `options.on_problem` is called before the call returns.
   result<bool> complete(const claim_handle& claim, result<std::string> outcome,
                         const work_options& options = {});
   /// Records several outcomes, and returns for each what `complete` would. The outcomes of one

@@ -23,6 +23,11 @@ constexpr bool is_memory_scarce(std::uint64_t used_bytes, std::uint64_t limit) n
   return used_bytes >= limit / 4 * 3;
 }
 
+/// Returns the memory use above which the leader drops the results of completed jobs.
+constexpr std::uint64_t job_results_memory_limit(std::uint64_t limit) noexcept {
+  return limit / 8 * 7;
+}
+
 /// Returns how much memory the sessions and their cached replies may use under `limit`.
 std::uint64_t sessions_memory_limit(std::uint64_t limit) noexcept;
 

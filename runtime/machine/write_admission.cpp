@@ -3,6 +3,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/internal_keys.hpp"
+#include "runtime/kv/key_names.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_rules.hpp"
 #include "runtime/machine/inbox_changes.hpp"
@@ -10,7 +11,9 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -123,8 +126,43 @@ std::string describe_backlog(const backlog& found) {
          + " bytes, which its hosts must handle first; ";
 }
 
-/// Near the memory limit, a set accepts no messages while its inboxes use 1/16 of the limit.
+/// Near the memory limit, a set accepts no messages while its inboxes use 1/16 of the limit, and a
+/// queue accepts no jobs while the names of its completed jobs do.
 constexpr std::uint64_t backlog_memory_divisor = 16;
+
+/// Returns the escaped name of the queue if `key` is a waiting job (runtime/queues/keys.hpp).
+std::optional<std::string_view> queue_of_waiting_job(std::string_view key) noexcept {
+  if (key.substr(0, kv::job_key_prefix.size()) != kv::job_key_prefix)
+    return std::nullopt;
+  key.remove_prefix(kv::job_key_prefix.size());
+  const auto queue = key.substr(0, key.find('/'));
+  return key.find("/waiting/", queue.size()) != std::string_view::npos ? std::optional{queue}
+                                                                       : std::nullopt;
+}
+
+/// Describes a queue to which the steps add a job although the names of its completed jobs use
+/// `bytes_min` of memory. The leader can't drop those names, because they deduplicate jobs.
+std::optional<std::string> describe_retained_jobs(const kv::store& store,
+                                                  const std::vector<const kv::txn_step*>& steps,
+                                                  std::uint64_t bytes_min,
+                                                  base::work_budget& budget) {
+  std::set<std::string_view> queues;
+  for (const auto* step : steps) {
+    const auto* put = std::get_if<kv::put_step>(step);
+    const auto queue = put != nullptr ? queue_of_waiting_job(put->key) : std::nullopt;
+    if (!queue || store.find_content(put->key) != nullptr || !queues.insert(*queue).second)
+      continue;
+    const auto names = kv::prefix_range(
+      std::string{kv::job_key_prefix}.append(*queue).append("/done/"));
+    const auto count = store.count_live_keys(names, budget).value_or(0);
+    if (count != 0 && estimate_memory(count, count * put->key.size()) >= bytes_min)
+      return "the queue '" + kv::unescape_name(*queue).value_or(std::string{*queue})
+             + "' retains the names of " + std::to_string(count)
+             + " completed jobs; wait until they expire, shorten the queue's result retention, or "
+               "clear its done jobs; ";
+  }
+  return std::nullopt;
+}
 
 } // namespace
 
@@ -135,10 +173,13 @@ result<memory_reserve> write_admission::check(const machine& state, const shared
     return memory_reserve::none;
   const auto& store = state.store();
   const bool is_full = used_bytes >= limit_;
+  const auto share_bytes = limit_ / backlog_memory_divisor;
+  const bool is_nearly_full = used_bytes >= limit_ - share_bytes;
   auto content = kv::read_command(command);
   const auto writes = content ? writes_as_transaction(std::move(*content)) : std::nullopt;
   const auto needs_check = [&](const kv::put_step& x) {
-    return (is_full || is_inbox_key(x.key)) && memory_delta_of_put(store, x) > 0;
+    return (is_full || is_inbox_key(x.key) || (is_nearly_full && queue_of_waiting_job(x.key)))
+           && memory_delta_of_put(store, x) > 0;
   };
   if (!writes || !any_put_matches(*writes, needs_check))
     return memory_reserve::none;
@@ -158,8 +199,11 @@ result<memory_reserve> write_admission::check(const machine& state, const shared
     return memory_reserve::none;
   // Refusing deliveries would deadlock sets that send to each other.
   if (inboxes.adds_messages() && !inboxes.is_delivery())
-    if (const auto found = inboxes.find_backlog(store, limit_ / backlog_memory_divisor, budget))
+    if (const auto found = inboxes.find_backlog(store, share_bytes, budget))
       return make_memory_full_error(used_bytes, limit_, describe_backlog(*found));
+  if (steps && is_nearly_full && !inboxes.is_delivery())
+    if (const auto cause = describe_retained_jobs(store, *steps, share_bytes, budget))
+      return make_memory_full_error(used_bytes, limit_, *cause);
   if (is_full)
     return make_memory_full_error(used_bytes, limit_);
   return memory_reserve::none;

@@ -40,6 +40,9 @@ public:
   /// From three quarters of the limit, a transaction is refused if it adds data and messages, isn't
   /// a delivery, and sends to a set whose inboxes use a sixteenth of the limit.
   ///
+  /// From 15/16 of the limit, such a transaction is also refused if it adds a job to a queue whose
+  /// completed jobs use a sixteenth of the limit for their names alone.
+  ///
   /// At the limit, only these commands are accepted:
   ///
   /// - commands without puts, since clients need deletions and sessions to free memory;

@@ -25,6 +25,8 @@ struct leader_state {
   /// How much memory job results may still use. Includes a reserve above the store's limit, so that
   /// jobs can complete in a full store.
   std::uint64_t job_result_budget_bytes = std::numeric_limits<std::uint64_t>::max();
+  /// How much memory the leader should free by dropping the results of completed jobs.
+  std::uint64_t excess_memory_bytes = 0;
 };
 
 /// The dispatcher measures its work in units of about one step of a `cron_search`. A dispatcher

@@ -16,6 +16,8 @@ constexpr std::size_t keys_per_result_lease_max = 10'000;
 /// the retention by that same window, so the last key is also kept for the full retention.
 constexpr std::uint64_t result_lease_window_divisor = 10;
 constexpr std::uint64_t worker_sweep_interval_ms = 1'000;
+/// Limits the time spent on searching a nearly full store for results to drop.
+constexpr std::uint64_t result_drop_interval_ms = 20;
 /// If the wall clock moves back by more than this, it counts as a clock correction instead of
 /// jitter.
 constexpr std::uint64_t clock_jitter_tolerance_ms = 1'000;
@@ -106,6 +108,7 @@ void dispatcher::step(const leader_state& leader, const propose_function& propos
     start_tick(leader);
   if (tick_pass_)
     continue_tick(leader);
+  drop_results(leader, propose);
   if (!key_feed_.is_caught_up(leader.store))
     return;
   for (; !unapplied_entries_.empty() && unapplied_entries_.front().first <= leader.applied_index;
@@ -122,8 +125,12 @@ void dispatcher::start_tick(const leader_state& leader) {
   const bool clock_was_set_back = leader.wall_ms + clock_jitter_tolerance_ms
                                   < std::exchange(last_tick_wall_ms_, leader.wall_ms);
   const bool sweeps = leader.now_ms - last_worker_sweep_ms_ >= worker_sweep_interval_ms;
-  if (sweeps)
+  if (sweeps) {
     last_worker_sweep_ms_ = leader.now_ms;
+    for (auto next = result_leases_.begin(); next != result_leases_.end();)
+      next = leader.now_ms >= next->second.usable_until_ms ? result_leases_.erase(next)
+                                                           : std::next(next);
+  }
   tick_pass_ = tick_pass{{}, clock_was_set_back, sweeps};
 }
 
@@ -152,16 +159,34 @@ void dispatcher::continue_tick(const leader_state& leader) {
     tick_pass_->next_queue = next->first;
 }
 
-void dispatcher::rotate_result_lease(const leader_state& leader) {
-  const bool was_revoked = result_lease_.grant_index <= leader.applied_index
-                           && leader.store.leases().find(result_lease_.id) == nullptr;
-  if (!result_lease_.grant_index || was_revoked
-      || result_lease_.attached_key_count >= keys_per_result_lease_max
-      || leader.now_ms >= result_lease_.usable_until_ms)
-    result_lease_ = {kv::random_lease_id(rng_.next()),
-                     {},
-                     0,
-                     leader.now_ms + options_.result_retention_ms / result_lease_window_divisor};
+void dispatcher::drop_results(const leader_state& leader, const propose_function& propose) {
+  if (leader.excess_memory_bytes == 0 || leader.now_ms < next_drop_ms_
+      || leader.applied_index < last_drop_index_)
+    return;
+  next_drop_ms_ = leader.now_ms + result_drop_interval_ms;
+  txn_builder batch;
+  const auto count = result_dropper_.drop_results(leader.store, leader.excess_memory_bytes,
+                                                  options_.indexed_keys_per_step, batch);
+  if (count == 0)
+    return;
+  if (const auto index = propose({{}, {std::move(batch).build()}})) {
+    last_drop_index_ = *index;
+    dropped_result_count_ += count;
+  }
+}
+
+dispatcher::result_lease& dispatcher::current_result_lease(std::uint64_t retention_ms,
+                                                           const leader_state& leader) {
+  auto& out = result_leases_[retention_ms];
+  const bool was_revoked = out.grant_index <= leader.applied_index
+                           && leader.store.leases().find(out.id) == nullptr;
+  if (!out.grant_index || was_revoked || out.attached_key_count >= keys_per_result_lease_max
+      || leader.now_ms >= out.usable_until_ms)
+    out = {kv::random_lease_id(rng_.next()),
+           {},
+           0,
+           leader.now_ms + retention_ms / result_lease_window_divisor};
+  return out;
 }
 
 std::size_t dispatcher::step_queue(const std::string& name, const leader_state& leader,
@@ -170,22 +195,25 @@ std::size_t dispatcher::step_queue(const std::string& name, const leader_state& 
   if (found == queues_.end())
     return work_per_queue;
   auto& stepped = found->second;
-  rotate_result_lease(leader);
-  dispatch_entry entry{leader, result_lease_.id};
+  const auto own_retention_ms = stepped.state().result_retention_ms();
+  const auto retention_ms = own_retention_ms == 0
+                              ? options_.result_retention_ms
+                              : std::max(own_retention_ms, limits::lease_ttl_ms_min);
+  auto& lease = current_result_lease(retention_ms, leader);
+  dispatch_entry entry{leader, lease.id};
   stepped.build_log_entry(leader, rng_, entry);
   kv::dispatch changes{{}, entry.take_transactions()};
-  const bool grants = entry.completed_job_count() != 0 && !result_lease_.grant_index;
+  const bool grants = entry.completed_job_count() != 0 && !lease.grant_index;
   if (grants)
-    changes.completed_jobs_lease = {result_lease_.id,
-                                    options_.result_retention_ms
-                                      + options_.result_retention_ms / result_lease_window_divisor};
+    changes.completed_jobs_lease = {lease.id,
+                                    retention_ms + retention_ms / result_lease_window_divisor};
   const auto index = changes.transactions.empty() ? result<log_index>{log_index{}}
                                                   : propose(std::move(changes));
   if (index && *index) {
     unapplied_entries_.emplace_back(*index, name);
-    result_lease_.attached_key_count += entry.completed_job_count();
+    lease.attached_key_count += entry.completed_job_count();
     if (grants)
-      result_lease_.grant_index = *index;
+      lease.grant_index = *index;
   }
   stepped.on_proposed(index, leader.wall_ms);
   stepped.send_replies(leader);

@@ -7,6 +7,7 @@
 
 #include "runtime/queues/key_feed.hpp"
 #include "runtime/queues/queue_dispatcher.hpp"
+#include "runtime/queues/result_dropper.hpp"
 
 #include <deque>
 #include <functional>
@@ -20,7 +21,8 @@ namespace quorate::queues {
 
 struct dispatcher_options {
   time_zone_lookup time_zones;
-  /// The minimum time for which the names and results of completed jobs are kept.
+  /// The minimum time for which the names and results of completed jobs are kept, unless their
+  /// queue has its own setting.
   std::uint64_t result_retention_ms = 600'000;
   /// Keys indexed per step, chosen so that a step takes a few milliseconds.
   std::size_t indexed_keys_per_step = 2'500;
@@ -62,6 +64,10 @@ public:
   std::uint64_t index_build_ms() const noexcept {
     return index_build_ms_;
   }
+  /// The number of results that this leader has proposed to drop in order to free memory.
+  std::uint64_t dropped_result_count() const noexcept {
+    return dropped_result_count_;
+  }
 
 private:
   /// A lease that is never renewed; the records of completed jobs expire with it.
@@ -84,7 +90,8 @@ private:
   key_feed::key_receiver make_index_updater(const leader_state& leader);
   void start_tick(const leader_state& leader);
   void continue_tick(const leader_state& leader);
-  void rotate_result_lease(const leader_state& leader);
+  result_lease& current_result_lease(std::uint64_t retention_ms, const leader_state& leader);
+  void drop_results(const leader_state& leader, const propose_function& propose);
   /// Returns the work that the queue has done.
   std::size_t step_queue(const std::string& name, const leader_state& leader,
                          const propose_function& propose);
@@ -103,7 +110,11 @@ private:
   std::optional<tick_pass> tick_pass_;
   /// The log index and queue name of each proposed entry that is not applied yet.
   std::deque<std::pair<log_index, std::string>> unapplied_entries_;
-  result_lease result_lease_;
+  std::map<std::uint64_t, result_lease> result_leases_; ///< By retention.
+  result_dropper result_dropper_;
+  log_index last_drop_index_{};
+  std::uint64_t next_drop_ms_ = 0;
+  std::uint64_t dropped_result_count_ = 0;
   std::size_t worker_count_ = 0;
   std::uint64_t last_tick_ms_ = 0;
   std::uint64_t last_tick_wall_ms_ = 0;

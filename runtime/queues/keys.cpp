@@ -53,12 +53,20 @@ std::optional<key_kind> key_kind_from_path(std::string_view folders, std::string
     return folders == "timer/" ? std::optional{key_kind::schedule} : std::nullopt;
   }
   if (is_under_claims)
-    return folders.empty() && name == "paused" ? std::optional{key_kind::paused} : std::nullopt;
+    return std::nullopt;
   if (folders == "done/")
     return key_kind::done;
   if (folders == "failed/")
     return key_kind::failed;
   return folders == "details/" ? std::optional{key_kind::details} : std::nullopt;
+}
+
+std::optional<key_kind> kind_of_setting(std::string_view name) {
+  if (name == "paused")
+    return key_kind::paused;
+  if (name == "concurrency")
+    return key_kind::concurrency_limit;
+  return name == "retention" ? std::optional{key_kind::result_retention} : std::nullopt;
 }
 
 } // namespace
@@ -95,6 +103,14 @@ std::string queue_keys::details_key(std::string_view name) const {
 
 std::string queue_keys::paused_key() const {
   return claims_prefix_ + "paused";
+}
+
+std::string queue_keys::concurrency_limit_key() const {
+  return claims_prefix_ + "concurrency";
+}
+
+std::string queue_keys::result_retention_key() const {
+  return claims_prefix_ + "retention";
 }
 
 /// The range from '0' to ':' covers exactly the folders that start with a digit, which are the
@@ -136,11 +152,13 @@ std::optional<parsed_key> parse_key(std::string_view key) {
   if (!queue || !name || queue->size() > limits::name_bytes_max
       || name->size() > limits::job_name_bytes_max)
     return std::nullopt;
-  const auto kind = key_kind_from_path(key.substr(first_slash + 1, last_slash - first_slash), *name,
-                                       is_under_claims);
+  const auto folders = key.substr(first_slash + 1, last_slash - first_slash);
+  const bool is_setting = is_under_claims && folders.empty();
+  const auto kind = is_setting ? kind_of_setting(*name)
+                               : key_kind_from_path(folders, *name, is_under_claims);
   if (!kind)
     return std::nullopt;
-  return parsed_key{*kind, std::move(*queue), kind == key_kind::paused ? "" : std::move(*name)};
+  return parsed_key{*kind, std::move(*queue), is_setting ? "" : std::move(*name)};
 }
 
 std::string legacy_shard_set_name(std::string_view queue) {

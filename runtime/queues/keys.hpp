@@ -7,10 +7,12 @@
 //   _quorate/1/jobs/QUEUE/details/NAME        what the formats of 0.3.0 have no field for
 //   _quorate/1/claims/QUEUE/SHARD/NAME        the worker's name; attached to the worker's lease
 //   _quorate/1/claims/QUEUE/paused            exists while the queue is paused
+//   _quorate/1/claims/QUEUE/concurrency       the limit of running jobs, in decimal digits
+//   _quorate/1/claims/QUEUE/retention         the retention of results, in milliseconds
 //
 // SHARD is a hash of NAME. Workers of release 0.3.0 divide a queue among themselves by shard, and
-// ignore `details` and `paused`. Keys under `claims_range` can be written even when the store is
-// full.
+// ignore `details` and the last three keys. Keys under `claims/` can be written even when the store
+// is full.
 //
 // Thread safety: values, and functions without shared state. Complexity: O(length).
 #pragma once
@@ -38,6 +40,8 @@ public:
   std::string failed_key(std::string_view name) const;
   std::string details_key(std::string_view name) const;
   std::string paused_key() const;
+  std::string concurrency_limit_key() const;
+  std::string result_retention_key() const;
 
   kv::key_range jobs_and_schedules_range() const;
   kv::key_range schedules_range(std::uint32_t shard) const;
@@ -52,12 +56,22 @@ private:
   std::string claims_prefix_;
 };
 
-enum class key_kind : std::uint8_t { waiting, schedule, claim, done, failed, details, paused };
+enum class key_kind : std::uint8_t {
+  waiting,
+  schedule,
+  claim,
+  done,
+  failed,
+  details,
+  paused,
+  concurrency_limit,
+  result_retention
+};
 
 struct parsed_key {
   key_kind kind{};
   std::string queue;
-  std::string name; ///< The name of the job or schedule; empty if `kind` is `paused`.
+  std::string name; ///< The name of the job or schedule; empty for the queue's own keys.
 };
 
 /// Parses a queue key. Returns `nullopt` for a key that `queue_keys` doesn't produce.

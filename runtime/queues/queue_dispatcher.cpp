@@ -1,7 +1,7 @@
 #include "runtime/queues/queue_dispatcher.hpp"
 
-#include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/queues/recorded_results.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -14,14 +14,8 @@ namespace {
 
 /// A worker counts as present for this long after its last poll.
 constexpr std::uint64_t worker_timeout_ms = 3'000;
-
-/// Returns the number of claims that the worker hasn't acknowledged.
-std::size_t count_unacknowledged_claims(const queue_index::claim_set& claims, revision received) {
-  std::size_t out = 0;
-  for (auto next = claims.rbegin(); next != claims.rend() && next->first > received; ++next)
-    ++out;
-  return out;
-}
+/// After this time, a timeout whose write was lost is proposed again.
+constexpr std::uint64_t timeout_retry_ms = 1'000;
 
 } // namespace
 
@@ -42,9 +36,11 @@ void queue_dispatcher::add_poll(membership::request_token token, kv::poll_reques
   added.deadline_ms = now_ms + std::min(request.wait_ms, limits::poll_wait_ms_max);
   added.request = std::move(request);
   auto& sender = workers_[lease];
-  if (added.request.sequence < sender.last_poll_sequence)
+  const bool is_single_request = added.request.sequence >= kv::single_request_sequence;
+  if (!is_single_request && added.request.sequence < sender.last_poll_sequence)
     return send_empty_reply(added);
-  if (const auto old = open_polls_.find(lease); old != open_polls_.end()) {
+  if (const auto old = open_polls_.find(lease);
+      old != open_polls_.end() && sender.last_poll_sequence < kv::single_request_sequence) {
     // A retry of the same poll replaces the first attempt. The client may be waiting for either
     // attempt, so the first gets a retryable error instead of an empty reply.
     if (added.request.sequence == sender.last_poll_sequence)
@@ -55,6 +51,8 @@ void queue_dispatcher::add_poll(membership::request_token token, kv::poll_reques
     open_polls_.erase(old);
   }
   sender.last_poll_sequence = added.request.sequence;
+  if (!is_single_request || !sender.policy)
+    sender.policy = added.request.policy;
   sender.active_until_ms = added.request.is_draining ? 0 : now_ms + worker_timeout_ms;
   workers_active_until_ms_ = std::max(workers_active_until_ms_, sender.active_until_ms);
   open_polls_.emplace(lease, std::move(added));
@@ -104,18 +102,22 @@ void queue_dispatcher::build_log_entry(const leader_state& leader, base::random&
   for (auto next = open_polls_.begin(); next != open_polls_.end();) {
     auto& poll = next->second;
     if (leader.store.leases().find(next->first) == nullptr) {
-      replies_.push_back({poll.token, make_error(errc::lease_unknown)});
-      next = open_polls_.erase(next);
-      continue;
+      poll.request.free_slots = 0;
+      // A proposed result may have been recorded before the lease ended.
+      if (!poll.are_results_processed || poll.request.results.empty()) {
+        replies_.push_back({poll.token, make_error(errc::lease_unknown)});
+        next = open_polls_.erase(next);
+        continue;
+      }
     }
     if (!poll.are_results_processed && entry.has_capacity())
       record_job_results(leader, rng, poll, entry);
     ++next;
   }
+  fail_timed_out_attempts(leader, rng, entry);
   state_.run_maintenance(leader, rng, has_active_worker(leader.now_ms), entry,
                          current_reservation_.job_names);
-  if (!state_.is_paused() && state_.index().next_ready_job() != nullptr)
-    assign_ready_jobs(leader, rng, entry);
+  assign_ready_jobs(leader, rng, entry);
 }
 
 void queue_dispatcher::record_job_results(const leader_state& leader, base::random& rng,
@@ -123,124 +125,58 @@ void queue_dispatcher::record_job_results(const leader_state& leader, base::rand
   const auto& request = poll.request;
   const auto& keys = state_.keys();
   poll.are_results_processed = true;
-  poll.job_result_statuses.assign(request.results.size(), kv::job_result_status::resend_later);
   txn_builder batch;
   std::set<std::string_view> changed; // A transaction may change a key only once.
-  for (std::size_t i = 0; i < request.results.size() && entry.has_capacity(batch.estimated_bytes());
-       ++i) {
-    const auto& attempt = request.results[i];
-    auto& status = poll.job_result_statuses[i];
+  for (const auto& attempt : request.results) {
+    if (!entry.has_capacity(batch.estimated_bytes()))
+      break;
     const bool holds_claim = state_.index().has_claim(attempt.claim, request.lease)
                              || mutated(mutant::job_recorded_without_claim);
-    if (!holds_claim || !changed.insert(attempt.claim.name).second) {
-      status = kv::job_result_status::stale_claim;
+    if (!holds_claim || !changed.insert(attempt.claim.name).second)
       continue;
-    }
     const auto job = state_.find_job(leader.store, attempt.claim.name);
-    status = job ? kv::job_result_status::recorded : kv::job_result_status::stale_claim;
     if (!job || attempt.outcome == kv::attempt_outcome::released) {
       batch.add(release_job(keys, attempt.claim));
     } else if (attempt.outcome != kv::attempt_outcome::done) {
       batch.add(fail_job(state_.make_write_context(leader, rng), *job, attempt, request.worker,
                          request.policy));
     } else {
-      const auto growth = attempt.output_or_error.size()
-                          - std::min(attempt.output_or_error.size(), job->record.value.size());
-      const bool keeps_output = entry.reserve_job_result_bytes(growth);
-      if (!keeps_output)
-        status = kv::job_result_status::output_dropped;
-      batch.add(
-        complete_job(keys, attempt.claim, keeps_output ? attempt.output_or_error : shared_bytes{},
-                     entry.lease_for_completed_job(), state_.has_job_details(attempt.claim.name)));
+      const auto& output = attempt.output_or_error;
+      const auto free_bytes = std::max(job->record.value.size(), dropped_result.size());
+      const bool keeps_output = entry.reserve_job_result_bytes(
+        output.size() - std::min(output.size(), free_bytes));
+      batch.add(complete_job(
+        keys, attempt.claim, keeps_output ? output : shared_bytes::copy_of(dropped_result),
+        entry.lease_for_completed_job(), state_.has_job_details(attempt.claim.name)));
     }
   }
   poll.has_results_in_entry = !batch.empty();
   entry.add(std::move(batch));
 }
 
-/// A worker with free slots, and the jobs assigned to it in the log entry that is being assembled.
-struct queue_dispatcher::available_worker {
-  const kv::poll_request* request = nullptr;
-  std::size_t free_slots = 0;
-  std::size_t assigned_job_count = 0;
-  /// The total size of the assigned jobs' values. It is limited because they are all delivered in
-  /// one reply.
-  std::size_t value_bytes = 0;
+void queue_dispatcher::fail_timed_out_attempts(const leader_state& leader, base::random& rng,
+                                               dispatch_entry& entry) {
+  auto& deadlines = state_.attempts().deadlines();
+  if (!deadlines.has_due_entry(leader.now_ms))
+    return;
   txn_builder batch;
-};
-
-std::size_t queue_dispatcher::free_slots_of(const open_poll& poll) const {
-  const auto& request = poll.request;
-  if (!poll.are_results_processed || request.is_draining || request.free_slots == 0)
-    return 0;
-  const auto taken = workers_.at(request.lease).unapplied_claims
-                     + count_unacknowledged_claims(state_.index().claims_of(request.lease),
-                                                   request.last_received_token);
-  return request.free_slots - std::min<std::size_t>(request.free_slots, taken);
-}
-
-std::deque<queue_dispatcher::available_worker> queue_dispatcher::available_workers() const {
-  std::deque<available_worker> out;
-  auto next = open_polls_.upper_bound(last_assigned_worker_);
-  for (std::size_t i = 0; i < open_polls_.size(); ++i, ++next) {
-    if (next == open_polls_.end())
-      next = open_polls_.begin();
-    if (const auto slots = free_slots_of(next->second); slots != 0)
-      out.push_back({&next->second.request, slots, 0, 0, make_txn_unless_paused(state_.keys())});
-    else if (mutated(mutant::busy_worker_blocks_queue)
-             && next->second.request.held_claim_count != 0)
-      return {};
-  }
-  return out;
-}
-
-void queue_dispatcher::assign_ready_jobs(const leader_state& leader, base::random& rng,
-                                         dispatch_entry& entry) {
-  auto available = available_workers();
-  std::deque<available_worker*> order;
-  for (auto& each : available)
-    order.push_back(&each);
-  auto& index = state_.index();
-  txn_builder poison_jobs;
-  std::size_t claim_bytes = 0;
-  for (std::size_t i = 0;
-       i < limits::jobs_per_batch_max && !order.empty() && index.next_ready_job() != nullptr
-       && entry.has_capacity(claim_bytes + poison_jobs.estimated_bytes());
+  for (std::size_t i = 0; i < limits::jobs_per_batch_max && deadlines.has_due_entry(leader.now_ms)
+                          && entry.has_capacity(batch.estimated_bytes());
        ++i) {
-    const auto& name = current_reservation_.job_names.emplace_back(*index.next_ready_job());
-    index.set_job_reserved(name, true, leader.wall_ms);
+    const auto name = deadlines.earliest_name();
+    deadlines.set_due_time(name, leader.now_ms + timeout_retry_ms);
+    const auto* claim = leader.store.find_content(state_.keys().claim_key(name));
     const auto job = state_.find_job(leader.store, name);
-    QUORATE_CHECK(job.has_value(), "job", name);
-    // Prefer a different worker than the worker on which the job last failed.
-    if (order.size() > 1 && order.front()->request->worker == job->details.worker)
-      std::swap(order[0], order[1]);
-    auto& chosen = *order.front();
-    const auto& request = *chosen.request;
-    if (job->details.crashes >= request.policy.crashes_max) {
-      poison_jobs.add(
-        dead_letter_poison_job(state_.make_write_context(leader, rng), *job, request.policy));
+    if (claim == nullptr || !job)
       continue;
-    }
-    claim_bytes -= chosen.batch.estimated_bytes();
-    chosen.batch.add(
-      claim_job(state_.keys(), name, job->mod_revision, request.worker, request.lease));
-    claim_bytes += chosen.batch.estimated_bytes();
-    chosen.value_bytes += job->record.value.size();
-    last_assigned_worker_ = request.lease;
-    order.pop_front();
-    if (++chosen.assigned_job_count < chosen.free_slots
-        && chosen.value_bytes < limits::job_batch_bytes)
-      order.push_back(&chosen);
+    // A new leader doesn't know the policy of a worker that hangs.
+    const auto worker = workers_.find(claim->lease);
+    const auto policy = worker != workers_.end() ? worker->second.policy : std::nullopt;
+    batch.add(fail_job(state_.make_write_context(leader, rng), *job,
+                       timed_out_result({name, claim->create_revision}, job->details.timeout_ms),
+                       std::string{claim->value.view()}, policy.value_or(kv::retry_policy{})));
   }
-  entry.add(std::move(poison_jobs));
-  for (auto& assignee : available) {
-    if (assignee.assigned_job_count == 0)
-      continue;
-    workers_.at(assignee.request->lease).unapplied_claims += assignee.assigned_job_count;
-    current_reservation_.claim_counts_by_worker.emplace_back(assignee.request->lease,
-                                                             assignee.assigned_job_count);
-    entry.add(std::move(assignee.batch));
-  }
+  entry.add(std::move(batch));
 }
 
 void queue_dispatcher::on_proposed(const result<log_index>& index, std::uint64_t wall_ms) {
@@ -260,8 +196,11 @@ void queue_dispatcher::on_proposed(const result<log_index>& index, std::uint64_t
       }
       sender.last_entry_index = planned.index;
     }
+    // A poll that doesn't wait for jobs still waits for this entry, which may fire a schedule.
+    const bool awaits_entry = poll.request.wait_ms == 0 && poll.request.free_slots != 0;
     if (poll.are_results_processed && !poll.reply_after_index)
-      poll.reply_after_index = sender.last_entry_index;
+      poll.reply_after_index = std::max(sender.last_entry_index,
+                                        awaits_entry ? planned.index : log_index{});
     ++next;
   }
   if (planned.index)
@@ -273,8 +212,12 @@ void queue_dispatcher::on_proposed(const result<log_index>& index, std::uint64_t
 void queue_dispatcher::release_reservation(const entry_reservation& ended, std::uint64_t wall_ms) {
   for (const auto& name : ended.job_names)
     state_.index().set_job_reserved(name, false, wall_ms);
-  for (const auto& [lease, count] : ended.claim_counts_by_worker)
-    workers_.at(lease).unapplied_claims -= count;
+  for (const auto& [lease, count] : ended.claim_counts_by_worker) {
+    auto& worker = workers_.at(lease);
+    worker.unapplied_claims -= count;
+    worker.has_unapplied_suspect = worker.has_unapplied_suspect && worker.unapplied_claims != 0;
+    unapplied_claim_count_ -= count;
+  }
 }
 
 // -- replies --------------------------------------------------------------------------------------
@@ -299,15 +242,18 @@ std::optional<kv::poll_reply> queue_dispatcher::try_make_reply(const open_poll& 
                                                                const leader_state& leader) const {
   const auto& request = poll.request;
   const auto& claims = state_.index().claims_of(request.lease);
-  const auto unacknowledged = count_unacknowledged_claims(claims, request.last_received_token);
+  const auto unacknowledged = state_.index().count_claims_after(request.lease,
+                                                                request.last_received_token);
   kv::poll_reply reply;
-  reply.results = poll.job_result_statuses;
   std::size_t held = request.held_claim_count;
-  for (std::size_t i = 0; i < reply.results.size(); ++i)
-    if (state_.index().has_claim(request.results[i].claim, request.lease)) {
-      reply.results[i] = kv::job_result_status::resend_later;
-      ++held;
-    }
+  reply.results.reserve(request.results.size());
+  for (const auto& attempt : request.results) {
+    const bool is_held = state_.index().has_claim(attempt.claim, request.lease);
+    held += is_held ? 1 : 0;
+    reply.results.push_back(
+      is_held ? kv::job_result_status::resend_later
+              : status_in_store(leader.store, state_.keys(), attempt, request.worker));
+  }
   reply.has_claim_list = claims.size() - unacknowledged != held;
   // Even a timed-out poll waits until its proposed claims are applied, because an HTTP worker
   // doesn't poll again and would never receive those jobs.
@@ -324,8 +270,9 @@ std::optional<kv::poll_reply> queue_dispatcher::try_make_reply(const open_poll& 
   return reply;
 }
 
-/// Adds the worker's unacknowledged jobs to the reply, up to a size limit. Claims with the same
-/// fencing token are never split across replies, because the worker acknowledges by token.
+/// Adds the worker's unacknowledged jobs to the reply in their order, up to a size limit. Claims
+/// with the same fencing token are never split across replies, because the worker acknowledges by
+/// token.
 void queue_dispatcher::add_new_claims_to_reply(const kv::poll_request& request,
                                                const kv::store& store,
                                                kv::poll_reply& reply) const {
@@ -347,17 +294,20 @@ void queue_dispatcher::add_new_claims_to_reply(const kv::poll_request& request,
                           job->record.failed_attempts,
                           job->details.timeout_ms});
   }
+  state_.index().sort_by_start_order(reply.jobs);
 }
 
 // -- observers ------------------------------------------------------------------------------------
 
 bool queue_dispatcher::has_pending_work(const leader_state& leader) const {
-  const bool has_ready_job = !state_.is_paused() && state_.index().next_ready_job() != nullptr;
+  const bool has_ready_job = startable_job_count() != 0
+                             && state_.index().next_ready_job() != nullptr;
   return state_.is_maintenance_due(leader.wall_ms, has_active_worker(leader.now_ms))
+         || state_.attempts().deadlines().has_due_entry(leader.now_ms)
          || std::any_of(open_polls_.begin(), open_polls_.end(), [&](const auto& entry) {
               return !entry.second.are_results_processed
                      || (has_ready_job && unapplied_reservations_.empty()
-                         && free_slots_of(entry.second) != 0
+                         && entry.first != withheld_worker_ && free_slots_of(entry.second) != 0
                          && !mutated(mutant::busy_worker_blocks_queue));
             });
 }

@@ -75,6 +75,9 @@ private:
     std::size_t unapplied_claims = 0;
     /// The index of the newest log entry that contains claims or results of this worker.
     log_index last_entry_index{};
+    /// True while the unapplied claims include a job that restricts the worker's other jobs.
+    bool has_unapplied_suspect = false;
+    std::optional<kv::retry_policy> policy; ///< For the attempts that the leader times out.
   };
   struct open_poll {
     membership::request_token token{};
@@ -87,7 +90,6 @@ private:
     /// The reply waits until the log entry with this index is applied. Empty until the poll's
     /// results have been processed.
     std::optional<log_index> reply_after_index;
-    std::vector<kv::job_result_status> job_result_statuses;
   };
   /// The jobs and worker slots that stay reserved until a proposed log entry is applied.
   struct entry_reservation {
@@ -98,14 +100,25 @@ private:
   struct available_worker;
 
   bool has_active_worker(std::uint64_t now_ms) const noexcept {
-    return now_ms < workers_active_until_ms_;
+    return now_ms < workers_active_until_ms_ || state_.index().claim_count() != 0;
   }
-  std::size_t free_slots_of(const open_poll& poll) const;
   void release_reservation(const entry_reservation& ended, std::uint64_t wall_ms);
   void record_job_results(const leader_state& leader, base::random& rng, open_poll& poll,
                           dispatch_entry& entry);
+  void fail_timed_out_attempts(const leader_state& leader, base::random& rng,
+                               dispatch_entry& entry);
+
+  // -- queue_assignment.cpp
+  /// Returns how many more jobs the queue's pause and concurrency limit allow to start.
+  std::size_t startable_job_count() const noexcept;
+  worker_load load_of(lease_id worker) const;
+  std::size_t free_slots_of(const open_poll& poll) const;
   std::deque<available_worker> available_workers() const;
+  bool select_worker(const stored_job& job, std::deque<available_worker*>& order,
+                     std::uint64_t now_ms);
   void assign_ready_jobs(const leader_state& leader, base::random& rng, dispatch_entry& entry);
+  void reserve_slots(available_worker& assignee, dispatch_entry& entry);
+
   std::optional<kv::poll_reply> try_make_reply(const open_poll& poll,
                                                const leader_state& leader) const;
   void add_new_claims_to_reply(const kv::poll_request& request, const kv::store& store,
@@ -115,10 +128,16 @@ private:
   queue_state state_;
   std::vector<completed_poll>& replies_;
   std::map<lease_id, worker_state> workers_;
-  std::map<lease_id, open_poll> open_polls_;
+  /// A lease has one open poll, or any number of single requests (`kv::single_request_sequence`).
+  std::multimap<lease_id, open_poll> open_polls_;
   std::uint64_t workers_active_until_ms_ = 0; ///< The maximum `active_until_ms` of all workers.
   /// The lease of the worker that got the last job, for round-robin assignment.
   lease_id last_assigned_worker_{};
+  std::size_t unapplied_claim_count_ = 0;
+  /// The worker that got no job in the last step, so that a job can run alone on it.
+  lease_id withheld_worker_{};
+  /// Since when the first postponed job has waited for an empty worker.
+  std::optional<std::uint64_t> isolation_wait_start_ms_;
   entry_reservation current_reservation_;
   std::deque<entry_reservation> unapplied_reservations_;
 };

@@ -9,8 +9,8 @@
 namespace quorate::queues {
 
 bool queue_index::by_priority::operator()(const entry* a, const entry* b) const noexcept {
-  return std::tie(b->second.priority, a->second.create_revision, a->first)
-         < std::tie(a->second.priority, b->second.create_revision, b->first);
+  return std::tie(b->second.priority, a->second.create_revision, a->second.position, a->first)
+         < std::tie(a->second.priority, b->second.create_revision, b->second.position, b->first);
 }
 
 bool queue_index::by_due_time::operator()(const entry* a, const entry* b) const noexcept {
@@ -40,6 +40,7 @@ void queue_index::on_job_changed(const std::string& name, const kv::key_version&
   auto& changed = found->second;
   changed.create_revision = now.create_revision;
   changed.priority = record->priority;
+  changed.position = record->position;
   changed.has_delay = record->due_ms != 0;
   changed.due_ms = changed.has_delay ? record->due_ms : wall_ms;
   enqueue_job(*found, wall_ms);
@@ -90,9 +91,9 @@ void queue_index::dequeue_job(entry& listed) {
   const auto state = std::exchange(listed.second.state, job_state::not_queued);
   if (state == job_state::delayed)
     delayed_jobs_.erase(&listed);
-  if (state != job_state::ready)
+  if (state != job_state::ready && state != job_state::postponed)
     return;
-  ready_jobs_.erase(&listed);
+  (state == job_state::ready ? ready_jobs_ : postponed_jobs_).erase(&listed);
   const auto second = ready_count_by_second_.find(listed.second.due_ms / 1'000);
   if (--second->second == 0)
     ready_count_by_second_.erase(second);
@@ -118,6 +119,18 @@ const std::string* queue_index::next_ready_job() const noexcept {
   return ready_jobs_.empty() ? nullptr : &(*ready_jobs_.begin())->first;
 }
 
+void queue_index::postpone_job(const std::string& name) {
+  auto& listed = *jobs_.find(name);
+  if (listed.second.state != job_state::ready)
+    return;
+  listed.second.state = job_state::postponed;
+  postponed_jobs_.insert(ready_jobs_.extract(&listed));
+}
+
+const std::string* queue_index::next_postponed_job() const noexcept {
+  return postponed_jobs_.empty() ? nullptr : &(*postponed_jobs_.begin())->first;
+}
+
 void queue_index::set_job_reserved(const std::string& name, bool is_reserved,
                                    std::uint64_t wall_ms) {
   const auto found = jobs_.find(name);
@@ -136,10 +149,34 @@ const queue_index::claim_set& queue_index::claims_of(lease_id lease) const {
   return found != claims_by_lease_.end() ? found->second : none;
 }
 
+const queue_index::claim* queue_index::find_claim(const std::string& name) const {
+  const auto found = claims_.find(name);
+  return found != claims_.end() ? &found->second : nullptr;
+}
+
+std::size_t queue_index::count_claims_after(lease_id lease, revision token) const {
+  const auto& claims = claims_of(lease);
+  std::size_t out = 0;
+  for (auto next = claims.rbegin(); next != claims.rend() && next->first > token; ++next)
+    ++out;
+  return out;
+}
+
+void queue_index::sort_by_start_order(std::vector<kv::assigned_job>& assigned) const {
+  std::map<const entry*, kv::assigned_job, by_priority> sorted;
+  for (auto& each : assigned) {
+    const auto found = jobs_.find(each.claim.name);
+    QUORATE_CHECK(found != jobs_.end(), "job", each.claim.name);
+    sorted.emplace(&*found, std::move(each));
+  }
+  assigned.clear();
+  for (auto& [listed, each] : sorted)
+    assigned.push_back(std::move(each));
+}
+
 bool queue_index::has_claim(const kv::job_claim& reported_claim, lease_id lease) const {
-  const auto found = claims_.find(reported_claim.name);
-  return found != claims_.end() && found->second.token == reported_claim.claim_token
-         && found->second.lease == lease;
+  const auto* found = find_claim(reported_claim.name);
+  return found != nullptr && found->token == reported_claim.claim_token && found->lease == lease;
 }
 
 bool queue_index::has_job_from_schedule(const std::string& schedule) const {
@@ -149,9 +186,9 @@ bool queue_index::has_job_from_schedule(const std::string& schedule) const {
 }
 
 void queue_index::summarize(kv::queue_summary& summary, std::uint64_t wall_ms) const {
-  summary.ready_jobs = ready_jobs_.size();
+  summary.ready_jobs = ready_jobs_.size() + postponed_jobs_.size();
   summary.delayed_jobs = delayed_jobs_.size();
-  summary.running_jobs = jobs_.size() - ready_jobs_.size() - delayed_jobs_.size();
+  summary.running_jobs = jobs_.size() - summary.ready_jobs - delayed_jobs_.size();
   summary.failed_jobs = failed_job_names_.size();
   if (!ready_count_by_second_.empty()) {
     const auto wall_s = wall_ms / 1'000;

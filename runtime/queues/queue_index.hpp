@@ -15,6 +15,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace quorate::queues {
 
@@ -23,6 +24,11 @@ public:
   /// The (fencing token, job name) pairs of one lease's claims, ordered by token. The names are
   /// views into the index.
   using claim_set = std::set<std::pair<revision, std::string_view>>;
+
+  struct claim {
+    lease_id lease{};
+    revision token{};
+  };
 
   queue_index() = default;
   // Not copyable, because the ordered sets hold pointers into the maps.
@@ -48,6 +54,12 @@ public:
   /// ready.
   const std::string* next_ready_job() const noexcept;
 
+  /// Moves a ready job that no worker may start out of the way of the other ready jobs, until the
+  /// job changes.
+  void postpone_job(const std::string& name);
+  /// Like `next_ready_job`, for the postponed jobs.
+  const std::string* next_postponed_job() const noexcept;
+
   /// Reserves a job while an unapplied log entry changes it, or lifts the reservation. A reserved
   /// job is not dispatched. Unknown names are ignored.
   void set_job_reserved(const std::string& name, bool is_reserved, std::uint64_t wall_ms);
@@ -55,6 +67,15 @@ public:
   // -- observers ----------------------------------------------------------------------------------
 
   const claim_set& claims_of(lease_id lease) const;
+  /// Returns the claim of a running job, or null.
+  const claim* find_claim(const std::string& name) const;
+  std::size_t claim_count() const noexcept {
+    return claims_.size();
+  }
+  /// Returns the number of the lease's claims with a higher fencing token than `token`.
+  std::size_t count_claims_after(lease_id lease, revision token) const;
+  /// Sorts jobs as `next_ready_job` would return them. The jobs must exist.
+  void sort_by_start_order(std::vector<kv::assigned_job>& assigned) const;
   bool has_claim(const kv::job_claim& reported_claim, lease_id lease) const;
   /// Whether a job of the schedule is waiting or running.
   bool has_job_from_schedule(const std::string& schedule) const;
@@ -67,13 +88,14 @@ public:
   std::uint64_t memory_bytes() const noexcept;
 
 private:
-  enum class job_state : std::uint8_t { not_queued, ready, delayed };
+  enum class job_state : std::uint8_t { not_queued, ready, postponed, delayed };
   struct job {
     revision create_revision{};
     /// The job's earliest start time or, for a job without a delay, the time when this leader first
     /// saw it.
     std::uint64_t due_ms = 0;
     std::int32_t priority = 0;
+    std::uint8_t position = 0;
     job_state state = job_state::not_queued;
     /// True if the job has an earliest start time, which `due_ms` then holds.
     bool has_delay = false;
@@ -87,16 +109,13 @@ private:
   struct by_due_time {
     bool operator()(const entry* a, const entry* b) const noexcept;
   };
-  struct claim {
-    lease_id lease{};
-    revision token{};
-  };
 
   void enqueue_job(entry& listed, std::uint64_t wall_ms);
   void dequeue_job(entry& listed);
 
   job_map jobs_;
   std::set<entry*, by_priority> ready_jobs_;
+  std::set<entry*, by_priority> postponed_jobs_;
   std::set<entry*, by_due_time> delayed_jobs_;
   /// The number of ready jobs for each due time in seconds. The first entry gives the age of the
   /// oldest ready job.

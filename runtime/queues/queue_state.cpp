@@ -1,5 +1,6 @@
 #include "runtime/queues/queue_state.hpp"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -19,8 +20,6 @@ constexpr std::size_t work_per_schedule = 100;
 
 /// After this time, a removal whose write was lost is proposed again.
 constexpr std::uint64_t removal_retry_ms = 1'000;
-/// While the store is full, a failed job's error text is truncated to this size.
-constexpr std::size_t full_store_error_bytes_max = 200;
 
 } // namespace
 
@@ -48,22 +47,40 @@ void queue_state::on_key_changed(const parsed_key& key, const kv::key_version& n
       unrecorded_crashes_[name] = before->value.view();
       index_.set_job_reserved(name, true, leader.wall_ms);
     }
-    return index_.on_claim_changed(name, now, leader.wall_ms);
+    index_.on_claim_changed(name, now, leader.wall_ms);
+    return update_watched_attempt(name, leader);
   case key_kind::schedule:
     if (now)
       return schedule_check_times_.set_due_time(name, 0);
     schedule_check_times_.erase(name);
     return schedule_firing_.remove(name);
   case key_kind::details:
-    return now ? details_check_times_.set_due_time(name, 0) : details_check_times_.erase(name);
+    if (now)
+      details_check_times_.set_due_time(name, 0);
+    else
+      details_check_times_.erase(name);
+    return update_watched_attempt(name, leader);
   case key_kind::paused:
     is_paused_ = static_cast<bool>(now);
+    return;
+  case key_kind::concurrency_limit:
+    concurrency_limit_ = parse_setting(now.value.view());
+    return;
+  case key_kind::result_retention:
+    result_retention_ms_ = std::min(parse_setting(now.value.view()), limits::job_duration_ms_max);
     return;
   case key_kind::done:
     return;
   }
   if (details_check_times_.contains(name))
     details_check_times_.set_due_time(name, 0);
+}
+
+void queue_state::update_watched_attempt(const std::string& name, const leader_state& leader) {
+  attempts_.remove(name);
+  if (const auto* claim = has_job_details(name) ? index_.find_claim(name) : nullptr)
+    if (const auto job = find_job(leader.store, name))
+      attempts_.add(name, claim->lease, job->details, leader.now_ms);
 }
 
 // -- maintenance ----------------------------------------------------------------------------------
@@ -97,7 +114,7 @@ void queue_state::run_maintenance(const leader_state& leader, base::random& rng,
        && entry.has_capacity(batch.estimated_bytes());
        ++i) {
     entry.add_work(work_per_job);
-    clean_up_job_details(leader, batch);
+    clean_up_job_details(leader, entry, batch);
   }
   entry.add(std::exchange(batch, txn_builder{}));
   for (std::size_t i = 0; i < schedule_checks_per_step_max && has_worker
@@ -127,8 +144,10 @@ std::size_t queue_state::fire_schedule(const leader_state& leader, txn_builder& 
 }
 
 /// Checks the next due job details record. Deletes it if its job no longer exists, or together with
-/// its failed job once the retention time is over.
-void queue_state::clean_up_job_details(const leader_state& leader, txn_builder& batch) {
+/// its failed job once the retention time is over. Also starts the retention of a result that
+/// `complete_job_with_writes` has written.
+void queue_state::clean_up_job_details(const leader_state& leader, dispatch_entry& entry,
+                                       txn_builder& batch) {
   const auto name = details_check_times_.earliest_name();
   const auto key = keys_.details_key(name);
   const auto* details = leader.store.find_content(key);
@@ -146,6 +165,13 @@ void queue_state::clean_up_job_details(const leader_state& leader, txn_builder& 
       return details_check_times_.set_due_time(name, expires_ms);
     removal.conditions.push_back(mod_revision_equals(keys_.failed_key(name), job->mod_revision));
     removal.then.push_back(erase(keys_.failed_key(name)));
+  }
+  const auto done_key = keys_.done_key(name);
+  if (const auto* done = leader.store.find_content(done_key); done != nullptr && !done->lease) {
+    kv::put_step attach{done_key, {}, entry.lease_for_completed_job()};
+    attach.keep_value = true;
+    removal.conditions.push_back(mod_revision_equals(done_key, done->mod_revision));
+    removal.then.emplace_back(std::move(attach));
   }
   batch.add(std::move(removal));
   details_check_times_.set_due_time(name, leader.wall_ms + removal_retry_ms);
@@ -177,7 +203,8 @@ job_write_context queue_state::make_write_context(const leader_state& leader,
 
 bool queue_state::empty() const noexcept {
   return index_.empty() && schedule_check_times_.size() == 0 && details_check_times_.size() == 0
-         && unrecorded_crashes_.empty() && !is_paused_;
+         && unrecorded_crashes_.empty() && !is_paused_ && concurrency_limit_ == 0
+         && result_retention_ms_ == 0;
 }
 
 void queue_state::summarize(kv::queue_summary& summary, std::uint64_t wall_ms) const {

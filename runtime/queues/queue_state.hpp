@@ -1,5 +1,5 @@
 // The state that the leader derives from one queue's keys, and the resulting maintenance writes:
-// schedule occurrences, crash counts, and the expiry of failed jobs.
+// schedule occurrences, crash counts, and the expiry of failed and completed jobs.
 //
 // Thread safety: not thread-safe. Complexity: O(log jobs) per changed key or written block.
 #pragma once
@@ -8,6 +8,7 @@
 #include "runtime/queues/dispatch_entry.hpp"
 #include "runtime/queues/queue_index.hpp"
 #include "runtime/queues/schedule_firing.hpp"
+#include "runtime/queues/watched_attempts.hpp"
 
 #include <map>
 #include <optional>
@@ -54,8 +55,21 @@ public:
   const queue_index& index() const noexcept {
     return index_;
   }
+  watched_attempts& attempts() noexcept {
+    return attempts_;
+  }
+  const watched_attempts& attempts() const noexcept {
+    return attempts_;
+  }
   bool is_paused() const noexcept {
     return is_paused_;
+  }
+  /// These functions return the queue's settings, or zero for the default.
+  std::uint64_t concurrency_limit() const noexcept {
+    return concurrency_limit_;
+  }
+  std::uint64_t result_retention_ms() const noexcept {
+    return result_retention_ms_;
   }
   std::string schedule_problem() const {
     return schedule_firing_.describe_problem();
@@ -66,16 +80,20 @@ public:
 private:
   /// Checks the schedule that is due first, and returns the work of the check.
   std::size_t fire_schedule(const leader_state& leader, txn_builder& batch);
-  void clean_up_job_details(const leader_state& leader, txn_builder& batch);
+  void clean_up_job_details(const leader_state& leader, dispatch_entry& entry, txn_builder& batch);
+  void update_watched_attempt(const std::string& name, const leader_state& leader);
 
   queue_keys keys_;
   queue_index index_;
+  watched_attempts attempts_;
   agenda schedule_check_times_;
   schedule_firing schedule_firing_;
   agenda details_check_times_; ///< When to check whether a job's details are orphaned or expired.
   /// Maps each job whose crash is not yet recorded in the store to the worker that crashed.
   std::map<std::string, std::string> unrecorded_crashes_;
   bool is_paused_ = false;
+  std::uint64_t concurrency_limit_ = 0;
+  std::uint64_t result_retention_ms_ = 0;
 };
 
 } // namespace quorate::queues

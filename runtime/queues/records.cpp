@@ -9,6 +9,13 @@ namespace {
 
 constexpr std::string_view run_all_missed_flag = "all ";
 constexpr std::string_view skip_overlap_flag = "skip ";
+constexpr std::size_t position_radix = 16;
+
+/// Returns the number of zeros that precede the number at the front of `text`.
+std::size_t count_leading_zeros(std::string_view text) {
+  const auto number = text.substr(0, text.find(' '));
+  return number.empty() ? 0 : std::min(number.find_first_not_of('0'), number.size() - 1);
+}
 
 /// Removes a number and the following space from the front of `text`.
 template <class Number>
@@ -38,15 +45,22 @@ std::string join_numbers(Numbers... numbers) {
 } // namespace
 
 std::string to_text(const job_record& job) {
-  auto out = join_numbers(job.priority, job.failed_attempts, job.due_ms);
+  auto out = join_numbers(job.priority);
+  out.append(job.position / position_radix, '0').append(join_numbers(job.failed_attempts));
+  out.append(job.position % position_radix, '0').append(join_numbers(job.due_ms));
   out += job.value;
   return out;
 }
 
 std::optional<job_record> parse_job_record(std::string_view text) {
   job_record out;
-  if (!consume_number(text, out.priority) || !consume_number(text, out.failed_attempts)
-      || !consume_number(text, out.due_ms))
+  if (!consume_number(text, out.priority))
+    return std::nullopt;
+  const auto high_position = count_leading_zeros(text) * position_radix;
+  if (!consume_number(text, out.failed_attempts))
+    return std::nullopt;
+  out.position = static_cast<std::uint8_t>(high_position + count_leading_zeros(text));
+  if (!consume_number(text, out.due_ms))
     return std::nullopt;
   out.value = text;
   return out;
@@ -105,6 +119,12 @@ std::optional<schedule_record> parse_schedule_record(std::string_view text) {
   out.runs_missed_occurrences = consume_flag(out.rule, run_all_missed_flag);
   out.skips_overlapping_runs = consume_flag(out.rule, skip_overlap_flag);
   return out;
+}
+
+std::uint64_t parse_setting(std::string_view text) {
+  std::uint64_t out = 0;
+  const auto* end = text.data() + text.size();
+  return std::from_chars(text.data(), end, out).ptr == end ? out : 0;
 }
 
 std::string scheduled_job_name(std::string_view schedule, std::uint64_t due_ms) {

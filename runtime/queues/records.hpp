@@ -13,16 +13,21 @@
 
 namespace quorate::queues {
 
-/// A waiting job, encoded as `PRIORITY ATTEMPTS DUE VALUE`.
+/// A waiting job, encoded as `PRIORITY ATTEMPTS DUE VALUE`. The position is encoded as leading
+/// zeros, which older releases ignore: `position / 16` in ATTEMPTS, and `position % 16` in DUE.
 struct job_record {
   std::int32_t priority = 0;
   std::uint32_t failed_attempts = 0; ///< The number of failed attempts.
   std::uint64_t due_ms = 0;          ///< The earliest time at which the job may start.
   std::string_view value;
+  std::uint8_t position = 0; ///< Orders the jobs that one transaction has added.
 };
 
 std::string to_text(const job_record& job);
 std::optional<job_record> parse_job_record(std::string_view text);
+
+/// Replaces the result of a completed job if the store has no room for the result.
+inline constexpr std::string_view dropped_result = "(dropped: the store was full)";
 
 /// A dead-lettered job, encoded as the first line of its error text, a newline, and its
 /// `job_record`.
@@ -65,6 +70,10 @@ struct schedule_record {
 
 std::string to_text(const schedule_record& schedule);
 std::optional<schedule_record> parse_schedule_record(std::string_view text);
+
+/// Parses the value of a queue's setting. Returns zero, which selects the default, if the text
+/// isn't a number.
+std::uint64_t parse_setting(std::string_view text);
 
 /// Returns the name of the job that a schedule adds for one occurrence: `NAME@DUE`.
 std::string scheduled_job_name(std::string_view schedule, std::uint64_t due_ms);

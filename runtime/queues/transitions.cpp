@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 namespace quorate::queues {
 
@@ -95,6 +96,26 @@ kv::txn_block complete_job(const queue_keys& keys, const kv::job_claim& claim, s
   if (erases_details)
     out.then.push_back(erase(keys.details_key(claim.name)));
   return out;
+}
+
+kv::txn complete_job_with_writes(const queue_keys& keys, const kv::job_claim& claim,
+                                 shared_bytes output, kv::txn writes) {
+  for (auto& block : writes.blocks)
+    for (auto* branch : {&block.then, &block.otherwise})
+      for (auto& step : *branch)
+        if (auto* nested = std::get_if<kv::block_step>(&step))
+          ++nested->block_index;
+  auto completion = complete_job(keys, claim, std::move(output), {}, false);
+  completion.then.push_back(put(keys.details_key(claim.name), to_text(job_details{})));
+  for (auto& step : std::exchange(completion.then, {kv::block_step{1}}))
+    writes.blocks.front().then.push_back(std::move(step));
+  writes.blocks.insert(writes.blocks.begin(), std::move(completion));
+  return writes;
+}
+
+kv::attempt_result timed_out_result(kv::job_claim claim, std::uint64_t timeout_ms) {
+  return {std::move(claim), kv::attempt_outcome::failed,
+          "The job timed out after " + std::to_string(timeout_ms) + " ms."};
 }
 
 kv::txn_block fail_job(const job_write_context& context, const stored_job& job,

@@ -43,6 +43,9 @@ struct stored_job {
   job_details details;
 };
 
+/// While the store is full, a failed job's error text is truncated to this size.
+inline constexpr std::size_t full_store_error_bytes_max = 200;
+
 /// The inputs that all job state changes in one batch share.
 struct job_write_context {
   const queue_keys& keys;
@@ -63,13 +66,24 @@ kv::txn_block release_job(const queue_keys& keys, const kv::job_claim& claim);
 kv::txn_block complete_job(const queue_keys& keys, const kv::job_claim& claim, shared_bytes output,
                            lease_id done_lease, bool erases_details);
 
+/// Completes a job together with a handler's `writes`. Block 0 of the transaction succeeds if the
+/// claim exists, and block 1 if the conditions of `writes` hold as well.
+///
+/// A worker knows no result lease, so the result has none. The transaction leaves job details
+/// behind, and the leader attaches the result to a lease when it removes those details.
+kv::txn complete_job_with_writes(const queue_keys& keys, const kv::job_claim& claim,
+                                 shared_bytes output, kv::txn writes);
+
+/// Returns the failure of an attempt that has exceeded its timeout.
+kv::attempt_result timed_out_result(kv::job_claim claim, std::uint64_t timeout_ms);
+
 /// Schedules the next attempt, or dead-letters the job.
 kv::txn_block fail_job(const job_write_context& context, const stored_job& job,
                        const kv::attempt_result& result, const std::string& worker,
                        const kv::retry_policy& policy);
 
 /// Records that a job's worker lost its lease while running the job. From the second crash on, the
-/// job gets a random backoff, so that a poison job does not keep crashing the same other jobs.
+/// job gets a random backoff, which slows a crash loop.
 kv::txn_block record_worker_crash(const job_write_context& context, const stored_job& job,
                                   const std::string& worker);
 

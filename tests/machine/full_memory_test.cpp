@@ -10,6 +10,7 @@
 #include "runtime/machine/write_admission.hpp"
 #include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/plan.hpp"
+#include "runtime/queues/keys.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -454,6 +455,20 @@ TEST_F(a_leader_with_little_memory, counts_a_backlog_over_several_budgets) {
   while (accepted < 100 && send("a", base::work_budget{100}))
     ++accepted;
   EXPECT_NEAR(accepted, 9, 2);
+}
+
+TEST_F(a_leader_with_little_memory, refuses_jobs_before_the_names_of_done_jobs_fill_the_store) {
+  const queues::queue_keys busy{"a/b"};
+  for (int i = 0; i < 300; ++i)
+    put_ignoring_limit(busy.done_key(std::to_string(i)), 0);
+  fill_to(limit / 8 * 7);
+  EXPECT_TRUE(write({make_put_step(busy.waiting_key("early"), 1)}));
+  fill_to(limit / 16 * 15);
+  EXPECT_FALSE(write({make_put_step(busy.waiting_key("late"), 1)}));
+  EXPECT_THAT(refusal, testing::HasSubstr("'a/b' retains the names of 300 completed jobs"));
+  EXPECT_TRUE(write({make_put_step(busy.waiting_key("early"), 20)})) << "a retry adds no job";
+  EXPECT_TRUE(write({make_put_step(queues::queue_keys{"a"}.waiting_key("late"), 1)}));
+  EXPECT_TRUE(write({make_put_step("unrelated", 1)}));
 }
 
 TEST(internal_keys_reserve, scales_with_the_limit_from_4_mib) {

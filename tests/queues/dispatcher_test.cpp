@@ -25,6 +25,61 @@ TEST(the_dispatcher, assigns_the_highest_priority_first_and_then_the_oldest) {
   EXPECT_EQ(assigned_job_names(leader.poll_and_wait(worker)), "delayed");
 }
 
+TEST(the_dispatcher, starts_the_jobs_of_one_transaction_in_their_order_after_an_election) {
+  fake_leader leader;
+  txn_builder batch;
+  std::string expected;
+  for (std::uint8_t i = 0; i < 120; ++i) {
+    const auto name = "step/" + std::to_string(i);
+    batch.add(add_job(leader.keys, name, {-1, 0, 0, "0 x", i}, 0));
+    expected += (i == 0 ? "" : " ") + name;
+  }
+  leader.execute(std::move(batch).build());
+  leader.simulate_leader_change();
+  auto worker = leader.new_worker("w", 60);
+  auto other = leader.new_worker("w", 60);
+  const auto first = leader.poll_and_wait(worker);
+  EXPECT_EQ(assigned_job_names(first) + ' ' + assigned_job_names(leader.poll_and_wait(other)),
+            expected);
+  EXPECT_EQ(first.jobs.back().value.view(), "0 x");
+}
+
+TEST(the_dispatcher, keeps_a_concurrency_limit_across_workers_and_elections) {
+  fake_leader leader;
+  leader.write({{}, {put(leader.keys.concurrency_limit_key(), std::string{"3"})}, {}});
+  auto first = leader.new_worker("first", 2);
+  auto second = leader.new_worker("second", 5);
+  leader.send_poll(first);
+  leader.send_poll(second);
+  for (int i = 0; i < 10; ++i) {
+    leader.enqueue_job("job" + std::to_string(i));
+    leader.step();
+  }
+  EXPECT_EQ(leader.summary().running_jobs, 3U);
+  leader.simulate_leader_change();
+  const auto running = leader.poll_and_wait(second).jobs;
+  EXPECT_EQ(leader.summary().running_jobs, 3U);
+  add_job_result(second, running.at(0), attempt_outcome::done);
+  EXPECT_EQ(leader.poll_and_wait(second).jobs.size() + leader.poll_and_wait(second).jobs.size(),
+            1U);
+  leader.write({{}, {erase(leader.keys.concurrency_limit_key())}, {}});
+  EXPECT_EQ(leader.poll_and_wait(second).jobs.size(), 5U);
+}
+
+TEST(the_dispatcher, fires_schedules_for_a_poll_that_does_not_wait_and_for_a_busy_worker) {
+  fake_leader leader;
+  const auto start_ms = leader.wall_ms;
+  leader.write({{},
+                {put(leader.keys.schedule_key("s"),
+                     to_text(schedule_record{start_ms, "every 1m", false, false, 0, "x"}))},
+                {}});
+  auto worker = leader.new_worker("w", 1);
+  worker.wait_ms = 0;
+  EXPECT_EQ(assigned_job_names(leader.poll_and_wait(worker)), scheduled_job_name("s", start_ms));
+  leader.run_for(60'000);
+  EXPECT_EQ(leader.summary().ready_jobs, 1U);
+}
+
 TEST(the_dispatcher, spreads_the_overdue_schedules_of_many_queues_over_steps) {
   constexpr std::size_t queue_count = 400;
   fake_leader leader;
@@ -224,15 +279,16 @@ TEST(the_dispatcher, removes_the_details_that_an_older_client_leaves_behind) {
 TEST(the_dispatcher, completes_jobs_in_a_full_store_and_says_when_it_drops_a_result) {
   fake_leader leader;
   leader.enqueue_job("large", {0, 0, 0, "x"});
-  leader.enqueue_job("small", {0, 0, 0, "a long value"});
+  const std::string output(100, 'r');
+  leader.enqueue_job("small", {0, 0, 0, output});
   leader.is_store_full = true;
   auto worker = leader.new_worker("w", 2);
   for (const auto& job : leader.poll_and_wait(worker).jobs)
-    add_job_result(worker, job, attempt_outcome::done, "result");
+    add_job_result(worker, job, attempt_outcome::done, output);
   EXPECT_EQ(leader.poll_and_wait(worker).results,
             (std::vector{job_result_status::output_dropped, job_result_status::recorded}));
-  EXPECT_EQ(leader.value_of(leader.keys.done_key("large")), "");
-  EXPECT_EQ(leader.value_of(leader.keys.done_key("small")), "result");
+  EXPECT_EQ(leader.value_of(leader.keys.done_key("large")), dropped_result);
+  EXPECT_EQ(leader.value_of(leader.keys.done_key("small")), output);
 }
 
 TEST(the_dispatcher, stores_no_causes_once_the_reserve_is_used_up) {

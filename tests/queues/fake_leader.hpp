@@ -108,12 +108,19 @@ public:
   std::uint64_t now_ms = 1'000;
   std::uint64_t wall_ms = 1'800'000'000'000;
   bool is_store_full = false;
+  std::uint64_t excess_memory_bytes = 0;
   std::size_t proposed_entry_count = 0;
   std::map<std::uint64_t, result<kv::poll_reply>> replies;
 
 private:
   leader_state make_leader_state() const {
-    return {store, applied_index_, now_ms, wall_ms, is_store_full, is_store_full ? 0 : UINT64_MAX};
+    return {store,
+            applied_index_,
+            now_ms,
+            wall_ms,
+            is_store_full,
+            is_store_full ? 0 : UINT64_MAX,
+            excess_memory_bytes};
   }
 
   log_index applied_index_{1};
@@ -129,6 +136,15 @@ inline void add_job_result(kv::poll_request& poll, const kv::assigned_job& job,
                            kv::attempt_outcome outcome, const std::string& text = {}) {
   poll.results.push_back({job.claim, outcome, text});
   --poll.held_claim_count;
+}
+
+/// Returns the request with which `queue::complete` reports an outcome.
+inline kv::poll_request single_request(kv::poll_request worker, const kv::assigned_job& job,
+                                       kv::attempt_outcome outcome, const std::string& text = {}) {
+  worker.sequence = kv::single_request_sequence; // `send_poll` increments the number.
+  worker.free_slots = worker.held_claim_count = worker.wait_ms = 0;
+  worker.results = {{job.claim, outcome, text}};
+  return worker;
 }
 
 /// Returns the names of the assigned jobs, separated by spaces.

@@ -1,8 +1,6 @@
-// Tests the public queue and schedule API on an in-process cluster, where each client counts as a
-// separate process.
-#include "quorate/local_cluster.hpp"
-#include "quorate/queue.hpp"
+// Tests the public queue and schedule API.
 #include "tests/base/wait_until.hpp"
+#include "tests/queues/queue_of_jobs.hpp"
 
 #include <gtest/gtest.h>
 
@@ -23,37 +21,6 @@ namespace quorate {
 namespace {
 
 using namespace std::chrono_literals;
-
-class queue_of_jobs : public ::testing::Test {
-protected:
-  queue_of_jobs() {
-    local_cluster_options options;
-    options.nodes = 1;
-    options.deadline = 20s;
-    options.work_lease = 1s;
-    options.procedures["order"] = [](procedure_call& call) -> result<std::string> {
-      const auto added = enqueue(call, "mails", call.input(), "from a procedure");
-      if (call.input() == "refused")
-        return make_error(errc::invalid_argument);
-      return added.value() ? "added" : "exists";
-    };
-    auto made = local_cluster::start(options);
-    if (!made)
-      throw std::runtime_error{to_string(made.error())};
-    cluster_.emplace(std::move(*made));
-  }
-
-  queue open_queue() {
-    return queue{cluster_->client(), "mails"};
-  }
-
-  std::size_t count_jobs(job_state state) {
-    const auto found = open_queue().list(state);
-    return found ? found->jobs.size() : SIZE_MAX;
-  }
-
-  std::optional<local_cluster> cluster_;
-};
 
 TEST_F(queue_of_jobs, runs_each_job_once_and_keeps_its_result) {
   auto mails = open_queue();

@@ -29,6 +29,11 @@ protected:
       for (auto& each : effects.jobs_to_start)
         started_attempts[each.job.claim.name] = each.id;
       lost_attempts.insert(effects.lost_attempts.begin(), effects.lost_attempts.end());
+      for (const auto& each : effects.ended_attempts)
+        reports += each.result.claim.name
+                   + (!each.is_recorded                                  ? " lost,"
+                      : each.result.outcome == kv::attempt_outcome::done ? " done,"
+                                                                         : " failed,");
       problems.insert(problems.end(), effects.problems.begin(), effects.problems.end());
       for (auto& [id, request] : effects.requests)
         send(id, std::move(request));
@@ -47,6 +52,8 @@ protected:
   std::map<std::string, attempt_id> started_attempts;
   std::set<attempt_id> lost_attempts;
   std::vector<error> problems;
+  std::string reports;
+  int lost_write_replies = 0;
 
 private:
   void send(queue_worker::request_id id, sharding::request request) {
@@ -55,7 +62,9 @@ private:
     };
     if (auto* change = std::get_if<kv::change>(&request.content)) {
       EXPECT_TRUE(kv::check_change(*change));
-      return answer(kv::store_reply{leader.execute(std::move(*change))});
+      auto written = leader.execute(std::move(*change));
+      return lost_write_replies-- > 0 ? answer(make_error(errc::outcome_unknown))
+                                      : answer(kv::store_reply{std::move(written)});
     }
     auto& read = std::get<kv::store_request>(request.content);
     EXPECT_TRUE(kv::check_request(read));
@@ -141,7 +150,68 @@ TEST_P(a_worker, runs_schedules_and_reports_a_missing_time_zone_once) {
   EXPECT_NE(problems[0].message.find("Europe/Berlin"), std::string::npos);
 }
 
+TEST_P(a_worker, reports_an_outcome_only_when_the_cluster_has_recorded_it) {
+  for (const auto* name : {"a", "b", "c"})
+    leader.enqueue_job(name);
+  run_for(500);
+  worker->on_handler_returned(started_attempts.at("a"), std::string{});
+  worker->on_handler_returned(started_attempts.at("b"), make_error(errc::invalid_argument));
+  EXPECT_EQ(reports, "");
+  run_for(1'000);
+  EXPECT_EQ(reports, "a done,b failed,");
+  worker->on_handler_returned(started_attempts.at("c"), std::string{});
+  worker->set_lease({});
+  run_for(10);
+  EXPECT_EQ(reports, "a done,b failed,c lost,");
+  EXPECT_EQ(problems.size(), 1U);
+}
+
 INSTANTIATE_TEST_SUITE_P(with_and_without_a_dispatcher, a_worker, ::testing::Bool());
+
+/// The worker has started the job "job".
+class a_worker_with_writes : public a_worker {
+protected:
+  void SetUp() override {
+    leader.enqueue_job("job");
+    run_for(500);
+  }
+
+  void finish(kv::txn_block writes) {
+    worker->on_handler_returned(started_attempts.at("job"), std::string{"result"},
+                                {{std::move(writes)}});
+    run_for(1'000);
+  }
+};
+
+TEST_P(a_worker_with_writes, applies_them_once_although_replies_are_lost) {
+  lost_write_replies = 2;
+  finish({{}, {put("key", {})}, {}});
+  EXPECT_EQ(reports, "job done,");
+  EXPECT_EQ(leader.store.find_content("key")->version, 1U);
+  EXPECT_EQ(worker->free_slots(), 3U);
+}
+
+TEST_P(a_worker_with_writes, fails_the_attempt_if_their_condition_is_false) {
+  finish({{txns::key_exists("key")}, {put("key", {})}, {}});
+  EXPECT_EQ(reports, "job failed,");
+  EXPECT_FALSE(leader.has_key("key"));
+}
+
+TEST_P(a_worker_with_writes, fails_the_attempt_if_the_store_refuses_them) {
+  finish({{}, {put("key", {}, lease_id{999})}, {}});
+  EXPECT_EQ(reports, "job failed,");
+  EXPECT_NE(leader.value_of(leader.keys.failed_key("job")).find("refused"), std::string::npos);
+}
+
+TEST_P(a_worker_with_writes, writes_nothing_after_a_cancellation) {
+  leader.write(
+    {{}, {erase(leader.keys.claim_key("job")), erase(leader.keys.waiting_key("job"))}, {}});
+  finish({{}, {put("key", {})}, {}});
+  EXPECT_EQ(reports, "job lost,");
+  EXPECT_FALSE(leader.has_key("key"));
+}
+
+INSTANTIATE_TEST_SUITE_P(with_a_dispatcher, a_worker_with_writes, ::testing::Values(true));
 
 } // namespace
 } // namespace quorate::queues

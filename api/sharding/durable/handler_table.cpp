@@ -92,7 +92,8 @@ void durable_context::add_message(std::optional<std::string> set, std::string re
 
 void durable_context::enqueue(const std::string& queue_name, const std::string& job_name,
                               const std::string& value, const job_options& options) {
-  if (auto block = api::make_enqueue_block(queue_name, job_name, value, options);
+  if (auto block = api::make_enqueue_block(queue_name, job_name, value, options,
+                                           call_.output.jobs.size());
       call_.accept(block))
     call_.output.jobs.push_back(std::move(*block));
 }

@@ -88,6 +88,7 @@ enum class metric : std::uint8_t {
   queue_oldest_ready_ms,
   queue_paused,
   queue_ready_jobs,
+  queue_results_dropped_total,
   queue_running_jobs,
   queue_schedule_problem,
   queue_workers,

@@ -38,6 +38,11 @@ kv::attempt_result to_attempt_result(kv::job_claim claim, result<std::string> re
           shared_bytes::copy_of(truncate_utf8(cause, limits::job_error_text_bytes_max))};
 }
 
+error dropped_result_error(const std::string& job) {
+  return make_error(errc::memory_full,
+                    "The job '" + job + "' is done, but the full store has dropped its result.");
+}
+
 bool is_invalid_request(errc code) noexcept {
   return code == errc::invalid_argument || code == errc::value_too_large
          || code == errc::key_too_large || code == errc::duplicate_key;
@@ -57,11 +62,28 @@ void queue_worker::set_lease(lease_id lease) {
     return;
   while (!running_attempts_.empty())
     abandon_attempt(running_attempts_.begin());
-  unsent_results_.clear();
   // Claims from these polls belong to the old lease, so ignore the replies.
-  polls_in_flight_.clear();
+  for (auto& [id, poll] : std::exchange(polls_in_flight_, {}))
+    std::move(poll.results.begin(), poll.results.end(), std::back_inserter(unsent_results_));
+  const auto unconfirmed = std::count_if(unsent_results_.begin(), unsent_results_.end(),
+                                         [](const auto& x) { return x.attempt_number != 0; });
+  if (unconfirmed != 0)
+    effects_.problems.push_back(make_error(
+      errc::lease_unknown, "The worker's lease ended before the cluster confirmed the results of "
+                             + std::to_string(unconfirmed) + " of its jobs, which may run again."));
+  for (auto& each : std::exchange(unsent_results_, {}))
+    end_attempt(std::move(each), false);
+  for (auto& [id, commit] : commits_)
+    commit.is_claim_held = false;
   fallback_poll_id_.reset();
   newest_claim_token_ = {};
+}
+
+void queue_worker::close() {
+  set_lease({});
+  unsent_commits_.clear();
+  for (auto& [id, commit] : std::exchange(commits_, {}))
+    end_attempt(std::move(commit.done), false);
 }
 
 void queue_worker::start_attempt(kv::assigned_job job, std::uint64_t now_ms) {
@@ -71,7 +93,8 @@ void queue_worker::start_attempt(kv::assigned_job job, std::uint64_t now_ms) {
   if (job.timeout_ms == 0)
     job.timeout_ms = options_.default_job_timeout_ms;
   job.timeout_ms = std::min(job.timeout_ms, limits::job_duration_ms_max);
-  const attempt started{job.claim, job.timeout_ms, now_ms + job.timeout_ms};
+  const attempt started{job.claim, std::max(job.failed_attempts + 1, 1U), job.timeout_ms,
+                        now_ms + job.timeout_ms};
   if (job.timeout_ms != 0)
     attempt_deadlines_.emplace(started.deadline_ms, id);
   running_attempts_.emplace_hint(running_attempts_.end(), id, started);
@@ -80,7 +103,14 @@ void queue_worker::start_attempt(kv::assigned_job job, std::uint64_t now_ms) {
 }
 
 void queue_worker::release_claim(kv::job_claim claim) {
-  unsent_results_.push_back({{std::move(claim), kv::attempt_outcome::released, {}}, false});
+  unsent_results_.push_back({{std::move(claim), kv::attempt_outcome::released, {}}});
+}
+
+void queue_worker::end_attempt(pending_result ended, bool is_recorded) {
+  const bool is_released = ended.content.outcome == kv::attempt_outcome::released;
+  if (ended.attempt_number != 0)
+    effects_.ended_attempts.push_back(
+      {std::move(ended.content), ended.attempt_number, is_recorded && !is_released});
 }
 
 queue_worker::attempt queue_worker::take_attempt(attempt_map::iterator running) {
@@ -91,15 +121,24 @@ queue_worker::attempt queue_worker::take_attempt(attempt_map::iterator running) 
 /// Marks an attempt as lost. Its worker slot stays occupied until the handler returns.
 void queue_worker::abandon_attempt(attempt_map::iterator running) {
   effects_.lost_attempts.push_back(running->first);
-  take_attempt(running);
+  auto lost = take_attempt(running);
+  end_attempt({{std::move(lost.claim), kv::attempt_outcome::released, {}}, lost.number}, false);
 }
 
-void queue_worker::on_handler_returned(attempt_id id, result<std::string> returned) {
+void queue_worker::on_handler_returned(attempt_id id, result<std::string> returned,
+                                       kv::txn writes) {
   QUORATE_CHECK(running_handler_count_ > 0, "attempt", id.value);
   --running_handler_count_;
-  if (const auto found = running_attempts_.find(id); found != running_attempts_.end())
-    unsent_results_.push_back(
-      {to_attempt_result(take_attempt(found).claim, std::move(returned)), false});
+  const auto found = running_attempts_.find(id);
+  if (found == running_attempts_.end())
+    return;
+  auto ended = take_attempt(found);
+  pending_result pending{to_attempt_result(std::move(ended.claim), std::move(returned)),
+                         ended.number};
+  if (pending.content.outcome == kv::attempt_outcome::done && !writes.blocks.empty())
+    start_commit(id, std::move(pending), std::move(writes));
+  else
+    unsent_results_.push_back(std::move(pending));
 }
 
 void queue_worker::expire_attempts(std::uint64_t now_ms) {
@@ -107,23 +146,21 @@ void queue_worker::expire_attempts(std::uint64_t now_ms) {
     const auto id = attempt_deadlines_.begin()->second;
     auto expired = take_attempt(running_attempts_.find(id));
     effects_.lost_attempts.push_back(id);
-    const auto cause = "The job timed out after " + std::to_string(expired.timeout_ms) + " ms.";
     unsent_results_.push_back(
-      {{std::move(expired.claim), kv::attempt_outcome::failed, cause}, false});
+      {timed_out_result(std::move(expired.claim), expired.timeout_ms), expired.number});
   }
 }
 
 // -- polls ----------------------------------------------------------------------------------------
 
 std::size_t queue_worker::free_slots() const noexcept {
-  return is_draining_
-           ? 0
-           : options_.concurrency - std::min(options_.concurrency, running_handler_count_);
+  const auto busy = running_handler_count_ + commits_.size();
+  return is_draining_ ? 0 : options_.concurrency - std::min(options_.concurrency, busy);
 }
 
 bool queue_worker::is_drained() const noexcept {
   const bool is_refused = backoff_.has_failed() && !sharding::is_transient(last_poll_error().code);
-  return is_draining_ && running_handler_count_ == 0 && unsent_results_.empty()
+  return is_draining_ && running_handler_count_ == 0 && commits_.empty() && unsent_results_.empty()
          && polls_in_flight_.empty() && (is_drain_confirmed_ || !lease_ || is_refused);
 }
 
@@ -144,6 +181,7 @@ bool queue_worker::should_poll() const {
 
 queue_worker::effects queue_worker::take_effects(std::uint64_t now_ms, std::uint64_t wall_ms) {
   expire_attempts(now_ms);
+  send_commits(now_ms);
   if (now_ms >= next_fallback_poll_ms_ || !unsent_results_.empty()
       || (is_draining_ && !is_drain_confirmed_))
     next_fallback_poll_ms_ = 0;
@@ -179,6 +217,8 @@ void queue_worker::send_poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
   poll.last_received_token = newest_claim_token_;
   poll.held_claim_count = static_cast<std::uint32_t>(running_attempts_.size()
                                                      + unsent_results_.size());
+  for (const auto& [id, commit] : commits_)
+    poll.held_claim_count += commit.is_claim_held ? 1 : 0;
   poll.free_slots = sent.free_slots;
   poll.wait_ms = !has_joined_ || (is_draining_ && !is_drain_confirmed_)
                    ? 0
@@ -210,6 +250,8 @@ void queue_worker::run_fallback_step(request_id id, fallback_poller::request_or_
 
 void queue_worker::on_store_reply(request_id id, sharding::store_response response,
                                   std::uint64_t now_ms) {
+  if (commits_.count(id) != 0)
+    return on_commit_reply(id, std::move(response), now_ms);
   if (id == fallback_poll_id_)
     return run_fallback_step(id, fallback_poller_.on_store_reply(std::move(response)), now_ms);
   if (!response)
@@ -248,13 +290,15 @@ void queue_worker::on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t
   has_joined_ = true;
   backoff_.record_success();
   auto sent = std::exchange(poll.results, {});
-  for (std::size_t i = 0; i < sent.size(); ++i)
-    if (reply.results[i] == kv::job_result_status::resend_later)
+  for (std::size_t i = 0; i < sent.size(); ++i) {
+    const auto status = reply.results[i];
+    if (status == kv::job_result_status::output_dropped)
+      effects_.problems.push_back(dropped_result_error(sent[i].content.claim.name));
+    if (status == kv::job_result_status::resend_later)
       poll.results.push_back(std::move(sent[i]));
-    else if (reply.results[i] == kv::job_result_status::output_dropped)
-      effects_.problems.push_back(
-        make_error(errc::memory_full, "The job '" + sent[i].content.claim.name
-                                        + "' is done, but the full store has dropped its result."));
+    else
+      end_attempt(std::move(sent[i]), status != kv::job_result_status::stale_claim);
+  }
   if (reply.has_claim_list)
     reconcile_claims(poll, reply.claims);
   for (auto& job : reply.jobs)
@@ -282,6 +326,12 @@ void queue_worker::reconcile_claims(const sent_poll& poll,
     if (unknown.erase({claim.claim_token, claim.name}) == 0
         && claim.claim_token <= poll.newest_claim_token)
       abandon_attempt(current);
+  }
+  for (auto& [id, commit] : commits_) {
+    const auto& claim = commit.done.content.claim;
+    if (unknown.erase({claim.claim_token, claim.name}) == 0
+        && claim.claim_token <= poll.newest_claim_token)
+      commit.is_claim_held = false;
   }
   const auto remove_known = [&unknown](const auto& results) {
     for (const auto& each : results)
@@ -327,7 +377,7 @@ void queue_worker::handle_refused_results(std::vector<pending_result>& results,
   effects_.problems.push_back(
     make_error(reason.code, "The job '" + refused.claim.name + "': " + cause));
   if (refused.outcome == kv::attempt_outcome::released)
-    results.clear();
+    end_attempt(std::move(std::exchange(results, {}).front()), false);
   else if (refused.outcome == kv::attempt_outcome::done)
     refused = {refused.claim, kv::attempt_outcome::failed, cause};
   else
@@ -336,8 +386,8 @@ void queue_worker::handle_refused_results(std::vector<pending_result>& results,
 
 std::uint64_t queue_worker::due_ms() const {
   auto out = attempt_deadlines_.empty() ? sharding::never : attempt_deadlines_.begin()->first;
-  for (const auto wait_ms :
-       {backoff_.not_before_ms(), next_fallback_poll_ms_, batch_results_until_ms_})
+  for (const auto wait_ms : {backoff_.not_before_ms(), commit_backoff_.not_before_ms(),
+                             next_fallback_poll_ms_, batch_results_until_ms_})
     if (wait_ms != 0)
       out = std::min(out, wait_ms);
   return out;

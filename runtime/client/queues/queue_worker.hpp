@@ -5,6 +5,9 @@
 // of a dead process become ready again. One poll is always open, also while no slot is free,
 // because its reply tells the worker of cancellations.
 //
+// A result with writes takes another way: the worker commits it in an ordinary transaction, so that
+// permissions and limits apply to those writes as to any others.
+//
 // Thread safety: not thread-safe. Complexity: O(log running jobs) per job.
 #pragma once
 
@@ -44,6 +47,9 @@ using attempt_id = strong<struct job_attempt_tag, std::uint64_t>;
 /// becomes a failure.
 kv::attempt_result to_attempt_result(kv::job_claim claim, result<std::string> returned);
 
+/// Describes `job_result_status::output_dropped`.
+error dropped_result_error(const std::string& job);
+
 /// Returns whether this error means that the request is invalid, so that retrying can't succeed.
 bool is_invalid_request(errc code) noexcept;
 
@@ -62,9 +68,11 @@ public:
   void drain() noexcept {
     is_draining_ = true;
   }
-  /// Records a handler's result. Must be called once for every started attempt, even if the attempt
-  /// has lost its claim.
-  void on_handler_returned(attempt_id id, result<std::string> returned);
+  /// Reports all remaining attempts as lost. No further event may follow.
+  void close();
+  /// Records a handler's result, and the writes to commit with it. Must be called once for every
+  /// started attempt, even if the attempt has lost its claim.
+  void on_handler_returned(attempt_id id, result<std::string> returned, kv::txn writes = {});
   void on_store_reply(request_id id, sharding::store_response response, std::uint64_t now_ms);
 
   // -- effects ------------------------------------------------------------------------------------
@@ -74,11 +82,18 @@ public:
     /// Its `timeout_ms` is the job's own timeout, or else the worker's default.
     kv::assigned_job job;
   };
+  struct ended_attempt {
+    kv::attempt_result result;
+    std::uint32_t attempt_number = 0; ///< Starts at 1.
+    bool is_recorded = false;         ///< The cluster has confirmed `result`.
+  };
   struct effects {
     std::vector<std::pair<request_id, sharding::request>> requests;
     std::vector<started_job> jobs_to_start;
     /// Attempts that should stop, because they were cancelled or timed out, or the lease was lost.
     std::vector<attempt_id> lost_attempts;
+    /// Each started attempt appears here exactly once.
+    std::vector<ended_attempt> ended_attempts;
     /// Errors to show to the operator. A persistent error is reported only once.
     std::vector<error> problems;
   };
@@ -103,11 +118,13 @@ public:
 private:
   struct attempt {
     kv::job_claim claim;
+    std::uint32_t number = 0;
     std::uint64_t timeout_ms = 0;
     std::uint64_t deadline_ms = 0;
   };
   struct pending_result {
     kv::attempt_result content;
+    std::uint32_t attempt_number = 0; ///< Zero if the claim's job was never started.
     /// True if a batch containing this result was refused, so the result is retried on its own.
     bool must_send_alone = false;
   };
@@ -116,6 +133,14 @@ private:
     std::uint32_t free_slots = 0;
     bool is_draining = false;
     std::vector<pending_result> results;
+  };
+  /// A result that is committed together with the handler's writes.
+  struct pending_commit {
+    pending_result done;
+    kv::txn transaction;
+    lease_id lease{};
+    bool is_claim_held = true;   ///< False once the leader no longer lists the claim.
+    bool may_be_applied = false; ///< An earlier request had an unknown outcome.
   };
   using attempt_map = std::map<attempt_id, attempt>;
 
@@ -133,6 +158,13 @@ private:
   void reconcile_claims(const sent_poll& poll, const std::vector<kv::job_claim>& listed);
   void start_attempt(kv::assigned_job job, std::uint64_t now_ms);
   void release_claim(kv::job_claim claim);
+  void end_attempt(pending_result ended, bool is_recorded);
+
+  // -- queue_worker_commits.cpp
+  void start_commit(attempt_id id, pending_result done, kv::txn writes);
+  void send_commits(std::uint64_t now_ms);
+  void on_commit_reply(request_id id, sharding::store_response response, std::uint64_t now_ms);
+  void fail_commit(pending_result done, const std::string& cause);
 
   const worker_options options_;
   lease_id lease_{};
@@ -152,6 +184,10 @@ private:
   sharding::retry_backoff backoff_;
   /// To batch results, no poll is sent before this time unless all running jobs have finished.
   std::uint64_t batch_results_until_ms_ = 0;
+
+  std::map<request_id, pending_commit> commits_;
+  std::vector<request_id> unsent_commits_;
+  sharding::retry_backoff commit_backoff_;
 
   fallback_poller fallback_poller_;
   std::optional<request_id> fallback_poll_id_;

@@ -60,6 +60,7 @@ queues::leader_state queue_service::dispatcher_view() const {
     const auto output_limit = limit + machine::internal_keys_reserve_bytes(limit) / 2;
     out.is_store_full = used >= limit;
     out.job_result_budget_bytes = output_limit - std::min(output_limit, used);
+    out.excess_memory_bytes = used - std::min(used, machine::job_results_memory_limit(limit));
   }
   return out;
 }
@@ -82,10 +83,10 @@ void queue_service::submit(request_token token, kv::store_request&& request,
   auto page = dispatcher_->list_queues(
     std::get<kv::queue_list_request>(request).start_name, dispatcher_view(),
     [&](const auto& keys) { return !!authorize_queue_access(authorizer, auth::mode::read, keys); });
-  if (page)
-    node_.respond(token, kv::store_reply{std::move(*page)});
-  else
-    node_.refuse(token, page.error());
+  if (!page)
+    return node_.refuse(token, page.error());
+  page->feature_level = node_.state().nodes().feature_level();
+  node_.respond(token, kv::store_reply{std::move(*page)});
 }
 
 bool queue_service::dispatch() {
@@ -149,6 +150,8 @@ void queue_service::on_deposed() {
 void queue_service::add_counters(std::vector<counter>& out) const {
   if (dispatcher_ == nullptr)
     return;
+  if (const auto dropped = dispatcher_->dropped_result_count(); dropped != 0)
+    append_counter(out, base::metric::queue_results_dropped_total, dropped);
   const auto page = dispatcher_->list_queues({}, dispatcher_view(),
                                              [](const auto&) { return true; });
   if (!page || page->queues.empty())

@@ -2,6 +2,7 @@
 
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/key_ranges.hpp"
+#include "runtime/queues/isolation.hpp"
 #include "tests/sim/checks/violation.hpp"
 #include "tests/sim/cluster/world.hpp"
 
@@ -37,6 +38,28 @@ void job_checks::on_job_started(const std::string& process, const kv::assigned_j
   coverage_.hit(tokens.size() == 1 ? situation::job_begun : situation::job_begun_again);
   if (name.find('@') != std::string::npos)
     coverage_.hit(situation::job_of_a_turn);
+}
+
+void job_checks::on_attempt_ended(const queues::queue_worker::ended_attempt& ended) {
+  if (!ended.is_recorded)
+    return;
+  check_new_events();
+  const auto& [claim, outcome, text] = ended.result;
+  require(queue_history_checker_.is_recorded(claim.name, claim.claim_token,
+                                             outcome == kv::attempt_outcome::done),
+          "the store has the outcome that a worker reports", claim.name, "token",
+          claim.claim_token.value);
+}
+
+bool job_checks::has_isolated_job(std::uint32_t crashes_max) const {
+  const queues::queue_keys keys{queue_name};
+  const auto& all = log_.store().current_records();
+  const auto [first, end] = kv::find_range(all, kv::prefix_range(keys.details_key("")));
+  return std::any_of(first, end, [&](const auto& details) {
+    const auto crashes = queues::parse_job_details(details.second.value.view()).crashes;
+    return (queues::is_suspect(crashes) || queues::must_run_alone(crashes, {1, crashes_max}))
+           && all.count(keys.waiting_key(queues::parse_key(details.first).value().name)) != 0;
+  });
 }
 
 void job_checks::check_new_events() {
@@ -80,7 +103,8 @@ std::size_t job_checks::count_unfinished_keys() const {
          ++next) {
       const auto kind = queues::parse_key(next->first).value().kind;
       const bool is_failed = kind == queues::key_kind::failed || kind == queues::key_kind::details;
-      out += kind == queues::key_kind::done || (is_failed && !failed_expire) ? 0 : 1;
+      const bool expires = kind == queues::key_kind::done && next->second.lease;
+      out += expires || (is_failed && !failed_expire) ? 0 : 1;
     }
   return out;
 }

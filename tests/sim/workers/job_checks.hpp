@@ -34,13 +34,18 @@ public:
   static std::string job_value_for_name(const std::string& name);
 
   void on_job_started(const std::string& process, const kv::assigned_job& job);
+  /// Checks that the store agrees with a worker's report.
+  void on_attempt_ended(const queues::queue_worker::ended_attempt& ended);
+  /// Returns whether a waiting job has crashed so often that it may leave slots unused.
+  bool has_isolated_job(std::uint32_t crashes_max) const;
   /// Checks the newly committed events.
   void check_new_events();
   /// Fails if a job has been ready for too long while this worker was idle. Call only after fault
   /// injection has ended and the cluster has recovered.
   void require_no_ready_job(const std::string& process, std::uint64_t idle_since_ms,
                             std::uint64_t now_ms);
-  /// Counts the queue's keys that must eventually disappear, which excludes completed jobs.
+  /// Counts the queue's keys that must eventually disappear, which excludes the completed jobs that
+  /// have a lease.
   std::size_t count_unfinished_keys() const;
 
 private:

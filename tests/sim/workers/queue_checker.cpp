@@ -9,6 +9,8 @@ void queue_checker::record_event(const std::string& key, revision at,
   if (at != current_revision_)
     check_current_revision();
   current_revision_ = at;
+  if (key.rfind(writes_prefix, 0) == 0 && now != nullptr)
+    current_revision_changes_.writes[key.substr(writes_prefix.size())] = now->view();
   const auto parsed = queues::parse_key(key);
   if (!parsed)
     return;
@@ -16,9 +18,9 @@ void queue_checker::record_event(const std::string& key, revision at,
   using queues::key_kind;
   if (parsed->kind == key_kind::claim && now == nullptr)
     current_revision_changes_.released_claim_tokens[name] = before.value().create_revision;
-  else if (parsed->kind == key_kind::done && now != nullptr)
-    current_revision_changes_.result_token_by_job[name] = now->view().substr(0,
-                                                                             now->view().find(' '));
+  else if (parsed->kind == key_kind::done && now != nullptr
+           && (!before || before->value.view() != now->view()))
+    record_result(name, now->view());
   else if (parsed->kind == key_kind::failed && now != nullptr)
     current_revision_changes_.dead_lettered_jobs.insert(name);
   else if (parsed->kind == key_kind::schedule && before && now != nullptr)
@@ -28,6 +30,20 @@ void queue_checker::record_event(const std::string& key, revision at,
     current_revision_changes_.removed_jobs.insert(name);
   else if (parsed->kind == key_kind::waiting && !before)
     current_revision_changes_.added_jobs.insert(name);
+  else if (parsed->kind == key_kind::waiting)
+    current_revision_changes_.retried_jobs.insert(name);
+}
+
+void queue_checker::record_result(const std::string& name, std::string_view result) {
+  const auto token = result.substr(0, result.find(' '));
+  current_revision_changes_.result_token_by_job[name] = token;
+  if (result.substr(token.size()) == ' ' + std::string{writes_marker})
+    current_revision_changes_.announced_writes[name] = token;
+}
+
+bool queue_checker::is_recorded(const std::string& name, revision token, bool is_done) const {
+  const auto found = recorded_attempts_.find({name, token});
+  return found != recorded_attempts_.end() && found->second == is_done;
 }
 
 const std::vector<std::string>& queue_checker::violations() {
@@ -36,6 +52,12 @@ const std::vector<std::string>& queue_checker::violations() {
 }
 
 void queue_checker::check_current_revision() {
+  const auto& changes = current_revision_changes_;
+  if (changes.announced_writes != changes.writes)
+    record_violation("a job", "is completed without its writes, or writes without completing");
+  for (const auto& [name, token] : changes.released_claim_tokens)
+    if (changes.removed_jobs.count(name) + changes.retried_jobs.count(name) != 0)
+      recorded_attempts_[{name, token}] = changes.result_token_by_job.count(name) != 0;
   for (const auto& [name, token] : current_revision_changes_.result_token_by_job) {
     const auto claim = current_revision_changes_.released_claim_tokens.find(name);
     if (claim == current_revision_changes_.released_claim_tokens.end()

@@ -78,7 +78,10 @@ void worker_jobs::add_job(const std::string& kind) {
   queues::job_record record{static_cast<std::int32_t>(rng_.below(3)), 0, 0, value};
   if (rng_.chance(10))
     record.due_ms = wall_clock_offset_ms_ + now_ms() + rng_.below(2'000);
-  submit_txn(queues::add_job(keys_, name, record, kind == "blocking" ? 2 * blocking_job_ms : 0));
+  const auto timeout_ms = kind == "blocking"                          ? 2 * blocking_job_ms
+                          : rng_.chance(profile_.own_timeout_percent) ? rng_.between(500, 2'000)
+                                                                      : 0;
+  submit_txn(queues::add_job(keys_, name, record, timeout_ms));
 }
 
 void worker_jobs::add_blocking_job() {
@@ -113,6 +116,13 @@ bool worker_jobs::run_once(lease_id lease) {
     send(id, std::move(request));
   for (const auto& each : effects.jobs_to_start)
     run_job(each);
+  for (const auto& each : effects.ended_attempts) {
+    const auto& [name, token] = each.result.claim;
+    require(unreported_attempts_.erase({token, name}) == 1, "an attempt is reported once", name);
+    job_checks_.on_attempt_ended(each);
+  }
+  require(!queue_worker_.is_drained() || unreported_attempts_.empty(),
+          "a drained worker has reported all attempts", host_.name);
   if (!lease || !effects.jobs_to_start.empty() || queue_worker_.free_slots() == 0)
     idle_since_ms_.reset();
   return !effects.requests.empty();
@@ -153,25 +163,43 @@ result<std::string> worker_jobs::random_job_outcome(revision token) {
   return out;
 }
 
+/// Returns writes that record the attempt's token, and marks the outcome as having writes.
+kv::txn worker_jobs::random_job_writes(const kv::job_claim& claim, result<std::string>& outcome) {
+  if (!rng_.chance(profile_.writing_job_percent) || !outcome || outcome->back() != ' '
+      || world_.log().state().nodes().feature_level() < kv::queue_settings_feature_level)
+    return {};
+  *outcome += queue_checker::writes_marker;
+  const auto key = std::string{queue_checker::writes_prefix} + claim.name;
+  const bool conflicts = rng_.chance(profile_.job_failure_percent);
+  return {{{{conflicts ? txns::key_exists(key) : txns::key_absent(key + "/absent")},
+            {queues::put(key, std::to_string(claim.claim_token.value))},
+            {}}}};
+}
+
 void worker_jobs::run_job(const queues::queue_worker::started_job& started) {
   const auto& claim = started.job.claim;
   world_.lines().line(world_.now(), trace::nobody, "process", host_.name, " starts ", claim.name,
                       " token ", claim.claim_token.value);
   job_checks_.on_job_started(host_.name, started.job);
+  unreported_attempts_.emplace(claim.claim_token, claim.name);
   const bool blocks = claim.name.rfind("blocking", 0) == 0 && started.job.failed_attempts == 0;
   const auto lasts_ms = blocks ? blocking_job_ms
                                : rng_.below(rng_.chance(profile_.long_job_percent)
                                               ? 4'000
                                               : profile_.job_duration_ms_max + 1);
-  world_.time().after(ms(lasts_ms), [this, id = started.id,
-                                     outcome = random_job_outcome(claim.claim_token)] {
-    host_.run_when_active([this, id, outcome] { queue_worker_.on_handler_returned(id, outcome); });
+  auto outcome = random_job_outcome(claim.claim_token);
+  const auto writes = random_job_writes(claim, outcome);
+  world_.time().after(ms(lasts_ms), [this, id = started.id, outcome, writes] {
+    host_.run_when_active(
+      [this, id, outcome, writes] { queue_worker_.on_handler_returned(id, outcome, writes); });
   });
 }
 
 void worker_jobs::require_no_idle_with_ready_job() {
   if (queue_worker_.free_slots() == 0)
     return;
+  if (job_checks_.has_isolated_job(profile_.crashes_max))
+    idle_since_ms_.reset();
   if (!idle_since_ms_)
     idle_since_ms_ = now_ms();
   job_checks_.require_no_ready_job(host_.name, *idle_since_ms_, now_ms());

@@ -35,6 +35,9 @@ struct job_profile {
   bool uses_max_length_names = false;
   /// If true, some job values and results have the maximum size, and some results exceed it.
   bool has_large_values = false;
+  /// The percentage of handlers that return writes, and of jobs that have their own timeout.
+  std::uint64_t writing_job_percent = 0;
+  std::uint64_t own_timeout_percent = 0;
 };
 
 class worker_jobs {
@@ -75,6 +78,7 @@ private:
   void send(queues::queue_worker::request_id id, sharding::request request);
   void run_job(const queues::queue_worker::started_job& started);
   result<std::string> random_job_outcome(revision token);
+  kv::txn random_job_writes(const kv::job_claim& claim, result<std::string>& outcome);
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;
   }
@@ -92,6 +96,7 @@ private:
   std::size_t large_results_left_ = 2;
   std::set<std::string> refused_results_; ///< The encoded results of permanently refused polls.
   std::optional<std::uint64_t> idle_since_ms_;
+  std::set<std::pair<revision, std::string>> unreported_attempts_;
 };
 
 } // namespace quorate::sim

@@ -79,10 +79,12 @@ job_profile random_job_profile(base::random rng, bool large_values) {
   out.lost_reply_percent = rng.chance(50) ? rng.between(1, 10) : 0;
   out.refused_result_percent = rng.chance(30) ? rng.between(1, 15) : 0;
   out.job_timeout_ms = rng.chance(30) ? rng.between(500, 3'000) : 0;
-  out.crashes_max = rng.chance(30) ? static_cast<std::uint32_t>(rng.between(1, 2)) : 1'000;
+  out.crashes_max = rng.chance(30) ? static_cast<std::uint32_t>(rng.between(1, 5)) : 1'000;
   out.burst_job_count = out.concurrency > 4 ? limits::txn_steps_max + 2 : 0;
   out.uses_max_length_names = rng.chance(20);
   out.has_large_values = large_values;
+  out.writing_job_percent = rng.chance(50) ? rng.between(1, 100) : 0;
+  out.own_timeout_percent = rng.chance(50) ? rng.between(1, 50) : 0;
   return out;
 }
 
