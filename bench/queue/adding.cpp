@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <condition_variable>
+#include <functional>
+#include <future>
 #include <mutex>
-#include <thread>
+#include <stdexcept>
 #include <vector>
 
 namespace quorate::bench {
@@ -14,6 +16,20 @@ constexpr std::size_t in_flight_max = 1'000;
 constexpr std::size_t value_bytes = 100;
 /// Number of threads that add schedules. Threads are needed because `queue::schedule` blocks.
 constexpr std::size_t producer_thread_count = 64;
+
+/// Calls `add` for the numbers below `count`, and throws if a call fails.
+void run_on_threads(std::size_t thread_count, std::size_t count,
+                    const std::function<result<void>(std::size_t)>& add) {
+  std::vector<std::future<void>> producers;
+  for (std::size_t i = 0; i < std::min(thread_count, count); ++i)
+    producers.push_back(std::async(std::launch::async, [&, i] {
+      for (auto number = i; number < count; number += thread_count)
+        if (const auto done = add(number); !done)
+          throw std::runtime_error{"a write has failed: " + to_string(done.error())};
+    }));
+  for (auto& each : producers)
+    each.get();
+}
 
 } // namespace
 
@@ -43,25 +59,23 @@ void add_jobs(queue& target, const std::string& name, std::size_t count) {
     throw std::runtime_error{"a job can't be added: " + to_string(failure)};
 }
 
+void add_job_batches(queue& target, const std::string& name, std::size_t count,
+                     std::size_t batch_size) {
+  const auto batch_count = (count + batch_size - 1) / batch_size;
+  run_on_threads(std::max<std::size_t>(in_flight_max / batch_size, 1), batch_count,
+                 [&](std::size_t number) -> result<void> {
+                   std::vector<new_job> batch;
+                   for (auto i = number * batch_size; i < count && batch.size() < batch_size; ++i)
+                     batch.push_back({name + std::to_string(i), std::string(value_bytes, 'x')});
+                   const auto added = target.add_batch(batch);
+                   return added ? result<void>{} : added.error();
+                 });
+}
+
 void add_daily_schedules(queue& target, std::size_t count) {
-  std::vector<std::thread> producers;
-  std::mutex mutex;
-  error failure;
-  producers.reserve(producer_thread_count);
-  for (std::size_t i = 0; i < std::min(producer_thread_count, count); ++i)
-    producers.emplace_back([&, i] {
-      for (auto number = i; number < count; number += producer_thread_count)
-        if (const auto done = target.schedule("timer" + std::to_string(number), "every 24h", "x");
-            !done) {
-          const std::lock_guard guard{mutex};
-          failure = done.error();
-          return;
-        }
-    });
-  for (auto& each : producers)
-    each.join();
-  if (failure.code != errc::none)
-    throw std::runtime_error{"a schedule can't be added: " + to_string(failure)};
+  run_on_threads(producer_thread_count, count, [&](std::size_t number) {
+    return target.schedule("timer" + std::to_string(number), "every 24h", "x");
+  });
 }
 
 } // namespace quorate::bench

@@ -20,6 +20,10 @@ T require_ok(result<T> x) {
 /// Adds `count` jobs concurrently and waits for completion. Job names start with `name`. Throws
 /// `std::runtime_error` on failure.
 void add_jobs(queue& target, const std::string& name, std::size_t count);
+
+/// Like `add_jobs`, but with `queue::add_batch`.
+void add_job_batches(queue& target, const std::string& name, std::size_t count,
+                     std::size_t batch_size);
 /// Adds `count` daily schedules. Throws `std::runtime_error` on failure.
 void add_daily_schedules(queue& target, std::size_t count);
 

@@ -26,7 +26,6 @@ using namespace std::chrono_literals;
 using clock = std::chrono::steady_clock;
 
 constexpr std::size_t process_count = 3;
-constexpr std::size_t workers_per_process = 64; ///< Workers per process.
 constexpr const char* start_signal_key = "begins";
 constexpr const char* queue_name = "jobs";
 
@@ -38,13 +37,17 @@ public:
       throw std::runtime_error{to_string(joined.error())};
   }
 
-  void start_workers() {
+  void start_workers(std::size_t batch_size) {
     workers_ = std::make_unique<queue_workers>(require_ok(queue{node_.client(), queue_name}.work(
-      workers_per_process, [](const job&) -> result<std::string> { return "done"; })));
+      workers_per_process(batch_size), [](const job&) -> result<std::string> { return "done"; })));
   }
-  void enqueue_jobs(std::size_t count) {
+  void enqueue_jobs(std::size_t count, std::size_t batch_size) {
     queue jobs{node_.client(), queue_name};
-    add_jobs(jobs, std::to_string(::getpid()) + '.', count);
+    const auto name = std::to_string(::getpid()) + '.';
+    if (batch_size == 1)
+      add_jobs(jobs, name, count);
+    else
+      add_job_batches(jobs, name, count, batch_size);
   }
   quorate::client client() {
     return node_.client();
@@ -59,14 +62,15 @@ private:
 };
 
 /// Runs a child process, which adds its share of the jobs once `start_signal_key` is written.
-[[noreturn]] void run_child_worker(const node_options& options, std::size_t jobs) {
+[[noreturn]] void run_child_worker(const node_options& options, std::size_t jobs,
+                                   std::size_t batch_size) {
   worker_process self{options};
   auto client = self.client();
   auto starts = require_ok(client.watch(only(start_signal_key)));
-  self.start_workers();
+  self.start_workers(batch_size);
   require_ok(client.put("ready/" + options.name, ""));
   require_ok(starts.next());
-  self.enqueue_jobs(jobs);
+  self.enqueue_jobs(jobs, batch_size);
   require_ok(client.put("added/" + options.name, ""));
   for (;;)
     ::pause();
@@ -131,7 +135,7 @@ double round_to_hundredths(double x) {
 
 } // namespace
 
-nlohmann::ordered_json measure_throughput(std::size_t jobs) {
+nlohmann::ordered_json measure_throughput(std::size_t jobs, std::size_t batch_size) {
   const scratch_directory files;
   std::vector<node_options> configs(process_count);
   std::vector<std::string> addresses;
@@ -147,9 +151,9 @@ nlohmann::ordered_json measure_throughput(std::size_t jobs) {
   const auto part = jobs / process_count;
   for (std::size_t i = 1; i < process_count; ++i)
     children.push_back(
-      std::make_unique<child_process>([&] { run_child_worker(configs[i], part); }));
+      std::make_unique<child_process>([&] { run_child_worker(configs[i], part, batch_size); }));
   worker_process self{configs.front()};
-  self.start_workers();
+  self.start_workers(batch_size);
   auto client = self.client();
   wait_for_keys(client, "ready/", process_count - 1);
   const auto [put_us, start_us] = measure_latency(client);
@@ -157,7 +161,7 @@ nlohmann::ordered_json measure_throughput(std::size_t jobs) {
   const auto before = self.status();
   const auto from = clock::now();
   require_ok(client.put(start_signal_key, ""));
-  self.enqueue_jobs(part);
+  self.enqueue_jobs(part, batch_size);
   wait_for_keys(client, "added/", process_count - 1);
   const std::chrono::duration<double> added = clock::now() - from;
   wait_for_keys(client, "_quorate/1/jobs/jobs/0", 0); // The key prefix of pending jobs.

@@ -236,10 +236,15 @@ TEST(poison_jobs, wait_only_a_minute_for_an_empty_worker) {
   fleet.add("short", 1);
   for (int second = 0; second < 45; ++second)
     fleet.run_one_second();
-  EXPECT_FALSE(fleet.is_dead_letter("poison") || fleet.is_done("short"));
+  const auto crashes = [&] {
+    return parse_job_details(fleet.leader.value_of(fleet.leader.keys.details_key("poison")))
+      .crashes;
+  };
+  EXPECT_EQ(crashes(), 1U);
+  EXPECT_FALSE(fleet.is_done("short"));
   for (int second = 0; second < 15; ++second)
     fleet.run_one_second();
-  EXPECT_TRUE(fleet.is_dead_letter("poison"));
+  EXPECT_EQ(crashes(), 2U);
 }
 
 } // namespace

@@ -1,23 +1,31 @@
-// node bullmq.mjs PORT JOBS PROCESSES START_MS: one of PROCESSES processes that each add their part of JOBS jobs to
-// one BullMQ queue from START_MS on, and run jobs with 64 workers. Prints the jobs per second of all together.
+// node bullmq.mjs PORT JOBS PROCESSES START_MS BATCH: one of PROCESSES processes that each add their part of JOBS jobs
+// to one BullMQ queue from START_MS on, BATCH at a time, and run jobs with at least 64 workers. BullMQ claims and
+// completes jobs one by one. Prints the jobs per second of all processes together.
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { Queue, Worker } from "bullmq";
 
-const [port, jobs, processes, startMs] = process.argv.slice(2).map(Number);
+const [port, jobs, processes, startMs, batch] = process.argv.slice(2).map(Number);
 const part = Math.floor(jobs / processes);
 const connection = { host: "127.0.0.1", port };
 const queue = new Queue(`jobs-${startMs}`, { connection });
-const worker = new Worker(queue.name, async () => "done", { connection, concurrency: 64 });
+const worker = new Worker(queue.name, async () => "done", { connection, concurrency: Math.max(64, batch) });
 await sleep(startMs - Date.now());
 
 let added = 0;
-/** Adds jobs one at a time. @returns {Promise<void>} */
-async function produce() {
-  while (added < part) await queue.add("job", "x".repeat(100), { jobId: `${process.pid}.${added++}` });
+/** @returns {{name: string, data: string, opts: {jobId: string}}} */
+function nextJob() {
+  return { name: "job", data: "x".repeat(100), opts: { jobId: `${process.pid}.${added++}` } };
 }
-await Promise.all(Array.from({ length: 1000 }, produce));
+/** Adds one batch at a time. @returns {Promise<void>} */
+async function produce() {
+  while (added < part) {
+    const next = Array.from({ length: Math.min(batch, part - added) }, nextJob);
+    await (batch === 1 ? queue.add(next[0].name, next[0].data, next[0].opts) : queue.addBulk(next));
+  }
+}
+await Promise.all(Array.from({ length: Math.ceil(1000 / batch) }, produce));
 while ((await queue.getCompletedCount()) < part * processes) await sleep(10);
 process.stdout.write(`${Math.round((part * processes * 1000) / (Date.now() - startMs))}\n`);
 await worker.close();
