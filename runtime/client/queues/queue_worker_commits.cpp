@@ -13,6 +13,12 @@ namespace {
 /// Separates the request ids of commits from the sequence numbers of polls.
 constexpr std::uint64_t commit_request_flag = std::uint64_t{1} << 63;
 
+/// Unlike in a poll's reply, `lease_unknown` is permanent: it refers to the handler's writes.
+bool needs_another_request(errc failure) noexcept {
+  return failure == errc::answer_forgotten
+         || (sharding::is_transient(failure) && failure != errc::lease_unknown);
+}
+
 } // namespace
 
 void queue_worker::start_commit(attempt_id id, pending_result done, kv::txn writes) {
@@ -36,9 +42,7 @@ void queue_worker::on_commit_reply(request_id id, sharding::store_response respo
                                    std::uint64_t now_ms) {
   const auto written = sharding::to_change_result(std::move(response));
   const bool has_lease = commits_.at(id).lease == lease_;
-  // Here, `lease_unknown` refers to a lease in the handler's writes.
-  if (!written && has_lease && sharding::is_transient(written.error().code)
-      && written.error().code != errc::lease_unknown) {
+  if (!written && has_lease && needs_another_request(written.error().code)) {
     commits_.at(id).may_be_applied = true;
     if (unsent_commits_.empty())
       commit_backoff_.record_failure(now_ms);
