@@ -4,12 +4,10 @@
 #include "api/callbacks/completion.hpp"
 #include "api/procedures.hpp"
 #include "api/queues/queue_requests.hpp"
-#include "runtime/base/limits.hpp"
-#include "runtime/queues/transitions.hpp"
+#include "runtime/client/queues/job_batch.hpp"
 
 #include <algorithm>
-#include <set>
-#include <string_view>
+#include <mutex>
 #include <utility>
 #include <variant>
 
@@ -17,8 +15,8 @@ namespace quorate {
 
 namespace {
 
-/// The number of jobs that `add_batch` adds in one transaction, which is limited to 128 steps.
-constexpr std::size_t added_jobs_per_txn = 100;
+/// Once this many calls of `queue::add` are unfinished, further calls share transactions.
+constexpr std::size_t separate_adds_max = 32;
 
 std::uint64_t job_due_time_ms(const job_options& options) {
   const auto delay_ms = api::clamp_job_duration_ms(options.delay);
@@ -28,30 +26,13 @@ std::uint64_t job_due_time_ms(const job_options& options) {
   return at.count() > 0 ? static_cast<std::uint64_t>(at.count()) + delay_ms : 0;
 }
 
-/// Adds the jobs from `added.size()` on that fit into one transaction, and appends their results.
-result<void> add_next_jobs(const client& store, const std::string& queue,
-                           const std::vector<new_job>& jobs, std::vector<bool>& added) {
-  queues::txn_builder batch;
-  std::set<std::string_view> names; // A transaction may change a key only once.
-  std::vector<std::size_t> indexes;
-  auto next = added.size();
-  for (std::size_t bytes = 0; next < jobs.size() && indexes.size() < added_jobs_per_txn
-                              && bytes <= limits::job_batch_bytes;
-       ++next) {
-    const auto& [name, value, options] = jobs[next];
-    if (!names.insert(name).second)
-      continue;
-    batch.add(api::make_enqueue_block(queue, name, value, options, indexes.size()).value());
-    indexes.push_back(next);
-    bytes += value.size();
-  }
-  const auto written = api::write_and_wait(store, std::move(batch).build());
-  if (!written)
-    return written.error();
-  added.resize(next, false);
-  for (std::size_t i = 0; i < indexes.size(); ++i)
-    added[indexes[i]] = written->blocks.at(i + 1).succeeded;
-  return {};
+queues::job_record to_record(const std::string& value, const job_options& options) {
+  return {options.priority, 0, job_due_time_ms(options), value};
+}
+
+void add_to_batch(queues::job_batch& batch, const queues::queue_keys& keys, const std::string& name,
+                  const std::string& value, const job_options& options) {
+  batch.add(keys, name, to_record(value, options), api::clamp_job_duration_ms(options.timeout));
 }
 
 /// Returns whether a step of `transaction` already adds the job with this key.
@@ -72,32 +53,93 @@ result<kv::txn_block> api::make_enqueue_block(const std::string& queue, const st
                                               std::size_t position) {
   if (auto valid = check_new_job(queue, name, value); !valid)
     return valid.error();
-  return queues::add_job(queues::queue_keys{queue}, name,
-                         {options.priority, 0, job_due_time_ms(options), value,
-                          static_cast<std::uint8_t>(std::min<std::size_t>(position, UINT8_MAX))},
+  auto record = to_record(value, options);
+  record.position = static_cast<std::uint8_t>(std::min<std::size_t>(position, UINT8_MAX));
+  return queues::add_job(queues::queue_keys{queue}, name, record,
                          clamp_job_duration_ms(options.timeout));
+}
+
+/// Sends the jobs of `queue::add`. Under load, it combines the jobs that arrive until the client's
+/// actor handles its next message, so that they share the cost of a log entry. No job waits for
+/// another job's reply.
+///
+/// Thread safety: all methods may be called from any thread.
+class queue::producer : public std::enable_shared_from_this<producer> {
+public:
+  producer(client store, const std::string& queue) : client_(std::move(store)), keys_(queue) {}
+
+  void add(const std::string& name, const std::string& value, const job_options& options,
+           client::callback<bool> done) {
+    std::unique_lock lock{mutex_};
+    if (unfinished_count_ >= client_side::caller_options{}.pending_calls_max) {
+      lock.unlock();
+      const api::request_scope scope{handle()};
+      return api::run_completion<bool>(std::move(done), make_error(errc::overloaded));
+    }
+    add_to_batch(unsent_.jobs, keys_, name, value, options);
+    unsent_.callbacks.push_back(std::move(done));
+    if (++unfinished_count_ <= separate_adds_max || !unsent_.jobs.has_room())
+      send_unsent();
+    else if (unsent_.jobs.size() == 1)
+      handle().post_callback([self = shared_from_this()] {
+        const std::lock_guard guard{self->mutex_};
+        self->send_unsent();
+      });
+  }
+
+private:
+  struct request {
+    queues::job_batch jobs;
+    std::vector<client::callback<bool>> callbacks;
+  };
+
+  api::client_handle& handle() const noexcept {
+    return client::state::handle_of(client_);
+  }
+
+  /// The caller holds the lock, which keeps the jobs in order.
+  void send_unsent() {
+    if (unsent_.callbacks.empty())
+      return;
+    auto sent = std::make_shared<request>(std::exchange(unsent_, {}));
+    handle().submit(kv::change{sent->jobs.take_transaction()},
+                    [self = shared_from_this(), sent](client_side::client_reply reply) {
+                      self->on_reply(*sent, api::extract_txn_result(std::move(reply)));
+                    });
+  }
+
+  void on_reply(request& sent, const result<kv::txn_result>& written) {
+    {
+      const std::lock_guard guard{mutex_};
+      unfinished_count_ -= sent.callbacks.size();
+    }
+    for (std::size_t i = 0; i < sent.callbacks.size(); ++i)
+      api::run_completion<bool>(std::exchange(sent.callbacks[i], nullptr),
+                                written ? result<bool>{sent.jobs.was_added(i, *written)}
+                                        : written.error());
+  }
+
+  const client client_;
+  const queues::queue_keys keys_;
+  std::mutex mutex_; ///< Guards the following members.
+  request unsent_;
+  std::size_t unfinished_count_ = 0;
+};
+
+queue::queue(client store, std::string name)
+  : client_(std::move(store)),
+    name_(std::move(name)),
+    producer_(std::make_shared<producer>(client_, name_)) {
+  // nop
 }
 
 void queue::add(const std::string& name, std::string value, job_options options,
                 client::callback<bool> done) {
-  auto block = api::make_enqueue_block(name_, name, std::exchange(value, {}), options, 0);
-  if (!block) {
+  if (const auto valid = api::check_new_job(name_, name, value); !valid) {
     const api::request_scope scope{client::state::handle_of(client_)};
-    return api::run_completion<bool>(std::move(done), block.error());
+    return api::run_completion<bool>(std::move(done), valid.error());
   }
-  kv::txn transaction;
-  transaction.blocks.push_back(std::move(*block));
-  client::state::handle_of(client_).submit(
-    kv::change{std::move(transaction)},
-    api::make_reply_callback<bool>(
-      std::move(done), [](client_side::client_reply answer) -> result<bool> {
-        const auto written = api::extract_reply<kv::change_result>(std::move(answer));
-        if (!written)
-          return written.error();
-        if (written->outcome != errc::none)
-          return make_error(written->outcome);
-        return !written->results.blocks.empty() && written->results.blocks.front().succeeded;
-      }));
+  producer_->add(name, std::exchange(value, {}), options, std::move(done));
 }
 
 std::future<result<bool>> queue::async_add(std::string name, std::string value,
@@ -120,9 +162,17 @@ result<std::vector<bool>> queue::add_batch(const std::vector<new_job>& jobs) {
       return make_error(valid.error().code,
                         "The job at index " + std::to_string(i) + ": " + valid.error().message);
   std::vector<bool> added;
-  while (added.size() < jobs.size())
-    if (auto written = add_next_jobs(client_, name_, jobs, added); !written)
+  const queues::queue_keys keys{name_};
+  while (added.size() < jobs.size()) {
+    queues::job_batch batch;
+    for (auto i = added.size(); i < jobs.size() && batch.has_room(); ++i)
+      add_to_batch(batch, keys, jobs[i].name, jobs[i].value, jobs[i].options);
+    const auto written = api::write_and_wait(client_, batch.take_transaction());
+    if (!written)
       return written.error();
+    for (std::size_t i = 0; i < batch.size(); ++i)
+      added.push_back(batch.was_added(i, *written));
+  }
   return added;
 }
 

@@ -54,10 +54,6 @@ result<void> write_setting(const client& store, const std::string& key, std::uin
 
 } // namespace
 
-queue::queue(client store, std::string name) : client_(std::move(store)), name_(std::move(name)) {
-  // nop
-}
-
 // -- removing and retrying ------------------------------------------------------------------------
 
 /// Also deletes the job's claim key, which is how a worker that runs the job learns of the

@@ -1,6 +1,7 @@
 #include "api/queues/queue_requests.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/client/sharding/request.hpp"
 
 #include <algorithm>
 
@@ -92,13 +93,17 @@ result<std::vector<std::optional<key_value>>> read_keys(client& store,
   return out;
 }
 
+result<kv::txn_result> extract_txn_result(client_side::client_reply reply) {
+  auto written = sharding::to_change_result(extract_store_reply(std::move(reply)));
+  return written ? result<kv::txn_result>{std::move(written->results)} : written.error();
+}
+
 result<kv::txn_result> write_and_wait(const client& store, kv::txn transaction) {
-  auto written = request_and_wait<kv::change_result>(store, kv::change{std::move(transaction)});
-  if (!written)
-    return written.error();
-  if (written->outcome != errc::none)
-    return make_error(written->outcome);
-  return std::move(written->results);
+  return call_and_wait<kv::txn_result>([&](const auto& done) {
+    client::state::handle_of(store).submit(
+      kv::change{std::move(transaction)},
+      [done](client_side::client_reply reply) { done(extract_txn_result(std::move(reply))); });
+  });
 }
 
 } // namespace quorate::api

@@ -59,6 +59,9 @@ result<Reply> request_and_wait(const client& store, client_side::client_request 
 result<std::vector<std::optional<key_value>>> read_keys(client& store,
                                                         const std::vector<std::string>& keys);
 
+/// Returns the results of a transaction's blocks, or its error.
+result<kv::txn_result> extract_txn_result(client_side::client_reply reply);
+
 /// Runs a transaction, and returns the results of its blocks.
 result<kv::txn_result> write_and_wait(const client& store, kv::txn transaction);
 

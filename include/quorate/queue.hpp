@@ -346,8 +346,11 @@ public:
                                            const work_options& options = {});
 
 private:
+  class QUORATE_LOCAL producer;
+
   client client_;
   std::string name_;
+  std::shared_ptr<producer> producer_;
 };
 
 /// Appends a step to `transaction.then` that enqueues a job atomically with the other steps. The

@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 
 #include <atomic>
+#include <future>
 #include <tuple>
 #include <vector>
 
@@ -55,6 +56,21 @@ TEST_F(queue_of_jobs, adds_claims_and_completes_batches_in_order) {
   EXPECT_EQ(count_jobs(job_state::done), 248U);
   EXPECT_TRUE(wait_until([&] { return cluster_->client().leases().value().size() == 1; }))
     << "only the results have a lease";
+}
+
+TEST_F(queue_of_jobs, keeps_the_order_and_the_results_of_adds_that_outlive_their_client) {
+  std::vector<std::future<result<bool>>> added;
+  {
+    auto mails = open_queue();
+    for (int i = 0; i < 1'000; ++i)
+      added.push_back(mails.async_add(std::to_string(i / 2), ""));
+  }
+  for (std::size_t i = 0; i < added.size(); ++i)
+    ASSERT_EQ(added[i].get().value(), i % 2 == 0) << i;
+  const auto claimed = open_queue().claim_batch(1'000, {}).value();
+  ASSERT_EQ(claimed.size(), 500U);
+  for (std::size_t i = 0; i < claimed.size(); ++i)
+    ASSERT_EQ(claimed[i].content.name, std::to_string(i));
 }
 
 TEST_F(queue_of_jobs, splits_batches_of_the_largest_values_and_results) {
