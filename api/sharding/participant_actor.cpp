@@ -71,6 +71,9 @@ caf::message_handler participant_actor::sharding_message_handlers() {
         participant_.drain(set_id_of(x.listener), actors::boottime_ms());
       schedule_flush();
     },
+    [this](const extend_hand_off& x) {
+      participant_.extend_hand_off(set_id_of(x.listener), actors::boottime_ms());
+    },
     [this](const subscribe_to_owners& x) {
       participant_.subscribe_to_owners(set_id_of(x.listener));
       schedule_flush();

@@ -63,6 +63,11 @@ struct drain_shards {
   bool is_closing = false; ///< True if the public `shards` object is being destroyed.
 };
 
+/// Reports that a paced hand-off makes progress, which restarts its timeout.
+struct extend_hand_off {
+  const shard_set_listener* listener = nullptr;
+};
+
 /// Subscribes to changes of shard owners, which are reported through `update_owners`.
 struct subscribe_to_owners {
   const shard_set_listener* listener = nullptr;
@@ -165,6 +170,7 @@ private:
 QUORATE_MESSAGES_AFTER(resolver, worker_environment)
 QUORATE_MESSAGE(worker_environment, quorate::api::join_shards)
 QUORATE_MESSAGE(worker_environment, quorate::api::drain_shards)
+QUORATE_MESSAGE(worker_environment, quorate::api::extend_hand_off)
 QUORATE_MESSAGE(worker_environment, quorate::api::subscribe_to_owners)
 QUORATE_MESSAGE(worker_environment, quorate::api::begin_presence)
 QUORATE_MESSAGE(worker_environment, quorate::api::end_presence)

@@ -8,6 +8,11 @@
 
 namespace quorate::api {
 
+void sharding_host::extend_hand_off(const shard_set_listener& set) {
+  ++hand_off_extensions_;
+  send_if_started(api::extend_hand_off{&set});
+}
+
 result<void> sharding_host::shut_down() {
   reply_promise<void> on_handed_off;
   reply_promise<void> on_left;
@@ -26,7 +31,8 @@ result<void> sharding_host::shut_down() {
     // `on_end`.
     const auto timeout = clamp_timeout(std::chrono::milliseconds{2 * callback_timeout_ms})
                          + options_.request_timeout;
-    outcome = handed_off.wait_for(timeout) == std::future_status::ready
+    outcome = await_hand_off(
+                [&] { return handed_off.wait_for(timeout) == std::future_status::ready; })
                 ? handed_off.get()
                 : make_error(errc::deadline_exceeded, "The hand-off of the shards timed out.");
   }

@@ -7,6 +7,7 @@
 
 #include <caf/actor.hpp>
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -20,6 +21,7 @@
 namespace quorate::api {
 
 class call_host;
+class shard_set_listener;
 
 /// Gives access to the process's `participant_actor`, which it starts on first use. May outlive the
 /// actor system.
@@ -109,6 +111,21 @@ public:
     return job_counts_;
   }
 
+  /// Restarts the timeouts of the set's hand-off, because its paced passivation makes progress.
+  void extend_hand_off(const shard_set_listener& set);
+  /// Calls `wait`, which returns false after a timeout, again for as long as a hand-off has been
+  /// extended meanwhile. Returns the last result.
+  template <class Wait>
+  bool await_hand_off(Wait wait) const {
+    for (;;) {
+      const auto before = hand_off_extensions_.load();
+      if (wait())
+        return true;
+      if (hand_off_extensions_ == before)
+        return false;
+    }
+  }
+
   /// Hands off the process's shards and jobs, and revokes its lease. Fails if a shard's callback
   /// threw or timed out. Failing to revoke the lease, for example without a quorum, is not an
   /// error, because the lease expires anyway.
@@ -121,6 +138,7 @@ private:
   const settings options_;
   const std::shared_ptr<call_host> call_host_;
   const std::shared_ptr<turn_queue> suspect_turns_ = std::make_shared<turn_queue>();
+  std::atomic<std::uint64_t> hand_off_extensions_{0};
   std::mutex mutex_; ///< Guards the members below.
   std::function<caf::actor()> start_actor_;
   caf::actor actor_;

@@ -260,7 +260,7 @@ void shards::state::call_shard_owner(std::string key, std::string input,
                            std::move(done), std::move(metadata));
 }
 
-/// Hands off all shards, waiting at most for the callback timeout plus the lease's TTL.
+/// Hands off all shards. Without progress, waits for the callback timeout plus the lease's TTL.
 void shards::state::drain() {
   client_->sharding().send_if_started(api::drain_shards{this, false});
   if (!api::check_may_block() || api::within_callback())
@@ -268,7 +268,8 @@ void shards::state::drain() {
   std::unique_lock lock{mutex_};
   const auto timeout = std::chrono::milliseconds{options_.callback_timeout_ms}
                        + client_->sharding().options().lease_ttl;
-  state_changed_.wait_for(lock, timeout, [this] { return status_.is_drained; });
+  client_->sharding().await_hand_off(
+    [&] { return state_changed_.wait_for(lock, timeout, [this] { return status_.is_drained; }); });
 }
 
 void shards::state::close() {

@@ -78,6 +78,10 @@ struct entities_options {
   /// `exit_msg`. An unanswered request, such as a long poll, delays a shard hand-off by this time.
   /// Limited to a third of `shards_options::patience`.
   std::chrono::milliseconds drain_timeout = std::chrono::seconds{3};
+  /// How many actors handle their `exit_msg` at a time, so that their writes don't overload the
+  /// store. The other actors wait, and that wait doesn't count towards `shards_options::patience`.
+  /// Actors that are stuck for a second don't count towards this limit.
+  std::size_t exit_handlers_max = 1'024;
 };
 
 /// A set of entities. All processes that join under the same name share the keys, and each process
@@ -115,7 +119,8 @@ public:
   entities(entities&&) noexcept;
   entities& operator=(entities&&) noexcept;
   /// Stops this process's actors, and hands its shards to other processes. Returns when each
-  /// one-way message from this process is handled or reported to `on_lost`.
+  /// one-way message from this process is handled or reported to `on_lost`. An exit handler that
+  /// fails or is killed is logged to standard error, and makes a later `node::stop` fail.
   ~entities();
 
   /// Returns a location-transparent handle, which stays valid when the entity moves, stops or

@@ -1,4 +1,5 @@
 quorate_test(NAME entity_fields_tests SOURCES fields_test.cpp)
+quorate_test(NAME entity_table_tests SOURCES entity_table_test.cpp)
 quorate_test(NAME entities_tests SOURCES encoding_test.cpp entities_test.cpp lifecycle_test.cpp process_test.cpp ACTORS)
 
 quorate_add_test(NAME entity_fields.are_no_actors

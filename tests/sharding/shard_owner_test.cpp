@@ -52,6 +52,12 @@ protected:
     added.create_revision = added.mod_revision = store_.current_revision();
     owner_.on_assignments_changed({{key, added}}, store_.current_revision(), now_ms);
   }
+  void start_and_drain_shard() {
+    assign(0, 0);
+    serve_requests(0);
+    owner_.on_callback_returned(0, false, 0);
+    owner_.drain(0);
+  }
   bool is_owned_in_store(std::uint32_t number) const {
     return store_.get(keys_.ownership_key(number)).value.has_value();
   }
@@ -69,6 +75,24 @@ TEST_F(shard_owner_test, releases_a_shard_whose_callback_times_out) {
   EXPECT_TRUE(is_owned_in_store(0));
   serve_requests(callback_timeout_ms);
   EXPECT_FALSE(is_owned_in_store(0));
+}
+
+TEST_F(shard_owner_test, keeps_a_shard_while_its_hand_off_is_extended) {
+  start_and_drain_shard();
+  owner_.extend_hand_off(callback_timeout_ms - 1);
+  serve_requests(2 * callback_timeout_ms - 2);
+  EXPECT_TRUE(is_owned_in_store(0));
+  EXPECT_FALSE(owner_.has_failed_hand_off());
+  serve_requests(2 * callback_timeout_ms - 1);
+  EXPECT_FALSE(is_owned_in_store(0));
+  EXPECT_TRUE(owner_.has_failed_hand_off());
+}
+
+TEST_F(shard_owner_test, reports_a_hand_off_that_outlasts_the_lease) {
+  start_and_drain_shard();
+  owner_.set_lease({}, name_registration_state::unknown, 1);
+  owner_.on_callback_returned(0, false, 2);
+  EXPECT_TRUE(owner_.has_failed_hand_off());
 }
 
 /// After a process pause, the callback's timeout fires before its return is reported.

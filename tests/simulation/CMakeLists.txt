@@ -41,6 +41,10 @@ quorate_simulate_example(shop tutorial/shop.cpp)
 if(TARGET quorate_cart)
   quorate_simulate_example(cart cart/main.cpp)
   target_compile_definitions(simulated_cluster_tests PRIVATE QUORATE_HAS_CART)
+  target_sources(simulated_cluster_tests PRIVATE passivation_test.cpp) # Needs CAF, which the cart links.
+  quorate_add_test(NAME simulation.many_entities COMMAND simulated_cluster_tests --gtest_filter=passivation.DISABLED_*
+                                                         --gtest_also_run_disabled_tests)
+  set_tests_properties(simulation.many_entities PROPERTIES LABELS long TIMEOUT 1200)
 endif()
 if(TARGET quorate_ledger)
   quorate_simulate_example(ledger ledger/main.cpp)

@@ -138,12 +138,17 @@ public:
     // nop
   }
   ~termination_notifier() override {
-    notify_host(host_, entity_terminated{id_, std::this_thread::get_id()});
+    notify_host(host_, entity_terminated{id_, std::this_thread::get_id(), has_crashed_});
+  }
+
+  void actor_exited(const caf::error& reason, actors::execution_context*) override {
+    has_crashed_ = reason == caf::sec::runtime_error || errc_of(reason) != errc::none;
   }
 
 private:
   const caf::actor_addr host_;
   const sharding::activation_id id_;
+  bool has_crashed_ = false;
 };
 
 } // namespace

@@ -3,6 +3,7 @@
 #include "actors/framework/foreign_actors.hpp"
 #include "actors/framework/light_actor.hpp"
 #include "api/facade.hpp"
+#include "api/process/single_line.hpp"
 #include "api/sharding/entities/entity_host_actor.hpp"
 
 #include <caf/system_messages.hpp>
@@ -55,15 +56,15 @@ private:
 
 // -- the set --------------------------------------------------------------------------------------
 
-entities::state::state(caf::actor_system& system,
+entities::state::state(const client& store, caf::actor_system& system,
                        std::shared_ptr<const entity_messages::state> known,
-                       const entities_options& options, std::shared_ptr<shards::state> set,
-                       std::shared_ptr<api::callback_queue> callbacks)
-  : system_(system),
+                       const entities_options& options, std::shared_ptr<shards::state> set)
+  : client_(client::state::state_of(store)),
+    system_(system),
     message_types_(std::move(known)),
     call_timeout_(options.deadline),
     on_message_lost_(options.on_lost),
-    callback_queue_(std::move(callbacks)),
+    callback_queue_(client_->handle().make_callback_queue()),
     shard_set_(std::move(set)),
     public_shards_(shard_set_) {
   // nop
@@ -74,7 +75,8 @@ void entities::state::start_host_actor(spawn_function spawn, const entities_opti
     return static_cast<std::uint64_t>(clamp_timeout(x).count());
   };
   const sharding::entity_options lifecycle{options.actors_max, ms(options.quiet_time),
-                                           ms(options.drain_timeout), ms(options.shards.patience)};
+                                           ms(options.drain_timeout), ms(options.shards.patience),
+                                           options.exit_handlers_max};
   const actors::logger_reference_guard scope;
   host_actor_ = system_.spawn<api::entity_host_actor, caf::hidden>(lifecycle, shared_from_this(),
                                                                    std::move(spawn));
@@ -95,10 +97,25 @@ void entities::state::close() {
     const auto terminated = promise.future();
     actors::exit_listeners_of(host).add([promise](const caf::error&) { promise({}); });
     actors::anon_send(host, actors::dismissed{});
-    terminated.wait_for(timeout);
+    client_->sharding().await_hand_off(
+      [&] { return terminated.wait_for(timeout) == std::future_status::ready; });
   }
   transport()->pending_one_way_messages().wait_for(timeout);
   callback_queue_->close();
+}
+
+void entities::state::extend_hand_off() {
+  client_->sharding().extend_hand_off(*shard_set_);
+}
+
+void entities::state::log_failed_exits(const sharding::failed_exits& failures) const {
+  std::cerr << "quorate: entities of '"
+                 + api::escape_to_single_line(transport()->options().shard_set_name)
+                 + "' stopped without completing their exit handlers: "
+                 + std::to_string(failures.killed)
+                 + " exceeded shards_options::patience and were killed, and "
+                 + std::to_string(failures.crashed) + " failed. The last key is '"
+                 + api::escape_to_single_line(failures.last_key) + "'.\n";
 }
 
 caf::actor entities::state::make_entity_handle(std::string key) {
@@ -172,12 +189,14 @@ result<entities> entities::join(const client& store, caf::actor_system& host, st
   if (options.drain_timeout < std::chrono::milliseconds::zero())
     return make_error(errc::invalid_argument,
                       "entities_options::drain_timeout must not be negative.");
+  if (options.exit_handlers_max == 0)
+    return make_error(errc::invalid_argument,
+                      "entities_options::exit_handlers_max must be greater than zero.");
   const bool hosts_entities = options.shards.weight > 0;
   const auto set = shards::state::make(store, name, {}, options.shards, hosts_entities);
   if (!set)
     return set.error();
-  entities out{std::make_shared<state>(host, known, options, *set,
-                                       client::state::handle_of(store).make_callback_queue())};
+  entities out{std::make_shared<state>(store, host, known, options, *set)};
   if (hosts_entities)
     out.state_->start_host_actor(std::move(spawn), options);
   if (const auto joined = (*set)->join(); !joined)

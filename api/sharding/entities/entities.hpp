@@ -21,14 +21,16 @@ namespace quorate {
 /// Thread safety: all methods may be called from any thread, except `start_host_actor` and `close`.
 class entities::state : public std::enable_shared_from_this<entities::state> {
 public:
-  /// `callbacks` provides the threads for `on_lost`.
-  state(caf::actor_system& system, std::shared_ptr<const entity_messages::state> known,
-        const entities_options& options, std::shared_ptr<shards::state> set,
-        std::shared_ptr<api::callback_queue> callbacks);
+  state(const client& store, caf::actor_system& system,
+        std::shared_ptr<const entity_messages::state> known, const entities_options& options,
+        std::shared_ptr<shards::state> set);
 
   void start_host_actor(spawn_function spawn, const entities_options& options);
   /// Stops this process's entities. Later messages from this process fail with `shutting_down`.
   void close();
+
+  void extend_hand_off();
+  void log_failed_exits(const sharding::failed_exits& failures) const;
 
   caf::actor make_entity_handle(std::string key);
   /// Forwards a message from the handle of `key` to the entity's owner.
@@ -48,6 +50,7 @@ private:
   client::callback<std::string> track_one_way_message(const std::string& key);
   void report_lost_message(const std::string& key, const error& reason);
 
+  const std::shared_ptr<client::state> client_;
   caf::actor_system& system_;
   const std::shared_ptr<const entity_messages::state> message_types_;
   const std::chrono::milliseconds call_timeout_;

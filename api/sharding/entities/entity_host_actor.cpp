@@ -41,7 +41,7 @@ caf::behavior entity_host_actor::make_behavior() {
     },
     [this](const entity_terminated& x) {
       if (const auto found = activations_.extract(x.id))
-        table_.on_terminated(x.id, found.mapped().take_unhandled_calls(x.thread));
+        table_.on_terminated(x.id, found.mapped().take_unhandled_calls(x.thread), x.has_crashed);
       schedule_step();
     },
     [this](actors::alarm x) {
@@ -73,6 +73,10 @@ void entity_host_actor::step_entity_table() {
   auto effects = table_.step(*std::exchange(pending_input_, std::nullopt), now_ms);
   for (auto& [id, command] : effects.commands)
     perform_command(id, command);
+  if (effects.extends_hand_off)
+    entity_set_->extend_hand_off();
+  if (effects.failures)
+    entity_set_->log_failed_exits(*effects.failures);
   entity_set_->transport()->apply_entity_output(std::move(effects.output), table_);
   if (is_shutting_down_ && table_.empty())
     return quit();

@@ -25,6 +25,7 @@ struct message_bounced {
 struct entity_terminated {
   sharding::activation_id id{};
   std::thread::id thread;
+  bool has_crashed = false; ///< A handler threw, or the actor quit with an error of quorate.
 };
 
 } // namespace quorate::api

@@ -162,6 +162,8 @@ participant::effects participant::take_effects(std::uint64_t now_ms) {
     if (set.registration_state == registration::accepted)
       collect_set_effects(id, set, out, now_ms);
     report_status(id, set, out);
+    if (set.owner.has_failed_hand_off())
+      set_with_failed_hand_off_ = set.config.name;
     next = set.is_closed && set.owner.is_drained() ? shard_sets_.erase(next) : std::next(next);
   }
   if (needs_lease())

@@ -64,12 +64,15 @@ public:
   shard_set_id join(const shard_options& options);
   /// Hands off the set's shards. The set keeps tracking the owners, so that calls still work.
   void drain(shard_set_id id, std::uint64_t now_ms);
+  /// See `shard_owner::extend_hand_off`.
+  void extend_hand_off(shard_set_id id, std::uint64_t now_ms);
   /// Drains the set, and then removes it.
   void close(shard_set_id id, std::uint64_t now_ms);
   /// Starts a graceful shutdown: drains all sets, and withdraws all announcements.
   void shut_down(std::uint64_t now_ms);
   /// Returns whether all shards were handed off gracefully after `shut_down`, or nullopt while
-  /// shard callbacks are still running.
+  /// shard callbacks are still running. Includes the sets that were drained or closed earlier,
+  /// because `drain` and `close` have no result.
   std::optional<result<void>> hand_off_result() const;
   /// Records whether the process has queue workers, which need its lease even if it has no shard
   /// sets or announcements.
@@ -199,6 +202,7 @@ private:
   std::map<kv::watch_id, component_id> watch_subscribers_;
   std::vector<std::pair<shard_set_id, std::vector<std::uint32_t>>> owner_changes_;
   std::map<std::uint64_t, std::string> announcements_;
+  std::string set_with_failed_hand_off_; ///< The name of the last such set, or empty.
   bool has_queue_workers_ = false;
   std::uint64_t last_id_ = 0;
 };

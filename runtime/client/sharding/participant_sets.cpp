@@ -69,6 +69,11 @@ void participant::drain(shard_set_id id, std::uint64_t now_ms) {
     owner_with_current_lease(found->second, now_ms).drain(now_ms);
 }
 
+void participant::extend_hand_off(shard_set_id id, std::uint64_t now_ms) {
+  if (const auto found = shard_sets_.find(id); found != shard_sets_.end())
+    found->second.owner.extend_hand_off(now_ms);
+}
+
 void participant::close(shard_set_id id, std::uint64_t now_ms) {
   drain(id, now_ms);
   if (const auto found = shard_sets_.find(id); found != shard_sets_.end())
@@ -85,19 +90,15 @@ void participant::shut_down(std::uint64_t now_ms) {
 }
 
 std::optional<result<void>> participant::hand_off_result() const {
-  result<void> out;
-  for (const auto& [id, set] : shard_sets_) {
-    if (!set.is_in_shutdown)
-      continue;
-    if (set.owner.has_pending_callbacks())
+  for (const auto& [id, set] : shard_sets_)
+    if (set.is_in_shutdown && set.owner.has_pending_callbacks())
       return std::nullopt;
-    if (set.owner.has_failed_hand_off())
-      out = make_error(
-        errc::deadline_exceeded,
-        "A shard of '" + set.config.name
-          + "' wasn't handed off gracefully: a callback or an exit handler threw, or exceeded shards_options::patience.");
-  }
-  return out;
+  if (set_with_failed_hand_off_.empty())
+    return result<void>{};
+  return result<void>{make_error(
+    errc::deadline_exceeded,
+    "A shard of '" + set_with_failed_hand_off_
+      + "' wasn't handed off gracefully: a callback or an exit handler failed, exceeded shards_options::patience, or outlasted the process's lease.")};
 }
 
 bool participant::needs_lease() const {

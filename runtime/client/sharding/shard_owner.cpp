@@ -49,6 +49,8 @@ void shard_owner::set_lease(lease_id lease, name_registration_state name, std::u
   is_waiting_as_successor_ = drain_published_ = may_be_member_ = has_diverged_from_store_ = false;
   fault_reports_.mark_all_dirty();
   for (auto& [number, x] : shards_) {
+    if (is_draining_ && x.token && x.run_state == shard_run_state::stopping)
+      has_failed_hand_off_ = true; // The callback's remaining fenced writes fail.
     x.token = {};
     x.claim_in_doubt = x.is_releasing = false;
   }
@@ -123,13 +125,25 @@ void shard_owner::start_callback(std::uint32_t number, shard& entry, bool is_sta
   if (is_start)
     entry.token_at_start = entry.token;
   entry.callback_timed_out = false;
-  entry.callback_deadline_ms = now_ms + options_.callback_timeout_ms;
-  callback_deadlines_.emplace(entry.callback_deadline_ms, number);
+  restart_callback_timeout(number, entry, now_ms);
   const auto reason = is_start                              ? stop_reason::none
                       : entry.token != entry.token_at_start ? stop_reason::shard_lost
                       : is_draining_                        ? stop_reason::shutdown
                                                             : stop_reason::rebalance;
   events_.push_back({number, entry.token_at_start, is_start, reason});
+}
+
+void shard_owner::restart_callback_timeout(std::uint32_t number, shard& entry,
+                                           std::uint64_t now_ms) {
+  callback_deadlines_.erase({entry.callback_deadline_ms, number});
+  entry.callback_deadline_ms = now_ms + options_.callback_timeout_ms;
+  callback_deadlines_.emplace(entry.callback_deadline_ms, number);
+}
+
+void shard_owner::extend_hand_off(std::uint64_t now_ms) {
+  for (auto& [number, entry] : shards_)
+    if (entry.run_state == shard_run_state::stopping && !entry.callback_timed_out)
+      restart_callback_timeout(number, entry, now_ms);
 }
 
 std::vector<shard_event> shard_owner::take_events() {

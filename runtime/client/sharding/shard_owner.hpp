@@ -105,6 +105,10 @@ public:
   /// Reports that a shard's callback has returned. If it `failed`, the shard is released.
   void on_callback_returned(std::uint32_t number, bool failed, std::uint64_t now_ms);
 
+  /// Restarts the timeouts of the running `on_end` callbacks, which are waiting for a paced
+  /// passivation that makes progress.
+  void extend_hand_off(std::uint64_t now_ms);
+
   /// Releases all shards, and claims no more.
   void drain(std::uint64_t now_ms);
   /// While set, a draining process stays in the shard set. The coordinator uses this to reassign
@@ -126,7 +130,7 @@ public:
   bool has_pending_callbacks() const noexcept {
     return !callback_deadlines_.empty();
   }
-  /// Whether a shard was released during the drain although its callback had thrown or timed out.
+  /// Whether a callback has thrown or timed out during the drain, or has outlasted the lease.
   bool has_failed_hand_off() const noexcept {
     return has_failed_hand_off_;
   }
@@ -197,6 +201,7 @@ private:
   void reconcile_shard(std::uint32_t number, shard& entry, std::uint64_t now_ms);
   void reconcile_all_shards(std::uint64_t now_ms);
   void start_callback(std::uint32_t number, shard& entry, bool is_start, std::uint64_t now_ms);
+  void restart_callback_timeout(std::uint32_t number, shard& entry, std::uint64_t now_ms);
   void process_timers(std::uint64_t now_ms);
   void on_callback_failure(std::uint32_t number, shard& failed, std::uint64_t now_ms);
   void report_shard_quota();

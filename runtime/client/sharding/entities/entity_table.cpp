@@ -12,15 +12,10 @@ namespace {
 /// Maximum number of actors spawned for one call. Without a limit, an actor that fails to start
 /// would be respawned until the call's deadline.
 constexpr std::uint32_t failed_activations_max = 3;
-/// How long an actor slot stays reserved for a requeued call. The timeout frees the slot if the
-/// call expires in the queue.
-constexpr std::uint64_t slot_reservation_timeout_ms = 1'000;
 /// Interval of the periodic step that frees the records of finished calls. It is needed because a
 /// finished call doesn't trigger a step by itself.
 constexpr std::uint64_t finished_call_cleanup_ms = 1'000;
-/// Bounds the work of one eviction step when most entities are busy, and sets when the search
-/// continues.
-constexpr std::size_t eviction_skips_max = 256;
+/// The interval of the search for an entity to evict while all entities are busy.
 constexpr std::uint64_t eviction_retry_ms = 20;
 
 bool erase_call(std::vector<calls::started_call_id>& ids, calls::started_call_id id) {
@@ -49,6 +44,7 @@ entity_table::effects entity_table::step(calls::entity_input input, std::uint64_
   // is requeued behind their unhandled calls.
   while (count_in_phase(phase::terminated) > 0)
     remove_terminated(*entities_in_phase(phase::terminated).front());
+  stop_queued_entities(now_ms);
   passivate_idle(now_ms);
   while (!timers_.empty() && timers_.begin()->first <= now_ms)
     on_phase_timeout(entities_.at(timers_.begin()->second), now_ms);
@@ -58,7 +54,12 @@ entity_table::effects entity_table::step(calls::entity_input input, std::uint64_
   next_periodic_step_ms_ = count_in_phase(phase::waiting_for_slot) > 0 ? now_ms + eviction_retry_ms
                            : calls_.empty()                            ? never
                                             : now_ms + finished_call_cleanup_ms;
-  if (count_in_phase(phase::active) > 0)
+  report_failed_exits(now_ms);
+  if (is_stop_window_full())
+    next_periodic_step_ms_ = std::min(next_periodic_step_ms_, straggler_check_ms());
+  else if (queued_count() > 0) // A kill has just opened the stop window.
+    next_periodic_step_ms_ = now_ms;
+  else if (count_in_phase(phase::active) > 0)
     next_periodic_step_ms_ = std::min(
       next_periodic_step_ms_, entities_in_phase(phase::active).front()->last_use_or_passivation_ms
                                 + options_.idle_timeout_ms);
@@ -68,8 +69,8 @@ entity_table::effects entity_table::step(calls::entity_input input, std::uint64_
 }
 
 std::uint64_t entity_table::due_ms() const {
-  return timers_.empty() ? next_periodic_step_ms_
-                         : std::min(next_periodic_step_ms_, timers_.begin()->first);
+  return std::min({next_periodic_step_ms_, timers_.empty() ? never : timers_.begin()->first,
+                   unreported_failures_ ? next_failure_report_ms_ : never});
 }
 
 // -- bookkeeping ----------------------------------------------------------------------------------
@@ -183,7 +184,7 @@ void entity_table::on_call_finished(calls::started_call_id id) {
   if (!erase_call(target.calls_awaiting_reply, id))
     erase_call(target.buffered_calls, id);
   if (target.state == phase::draining && target.calls_awaiting_reply.empty())
-    stop(target);
+    stop_or_enqueue(target);
 }
 
 void entity_table::requeue_buffered_calls(entity& target) {
@@ -199,66 +200,11 @@ void entity_table::fail_buffered_calls(entity& target, const error& reason) {
   }
 }
 
-// -- passivation ----------------------------------------------------------------------------------
-
-void entity_table::request_passivation(activation_id id, std::uint64_t now_ms) {
-  if (const auto found = entities_.find(id);
-      found != entities_.end() && found->second.state == phase::active)
-    passivate(found->second, stop_reason::requested, now_ms);
-}
-
-/// Starts to passivate an entity. Before stopping its actor, waits for outstanding replies, unless
-/// their calls have expired or the shard is lost.
-void entity_table::passivate(entity& target, stop_reason reason, std::uint64_t now_ms) {
-  ++counts_.passivated_total;
-  target.reason = reason;
-  target.last_use_or_passivation_ms = now_ms;
-  const auto until_ms = std::min(
-    target.latest_call_deadline_ms,
-    now_ms + std::min(options_.drain_timeout_ms, options_.passivation_timeout_ms / 3));
-  if (target.calls_awaiting_reply.empty() || reason == stop_reason::shard_lost
-      || until_ms <= now_ms)
-    return stop(target);
-  set_phase(target, phase::draining, until_ms);
-}
-
-/// Sends the exit message, and schedules a kill at 90 % of the passivation timeout. The remaining
-/// time is needed to kill the actor and release the shard.
-void entity_table::stop(entity& target) {
-  effects_.commands.emplace_back(target.id, entity_commands::stop{target.reason});
-  const auto kill_ms = target.last_use_or_passivation_ms + options_.passivation_timeout_ms
-                       - options_.passivation_timeout_ms / 10;
-  set_phase(target, phase::stopping, mutated(mutant::entity_never_killed) ? never : kill_ms);
-}
-
-void entity_table::on_phase_timeout(entity& target, std::uint64_t now_ms) {
-  const auto hand_off = draining_shards_.find(target.shard);
-  switch (target.state) {
-  case phase::waiting_for_slot:
-    fail_buffered_calls(
-      target,
-      make_error(
-        errc::overloaded,
-        "The key's owner has reached entities_options::actors_max, and its entities are busy."));
-    return remove(target);
-  case phase::draining:
-    return stop(target);
-  case phase::stopping:
-    ++counts_.killed_total;
-    if (hand_off != draining_shards_.end())
-      hand_off->second.is_graceful = false;
-    effects_.commands.emplace_back(target.id, entity_commands::kill{});
-    return set_phase(target, phase::killed, now_ms + options_.passivation_timeout_ms / 20);
-  case phase::killed:
-    return hand_off != draining_shards_.end() ? remove(target) : set_phase(target, phase::stuck);
-  default:
-    QUORATE_CHECK(target.state == phase::slot_reserved);
-    return remove(target);
-  }
-}
+// -- termination ----------------------------------------------------------------------------------
 
 void entity_table::on_terminated(activation_id id,
-                                 const std::vector<calls::started_call_id>& unhandled) {
+                                 const std::vector<calls::started_call_id>& unhandled,
+                                 bool has_crashed) {
   const auto found = entities_.find(id);
   if (found == entities_.end())
     return;
@@ -268,6 +214,8 @@ void entity_table::on_terminated(activation_id id,
       --target.delivered_call_count;
       target.buffered_calls.push_back(call);
     }
+  if (target.state == phase::stopping || target.state == phase::straggling)
+    on_exit_handler_returned(target, has_crashed);
   set_phase(target, phase::terminated);
 }
 
@@ -281,66 +229,6 @@ void entity_table::remove_terminated(entity& target) {
       target, make_error(errc::unreachable,
                          "The entity's actor keeps terminating before it handles a message."));
   remove(target);
-}
-
-void entity_table::passivate_idle(std::uint64_t now_ms) {
-  auto& active = entities_in_phase(phase::active);
-  while (!active.empty()
-         && now_ms >= active.front()->last_use_or_passivation_ms + options_.idle_timeout_ms) {
-    if (active.front()->calls_awaiting_reply.empty())
-      passivate(*active.front(), stop_reason::idle, now_ms);
-    else
-      mark_recently_used(*active.front(), now_ms);
-  }
-}
-
-/// Gives free slots to waiting keys, and passivates the least recently used entities for the rest.
-void entity_table::make_room_for_waiting_entities(std::uint64_t now_ms) {
-  while (count_in_phase(phase::waiting_for_slot) > 0 && has_free_slot()) {
-    auto& next = *entities_in_phase(phase::waiting_for_slot).front();
-    requeue_buffered_calls(next); // Requeueing rechecks the deadline and shard ownership.
-    set_phase(next, phase::slot_reserved, now_ms + slot_reservation_timeout_ms);
-  }
-  auto skips = std::min(count_in_phase(phase::active), eviction_skips_max);
-  while (skips > 0 && count_in_phase(phase::active) > 0
-         && count_in_phase(phase::waiting_for_slot) > count_in_phase(phase::stopping)) {
-    auto& oldest = *entities_in_phase(phase::active).front();
-    if (oldest.calls_awaiting_reply.empty() || now_ms >= oldest.latest_call_deadline_ms) {
-      passivate(oldest, stop_reason::capacity, now_ms);
-    } else {
-      mark_recently_used(oldest, now_ms);
-      --skips;
-    }
-  }
-}
-
-// -- hand-off -------------------------------------------------------------------------------------
-
-void entity_table::drain(std::uint32_t shard, stop_reason reason, std::uint64_t now_ms) {
-  bool is_graceful = true;
-  for (auto next = entities_by_key_.lower_bound({shard, {}});
-       next != entities_by_key_.end() && next->first.first == shard;) {
-    auto& target = *(next++)->second;
-    requeue_buffered_calls(target);
-    is_graceful = is_graceful && target.state != phase::killed && target.state != phase::stuck;
-    if (target.state == phase::active)
-      passivate(target, reason, now_ms);
-    else if (target.state < phase::active || target.state == phase::stuck)
-      remove(target);
-  }
-  draining_shards_.try_emplace(shard, calls::drained_shard{shard, is_graceful});
-  complete_drain_if_empty(shard);
-}
-
-void entity_table::complete_drain_if_empty(std::uint32_t shard) {
-  const auto hand_off = draining_shards_.find(shard);
-  if (hand_off == draining_shards_.end())
-    return;
-  if (const auto left = entities_by_key_.lower_bound({shard, {}});
-      left != entities_by_key_.end() && left->first.first == shard)
-    return;
-  effects_.output.drained_shards.push_back(hand_off->second);
-  draining_shards_.erase(hand_off);
 }
 
 } // namespace quorate::sharding

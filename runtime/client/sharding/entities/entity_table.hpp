@@ -1,6 +1,10 @@
 // The lifecycle of one set's entities in this process: activation, passivation and hand-off.
 //
-// Phases: waiting_for_slot -> slot_reserved -> active -> draining -> stopping -> killed -> stuck
+// Phases: waiting_for_slot -> slot_reserved -> active -> draining -> queued or queued_in_bulk
+//         -> stopping -> straggling -> killed -> stuck
+//
+// Passivation is paced, because exit handlers usually write to the store: the entities in
+// `stopping` form the *stop window*, and other entities are queued while that window is full.
 //
 // An actor may terminate in any phase from `active` on. A key's next actor starts only after the
 // previous one has terminated, because both would write under the same fencing token. A stuck actor
@@ -23,6 +27,7 @@
 #include <cstdint>
 #include <list>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -39,7 +44,8 @@ struct entity_options {
   std::size_t actors_max = 1'000'000;
   std::uint64_t idle_timeout_ms = 120'000;
   std::uint64_t drain_timeout_ms = 3'000; ///< Time for an entity to reply before it is stopped.
-  std::uint64_t passivation_timeout_ms = 30'000;
+  std::uint64_t passivation_timeout_ms = 30'000; ///< Excludes the wait for the stop window.
+  std::size_t stop_window = 1'024;
 };
 
 struct entity_counts {
@@ -47,6 +53,13 @@ struct entity_counts {
   std::uint64_t activated_total = 0;
   std::uint64_t passivated_total = 0;
   std::uint64_t killed_total = 0;
+};
+
+/// The entities that stopped without completing their exit handlers, since the previous report.
+struct failed_exits {
+  std::uint64_t killed = 0;
+  std::uint64_t crashed = 0; ///< Terminated with an error after the exit message was sent.
+  std::string last_key{};
 };
 
 /// The operations that the host performs on an actor.
@@ -88,7 +101,8 @@ public:
 
   void request_passivation(activation_id id, std::uint64_t now_ms);
   /// Reports an actor's termination. `unhandled` lists the calls that were still in its mailbox.
-  void on_terminated(activation_id id, const std::vector<calls::started_call_id>& unhandled);
+  void on_terminated(activation_id id, const std::vector<calls::started_call_id>& unhandled,
+                     bool has_crashed = false);
   /// Passivates all entities, including those that the next input activates.
   void shut_down() noexcept {
     is_shutting_down_ = true;
@@ -97,6 +111,10 @@ public:
   struct effects {
     std::vector<std::pair<activation_id, entity_commands::any_command>> commands; ///< In order.
     calls::entity_output output;
+    /// True if queued entities have been stopped during a hand-off, whose timeout must restart.
+    bool extends_hand_off = false;
+    std::optional<failed_exits> failures; ///< To be logged. Set once per second, and in the last
+                                          ///< step.
   };
   effects step(calls::entity_input input, std::uint64_t now_ms);
   /// When to call `step` again, if nothing happens before.
@@ -118,8 +136,11 @@ private:
     waiting_for_slot, ///< No actor yet, because `actors_max` is reached.
     slot_reserved,    ///< No actor yet, but a slot is reserved for it.
     active,
-    draining, ///< Waits for outstanding replies.
-    stopping, ///< The exit message was sent.
+    draining,       ///< Waits for outstanding replies.
+    queued,         ///< Waits for the stop window, and a call may wait for this entity.
+    queued_in_bulk, ///< Waits for the stop window with the other idle entities of its shard.
+    stopping,       ///< The exit message was sent.
+    straggling,     ///< Like `stopping`, but too slow to keep occupying the stop window.
     killed,
     stuck, ///< The actor survived the kill, because a handler blocks or awaits a response.
     terminated,
@@ -168,10 +189,20 @@ private:
   void requeue_buffered_calls(entity& target);
   void fail_buffered_calls(entity& target, const error& reason);
 
-  void passivate(entity& target, stop_reason reason, std::uint64_t now_ms);
-  void stop(entity& target);
-  void on_phase_timeout(entity& target, std::uint64_t now_ms);
   void remove_terminated(entity& target);
+
+  // -- defined in entity_passivation.cpp
+  void passivate(entity& target, stop_reason reason, std::uint64_t now_ms);
+  std::size_t queued_count() const noexcept;
+  bool is_stop_window_full() const noexcept;
+  void stop_or_enqueue(entity& target, phase queue = phase::queued);
+  void stop(entity& target);
+  std::uint64_t straggler_check_ms() const;
+  void stop_queued_entities(std::uint64_t now_ms);
+  void on_exit_handler_returned(entity& target, bool has_crashed);
+  void record_failed_exit(const entity& target, std::uint64_t failed_exits::*count);
+  void report_failed_exits(std::uint64_t now_ms);
+  void on_phase_timeout(entity& target, std::uint64_t now_ms);
   void passivate_idle(std::uint64_t now_ms);
   void make_room_for_waiting_entities(std::uint64_t now_ms);
   void drain(std::uint32_t shard, stop_reason reason, std::uint64_t now_ms);
@@ -189,6 +220,14 @@ private:
   std::uint64_t last_activation_id_ = 0;
   std::uint64_t next_periodic_step_ms_ = never; ///< When the next periodic step is due.
   bool is_shutting_down_ = false;
+  bool is_bulk_queue_next_ = false; ///< The two queues alternate, so that neither starves.
+  /// Whether the oldest entity of the stop window, or a straggler, has terminated since the last
+  /// step, and when that last happened.
+  bool has_window_advanced_ = false;
+  std::uint64_t window_advanced_ms_ = 0;
+  std::uint64_t next_extension_ms_ = 0; ///< The earliest time for `effects::extends_hand_off`.
+  std::optional<failed_exits> unreported_failures_;
+  std::uint64_t next_failure_report_ms_ = 0;
   entity_counts counts_;
   effects effects_;
 };
