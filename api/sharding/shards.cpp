@@ -229,6 +229,8 @@ std::vector<shard> shards::state::owned_shards() const {
 
 result<void> shards::state::check_participating() const {
   const std::lock_guard guard{mutex_};
+  if (status_.membership_error.code == errc::none && actors::boottime_ms() >= lease_valid_until_ms_)
+    return make_error(errc::unreachable, "The process's lease has expired.");
   return status_.membership_error;
 }
 
