@@ -1,4 +1,5 @@
 // Tests `kv lease`, `kv lock` and `kv elect`.
+#include "apps/quorate/kv/guarded.hpp"
 #include "tests/apps/command_cluster.hpp"
 #include "tests/base/wait_until.hpp"
 #include "tests/storage/temporary_directory.hpp"
@@ -6,6 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <csignal>
 #include <filesystem>
 #include <future>
 #include <thread>
@@ -38,6 +40,15 @@ TEST(kv_lease, is_granted_shown_kept_alive_and_revoked) {
   EXPECT_EQ(quorate.run({"kv", "lease", "revoke", id}).code, exit_refused);
   EXPECT_EQ(quorate.run({"kv", "lease", "keep-alive", id}).code, exit_failed);
   EXPECT_EQ(quorate.run({"kv", "lease", "show", id, "--json"}).object()["ttl_ms"], 0);
+}
+
+TEST(kv_lease, fails_if_a_signal_interrupts_its_only_keep_alive) {
+  command_cluster quorate{1};
+  ASSERT_TRUE(quorate.nodes().kill("alpha"));
+  const termination_signals blocked; // Keeps the signal pending until the command waits for it.
+  ASSERT_EQ(std::raise(SIGTERM), 0);
+  const auto interrupted = quorate.run({"kv", "lease", "keep-alive", "7f", "--once"});
+  EXPECT_EQ(interrupted.code, exit_unknown) << interrupted;
 }
 
 TEST(kv_lock, passes_the_token_and_returns_the_commands_exit_code) {

@@ -103,6 +103,9 @@ int keep_lease_alive(call& context) {
                && (clock::now() >= expires_at || !is_connectivity_error(renewed->error().code))) {
       return context.fail(renewed->error());
     }
+    if (!renewed && context.given().has("once"))
+      return context.fail(make_error(
+        errc::outcome_unknown, "A signal arrived before the cluster confirmed the keep-alive."));
     if (!renewed || signals.wait(delay).signal != 0)
       return context.answer("cli-kv-lease", lease_to_json(lease), "");
   }

@@ -132,10 +132,10 @@ int report_lock_lost(call& context) {
 /// Holds the lock until a signal arrives or the lock is lost.
 int hold_lock_until_signal(call& context, const quorate::lock& held,
                            const termination_signals& signals) {
-  while (held.held())
-    if (signals.wait(signal_poll_interval).signal != 0)
-      return exit_ok;
-  return report_lock_lost(context);
+  while (held.held() && signals.wait(signal_poll_interval).signal == 0) {
+    // Waits until the lock is lost or a signal arrives.
+  }
+  return held.held() ? exit_ok : report_lock_lost(context);
 }
 
 int run_under_lock(call& context, const quorate::lock& held, const termination_signals& signals) {
