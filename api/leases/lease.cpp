@@ -30,6 +30,7 @@ void lease::state::start_keep_alive(lease_id id, actors::lease_validity since) {
     id_ = id;
     validity_ = since;
   }
+  client_->sharding().leases().add(id, weak_from_this());
   client_->handle().keep_lease_alive(
     id, since, [self = weak_from_this()](const actors::lease_update& update) {
       // The lease's last reference may be dropped here, and its destructor must not block this
@@ -80,8 +81,6 @@ void lease::state::on_keep_alive_result(const actors::lease_update& update) {
 void lease::state::mark_lost(const error& reason) {
   {
     const std::lock_guard guard{mutex_};
-    if (reason.code == errc::lease_unknown)
-      *is_revoked_ = true;
     if (std::exchange(is_lost_or_revoked_, true))
       return;
     client_->handle().stop_keep_alive(id_);
@@ -97,7 +96,7 @@ void lease::state::revoke(client::callback<void> done) {
   {
     const std::lock_guard guard{mutex_};
     is_lost_or_revoked_ = true;
-    if (!is_revoked_->exchange(true))
+    if (!*is_revoked_)
       id = id_;
   }
   if (!id) {
@@ -110,7 +109,8 @@ void lease::state::revoke(client::callback<void> done) {
   client{client_}.revoke(id, [owner = client_, is_revoked = is_revoked_,
                               done = std::move(done)](const result<revision>& revoked) {
     const bool ended = revoked || revoked.error().code == errc::lease_unknown;
-    *is_revoked = ended;
+    if (ended)
+      *is_revoked = true;
     if (done)
       done(ended ? result<void>{} : revoked.error());
   });
@@ -120,6 +120,7 @@ void lease::state::close() {
   if (actors::process_exit::is_forked_child())
     return;
   callback_queue_->close();
+  client_->sharding().leases().remove(id());
   if (api::is_nonblocking_thread())
     return revoke({});
   auto ended = api::call_async<void>([this](auto done) { revoke(std::move(done)); });

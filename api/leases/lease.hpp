@@ -30,7 +30,8 @@ public:
   std::chrono::milliseconds ttl() const;
   std::chrono::milliseconds remaining_ttl() const;
 
-  /// Revokes the lease without calling `on_lost`. Idempotent; `done` may be empty.
+  /// Revokes the lease without calling `on_lost`. Sends a request unless the cluster has confirmed
+  /// an earlier revocation. `done` may be empty.
   void revoke(client::callback<void> done);
   /// Waits for running callbacks, then revokes the lease. Waits briefly for the revocation if this
   /// thread may block.
@@ -49,8 +50,8 @@ private:
   lease_id id_{};
   actors::lease_validity validity_;
   bool is_lost_or_revoked_ = false; ///< True if the lease was lost, or revoked by its user.
-  /// The cluster no longer has the lease, or a revocation is in flight. Shared with the
-  /// revocation's callback, which may outlive this object.
+  /// True once the cluster has confirmed a revocation. Shared with the revocation's callback, which
+  /// may outlive this object.
   const std::shared_ptr<std::atomic<bool>> is_revoked_ = std::make_shared<std::atomic<bool>>(false);
 };
 

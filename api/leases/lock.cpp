@@ -1,5 +1,6 @@
 #include "api/leases/lock.hpp"
 
+#include "api/leases/lease.hpp"
 #include "api/records.hpp"
 #include "api/replies.hpp"
 
@@ -23,7 +24,8 @@ lock::state::state(std::shared_ptr<client::state> owner, std::string name, lock_
   : client_(std::move(owner)),
     name_(std::move(name)),
     options_(std::move(options)),
-    callback_queue_(client_->handle().make_callback_queue()) {
+    callback_queue_(client_->handle().make_callback_queue()),
+    supplied_lease_(client_->sharding().leases().find(options_.lease)) {
   // nop
 }
 
@@ -83,41 +85,51 @@ void lock::state::enqueue_or_find_predecessor() {
     const std::lock_guard guard{mutex_};
     if (is_closed_)
       return;
-    if (queue_entry_->create_revision())
+    is_creating_key_ = !queue_entry_->create_revision();
+    if (!is_creating_key_)
       call = kv::store_request{
         kv::range_request{queue_entry_->predecessor_query(), kv::consistency::linearizable}};
     else
       call = kv::change{queue_entry_->make_enqueue_txn(shared_bytes{options_.value})};
   }
-  client_->handle().submit(std::move(call),
-                           [self = shared_from_this()](client_side::client_reply x) {
-                             api::invoke_user_callback(api::callback_kind::must_not_block,
-                                                       [&] { self->on_store_reply(std::move(x)); });
-                           });
+  client_->handle().submit(std::move(call), [self = shared_from_this()](
+                                              const client_side::client_reply& x) {
+    api::invoke_user_callback(api::callback_kind::must_not_block, [&] { self->on_store_reply(x); });
+  });
 }
 
-void lock::state::on_store_reply(client_side::client_reply answer) {
-  if (const auto* failure = std::get_if<error>(&answer))
-    return is_retryable(failure->code) && !is_try_lock_ ? enqueue_or_find_predecessor()
-                                                        : fail(*failure);
-  const auto* store = std::get_if<kv::store_reply>(&answer);
-  const auto* entered = store != nullptr ? std::get_if<kv::change_result>(store) : nullptr;
-  const auto* found = store != nullptr ? std::get_if<kv::range_reply>(store) : nullptr;
-  if (entered != nullptr && entered->outcome != errc::none)
-    return fail(make_error(entered->outcome));
-  if (entered == nullptr && found == nullptr)
-    return fail(unexpected_reply_error());
-  client_side::lock_queue_entry::next_step next;
-  bool is_unwanted = false;
-  {
-    const std::lock_guard guard{mutex_};
-    is_unwanted = entered != nullptr && is_closed_;
-    next = entered != nullptr ? queue_entry_->on_reply(entered->results, entered->at_revision)
-                              : queue_entry_->on_reply(found->range, found->store_revision);
-  }
-  if (is_unwanted) // The lock was closed while its key was being created.
-    return erase_lock_key({});
-  run_acquisition_step(next);
+void lock::state::on_store_reply(const client_side::client_reply& reply) {
+  std::unique_lock guard{mutex_};
+  const auto next = apply_reply(reply);
+  const bool was_creating_key = std::exchange(is_creating_key_, false);
+  if (was_creating_key && !next && next.error().code == errc::outcome_unknown)
+    is_key_in_doubt_ = true;
+  const bool was_closed = is_closed_;
+  guard.unlock();
+  key_request_completed_.notify_all();
+  if (was_creating_key && was_closed)
+    erase_key_in_background();
+  else if (next)
+    run_acquisition_step(*next);
+  else if (is_retryable(next.error().code) && !is_try_lock_)
+    enqueue_or_find_predecessor();
+  else
+    fail(next.error());
+}
+
+result<client_side::lock_queue_entry::next_step> lock::state::apply_reply(
+  const client_side::client_reply& reply) {
+  if (const auto* failure = std::get_if<error>(&reply))
+    return *failure;
+  const auto* store = std::get_if<kv::store_reply>(&reply);
+  if (const auto* found = std::get_if<kv::range_reply>(store))
+    return queue_entry_->on_reply(found->range, found->store_revision);
+  const auto* entered = std::get_if<kv::change_result>(store);
+  if (entered == nullptr)
+    return unexpected_reply_error();
+  if (entered->outcome != errc::none)
+    return make_error(entered->outcome);
+  return queue_entry_->on_reply(entered->results, entered->at_revision);
 }
 
 void lock::state::run_acquisition_step(const client_side::lock_queue_entry::next_step& step) {
@@ -209,7 +221,7 @@ void lock::state::fail(const error& reason) {
   if (!last)
     return;
   if (reason.code != errc::key_absent)
-    erase_lock_key({});
+    erase_key_in_background();
   if (last->on_held)
     last->on_held(reason);
   else if (options_.on_lost)
@@ -225,18 +237,23 @@ void lock::state::close() {
   const auto last = take_resources();
   callback_queue_->close();
   if (last)
-    erase_lock_key({});
+    erase_key_in_background();
 }
 
+/// Succeeds only on the cluster's confirmation. A lock that was lost, or whose earlier release
+/// failed, may still have its key.
 result<void> lock::state::release() {
   auto last = take_resources();
-  if (!last || !options_.lease)
-    return last && last->lease ? last->lease->revoke() : result<void>{};
   if (auto may = api::check_may_block(); !may) {
-    erase_lock_key({});
-    return may.error();
+    if (last)
+      erase_key_in_background();
+    const std::lock_guard guard{mutex_};
+    return is_released_ ? result<void>{} : may.error();
   }
-  return api::call_async<void>([this](auto done) { erase_lock_key(std::move(done)); }).get();
+  auto released = last && last->lease ? last->lease->revoke() : erase_key_and_wait();
+  const std::lock_guard guard{mutex_};
+  is_released_ = is_released_ || released;
+  return released;
 }
 
 void lock::state::detach() {
@@ -247,38 +264,49 @@ void lock::state::detach() {
   close();
 }
 
-/// Does nothing while the key is still being created; `on_store_reply` deletes the key in that
-/// case.
-void lock::state::erase_lock_key(client::callback<void> done) {
-  txn change;
+std::optional<txn> lock::state::make_erase_txn() const {
+  const std::lock_guard guard{mutex_};
+  const auto created = queue_entry_ ? queue_entry_->create_revision() : revision{};
+  if (is_released_ || is_detached_ || is_creating_key_ || !(created || is_key_in_doubt_))
+    return std::nullopt;
+  const auto key = only(queue_entry_->key());
+  txn out;
+  if (created)
+    out.when = {{key, compared_field::created, relation::equal, created.value, {}}};
+  out.then = {erase_request{key}};
+  return out;
+}
+
+/// Does nothing while the key is being created; `on_store_reply` deletes the key in that case.
+void lock::state::erase_key_in_background() {
+  // The capture keeps the session open until the reply arrives.
+  if (auto erase = options_.lease ? make_erase_txn() : std::nullopt)
+    client{client_}.run(std::move(*erase), [owner = client_](const result<txn_result>&) {});
+}
+
+result<void> lock::state::erase_key_and_wait() {
   {
-    const std::lock_guard guard{mutex_};
-    if (options_.lease && !is_detached_ && queue_entry_ && queue_entry_->create_revision()) {
-      change.when = {{only(queue_entry_->key()),
-                      compared_field::created,
-                      relation::equal,
-                      queue_entry_->create_revision().value,
-                      {}}};
-      change.then = {erase_request{only(queue_entry_->key())}};
-    }
+    const auto timeout = clamp_timeout(client_->sharding().options().request_timeout);
+    std::unique_lock guard{mutex_};
+    if (!key_request_completed_.wait_for(guard, timeout, [this] { return !is_creating_key_; }))
+      return make_error(errc::deadline_exceeded, "The lock's key is still being created.");
   }
-  if (!change.then.empty())
-    return client{client_}.run(
-      std::move(change), [owner = client_, done = std::move(done)](const result<txn_result>& x) {
-        if (done)
-          done(x ? result<void>{} : x.error());
-      });
-  if (done)
-    done({});
+  auto erase = make_erase_txn();
+  if (!erase)
+    return {};
+  const auto erased = client{client_}.run(std::move(*erase));
+  return erased ? result<void>{} : erased.error();
 }
 
 // -- operations on a held lock --------------------------------------------------------------------
 
 bool lock::state::is_held() const {
   const std::lock_guard guard{mutex_};
-  const bool has_time = options_.lease
-                        || (resources_.lease && resources_.lease->left().count() > 0);
-  return token_ && !is_closed_ && has_time;
+  if (!token_ || is_closed_)
+    return false;
+  if (resources_.lease)
+    return resources_.lease->left().count() > 0;
+  return supplied_lease_ == nullptr || supplied_lease_->remaining_ttl().count() > 0;
 }
 
 fencing_token lock::state::token() const {

@@ -9,6 +9,7 @@
 #include "runtime/client/lock_queue_entry.hpp"
 
 #include <atomic>
+#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -60,7 +61,10 @@ private:
   void join_lock_queue(lease_id lease);
   /// Creates the queue entry, or queries its predecessor if the entry exists.
   void enqueue_or_find_predecessor();
-  void on_store_reply(client_side::client_reply x);
+  void on_store_reply(const client_side::client_reply& reply);
+  /// Passes a reply to the queue entry. Requires `mutex_`.
+  result<client_side::lock_queue_entry::next_step> apply_reply(
+    const client_side::client_reply& reply);
   void run_acquisition_step(const client_side::lock_queue_entry::next_step& step);
   void on_acquired(revision from);
   void watch_key(const std::string& key, revision from);
@@ -68,20 +72,29 @@ private:
   void fail(const error& reason);
   /// Marks the lock as closed and returns its resources. Returns nullopt if it was closed already.
   std::optional<resources> take_resources();
-  /// Deletes the key if the caller supplied the lease. Otherwise revoking the lock's lease deletes
-  /// it.
-  void erase_lock_key(client::callback<void> done);
+  /// Returns the transaction that deletes this lock's key, or nullopt if no key can exist.
+  std::optional<txn> make_erase_txn() const;
+  /// Deletes the key without waiting, if the caller supplied the lease. Otherwise revoking the
+  /// lock's lease deletes the key.
+  void erase_key_in_background();
+  result<void> erase_key_and_wait();
 
   const std::shared_ptr<client::state> client_;
   const std::string name_;
   const lock_options options_;
   const std::shared_ptr<api::callback_queue> callback_queue_;
+  /// The caller's lease, if this process keeps it alive.
+  const std::shared_ptr<const lease::state> supplied_lease_;
   bool is_try_lock_ = false;
   std::atomic<bool> was_contended_{false};
 
   mutable std::mutex mutex_; ///< Guards the members below.
   bool is_closed_ = false;
   bool is_detached_ = false;
+  bool is_released_ = false;     ///< True once the cluster has confirmed a release.
+  bool is_creating_key_ = false; ///< True while the request that creates the key is in flight.
+  std::condition_variable key_request_completed_;
+  bool is_key_in_doubt_ = false; ///< True if an attempt to create the key had an unknown outcome.
   resources resources_;
   std::optional<client_side::lock_queue_entry> queue_entry_; ///< Set once the lease is granted.
   fencing_token token_{};                                    ///< Set when the lock is held.

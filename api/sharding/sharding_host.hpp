@@ -1,8 +1,9 @@
-// The sharding, presence and queue state that all clients of a process share.
+// The sharding, presence, lease and queue state that all clients of a process share.
 #pragma once
 
 #include "quorate/result.hpp"
 #include "actors/framework/mail.hpp"
+#include "api/leases/local_leases.hpp"
 #include "api/sharding/durable/turn_queue.hpp"
 
 #include <caf/actor.hpp>
@@ -55,6 +56,10 @@ public:
   /// Only one durable entity's delivery that is suspected of a crash runs in the process.
   turn_queue& suspect_turns() const noexcept {
     return *suspect_turns_;
+  }
+
+  local_leases& leases() noexcept {
+    return leases_;
   }
 
   /// Sends a message, starting the actor if necessary. Returns false after shutdown.
@@ -138,6 +143,7 @@ private:
   const settings options_;
   const std::shared_ptr<call_host> call_host_;
   const std::shared_ptr<turn_queue> suspect_turns_ = std::make_shared<turn_queue>();
+  local_leases leases_;
   std::atomic<std::uint64_t> hand_off_extensions_{0};
   std::mutex mutex_; ///< Guards the members below.
   std::function<caf::actor()> start_actor_;

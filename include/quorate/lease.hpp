@@ -56,7 +56,8 @@ public:
   /// time may still arrive later, so use a lock's fencing token for mutual exclusion.
   std::chrono::milliseconds left() const;
 
-  /// Revokes the lease, and deletes its keys. Succeeds if the lease has already expired.
+  /// Revokes the lease, and deletes its keys. Succeeds once the cluster has confirmed that the lease
+  /// is gone, also if it had already expired. May be repeated after an error.
   result<void> revoke();
 
 private:

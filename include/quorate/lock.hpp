@@ -58,12 +58,14 @@ public:
   lock(lock&&) noexcept;
   lock& operator=(lock&&) noexcept;
   /// Waits for running callbacks, then releases the lock, waiting for the cluster as `~lease` does.
-  /// If the caller supplied `lock_options::lease`, doesn't wait for the cluster. A pending
-  /// acquisition is cancelled.
+  /// If the caller supplied `lock_options::lease`, doesn't wait for the cluster, and an outage can
+  /// leave the lock held until that lease ends: use `release` to be sure. A pending acquisition is
+  /// cancelled.
   ~lock();
 
   /// Returns whether the lock is held, judging lease expiry by the local clock. The expiry of a
-  /// caller-supplied lease is not tracked.
+  /// caller-supplied lease is tracked only if it is a `quorate::lease` of the same node or
+  /// connection.
   bool held() const;
   /// Returns the fencing token, which increases with each new holder; zero: not acquired yet.
   fencing_token token() const;
@@ -73,7 +75,10 @@ public:
   /// Updates the published value. Errors: `precondition_failed` if the lock was lost.
   result<revision> announce(std::string value);
 
-  /// Releases the lock; the next waiter can acquire it when this returns.
+  /// Releases the lock, or cancels its acquisition. Succeeds once the cluster has confirmed that
+  /// the lock's key is gone, also for a lost lock, so the next waiter can acquire the lock. After
+  /// an error, `held` is false, but the key may remain until its lease ends: call `release` again.
+  /// Errors: those of a store request.
   result<void> release();
 
   /// Detaches this object, and leaves the lock held until its lease expires or its key is deleted.

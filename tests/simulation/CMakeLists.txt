@@ -14,11 +14,11 @@ endfunction()
 quorate_test(NAME simulation_tests PLAIN TIMEOUT 600 LIBRARIES quorate::simulation
              SOURCES faults_test.cpp libc_test.cpp runner_test.cpp user_bugs.cpp)
 quorate_test(NAME simulated_cluster_tests PLAIN TIMEOUT 600 LABEL ci LIBRARIES quorate::simulation
-             SOURCES failover_test.cpp jobs_test.cpp shutdown_test.cpp stack_test.cpp)
+             SOURCES failover_test.cpp jobs_test.cpp reports_test.cpp shutdown_test.cpp stack_test.cpp)
 foreach(program simulation_tests simulated_cluster_tests)
   target_include_directories(${program} PRIVATE "${PROJECT_SOURCE_DIR}")
 endforeach()
-foreach(suite failover jobs shutdown stack)
+foreach(suite failover jobs reports shutdown stack)
   quorate_many_seeds(simulated_cluster_tests ${suite} 50)
 endforeach()
 
