@@ -75,6 +75,12 @@ kv::range_query keys_only_query(kv::key_range keys) {
   return out;
 }
 
+kv::range_query first_key_query(kv::key_range keys) {
+  auto out = keys_only_query(std::move(keys));
+  out.limit = 1;
+  return out;
+}
+
 kv::txn single_block_txn(kv::txn_block block) {
   kv::txn out;
   out.blocks.push_back(std::move(block));

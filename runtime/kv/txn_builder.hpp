@@ -31,6 +31,8 @@ kv::txn_step put(std::string key, shared_bytes value, lease_id lease = {});
 kv::txn_step erase(std::string_view key);
 kv::range_query key_value_query(kv::key_range keys);
 kv::range_query keys_only_query(kv::key_range keys);
+/// Returns a query that finds out whether the range has any key.
+kv::range_query first_key_query(kv::key_range keys);
 
 // -- transactions ---------------------------------------------------------------------------------
 

@@ -5,7 +5,7 @@
 #include "api/sharding/shards.hpp"
 
 #include <algorithm>
-#include <atomic>
+#include <vector>
 
 namespace quorate {
 
@@ -60,11 +60,11 @@ public:
 
   /// Writes the mistakes in the schemas to standard error, once.
   void report_schema_problems(const std::string& set) const {
-    if (has_reported_ || has_reported_.exchange(true))
-      return;
-    for (const auto* type : {&message, &reply})
-      for (auto& reason : api::schema_problems(type->description()))
-        api::log_durable_problem(set, {{}, std::move(reason)});
+    std::vector<error> problems;
+    reported_.add_schema_problems(message.description(), problems);
+    reported_.add_schema_problems(reply.description(), problems);
+    for (auto& reason : problems)
+      api::log_durable_problem(set, {{}, std::move(reason)});
   }
 
   const durable::stored_type message;
@@ -72,7 +72,7 @@ public:
   const shared_bytes metadata;
 
 private:
-  mutable std::atomic<bool> has_reported_{false};
+  mutable api::reported_problems reported_;
 };
 
 namespace {

@@ -20,13 +20,6 @@ public:
     return static_cast<bool>(action);
   }
 
-  /// Reports the mistakes in a type that only this handler uses, once.
-  void check_schema(const detail::type_description& type) {
-    if (!type.incomplete_schemas.empty() && handlers.is_first_report(&type))
-      for (auto& problem : api::schema_problems(type))
-        output.problems.push_back(std::move(problem));
-  }
-
   /// Returns a message to an entity of this set in the stored form.
   std::optional<shared_bytes> to_stored(const detail::type_description& type,
                                         result<std::string> message) {
@@ -58,7 +51,7 @@ std::chrono::system_clock::time_point durable_context::now() const noexcept {
 void durable_context::add_reminder(std::string name, std::chrono::milliseconds delay,
                                    const detail::type_description& type,
                                    result<std::string> message) {
-  call_.check_schema(type);
+  call_.handlers.reported().add_schema_problems(type, call_.output.problems);
   const auto delay_ms = api::clamp_job_duration_ms(delay);
   if (auto stored = call_.to_stored(type, std::move(message)))
     call_.output.reminders.push_back({std::move(name), call_.input.wall_ms + delay_ms, 0,
@@ -80,7 +73,7 @@ void durable_context::add_message(std::optional<std::string> set, std::string re
                                   result<std::string> message) {
   auto target = std::move(set).value_or(call_.handlers.set());
   auto& output = call_.output;
-  call_.check_schema(type);
+  call_.handlers.reported().add_schema_problems(type, call_.output.problems);
   if (target != call_.handlers.set()) {
     if (call_.accept(message))
       output.messages.push_back(
@@ -137,15 +130,20 @@ result<void> check_unique(const std::vector<const detail::type_description*>& ty
 
 } // namespace
 
-std::vector<error> schema_problems(const detail::type_description& type) {
-  std::vector<error> out;
-  out.reserve(type.incomplete_schemas.size());
+bool reported_problems::is_first_report(const void* subject) {
+  const std::lock_guard guard{mutex_};
+  return subjects_.insert(subject).second;
+}
+
+void reported_problems::add_schema_problems(const detail::type_description& type,
+                                            std::vector<error>& out) {
+  if (type.incomplete_schemas.empty() || !is_first_report(&type))
+    return;
   for (const auto& name : type.incomplete_schemas)
     out.push_back(make_error(
       errc::invalid_argument,
       "A struct has a member that the schema '" + name
         + "' doesn't list, so that member is neither stored nor sent. Append it to the struct's own QUORATE_SCHEMA."));
-  return out;
 }
 
 void report_request_in_handler(const std::string& set) {
@@ -186,9 +184,7 @@ result<std::vector<error>> handler_table::register_types(const client& store) {
   std::vector<error> problems;
   for (const auto* types : {&program_.states, &program_.messages, &program_.replies})
     for (const auto* type : *types)
-      if (is_first_report(type))
-        for (auto& problem : schema_problems(*type))
-          problems.push_back(std::move(problem));
+      reported_.add_schema_problems(*type, problems);
   return problems;
 }
 
@@ -210,11 +206,6 @@ result<void> handler_table::add_types(type_registry& registry) {
     messages_.add(std::move(*message), std::move(*reply));
   }
   return {};
-}
-
-bool handler_table::is_first_report(const void* subject) const {
-  const std::lock_guard guard{mutex_};
-  return reported_.insert(subject).second;
 }
 
 // -- states ---------------------------------------------------------------------------------------
@@ -276,7 +267,7 @@ durable::handler_result handler_table::run(const durable::invocation& input) con
   if (!state)
     return {state.error(), failure_kind::unknown_type};
   durable_context::call current{*this, input};
-  if (message->had_unknown_fields && is_first_report(&messages_.message(*index)))
+  if (message->had_unknown_fields && reported_.is_first_report(&messages_.message(*index)))
     current.output.problems.push_back(make_error(
       errc::malformed, "A newer release has added fields to the message "
                          + describe_tag(stored->view()) + ", which this process ignores."));

@@ -18,8 +18,20 @@ namespace quorate::api {
 
 class type_registry;
 
-/// Returns the mistakes that the compiler has found in the schemas of a type.
-std::vector<error> schema_problems(const detail::type_description& type);
+/// Remembers the lasting problems that have been reported, so that each is reported once.
+///
+/// Thread safety: all methods may be called from any thread.
+class reported_problems {
+public:
+  /// Returns true once for each object.
+  bool is_first_report(const void* subject);
+  /// Appends the mistakes that the compiler has found in the schemas of a type, once for each type.
+  void add_schema_problems(const detail::type_description& type, std::vector<error>& out);
+
+private:
+  std::mutex mutex_;
+  std::set<const void*> subjects_;
+};
 
 /// Reports a problem if this thread is in a handler, and now makes a request to an entity of `set`.
 void report_request_in_handler(const std::string& set);
@@ -42,10 +54,11 @@ public:
     return messages_;
   }
   /// Checks the types against each other and against their recorded layouts, and updates those
-  /// records. Blocks. Returns the `schema_problems`.
+  /// records. Blocks. Returns the mistakes in the schemas.
   result<std::vector<error>> register_types(const client& store);
-  /// Returns true once for each object, so that a lasting problem with it is reported once.
-  bool is_first_report(const void* subject) const;
+  reported_problems& reported() const noexcept {
+    return reported_;
+  }
   /// Calls the handler, and turns a `std::exception` into a failure.
   durable::handler_result run(const durable::invocation& input) const;
 
@@ -70,8 +83,7 @@ private:
   const detail::durable_program program_;
   std::vector<durable::stored_type> states_;
   durable::message_types messages_;
-  mutable std::mutex mutex_; ///< Guards `reported_`.
-  mutable std::set<const void*> reported_;
+  mutable reported_problems reported_;
 };
 
 } // namespace quorate::api

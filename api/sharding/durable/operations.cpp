@@ -3,6 +3,7 @@
 #include "api/queues/queue_requests.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/client/durable/edits.hpp"
+#include "runtime/client/durable/engine.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -14,13 +15,6 @@
 namespace quorate {
 
 namespace {
-
-/// Returns a query that finds out whether the range has any key.
-kv::range_query first_key_query(kv::key_range keys) {
-  auto out = txns::keys_only_query(std::move(keys));
-  out.limit = 1;
-  return out;
-}
 
 /// Reads and writes one set on behalf of an operator.
 class set_operation {
@@ -152,7 +146,7 @@ private:
 
 result<bool> set_durable_pause(const client& store, const std::string& set, bool is_paused) {
   const auto changed = set_operation{store, set}.apply(
-    {first_key_query(kv::prefix_range(durable::set_keys{set}.prefix()))},
+    {txns::first_key_query(kv::prefix_range(durable::set_keys{set}.prefix()))},
     [&](const durable::set_editor& editor, const auto& found) -> result<durable::edit> {
       auto edit = editor.set_paused(is_paused);
       // A paused set can be resumed after its last key has been removed.
@@ -163,20 +157,13 @@ result<bool> set_durable_pause(const client& store, const std::string& set, bool
   return changed ? result<bool>{changed->has_value()} : changed.error();
 }
 
-/// An empty key would select all entities of the set.
-result<void> check_removed_entity(const std::string& key) {
-  if (key.empty() || key.size() > limits::durable_key_bytes_max)
-    return make_error(errc::invalid_argument, "An entity's key must have 1 to 4,096 bytes.");
-  return {};
-}
-
 /// Deletes keys of one entity in one transaction. Fails with the message `absent` if none exists.
 result<void> erase_entity_keys(const client& store, const std::string& set, const std::string& key,
                                const std::vector<kv::key_range>& ranges, const char* absent) {
-  if (auto valid = check_removed_entity(key); !valid)
+  if (auto valid = durable::check_request_keys(key, {}); !valid)
     return valid;
   std::vector<kv::range_query> queries(ranges.size());
-  std::transform(ranges.begin(), ranges.end(), queries.begin(), first_key_query);
+  std::transform(ranges.begin(), ranges.end(), queries.begin(), txns::first_key_query);
   const auto erased = set_operation{store, set}.apply(
     queries, [&](const durable::set_editor& editor, const auto& found) {
       return found.empty() ? durable::edit{} : editor.erase(key, ranges);
@@ -250,7 +237,7 @@ result<void> remove_durable_entity(const client& store, const std::string& set,
 
 result<void> remove_durable_reminder(const client& store, const std::string& set,
                                      const std::string& key, const std::string& name) {
-  if (auto valid = check_removed_entity(key); !valid)
+  if (auto valid = durable::check_request_keys(key, {}); !valid)
     return valid;
   if (name.empty())
     return make_error(errc::invalid_argument, "A reminder's name can't be empty.");

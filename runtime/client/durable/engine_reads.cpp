@@ -25,12 +25,6 @@ result<kv::range_result> range_in(store_response reply) {
   return std::move(range->range);
 }
 
-kv::range_query first_key_query(std::string_view prefix) {
-  auto out = txns::keys_only_query(kv::prefix_range(prefix));
-  out.limit = 1;
-  return out;
-}
-
 kv::store_request page_request(kv::key_range keys) {
   auto page = txns::key_value_query(std::move(keys));
   page.limit = page_keys_max;
@@ -71,11 +65,12 @@ kv::store_request engine::to_request(const pending_read& query, const std::strin
   if (query.kind == folder::dead)
     return page_request({query.argument, keys_.dead_reminders(key).to});
   if (query.kind == folder::layout)
-    return kv::range_request{first_key_query(set_keys{query.argument}.prefix(folder::layout))};
+    return kv::range_request{
+      txns::first_key_query(kv::prefix_range(set_keys{query.argument}.prefix(folder::layout)))};
   kv::txn_block all;
   for (const auto kind : {folder::state, folder::reminders})
     all.then.emplace_back(txns::key_value_query(kv::single_key(keys_.key(kind, key))));
-  all.then.emplace_back(first_key_query(keys_.key(folder::dead, key, {})));
+  all.then.emplace_back(txns::first_key_query(kv::prefix_range(keys_.key(folder::dead, key, {}))));
   return kv::txn_read_request{txns::single_block_txn(std::move(all))};
 }
 
