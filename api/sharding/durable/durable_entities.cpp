@@ -31,31 +31,17 @@ public:
   const shards processes;
 };
 
+namespace api {
+
 /// A caller's types for one message.
-class durable_entities::request_type {
+class caller_types {
 public:
-  request_type(const detail::type_description& message_type,
+  caller_types(const detail::type_description& message_type,
                const detail::type_description& reply_type)
     : message(message_type),
       reply(reply_type),
       metadata(durable::describe_request(message_type, reply_type)) {
     // nop
-  }
-
-  /// Returns the handler's reply as a local value, or the handler's error.
-  result<std::string> read_reply(const result<std::string>& response) const {
-    if (!response)
-      return response;
-    const auto record = durable::read_record<durable::reply_record>(*response);
-    if (!record)
-      return make_error(
-        errc::outcome_unknown,
-        "The reply is not from a durable entity. All processes that join under this name must use quorate::durable_entities.");
-    std::string content{record->content.view()};
-    if (record->code != 0)
-      return error{static_cast<errc>(record->code), std::move(content)};
-    auto local = reply.read(content).value_or(durable::plain_value{}).bytes;
-    return local.empty() ? std::move(content) : std::move(local);
   }
 
   /// Writes the mistakes in the schemas to standard error, once.
@@ -73,6 +59,13 @@ public:
 
 private:
   mutable api::reported_problems reported_;
+};
+
+} // namespace api
+
+class durable_entities::request_type : public api::caller_types {
+public:
+  using caller_types::caller_types;
 };
 
 namespace {
@@ -94,17 +87,34 @@ result<void> check_durable_options(const durable_options& options) {
   return {};
 }
 
+/// Returns the handler's reply as a local value of `type`, or the handler's error.
+result<std::string> to_local_reply(const durable::stored_type& type,
+                                   const result<std::string>& response) {
+  if (!response)
+    return response;
+  const auto record = durable::read_record<durable::reply_record>(*response);
+  if (!record)
+    return make_error(
+      errc::outcome_unknown,
+      "The reply is not from a durable entity. All processes that join under this name must use quorate::durable_entities.");
+  std::string content{record->content.view()};
+  if (record->code != 0)
+    return error{static_cast<errc>(record->code), std::move(content)};
+  auto local = type.read(content);
+  return local && !local->bytes.empty() ? std::move(local->bytes) : std::move(content);
+}
+
 /// Repeats a request with an idempotency key until it has a definite outcome, or times out.
 class idempotent_request : public std::enable_shared_from_this<idempotent_request> {
 public:
   idempotent_request(const durable_entities::state& target, std::string key, std::string input,
-                     shared_bytes metadata, std::uint64_t timeout_ms,
+                     const api::caller_types& types, std::uint64_t timeout_ms,
                      client::callback<std::string> done)
     : set_(target.set),
       timers_(target.process->sharding().shard_call_host()),
       key_(std::move(key)),
       input_(std::move(input)),
-      metadata_(std::move(metadata)),
+      types_(types),
       deadline_ms_(actors::boottime_ms() + timeout_ms),
       done_(std::move(done)) {
     // nop
@@ -123,13 +133,13 @@ public:
       set->call_shard_owner(
         key_, input_, std::chrono::milliseconds{left_ms},
         [self = shared_from_this()](const result<std::string>& reply) { self->on_reply(reply); },
-        metadata_);
+        types_.metadata);
   }
 
 private:
   void on_reply(const result<std::string>& reply) {
     if (reply)
-      return std::exchange(done_, nullptr)(reply);
+      return std::exchange(done_, nullptr)(to_local_reply(types_.reply, reply));
     const auto code = reply.error().code;
     is_in_doubt_ = is_in_doubt_ || code == errc::outcome_unknown;
     backoff_ms_ = sharding::request_backoff.next_delay_ms(backoff_ms_);
@@ -153,7 +163,7 @@ private:
   const std::shared_ptr<api::call_host> timers_;
   const std::string key_;
   const std::string input_;
-  const shared_bytes metadata_;
+  const api::caller_types& types_;
   const std::uint64_t deadline_ms_;
   client::callback<std::string> done_;
   std::uint64_t backoff_ms_ = 0;
@@ -235,18 +245,19 @@ void durable_entities::send(std::string key, const request_type& type, result<st
   auto input = durable::write_record(durable::request_record{
     options.idempotency_key,
     is_idempotent ? type.message.canonical(std::move(*message)) : std::move(*message)});
-  auto on_reply = [&type, callback = std::move(done)](const result<std::string>& reply) {
-    callback(type.read_reply(reply));
-  };
   if (!is_idempotent)
-    return state_->set->call_shard_owner(std::move(key), std::move(input), options.timeout,
-                                         std::move(on_reply), type.metadata);
+    return state_->set->call_shard_owner(
+      std::move(key), std::move(input), options.timeout,
+      [&type, callback = std::move(done)](const result<std::string>& reply) {
+        callback(to_local_reply(type.reply, reply));
+      },
+      type.metadata);
   const auto timeout = options.timeout.count() > 0
                          ? options.timeout
                          : state_->process->sharding().options().request_timeout;
-  std::make_shared<idempotent_request>(*state_, std::move(key), std::move(input), type.metadata,
+  std::make_shared<idempotent_request>(*state_, std::move(key), std::move(input), type,
                                        static_cast<std::uint64_t>(clamp_timeout(timeout).count()),
-                                       std::move(on_reply))
+                                       std::move(done))
     ->attempt();
 }
 

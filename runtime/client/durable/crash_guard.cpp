@@ -1,6 +1,7 @@
 #include "runtime/client/durable/crash_guard.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/client/durable/activation.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
 #include <algorithm>
@@ -68,15 +69,14 @@ bool crash_guard::is_suspect(const address& entity) {
   return entry != nullptr && entry->is_suspect;
 }
 
-crash_guard::verdict crash_guard::admit(const address& entity, std::uint64_t delivery_hash,
-                                        bool is_inherited) {
+crash_guard::verdict crash_guard::admit(const address& entity, const task& next) {
   auto& shard = shards_.at(entity.first);
   if (shard.durable_version == 0)
     return verdict::wait;
   auto* entry = find(entity);
   if (entry != nullptr && entry->is_suspect)
-    return admit_suspect(entity, *entry, delivery_hash);
-  if (!shard.has_crashed || !is_inherited)
+    return admit_suspect(entity, *entry, next.delivery_hash());
+  if (!shard.has_crashed || !next.is_inherited)
     return verdict::run;
   // This delivery may be another poison message, whose crash a running suspect would be blamed for.
   if (is_isolating() || !waiting_suspects_.empty()

@@ -29,6 +29,8 @@
 
 namespace quorate::durable {
 
+struct task;
+
 class crash_guard {
 public:
   /// The crashes after which a delivery is a suspect.
@@ -56,8 +58,7 @@ public:
   // -- deliveries
 
   /// Decides on an entity's next delivery. After `wait`, ask again when `take_progress` is true.
-  /// Only a suspect needs `delivery_hash`.
-  verdict admit(const address& entity, std::uint64_t delivery_hash, bool is_inherited);
+  verdict admit(const address& entity, const task& next);
   bool is_suspect(const address& entity);
   bool take_progress() noexcept {
     return std::exchange(has_progressed_, false);

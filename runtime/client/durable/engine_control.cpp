@@ -77,9 +77,7 @@ void engine::on_owner_record(std::uint32_t shard, std::string_view stored) {
 }
 
 crash_guard::verdict engine::admit(activation& entity) {
-  const auto& next = entity.wakeup->deliveries.front();
-  const auto hash = guard_.is_suspect(entity.location) ? next.delivery_hash() : 0;
-  const auto verdict = guard_.admit(entity.location, hash, next.is_inherited);
+  const auto verdict = guard_.admit(entity.location, entity.wakeup->deliveries.front());
   if (verdict == crash_guard::verdict::wait)
     awaiting_guard_.insert(entity.id);
   return verdict;

@@ -79,10 +79,13 @@ result<incoming_request> message_types::accept(std::string_view input, std::stri
     out.message = std::move(*stored);
     form.wanted = *reads_stored ? reply_form::kind::stored : reply_form::kind::framed;
   }
+  if (out.idempotency_key.empty())
+    return out;
   // Added fields aren't compared, because a retry may come from another release.
-  if (!out.idempotency_key.empty())
-    if (const auto original = type.message.as_original(out.message.view()))
-      out.hash = sharding::fnv1a(*original);
+  if (!type.message.is_framed(out.message.view()))
+    out.hash = sharding::fnv1a(out.message.view());
+  else if (const auto original = type.message.as_original(out.message.view()))
+    out.hash = sharding::fnv1a(*original);
   return out;
 }
 
@@ -90,13 +93,14 @@ result<std::string> message_types::reply_in(const reply_form& form, std::string_
   if (form.wanted == reply_form::kind::stored)
     return std::string{record};
   const auto& type = reply(form.message_index);
+  const bool wants_framed = form.wanted == reply_form::kind::framed;
   auto decoded = read_record<reply_record>(record);
   if (!decoded || decoded->code != 0 || decoded->content.empty() || type.description().tag.empty()
-      || !type.matches(decoded->content.view()))
+      || !type.matches(decoded->content.view())
+      || type.is_framed(decoded->content.view()) == wants_framed)
     return std::string{record};
-  auto converted = form.wanted == reply_form::kind::framed
-                     ? type.as_framed(decoded->content.view())
-                     : type.as_original(decoded->content.view());
+  auto converted = wants_framed ? type.as_framed(decoded->content.view())
+                                : type.as_original(decoded->content.view());
   if (!converted)
     return make_error(errc::outcome_unknown,
                       "The request was handled, but the caller can't read its reply: "

@@ -51,6 +51,7 @@ public:
   }
   /// Returns whether a stored or local value has this name and version.
   bool matches(std::string_view bytes) const noexcept;
+  bool is_framed(std::string_view stored) const noexcept;
 
   /// Converts a stored value to a local value. Returns empty bytes if the two are the same.
   result<plain_value> read(std::string_view stored) const;
@@ -76,7 +77,6 @@ public:
                                                 std::string_view changed) const;
 
 private:
-  bool is_framed(std::string_view stored) const noexcept;
   result<std::string> with_framed_tag(const std::optional<std::string>& fields) const;
   error unreadable() const;
 
