@@ -9,14 +9,6 @@
 
 namespace quorate {
 
-namespace {
-
-/// Maximum time that the destructor waits for the revocation. Without the wait, a process that
-/// exits immediately would make other clients wait for the full TTL.
-constexpr std::chrono::seconds revoke_timeout{1};
-
-} // namespace
-
 lease::state::state(std::shared_ptr<client::state> owner, on_lease_lost on_lost)
   : client_(std::move(owner)),
     on_lost_(std::move(on_lost)),
@@ -123,8 +115,8 @@ void lease::state::close() {
   client_->sharding().leases().remove(id());
   if (api::is_nonblocking_thread())
     return revoke({});
-  auto ended = api::call_async<void>([this](auto done) { revoke(std::move(done)); });
-  static_cast<void>(ended.wait_for(revoke_timeout));
+  client_->sharding().leases().await_revocation(
+    api::call_async<void>([this](auto done) { revoke(std::move(done)); }));
 }
 
 // -- the public class -----------------------------------------------------------------------------

@@ -3,6 +3,8 @@
 
 #include "quorate/lease.hpp"
 
+#include <chrono>
+#include <future>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -10,7 +12,8 @@
 
 namespace quorate::api {
 
-/// Lets a lock that knows only the id of its lease read that lease's clock.
+/// Lets a lock that knows only the id of its lease read that lease's clock, and bounds the time
+/// that the destructors of many leases wait during an outage.
 ///
 /// Thread safety: all methods may be called from any thread.
 class local_leases {
@@ -30,9 +33,26 @@ public:
     return found != leases_.end() ? found->second.lock() : nullptr;
   }
 
+  /// Waits briefly for a revocation, unless an earlier revocation is overdue.
+  void await_revocation(std::shared_future<result<void>> revocation) {
+    std::unique_lock guard{mutex_};
+    if (overdue_.valid() && overdue_.wait_for(std::chrono::seconds{0}) != std::future_status::ready)
+      return;
+    guard.unlock();
+    if (revocation.wait_for(revoke_timeout) == std::future_status::ready)
+      return;
+    guard.lock();
+    overdue_ = std::move(revocation);
+  }
+
 private:
+  /// Without this wait, a process that exits immediately would make other clients wait for the
+  /// full TTL.
+  static constexpr std::chrono::seconds revoke_timeout{1};
+
   mutable std::mutex mutex_;
   std::map<lease_id, std::weak_ptr<lease::state>> leases_;
+  std::shared_future<result<void>> overdue_;
 };
 
 } // namespace quorate::api

@@ -44,8 +44,8 @@ public:
   lease(lease&&) noexcept;
   lease& operator=(lease&&) noexcept;
   /// Waits for a running callback (docs/embedding.md, Callbacks), then revokes the lease. Waits at
-  /// most one second for the revocation, and not at all in a client's callback. If the cluster is
-  /// unreachable, the lease expires by its TTL.
+  /// most one second for the revocation, and not at all in a client's callback or while an earlier
+  /// revocation is overdue. If the cluster is unreachable, the lease expires by its TTL.
   ~lease();
 
   /// Returns the id, for `put_request::lease`.
@@ -56,8 +56,8 @@ public:
   /// time may still arrive later, so use a lock's fencing token for mutual exclusion.
   std::chrono::milliseconds left() const;
 
-  /// Revokes the lease, and deletes its keys. Succeeds once the cluster has confirmed that the lease
-  /// is gone, also if it had already expired. May be repeated after an error.
+  /// Revokes the lease, and deletes its keys. Succeeds once the cluster has confirmed that the
+  /// lease is gone, also if it had already expired. May be repeated after an error.
   result<void> revoke();
 
 private:

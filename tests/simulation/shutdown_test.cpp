@@ -66,6 +66,20 @@ TEST(shutdown, a_call_that_crosses_the_hand_off_reaches_the_next_owner) {
   expect_pass(scenario, 8);
 }
 
+TEST(shutdown, of_many_leases_in_an_outage_does_not_wait_for_each_lease) {
+  expect_pass([](simulation& world) {
+    start_three_nodes(world);
+    auto store = world.client();
+    std::vector<lease> leases;
+    while (leases.size() < 200)
+      leases.push_back(store.lease(1h).value());
+    world.power_off(three_names, permanently);
+    const auto before = world.elapsed();
+    leases.clear();
+    EXPECT_LT((world.elapsed() - before) / 1s, 5);
+  });
+}
+
 /// Uses every feature until `shut_down` has returned. Requests may fail, but must return.
 void use_everything(simulation& world, client store, bool has_node,
                     const std::function<void()>& shut_down) {
