@@ -360,11 +360,13 @@ private:
     draw_.change_schema(schema);
     const auto& layout = description_of(schema).layout;
     const auto sent = draw_.make_value(schema);
-    const auto is_stored = owner.type->check_peer(layout);
-    if (!is_stored)
+    const auto peer = owner.type->check_peer(layout);
+    if (!peer)
       return;
     const auto bytes = encoded(schema, sent, tag_);
-    read(owner, *is_stored ? bytes : owner.type->write_for_peer(bytes, layout).value(), sent);
+    read(owner,
+         peer->is_stored_unchanged ? bytes : owner.type->write_for_peer(bytes, *peer).value(),
+         sent);
   }
 
   const std::string tag_ = "\1t\1";

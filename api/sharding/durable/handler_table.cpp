@@ -255,7 +255,7 @@ result<std::string> handler_table::write_state(std::string changed, const local_
 // -- handlers -------------------------------------------------------------------------------------
 
 durable::handler_result handler_table::run(const durable::invocation& input) const {
-  const auto index = messages_.find(input.message.view());
+  const auto index = input.type_index ? *input.type_index : messages_.find(input.message.view());
   if (!index)
     return {index.error(), failure_kind::unknown_type};
   // No host with the sender's fields could join the set, so waiting wouldn't help.

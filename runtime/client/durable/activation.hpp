@@ -27,6 +27,7 @@ struct task {
   std::uint64_t deadline_ms = never;
   std::string idempotency_key;
   std::uint64_t request_hash = 0;
+  std::optional<std::size_t> type_index; ///< See `incoming_request`.
   std::string inbox_key;
   bool is_inherited = false; ///< The shard's previous owner may have run this delivery.
   /// The store has refused the handler's changes, which counts as a failed attempt.

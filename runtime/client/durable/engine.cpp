@@ -130,6 +130,7 @@ bool engine::request(call_id call, std::string key, incoming_request content,
   added.content.message = std::move(content.message);
   added.idempotency_key = std::move(content.idempotency_key);
   added.request_hash = content.hash;
+  added.type_index = content.type_index;
   const auto size = request_size(entity, added);
   request_bytes_ += size;
   if (!added.idempotency_key.empty())

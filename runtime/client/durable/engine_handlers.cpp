@@ -65,7 +65,8 @@ std::optional<invocation> engine::next_invocation() {
         entity->id,           entity->location.second,
         entity->token,        entity->state,
         next.content.message, next.idempotency_key,
-        now().wall_ms,        std::string{is_message ? next.content.annotation() : ""}};
+        now().wall_ms,        std::string{is_message ? next.content.annotation() : ""},
+        next.type_index};
     }
     advance(*entity);
   }

@@ -6,6 +6,7 @@
 #include "messages/txn.hpp"
 #include "runtime/client/durable/records.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -20,6 +21,7 @@ struct incoming_request {
   std::string idempotency_key; ///< Empty: the request isn't deduplicated.
   shared_bytes message;
   std::uint64_t hash = 0; ///< Detects the reuse of an idempotency key. Zero matches every hash.
+  std::optional<std::size_t> type_index{}; ///< In `message_types`, unless the type is unknown.
 };
 
 struct invocation {
@@ -30,7 +32,8 @@ struct invocation {
   shared_bytes message;
   std::string idempotency_key;
   std::uint64_t wall_ms = 0;
-  std::string sender_layout{}; ///< Set for a message from another set.
+  std::string sender_layout{};             ///< Set for a message from another set.
+  std::optional<std::size_t> type_index{}; ///< That of the `incoming_request`, if any.
 };
 
 struct outgoing_message {

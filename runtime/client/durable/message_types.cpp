@@ -26,14 +26,16 @@ result<std::size_t> message_types::find(std::string_view bytes) const {
 
 result<shared_bytes> message_types::to_stored(std::size_t index, shared_bytes bytes,
                                               std::string_view sender_layout) const {
-  const auto is_stored = sender_layout.empty() ? true : message(index).check_peer(sender_layout);
-  if (!is_stored)
+  if (sender_layout.empty())
+    return bytes;
+  const auto sender = message(index).check_peer(sender_layout);
+  if (!sender)
     return make_error(errc::malformed, "The sender's type conflicts with the set's: in "
                                          + describe_tag(bytes.view()) + ", "
-                                         + is_stored.error().message + '.');
-  if (*is_stored)
+                                         + sender.error().message + '.');
+  if (sender->is_stored_unchanged)
     return bytes;
-  auto converted = message(index).write_for_peer(bytes.view(), sender_layout);
+  auto converted = message(index).write_for_peer(bytes.view(), *sender);
   return converted ? result<shared_bytes>{std::move(*converted)} : converted.error();
 }
 
@@ -42,14 +44,14 @@ result<bool> message_types::check_reply(std::size_t index, const request_metadat
   if (caller.reply_tag.empty()) // The caller ignores the reply.
     return true;
   const auto& tag = reply(index).description().tag;
-  auto checked = caller.reply_tag == tag
-                   ? reply(index).check_peer(caller.reply_layout)
-                   : make_error(errc::malformed, "the caller expects "
-                                                   + describe_tag(caller.reply_tag)
-                                                   + ", but the handler returns "
-                                                   + (tag.empty() ? "nothing" : describe_tag(tag)));
+  const auto checked = caller.reply_tag == tag
+                         ? reply(index).check_peer(caller.reply_layout)
+                         : make_error(errc::malformed,
+                                      "the caller expects " + describe_tag(caller.reply_tag)
+                                        + ", but the handler returns "
+                                        + (tag.empty() ? "nothing" : describe_tag(tag)));
   if (checked)
-    return checked;
+    return checked->is_stored_unchanged;
   return make_error(errc::malformed, "The caller's type conflicts with the set's: in the reply to "
                                        + describe_tag(message(index).description().tag) + ", "
                                        + checked.error().message + '.');
@@ -66,6 +68,7 @@ result<incoming_request> message_types::accept(std::string_view input, std::stri
   const auto index = find(out.message.view());
   if (!index)
     return out;
+  out.type_index = *index;
   const auto& type = types_[*index];
   form = {metadata.empty() ? reply_form::kind::original : reply_form::kind::stored, *index};
   if (!metadata.empty()

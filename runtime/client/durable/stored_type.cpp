@@ -154,22 +154,20 @@ std::optional<result<std::string>> stored_type::write_into(const stored_type& ne
 
 // -- the values of callers and senders ------------------------------------------------------------
 
-result<bool> stored_type::check_peer(std::string_view peer_layout) const {
+result<peer_type> stored_type::check_peer(std::string_view peer_layout) const {
   if (peer_layout == description_->layout)
-    return is_original_;
-  const auto peer = parse_layout(peer_layout);
+    return peer_type{is_original_};
+  auto peer = parse_layout(peer_layout);
   auto merged = recorded_;
   if (const auto valid = merge_layout(merged, peer, layout_user::caller); !valid)
     return valid.error();
-  return have_same_fields(original_, peer);
+  const bool is_unchanged = have_same_fields(original_, peer);
+  return peer_type{is_unchanged, std::move(peer)};
 }
 
 result<std::string> stored_type::write_for_peer(std::string_view value,
-                                                std::string_view peer_layout) const {
-  const auto fields = split_tag(value).fields;
-  return with_framed_tag(peer_layout == description_->layout
-                           ? to_framed(local_, fields)
-                           : to_framed(parse_layout(peer_layout), fields));
+                                                const peer_type& peer) const {
+  return with_framed_tag(to_framed(peer.fields ? *peer.fields : local_, split_tag(value).fields));
 }
 
 result<std::string> stored_type::as_framed(std::string_view stored) const {

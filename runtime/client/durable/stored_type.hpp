@@ -34,6 +34,12 @@ std::string describe_tag(std::string_view bytes);
 /// current record, that of release 0.4.0, or empty. Errors: `invalid_argument`.
 result<layout> record_of(const detail::type_description& type, std::string_view recorded);
 
+/// The type of a caller or sender, after `stored_type::check_peer`.
+struct peer_type {
+  bool is_stored_unchanged = true;
+  std::optional<layout> fields{}; ///< Empty if the peer has the layout of this process.
+};
+
 /// A *local* value is what `fields::write_tagged` produces for the type in this process. All errors
 /// are `malformed` unless stated otherwise.
 class stored_type {
@@ -59,11 +65,10 @@ public:
   /// `previous`. Errors: also `value_too_large`.
   result<std::string> write(std::string local, std::string_view previous = {}) const;
 
-  /// Checks the layout of a caller or sender, and returns whether its values are stored unchanged.
-  /// Errors: those of `merge_layout`.
-  result<bool> check_peer(std::string_view peer_layout) const;
-  /// Converts a value of a peer for which `check_peer` has returned false.
-  result<std::string> write_for_peer(std::string_view value, std::string_view peer_layout) const;
+  /// Checks the layout of a caller or sender. Errors: those of `merge_layout`.
+  result<peer_type> check_peer(std::string_view peer_layout) const;
+  /// Converts a value of a peer whose values aren't stored unchanged.
+  result<std::string> write_for_peer(std::string_view value, const peer_type& peer) const;
   /// Returns a stored value in the framed form, or with only the original fields in the plain form.
   result<std::string> as_framed(std::string_view stored) const;
   result<std::string> as_original(std::string_view stored) const;
