@@ -1,6 +1,7 @@
 // Runs the user's handlers for a `queues::queue_worker`, each job on a thread of its own.
 #include "quorate/queue.hpp"
 #include "api/callbacks/callback_queue.hpp"
+#include "api/queues/attempt_validity.hpp"
 #include "api/queues/queue_requests.hpp"
 #include "api/queues/zones.hpp"
 #include "api/records.hpp"
@@ -112,8 +113,8 @@ public:
       start_job(std::move(started));
     for (const auto id : effects.lost_attempts) {
       const std::lock_guard guard{mutex_};
-      if (const auto found = claim_lost_flags_.find(id); found != claim_lost_flags_.end())
-        *found->second = true;
+      if (const auto found = running_attempts_.find(id); found != running_attempts_.end())
+        found->second->set_lost();
     }
     for (auto& problem : effects.problems) {
       update_job_counts([](auto& counts) { ++counts.problems_total; });
@@ -167,24 +168,17 @@ private:
   }
 
   void start_job(queues::queue_worker::started_job started) {
-    auto is_lost = std::make_shared<std::atomic<bool>>(false);
+    auto validity = std::make_shared<api::attempt_validity>(lease_valid_until_ms_,
+                                                            started.job.timeout_ms);
     {
       const std::lock_guard guard{mutex_};
-      claim_lost_flags_.emplace(started.id, is_lost);
+      running_attempts_.emplace(started.id, validity);
     }
-    // The clocks are read here, because the actor hasn't set the flag yet right after a pause.
-    auto is_wanted = [is_lost = std::move(is_lost), lease_valid_until_ms = lease_valid_until_ms_,
-                      deadline_ms = started.job.timeout_ms != 0
-                                      ? actors::boottime_ms() + started.job.timeout_ms
-                                      : actors::never] {
-      return actors::boottime_ms() < std::min(lease_valid_until_ms->load(), deadline_ms)
-             && !*is_lost;
-    };
     std::function<void()> run = [self = shared_from_this(), started = std::move(started),
-                                 is_wanted = std::move(is_wanted)]() mutable {
+                                 validity = std::move(validity)]() mutable {
       auto content = api::to_public(std::move(started.job), self->keys_);
-      content.is_wanted = std::move(is_wanted);
-      self->finish_attempt(started.id, self->call_handler(content));
+      content.is_wanted = [validity] { return validity->is_wanted(); };
+      self->finish_attempt(started.id, validity->check(self->call_handler(content)));
     };
     if (actors::process_exit::is_exiting())
       run(); // During process exit, this skips the handler and fails the attempt.
@@ -223,7 +217,7 @@ private:
     }
     {
       const std::lock_guard guard{mutex_};
-      claim_lost_flags_.erase(id);
+      running_attempts_.erase(id);
       unreported_results_.push_back(std::move(finished));
       // The actor was already notified and will collect this result too.
       if (unreported_results_.size() > 1)
@@ -250,7 +244,7 @@ private:
   std::condition_variable state_changed_;
   std::optional<result<void>> join_result_;
   bool is_drained_ = false;
-  std::map<queues::attempt_id, std::shared_ptr<std::atomic<bool>>> claim_lost_flags_;
+  std::map<queues::attempt_id, std::shared_ptr<api::attempt_validity>> running_attempts_;
   std::vector<api::handler_result> unreported_results_;
   std::size_t undelivered_report_count_ = 0;
 };
