@@ -128,6 +128,11 @@ std::size_t connection_table::close_stalled(const stall_cutoffs& cutoffs) {
   return stalled.size();
 }
 
+bool connection_table::has_unsent_responses() const {
+  return std::any_of(connections_by_state_.begin() + static_cast<int>(connection_state::writing),
+                     connections_by_state_.end(), [](const auto& list) { return !list.empty(); });
+}
+
 void connection_table::close_all() {
   for (auto& list : connections_by_state_)
     while (!list.empty()) {

@@ -91,6 +91,9 @@ public:
   /// Closes the connections whose `is_stalled` returns true, and returns their number.
   std::size_t close_stalled(const stall_cutoffs& cutoffs);
 
+  /// Returns whether a request is being handled, or its response is being written.
+  bool has_unsent_responses() const;
+
   void close_all();
 
 private:

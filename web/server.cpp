@@ -36,6 +36,7 @@ constexpr std::chrono::milliseconds eviction_delay{1};
 constexpr std::chrono::seconds limits_check_interval{1}; // The interval of `enforce_limits`.
 constexpr std::chrono::seconds overload_report_interval{30};
 constexpr std::chrono::seconds tls_check_interval{1};
+constexpr std::chrono::milliseconds drain_check_interval{10};
 
 result<void> validate(const server_options& options) {
   const auto refused = [](const char* reason) {
@@ -69,7 +70,8 @@ public:
         [this] { boost::asio::post(loop_, [this] { tasks_->run(); }); })),
       context_{std::move(options), loop_, tasks_},
       limits_timer_(loop_, [this] { enforce_limits(); }),
-      tls_timer_(loop_, [this] { check_tls_files(); }) {
+      tls_timer_(loop_, [this] { check_tls_files(); }),
+      drain_timer_(loop_, [this] { stop_when_drained(); }) {
     for (std::size_t i = 0; i < sockets.size(); ++i) {
       const bool plaintext = !tls_ || (i > 0 && context_.options.extra_listeners[i - 1].plaintext);
       wait_for_clients(listeners_.emplace_back(*this, sockets[i].release(), plaintext));
@@ -80,21 +82,21 @@ public:
   }
 
   ~state() {
-    stop();
+    stop({});
   }
 
-  void stop() {
+  void stop(std::chrono::milliseconds drain_timeout) {
     const std::lock_guard<std::mutex> once{stop_mutex_};
     if (!thread_.joinable())
       return;
-    tasks_->post([this] {
+    tasks_->post([this, drain_timeout] {
       for (auto& source : listeners_) {
+        source.timer.clear();
         source.socket.close();
         source.waiting_connection.close();
       }
-      context_.connections.close_all();
-      tasks_->close();
-      loop_.stop();
+      drain_until_ = deadline::clock::now() + drain_timeout;
+      stop_when_drained();
     });
     thread_.join();
     report_certificates({});
@@ -127,6 +129,14 @@ private:
     deadline timer;
     const bool plaintext;
   };
+
+  void stop_when_drained() {
+    if (context_.connections.has_unsent_responses() && deadline::clock::now() < drain_until_)
+      return drain_timer_.set(drain_check_interval);
+    context_.connections.close_all();
+    tasks_->close();
+    loop_.stop();
+  }
 
   void wait_for_clients(listener& source) {
     source.socket.async_wait(source.socket.wait_read, [this, &source](const auto& problem) {
@@ -256,6 +266,8 @@ private:
   std::list<listener> listeners_;
   deadline limits_timer_;
   deadline tls_timer_;
+  deadline drain_timer_;
+  deadline::clock::time_point drain_until_;
   std::uint64_t reported_over_budget_ = 0;
   deadline::clock::time_point next_overload_report_at_;
   std::mutex stop_mutex_;
@@ -312,8 +324,8 @@ server_counts server::counts() const {
   return state_->counts();
 }
 
-void server::stop() {
-  state_->stop();
+void server::stop(std::chrono::milliseconds drain_timeout) {
+  state_->stop(drain_timeout);
 }
 
 } // namespace quorate::web

@@ -119,9 +119,10 @@ public:
   std::uint16_t port() const noexcept;
   server_counts counts() const;
 
-  /// Closes all connections, and waits for running callbacks. Idempotent. Must not be called from a
+  /// Stops listening, and waits up to `drain_timeout` until all requests have their responses. Then
+  /// closes all connections, and waits for running callbacks. Idempotent. Must not be called from a
   /// callback.
-  void stop();
+  void stop(std::chrono::milliseconds drain_timeout = {});
 
 private:
   class state;

@@ -234,6 +234,21 @@ TEST(web_server, calls_nothing_once_it_has_stopped) {
   EXPECT_EQ(gone, 1);
 }
 
+TEST(web_server, sends_pending_responses_before_it_stops) {
+  request_inbox requests;
+  server_options options;
+  options.on_request = requests.handler();
+  auto server = start_test_server(std::move(options));
+  http_client client{server.address()};
+  client.send("GET / HTTP/1.1\r\n\r\n");
+  const auto pending = requests.take();
+  const auto stopped = std::async(std::launch::async,
+                                  [&] { server.stop(std::chrono::minutes{1}); });
+  const std::string large(std::size_t{8} << 20U, 'x');
+  pending->respond({200, "text/plain", large});
+  EXPECT_EQ(body_of(client.read_response()).size(), large.size());
+}
+
 TEST(web_server, rejects_invalid_options) {
   const auto refused = [](auto change) {
     server_options options;
