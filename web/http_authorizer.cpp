@@ -124,14 +124,22 @@ result<principal> http_authorizer::log_in(const std::string& authorization) {
   const auto colon = credentials.find(':');
   if (colon == std::string::npos)
     return make_error(errc::wrong_password);
-  {
-    const std::lock_guard guard{mutex_};
-    if (std::chrono::steady_clock::now() < logins_fail_until_)
-      return login_failure_;
+  std::unique_lock lock{mutex_};
+  if (std::chrono::steady_clock::now() < logins_fail_until_)
+    return login_failure_;
+  std::promise<result<principal>> outcome;
+  if (const auto [login, is_first] = logins_in_flight_.emplace(authorization, outcome.get_future());
+      !is_first) {
+    const auto shared = login->second;
+    lock.unlock();
+    return shared.get();
   }
+  lock.unlock();
   auto identity = auth_.check_password(credentials.substr(0, colon),
                                        std::string_view{credentials}.substr(colon + 1));
-  const std::lock_guard guard{mutex_};
+  lock.lock();
+  outcome.set_value(identity);
+  logins_in_flight_.erase(authorization);
   if (identity) {
     if (login_cache_.size() >= login_cache_capacity)
       login_cache_.clear();

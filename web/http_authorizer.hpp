@@ -8,6 +8,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <future>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -66,6 +67,8 @@ private:
   /// Caches successful logins, keyed by the Authorization header, because browsers send the
   /// password with every request and hashing it is slow.
   std::map<std::string, principal> login_cache_;
+  /// Concurrent requests with the same Authorization header share one login.
+  std::map<std::string, std::shared_future<result<principal>>> logins_in_flight_;
   /// After a login has timed out, others fail immediately until this time, so that they don't
   /// queue.
   std::chrono::steady_clock::time_point logins_fail_until_;
