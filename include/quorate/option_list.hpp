@@ -66,6 +66,9 @@ QUORATE_EXPORT std::optional<std::string> process_environment(const std::string&
 /// A duration as options take it: `10m`, `1.5s` or `1m30s`, up to 30 days. Errors:
 /// `invalid_argument`, with the value and what is allowed.
 QUORATE_EXPORT result<std::chrono::milliseconds> parse_duration(std::string_view text);
+/// Like `parse_duration(text)`, with the limit `longest` instead of 30 days.
+QUORATE_EXPORT result<std::chrono::milliseconds> parse_duration(std::string_view text,
+                                                                std::chrono::milliseconds longest);
 
 /// As `parse_duration` reads it, in the largest unit that leaves no rest: `90s`.
 QUORATE_EXPORT std::string duration_text(std::chrono::milliseconds x);

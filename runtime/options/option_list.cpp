@@ -192,8 +192,12 @@ std::string nearest_option(std::string_view name, const std::vector<std::string>
 }
 
 result<std::chrono::milliseconds> parse_duration(std::string_view text) {
-  constexpr std::chrono::hours most{30 * 24};
-  const auto allowed = options::duration_range_rule(std::chrono::milliseconds{0}, most);
+  return parse_duration(text, std::chrono::hours{30 * 24});
+}
+
+result<std::chrono::milliseconds> parse_duration(std::string_view text,
+                                                 std::chrono::milliseconds longest) {
+  const auto allowed = options::duration_range_rule(std::chrono::milliseconds{0}, longest);
   const auto found = options::parse_option_value(allowed, text);
   if (!found)
     return found.error();
