@@ -1,5 +1,7 @@
 #include "service/json.hpp"
 
+#include "web/base64.hpp"
+
 #include <quorate/errc.hpp>
 #include <quorate/option_list.hpp>
 
@@ -32,6 +34,60 @@ json certificates_json(const std::vector<node_certificates>& nodes, std::int64_t
 }
 
 } // namespace
+
+bool fits_json_string(std::string_view bytes) {
+  try {
+    return !json(bytes).dump().empty();
+  } catch (const json::type_error&) {
+    return false;
+  }
+}
+
+void set_bytes_field(json& into, const std::string& name, std::string_view bytes) {
+  const bool is_text = fits_json_string(bytes);
+  into[name] = is_text ? text_of(bytes) : web::to_base64(bytes);
+  into[name + "_encoding"] = is_text ? "utf-8" : "base64";
+}
+
+json job_object(const job_info& job) {
+  json out;
+  set_bytes_field(out, "name", job.name);
+  if (job.state == job_state::running) {
+    set_bytes_field(out, "process", job.process);
+    return out;
+  }
+  set_bytes_field(out, job.state == job_state::done ? "result" : "value", job.value);
+  if (job.state == job_state::done) {
+    out["is_result_dropped"] = job.is_result_dropped;
+    return out;
+  }
+  out["priority"] = job.priority;
+  out["attempts"] = job.attempts;
+  if (job.state == job_state::failed)
+    set_bytes_field(out, "why", job.why);
+  else
+    out["due_ms"] = job.due_ms;
+  if (job.failed_ms != 0) {
+    out["failed_ms"] = job.failed_ms;
+    out["crashes"] = job.crashes;
+    set_bytes_field(out, "cause", job.cause);
+  }
+  return out;
+}
+
+const char* job_state_name(job_state state) noexcept {
+  switch (state) {
+  case job_state::running:
+    return "running";
+  case job_state::done:
+    return "done";
+  case job_state::failed:
+    return "failed";
+  case job_state::waiting:
+    break;
+  }
+  return "waiting";
+}
 
 json health_object(const health_findings& findings, const std::vector<node_certificates>& nodes,
                    std::int64_t now_s) {

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <quorate/health.hpp>
 #include <quorate/membership.hpp>
+#include <quorate/queue.hpp>
 #include <quorate/result.hpp>
 #include <quorate/status.hpp>
 
@@ -25,6 +26,13 @@ inline std::string text_of(std::string_view x) {
   return std::string{x};
 }
 
+/// Returns whether a JSON string can hold `bytes`, which is whether they are valid UTF-8.
+bool fits_json_string(std::string_view bytes);
+
+/// Stores `bytes` in the JSON field `name`, and the encoding in `<name>_encoding`. Uses base64 if
+/// `bytes` isn't valid UTF-8.
+void set_bytes_field(json& into, const std::string& name, std::string_view bytes);
+
 /// `http-<what>/1`, as it stands in `schema`.
 inline std::string schema_name(std::string_view what) {
   return "http-" + std::string{what} + "/1";
@@ -44,6 +52,10 @@ json transition_object(const transition& change);
 /// What HTTP and the command line both say of them; each adds its own.
 json row_object(const node_row& row);
 json status_object(const node_status& status);
+/// Converts a job, with only the fields that apply to the job's state.
+json job_object(const job_info& job);
+/// Returns `waiting`, `running`, `done` or `failed`.
+const char* job_state_name(job_state state) noexcept;
 /// Returns the fields `problems`, `unlisted_problems`, `unknown` and `certificates`. The
 /// certificates are sorted by expiry, and limited to the first 100.
 json health_object(const health_findings& findings, const std::vector<node_certificates>& nodes,

@@ -136,7 +136,9 @@ TEST(queue_verbs, add_show_and_cancel_jobs) {
   EXPECT_EQ(quorate.run({"queue", "clear", "mails", "waiting"}).out, "1 job removed.\n");
   for (const auto& wrong : std::vector<std::vector<std::string>>{
          {"queue", "ls", "mails", "lost"},
-         {"queue", "clear", "mails", "done"},
+         {"queue", "clear", "mails", "running"},
+         {"queue", "add", "mails", "x", "y", "--delay", "36601d"},
+         {"queue", "settings", "mails", "--concurrency-limit", "many"},
          {"queue", "add", "mails", "x", "y", "--priority", "high"},
          {"queue", "add", "mails", "x", "y", "--delay", "soon"},
          {"queue", "add", "mails", "", "y"},
@@ -199,7 +201,7 @@ TEST(queue_work, fails_a_job_by_its_timeout_or_permanently_by_its_exit_code) {
   ASSERT_EQ(quorate.run({"queue", "add", "slow", "job", "x", "--job-timeout", "200ms"}).code,
             exit_ok);
   EXPECT_EQ(quorate.run({"queue", "work", "slow", "--once", "--attempts", "1", "sleep", "60"}).out,
-            "failed job: it timed out after 200ms\n");
+            "failed job: The job timed out after 200 ms.\n");
   ASSERT_EQ(quorate.run({"kv", "txn"}, "\nput order 1\nenqueue bad job x\n").code, exit_ok);
   const auto worked = quorate.run(
     {"queue", "work", "bad", "--once", "--permanent-exit-code", "65", "--", "sh", "-c", "exit 65"});
@@ -219,6 +221,43 @@ TEST(queue_verbs, list_pause_and_resume_queues) {
   EXPECT_THAT(quorate.run({"queue", "ls"}).out, HasSubstr("mails  paused  0      -       1"));
   EXPECT_EQ(quorate.run({"queue", "resume", "mails"}).out, "resumed.\n");
   EXPECT_EQ(quorate.run({"queue", "ls", "--json"}).object()["queues"][0]["paused"], false);
+}
+
+TEST(queue_verbs, show_a_job_and_clear_its_result) {
+  command_cluster quorate{1};
+  ASSERT_EQ(quorate.run({"queue", "add", "mails", "job", "x"}).code, exit_ok);
+  EXPECT_EQ(quorate.run({"queue", "show", "mails", "job", "--json"}).object()["state"], "waiting");
+  ASSERT_EQ(quorate.run({"queue", "work", "mails", "--once", "--keep-failed", "365d", "cat"}).out,
+            "done job\n");
+  EXPECT_EQ(quorate.run({"queue", "show", "mails", "job"}).out,
+            "STATE   done\nNAME    job\nRESULT  x\n");
+  const auto listed = quorate.run({"queue", "ls", "mails", "done", "--json"}).object();
+  EXPECT_EQ(listed["jobs"][0]["is_result_dropped"], false);
+  EXPECT_EQ(quorate.run({"queue", "clear", "mails", "done"}).out, "1 job removed.\n");
+  const auto missing = quorate.run({"queue", "show", "mails", "job", "--json"});
+  EXPECT_EQ(missing.code, exit_failed);
+  EXPECT_THAT(missing.err, HasSubstr("'job' doesn't exist"));
+  EXPECT_EQ(quorate.run({"queue", "add", "mails", "job", "x", "--delay", "90d"}).code, exit_ok);
+}
+
+TEST(job_tables, tell_a_dropped_result_from_an_empty_result) {
+  job_info job{"job", job_state::done};
+  job.is_result_dropped = true;
+  EXPECT_THAT(format_jobs_table(job_state::done, {job}), HasSubstr("job   (dropped"));
+}
+
+TEST(queue_settings_verb, changes_only_the_given_settings) {
+  command_cluster quorate{1};
+  EXPECT_EQ(quorate.run({"queue", "settings", "mails"}).out,
+            "CONCURRENCY LIMIT  none\nKEEP DONE          10m\n");
+  EXPECT_EQ(quorate.run({"queue", "settings", "mails", "--concurrency-limit", "5"}).code, exit_ok);
+  EXPECT_EQ(
+    quorate.run({"queue", "settings", "mails", "--concurrency-limit", "6", "--keep-done", "0s"})
+      .code,
+    exit_usage);
+  const auto changed = quorate.run({"queue", "settings", "mails", "--keep-done", "90d", "--json"});
+  EXPECT_EQ(changed.object()["concurrency_limit"], 5) << changed;
+  EXPECT_EQ(changed.object()["keep_done_ms"], 7'776'000'000);
 }
 
 TEST(help, never_runs_the_subcommand) {

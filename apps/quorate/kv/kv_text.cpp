@@ -1,6 +1,5 @@
 #include "apps/quorate/kv/kv_text.hpp"
 
-#include "web/base64.hpp"
 #include "apps/quorate/command/words.hpp"
 
 #include <charconv>
@@ -102,12 +101,6 @@ std::string format_range_result(const range_result& x, const range_options& opti
   for (const auto& each : x.entries)
     text += format_key_value_line(each, options.keys_only);
   return text;
-}
-
-void set_bytes_field(json_object& into, const std::string& name, std::string_view bytes) {
-  const bool plain = is_utf8(bytes);
-  into[name] = plain ? std::string{bytes} : web::to_base64(bytes);
-  into[name + "_encoding"] = plain ? "utf-8" : "base64";
 }
 
 json_object lease_json(lease_id x) {

@@ -4,6 +4,7 @@
 #include "quorate/range.hpp"
 #include "quorate/result.hpp"
 #include "quorate/txn.hpp"
+#include "service/json.hpp"
 #include "apps/quorate/command/call.hpp"
 
 #include <cstddef>
@@ -24,9 +25,7 @@ std::string format_key_value_line(const key_value& x, bool keys_only = false);
 /// Returns one line per key, or only the number of keys.
 std::string format_range_result(const range_result& x, const range_options& options);
 
-/// Stores `bytes` in the JSON field `name`, and the encoding in `<name>_encoding`. Uses base64 if
-/// `bytes` isn't valid UTF-8.
-void set_bytes_field(json_object& into, const std::string& name, std::string_view bytes);
+using service::set_bytes_field;
 /// Returns the lease id as JSON, or `null` if there is no lease.
 json_object lease_json(lease_id x);
 json_object to_json_object(const key_value& entry, bool keys_only = false);

@@ -17,6 +17,8 @@ namespace {
 /// The maximum size of a job's value that the library accepts. Standard input is not read beyond
 /// this size.
 constexpr std::size_t job_value_bytes_max = std::size_t{1} << 20;
+/// The longest delay, timeout or retention that the library accepts.
+constexpr std::chrono::hours job_duration_max{100 * 366 * 24};
 /// The latest accepted time: in the year 2242, within the system clock's range.
 constexpr std::int64_t unix_seconds_max = std::int64_t{1} << 33;
 
@@ -51,7 +53,7 @@ result<std::chrono::milliseconds> parse_duration_option(const invocation& given,
                                                         const std::string& name,
                                                         std::chrono::milliseconds fallback) {
   const auto typed = given.value(name);
-  auto duration = typed ? parse_duration(*typed) : fallback;
+  auto duration = typed ? parse_duration(*typed, job_duration_max) : fallback;
   if (!duration)
     return make_error(errc::invalid_argument, "--" + name + ": " + duration.error().message);
   return duration;

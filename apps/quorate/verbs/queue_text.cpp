@@ -1,12 +1,12 @@
 #include "apps/quorate/verbs/queue_text.hpp"
 
+#include "service/json.hpp"
 #include "apps/quorate/command/table.hpp"
 #include "apps/quorate/command/text.hpp"
 #include "apps/quorate/command/words.hpp"
 #include "apps/quorate/kv/kv_text.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <utility>
 
@@ -16,12 +16,6 @@ namespace {
 
 /// Tables show at most this many bytes of a value.
 constexpr std::size_t displayed_value_bytes_max = 60;
-
-constexpr std::array<std::pair<job_state, std::string_view>, 4> job_state_names{
-  {{job_state::waiting, "waiting"},
-   {job_state::running, "running"},
-   {job_state::done, "done"},
-   {job_state::failed, "failed"}}};
 
 std::string format_aligned_rows(const std::vector<std::vector<std::string>>& rows) {
   std::string out;
@@ -49,7 +43,8 @@ std::vector<std::string> job_table_row(const job_info& job) {
   if (job.state == job_state::running)
     return {std::move(name), quote_last_field(job.process)};
   if (job.state == job_state::done)
-    return {std::move(name), truncate_for_display(job.value)};
+    return {std::move(name), job.is_result_dropped ? "(dropped: the store was full)"
+                                                   : truncate_for_display(job.value)};
   auto priority = std::to_string(job.priority);
   auto attempts = std::to_string(job.attempts);
   if (job.state == job_state::failed)
@@ -65,16 +60,10 @@ std::vector<std::string> job_table_row(const job_info& job) {
 
 } // namespace
 
-std::string_view name_of(job_state x) noexcept {
-  for (const auto& [state, name] : job_state_names)
-    if (state == x)
-      return name;
-  return "";
-}
-
 std::optional<job_state> parse_job_state(std::string_view name) noexcept {
-  for (const auto& [state, each] : job_state_names)
-    if (each == name)
+  for (const auto state :
+       {job_state::waiting, job_state::running, job_state::done, job_state::failed})
+    if (service::job_state_name(state) == name)
       return state;
   return std::nullopt;
 }
@@ -90,35 +79,26 @@ std::string truncate_for_display(std::string_view value) {
   return quote_last_field(value.substr(0, end)) + " ...";
 }
 
-json_object to_json_object(const job_info& job) {
-  json_object out;
-  set_bytes_field(out, "name", job.name);
-  if (job.state == job_state::running) {
-    set_bytes_field(out, "process", job.process);
-    return out;
-  }
-  set_bytes_field(out, job.state == job_state::done ? "result" : "value", job.value);
-  if (job.state == job_state::done)
-    return out;
-  out["priority"] = job.priority;
-  out["attempts"] = job.attempts;
-  if (job.state == job_state::failed)
-    set_bytes_field(out, "why", job.why);
-  else
-    out["due_ms"] = job.due_ms;
-  if (job.failed_ms != 0) {
-    out["failed_ms"] = job.failed_ms;
-    out["crashes"] = job.crashes;
-    set_bytes_field(out, "cause", job.cause);
-  }
-  return out;
-}
-
 std::string format_jobs_table(job_state state, const std::vector<job_info>& jobs) {
   std::vector<std::vector<std::string>> rows{job_table_header(state)};
   for (const auto& each : jobs)
     rows.push_back(job_table_row(each));
   return format_aligned_rows(rows);
+}
+
+std::string format_job(const job_info& job) {
+  const auto labels = job_table_header(job.state);
+  const auto cells = job_table_row(job);
+  std::vector<std::vector<std::string>> rows{{"STATE", service::job_state_name(job.state)}};
+  for (std::size_t i = 0; i < labels.size(); ++i)
+    rows.push_back({labels[i], cells[i]});
+  return format_aligned_rows(rows);
+}
+
+std::string format_queue_settings(const queue_settings& settings) {
+  const auto limit = settings.concurrency_limit;
+  return format_aligned_rows({{"CONCURRENCY LIMIT", limit == 0 ? "none" : std::to_string(limit)},
+                              {"KEEP DONE", duration_text(settings.result_retention)}});
 }
 
 json_object to_json_object(const schedule_info& schedule) {

@@ -12,14 +12,13 @@
 
 namespace quorate::app {
 
-/// Returns `waiting`, `running`, `done` or `failed`.
-std::string_view name_of(job_state x) noexcept;
 std::optional<job_state> parse_job_state(std::string_view name) noexcept;
 
-/// Converts a job to JSON, with only the fields that apply to the job's current state.
-json_object to_json_object(const job_info& job);
 /// Formats jobs, which must all be in the given state, as a table.
 std::string format_jobs_table(job_state state, const std::vector<job_info>& jobs);
+/// Formats a job's state and the cells of its table row, one on each line.
+std::string format_job(const job_info& job);
+std::string format_queue_settings(const queue_settings& settings);
 
 json_object to_json_object(const schedule_info& schedule);
 std::string format_schedules_table(const std::vector<schedule_info>& all);

@@ -1,4 +1,5 @@
 // The `queue` subcommands, except `queue work`.
+#include "service/json.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/words.hpp"
@@ -42,7 +43,7 @@ int add_job(call& context) {
   if (!jobs)
     return context.fail(jobs.error());
   return report_queue_change(context, jobs->add(operands[1], std::move(*value), options), "added.",
-                             "already exists, or was completed in the last ten minutes.");
+                             "already exists, or was completed within the result retention.");
 }
 
 int cancel_job(call& context) {
@@ -90,6 +91,35 @@ int resume_queue(call& context) {
   auto jobs = connect_to_queue(context);
   return jobs ? report_queue_change(context, jobs->resume(), "resumed.", "isn't paused.")
               : context.fail(jobs.error());
+}
+
+// -- settings -------------------------------------------------------------------------------------
+
+int show_or_change_queue_settings(call& context) {
+  const auto& given = context.given();
+  const auto limit = parse_number(given.value("concurrency-limit").value_or("0"), 0, UINT32_MAX);
+  if (!limit)
+    return context.misuse("--concurrency-limit: " + limit.error().message);
+  const auto retention = parse_duration_option(given, "keep-done");
+  if (!retention)
+    return context.fail(retention.error());
+  auto jobs = connect_to_queue(context);
+  if (!jobs)
+    return context.fail(jobs.error());
+  // The retention comes first, so that nothing is changed if the library finds it invalid.
+  auto changed = given.has("keep-done") ? jobs->set_result_retention(*retention) : result<void>{};
+  if (changed && given.has("concurrency-limit"))
+    changed = jobs->set_concurrency_limit(*limit);
+  if (!changed)
+    return context.fail(changed.error(), "queue settings", shell_quoted(given.operands[0]));
+  const auto settings = jobs->settings();
+  if (!settings)
+    return context.fail(settings.error());
+  json_object body;
+  set_bytes_field(body, "queue", given.operands[0]);
+  body["concurrency_limit"] = settings->concurrency_limit;
+  body["keep_done_ms"] = settings->result_retention.count();
+  return context.answer("cli-queue-settings", std::move(body), format_queue_settings(*settings));
 }
 
 // -- listing and clearing -------------------------------------------------------------------------
@@ -143,19 +173,39 @@ int list_jobs(call& context) {
     return context.answer({}, {}, format_jobs_table(*state, listed));
   json_object body;
   set_bytes_field(body, "queue", operands[0]);
-  body["state"] = app::name_of(*state);
+  body["state"] = service::job_state_name(*state);
   body["jobs"] = json_object::array();
   for (const auto& each : listed)
-    body["jobs"].push_back(to_json_object(each));
+    body["jobs"].push_back(service::job_object(each));
   body["more"] = has_more;
   return context.answer("cli-queue-jobs", std::move(body), {});
+}
+
+int show_job(call& context) {
+  const auto& operands = context.given().operands;
+  auto jobs = connect_to_queue(context);
+  if (!jobs)
+    return context.fail(jobs.error());
+  const auto found = jobs->find(operands[1]);
+  if (!found)
+    return context.fail(found.error());
+  json_object body;
+  set_bytes_field(body, "queue", operands[0]);
+  if (!*found) {
+    context.around().err << "quorate queue show: '" << printable(operands[1])
+                         << "' doesn't exist, or its result retention is over.\n";
+    return context.answer(exit_failed, "cli-queue-job", std::move(body), {});
+  }
+  body["state"] = service::job_state_name((*found)->state);
+  body["job"] = service::job_object(**found);
+  return context.answer("cli-queue-job", std::move(body), format_job(**found));
 }
 
 int clear_jobs(call& context) {
   const auto& operands = context.given().operands;
   const auto state = parse_job_state(operands[1]);
-  if (state != job_state::waiting && state != job_state::failed)
-    return context.misuse("only failed or waiting jobs can be cleared, not '"
+  if (!state || state == job_state::running)
+    return context.misuse("only done, failed or waiting jobs can be cleared, not '"
                           + printable(operands[1]) + "'.");
   auto jobs = connect_to_queue(context);
   if (!jobs)
@@ -174,8 +224,9 @@ void add_job_subcommands(verb_table& table) {
      3,
      "enqueue a job",
      "Job names deduplicate: the command exits with code 1 if the queue contains a job of that "
-     "name, or completed one in the last ten minutes. So it is safe to retry after an unknown "
-     "outcome. With '-', the value is read from standard input, up to 1 MiB. See docs/queues.md.",
+     "name, or has completed such a job within its result retention (see 'queue settings'). So it "
+     "is safe to retry after an unknown outcome. With '-', the value is read from standard input, "
+     "up to 1 MiB. See docs/queues.md.",
      {{"queue add mails welcome/17 ann@example.org", "runs as soon as a worker is free"},
       {"queue add mails remind/17 ann@example.org --delay 24h", "tomorrow"},
       {"queue add images 17 - <image.png", "from a file"}},
@@ -196,14 +247,24 @@ void add_job_subcommands(verb_table& table) {
      "Without QUEUE, shows each queue's job counts, its workers, and the age of its oldest ready "
      "job; this needs feature level 5.\n"
      "The default state is waiting, which includes running and delayed jobs. done lists the jobs "
-     "completed in the last ten minutes, with their output. failed is the dead-letter list: jobs "
-     "that used all their attempts, with the last error. Long values are shortened, except with "
-     "--json.",
+     "completed within the result retention, with their output. failed is the dead-letter list: "
+     "jobs that used all their attempts, with the last error. Long values are shortened, except "
+     "with --json.",
      {{"queue ls", "all queues"},
       {"queue ls mails", "the pending jobs"},
       {"queue ls mails failed", "the dead-letter list; see 'queue retry'"}},
      with_connection({with_value("limit", "N", "list at most N jobs or queues")}),
      list_jobs});
+  table.push_back({"queue show",
+                   "QUEUE NAME",
+                   2,
+                   2,
+                   "show a job's state, and its value or result",
+                   "The state is waiting, running, done or failed. Long values are shortened, "
+                   "except with --json. Exits with code 1 if the job doesn't exist.",
+                   {{"queue show mails welcome/17", "check whether the mail was sent"}},
+                   with_connection(),
+                   show_job});
 }
 
 void add_queue_control_subcommands(verb_table& table) {
@@ -229,13 +290,16 @@ void add_queue_control_subcommands(verb_table& table) {
                    with_connection({with_value("all", "", "retry all jobs in the failed list")}),
                    retry_job});
   table.push_back({"queue clear",
-                   "QUEUE failed|waiting",
+                   "QUEUE done|failed|waiting",
                    2,
                    2,
-                   "remove all failed or all waiting jobs",
-                   "Running jobs stay. Without --timeout there is no time limit. If the command is "
-                   "interrupted, the remaining jobs stay.",
-                   {{"queue clear mails failed", "empty the dead-letter list"}},
+                   "remove all done, all failed or all waiting jobs",
+                   "Running jobs stay. The names of the removed jobs can be added again, so after "
+                   "clearing done jobs, a repeated 'queue add' runs its job a second time. Without "
+                   "--timeout there is no time limit. If the command is interrupted, the remaining "
+                   "jobs stay.",
+                   {{"queue clear mails failed", "empty the dead-letter list"},
+                    {"queue clear mails done", "free the memory of the results"}},
                    with_connection(),
                    clear_jobs});
   table.push_back(
@@ -260,11 +324,32 @@ void add_queue_control_subcommands(verb_table& table) {
                    resume_queue});
 }
 
+void add_queue_settings_subcommand(verb_table& table) {
+  table.push_back(
+    {"queue settings",
+     "QUEUE",
+     1,
+     1,
+     "show or change a queue's concurrency limit and result retention",
+     "The settings are stored in the cluster, and apply to all workers. A lower limit stops no "
+     "running job, and a new retention applies to the jobs that complete from now on. A completed "
+     "job's name can't be added again during the retention. Changes need feature level 6.",
+     {{"queue settings mails", "show the settings"},
+      {"queue settings mails --concurrency-limit 5 --keep-done 24h", "change both"}},
+     with_connection(
+       {with_value("concurrency-limit", "N",
+                   "the maximum number of running jobs across all workers; 0: none, the default"),
+        with_value("keep-done", "DURATION",
+                   "the result retention, from 1s to 100 years; initially 10m")}),
+     show_or_change_queue_settings});
+}
+
 } // namespace
 
 void add_queue_subcommands(verb_table& to) {
   add_job_subcommands(to);
   add_queue_control_subcommands(to);
+  add_queue_settings_subcommand(to);
   add_schedule_subcommands(to);
 }
 

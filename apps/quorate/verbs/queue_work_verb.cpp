@@ -43,9 +43,8 @@ constexpr std::chrono::seconds job_result_flush_timeout{15};
 /// Thread safety: all methods may be called from any thread.
 class job_runner {
 public:
-  job_runner(call& context, std::uint32_t attempts_max, int permanent_exit_code)
+  job_runner(call& context, int permanent_exit_code)
     : context_(context),
-      attempts_max_(attempts_max),
       permanent_failure_exit_code_(permanent_exit_code) {
     const auto& operands = context.given().operands;
     args_.assign(operands.begin() + 1, operands.end());
@@ -69,19 +68,31 @@ public:
     };
     command.permanent_failure_exit_code = permanent_failure_exit_code_;
     command.on_exec_failure = [this](const error& reason) { stop_worker(reason); };
-    const auto started = monotonic_clock::now();
     auto done = run_job_command(command);
-    // Allow one poll interval of slack, because the queue worker started the job's timeout slightly
-    // before `started`.
-    const bool has_timed_out = !current_job.is_wanted() && current_job.timeout.count() != 0
-                               && monotonic_clock::now() - started + worker_poll_interval
-                                    >= current_job.timeout;
-    if (has_timed_out)
-      done = make_error(errc::deadline_exceeded,
-                        "it timed out after " + duration_text(current_job.timeout));
-    print_job_attempt_outcome(current_job, done, !current_job.is_wanted() && !has_timed_out);
     --running_job_count_;
     return done;
+  }
+
+  void print_attempt(const attempt_report& report) {
+    const bool has_failed = report.state == attempt_state::failed;
+    const std::string outcome = has_failed                            ? "failed"
+                                : report.state == attempt_state::done ? "done"
+                                                                      : "lost";
+    const auto summary = report.cause.substr(0, report.cause.find('\n'));
+    if (report.is_dead_letter)
+      has_permanent_failure_ = true;
+    json_object body;
+    set_bytes_field(body, "name", report.name);
+    body["attempt"] = report.attempt;
+    body["token"] = report.token.value;
+    body["outcome"] = outcome;
+    if (has_failed)
+      body["why"] = summary;
+    const std::lock_guard guard{mutex_};
+    // Jobs continue even if standard output is closed.
+    static_cast<void>(context_.tell("cli-queue-attempt", std::move(body),
+                                    outcome + ' ' + quote_last_field(report.name)
+                                      + (has_failed ? ": " + summary : "") + '\n'));
   }
 
   void warn(const error& problem) {
@@ -125,31 +136,7 @@ private:
     while (!is_draining_);
   }
 
-  void print_job_attempt_outcome(const job& current_job, const result<std::string>& done,
-                                 bool is_lost) {
-    const std::string outcome = is_lost ? "lost" : done ? "done" : "failed";
-    const bool has_failed = !is_lost && !done;
-    const auto& cause = has_failed ? done.error().message : outcome;
-    const auto summary = cause.substr(0, cause.find('\n'));
-    if (has_failed
-        && (current_job.attempt >= attempts_max_ || done.error().code == errc::job_rejected))
-      has_permanent_failure_ = true;
-    json_object body;
-    set_bytes_field(body, "name", current_job.name);
-    body["attempt"] = current_job.attempt;
-    body["token"] = current_job.token.value;
-    body["outcome"] = outcome;
-    if (has_failed)
-      body["why"] = summary;
-    const std::lock_guard guard{mutex_};
-    // Jobs continue even if standard output is closed.
-    static_cast<void>(context_.tell("cli-queue-attempt", std::move(body),
-                                    outcome + ' ' + quote_last_field(current_job.name)
-                                      + (has_failed ? ": " + summary : "") + '\n'));
-  }
-
   call& context_;
-  const std::uint32_t attempts_max_;
   const int permanent_failure_exit_code_;
   std::vector<std::string> args_;
   std::atomic<bool> is_draining_{false};
@@ -259,8 +246,9 @@ int run_queue_worker(call& context) {
     return context.fail(usable.error());
   context.take_any_time();
   queue jobs{(*cluster)->client(), context.given().operands[0]};
-  job_runner runner{context, options->attempts_max, static_cast<int>(*permanent_exit_code)};
+  job_runner runner{context, static_cast<int>(*permanent_exit_code)};
   options->on_problem = [&runner](const error& problem) { runner.warn(problem); };
+  options->on_attempt_ended = [&runner](const attempt_report& x) { runner.print_attempt(x); };
   auto workers = jobs.work(
     *concurrency, [&runner](const job& x) { return runner.run(x); }, *options);
   if (!workers)
@@ -294,7 +282,9 @@ void add_queue_work_subcommand(verb_table& to) {
      "running jobs finish. A second signal terminates their commands, which counts as an "
      "attempt. The command of a cancelled, lost or timed-out job gets SIGTERM, and SIGKILL 10 "
      "seconds later. The worker exits if COMMAND can't be executed.\n"
-     "Prints one line per finished attempt. Put '--' before a COMMAND that has options.",
+     "Prints one line per attempt: done or failed once the cluster has recorded the outcome, or "
+     "lost if the job was cancelled or the lease expired before that. Put '--' before a "
+     "COMMAND that has options.",
      {{"queue work mails -- ./send_mail --fast", "one job at a time, until a signal arrives"},
       {"queue work images --at-a-time 4 ./make_thumbnail", "four at a time"},
       {"queue work mails --once ./send_mail", "exit when the queue is empty"}},
