@@ -29,10 +29,21 @@ using families = std::vector<MetricFamily>;
 constexpr std::string_view bucket_suffix = "_bucket";
 constexpr std::string_view total_suffix = "_total";
 
-/// Whoever reads the page refuses all of it for one byte that isn't UTF-8, and a name may have
-/// such.
+/// Prometheus refuses the whole page for one byte that isn't UTF-8. In such a value, each non-ASCII
+/// byte becomes U+FFFD and two hex digits. Values that contain U+FFFD are escaped, too, so that
+/// different names never share a series.
 ClientMetric::Label label(std::string_view name, std::string_view value) {
-  return {std::string{name}, json::parse(written(json(text_of(value)))).get<std::string>()};
+  constexpr std::string_view replacement = "\xEF\xBF\xBD";
+  constexpr std::string_view digits = "0123456789abcdef";
+  if (fits_json_string(value) && value.find(replacement) == std::string_view::npos)
+    return {text_of(name), text_of(value)};
+  std::string escaped;
+  for (const char c : value)
+    if (const auto byte = static_cast<unsigned char>(c); byte < 0x80)
+      escaped += c;
+    else
+      escaped.append(replacement).append({digits[byte >> 4U], digits[byte & 0xFU]});
+  return {text_of(name), escaped};
 }
 
 MetricFamily& family(families& out, std::string_view name, std::string_view help,
@@ -213,14 +224,10 @@ void add_findings(families& out, const health_findings& findings) {
         count != 0 || unknown.count(check) == 0)
       add(totals, static_cast<double>(count), {label("check", to_string(check))});
   for (const auto& metric : problem_metrics) {
-    // Different names may yield the same label if they aren't UTF-8.
-    std::map<std::string, std::uint64_t> counts;
+    auto& series = family(out, "health_" + text_of(to_string(metric.check)), metric.help);
     for (const auto& problem : findings.problems)
       if (problem.check == metric.check)
-        counts[label(metric.label, problem.name).value] += problem.count;
-    auto& series = family(out, "health_" + text_of(to_string(metric.check)), metric.help);
-    for (const auto& [name, count] : counts)
-      add(series, static_cast<double>(count), {label(metric.label, name)});
+        add(series, static_cast<double>(problem.count), {label(metric.label, problem.name)});
   }
 }
 

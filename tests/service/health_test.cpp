@@ -234,8 +234,9 @@ TEST(health_metrics, have_one_series_per_label_whatever_a_queue_is_called) {
   health_facts facts;
   facts.application.queues.items = {{"\"\n\xFE", 1, 0, false, false},
                                     {"\"\n\xFF", 2, 0, false, false}};
-  EXPECT_THAT(metrics_of_facts(facts),
-              HasSubstr("\nquorate_health_unserved_jobs{queue=\"\\\"\\n\xEF\xBF\xBD\"} 3\n"));
+  for (const std::string rest : {"fe\"} 1\n", "ff\"} 2\n"})
+    EXPECT_THAT(metrics_of_facts(facts),
+                HasSubstr("\nquorate_health_unserved_jobs{queue=\"\\\"\\n\uFFFD" + rest));
 }
 
 TEST(workers, hide_no_live_spare_when_they_are_dead) {

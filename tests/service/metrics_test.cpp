@@ -144,7 +144,17 @@ TEST(metrics, say_what_the_node_says) {
 TEST(metrics, are_utf_8_whatever_a_node_is_called) {
   auto status = good_status();
   status.name = "gr\xFCn \"1\"";
-  EXPECT_THAT(page(status), HasSubstr("name=\"gr\xEF\xBF\xBDn \\\"1\\\"\""));
+  EXPECT_THAT(page(status), HasSubstr("name=\"gr\uFFFDfcn \\\"1\\\"\""));
+}
+
+TEST(metrics, have_different_series_for_different_names) {
+  auto status = good_status();
+  for (const auto* name : {"caf\xE9", "caf\xE8", "caf\uFFFDe9", "caf\u00E9"})
+    status.counters.push_back({"queue_ready_jobs", name, 1});
+  const auto lines = lines_of(page(status));
+  for (const std::string shown :
+       {"caf\uFFFDe9", "caf\uFFFDe8", "caf\uFFFDef\uFFFDbf\uFFFDbde9", "caf\u00E9"})
+    EXPECT_THAT(lines, Contains("quorate_queue_ready_jobs{queue=\"" + shown + "\"} 1"));
 }
 
 TEST(metrics, say_what_the_table_says) {
