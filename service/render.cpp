@@ -47,6 +47,8 @@ const char* code_of(int http_status) {
     return "request_too_long";
   case 500:
     return "internal";
+  case 503:
+    return "unavailable";
   default:
     return "bad_request";
   }

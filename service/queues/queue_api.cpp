@@ -1,134 +1,49 @@
 #include "service/queues/queue_api.hpp"
 
 #include "service/json.hpp"
+#include "service/queues/field_reader.hpp"
+#include "service/queues/json_text.hpp"
 #include "service/render.hpp"
 #include "web/base64.hpp"
 
 #include <quorate/error_kind.hpp>
 #include <quorate/queue.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <limits>
 #include <optional>
 #include <set>
 #include <sstream>
-#include <stdexcept>
+#include <thread>
 #include <utility>
 
 namespace quorate::service {
 
 namespace {
 
-constexpr std::int64_t day_ms = 86'400'000;
-constexpr std::int64_t duration_ms_max = 36'600 * day_ms;
-/// The maximum time that a claim request waits for a job. Proxies may close requests that stay idle
-/// for longer.
-constexpr std::int64_t claim_wait_ms_max = 60'000;
+constexpr std::chrono::milliseconds job_duration_max = std::chrono::hours{100 * 366 * 24};
+/// The maximum time that a request waits for a job. Proxies may close requests that stay idle for
+/// longer.
+constexpr std::chrono::milliseconds long_poll_wait_max = std::chrono::minutes{1};
+/// The time limit for all writes of a batch together.
+constexpr std::chrono::seconds job_batch_timeout{60};
+constexpr std::int64_t job_batch_size_max = 1'000;
+constexpr std::size_t new_job_name_bytes_max = 255;
+constexpr std::size_t job_payload_bytes_max = std::size_t{1} << 20;
 
-/// Reads the fields of a JSON request, and remembers the first error. `finish` also rejects unknown
-/// fields, meaning fields that were never read.
-class field_reader {
-public:
-  explicit field_reader(const std::string& body) {
-    // Abort parsing on nested or oversized JSON, to bound the work. Valid requests are small flat
-    // objects.
-    constexpr int events_max = 100;
-    int events = 0;
-    const auto check = [&events](int depth, nlohmann::json::parse_event_t, nlohmann::json&) {
-      if (depth > 1 || ++events > events_max)
-        throw std::length_error{"The body must be a JSON object of strings, numbers and booleans."};
-      return true;
-    };
-    try {
-      object_ = nlohmann::json::parse(body, check, false);
-    } catch (const std::length_error& refused) {
-      fail(refused.what());
-    }
-    if (!object_.is_object())
-      fail("The body must be a JSON object in UTF-8.");
-  }
-
-  std::string read_string(const std::string& name,
-                          const std::optional<std::string>& fallback = {}) {
-    const auto* found = consume_field(name);
-    if (found != nullptr ? !found->is_string() : !fallback)
-      fail("The field '" + name + "' must be a string.");
-    return found != nullptr && found->is_string() ? found->get<std::string>()
-                                                  : fallback.value_or("");
-  }
-
-  /// Reads a string field, and decodes it if the field `NAME_encoding` is `base64`.
-  std::string read_bytes(const std::string& name, const std::optional<std::string>& fallback = {}) {
-    auto typed = read_string(name, fallback);
-    const auto encoding = read_string(name + "_encoding", "utf-8");
-    if (encoding == "utf-8")
-      return typed;
-    auto decoded = web::from_base64(typed);
-    if (encoding != "base64" || web::to_base64(decoded) != typed)
-      fail("The field '" + name + "' must be utf-8, or base64 with padding.");
-    return decoded;
-  }
-
-  std::int64_t read_integer(const std::string& name, std::int64_t fallback, std::int64_t lowest,
-                            std::int64_t highest) {
-    const auto* found = consume_field(name);
-    if (found == nullptr)
-      return fallback;
-    if (found->is_number_integer() && found->get<double>() >= static_cast<double>(lowest)
-        && found->get<double>() <= static_cast<double>(highest))
-      return found->get<std::int64_t>();
-    fail("The field '" + name + "' must be an integer from " + std::to_string(lowest) + " to "
-         + std::to_string(highest) + '.');
-    return fallback;
-  }
-
-  std::chrono::milliseconds read_duration(const std::string& name,
-                                          std::chrono::milliseconds fallback = {},
-                                          std::int64_t highest_ms = duration_ms_max) {
-    return std::chrono::milliseconds{read_integer(name, fallback.count(), 0, highest_ms)};
-  }
-
-  bool read_bool(const std::string& name) {
-    const auto* found = consume_field(name);
-    if (found != nullptr && !found->is_boolean())
-      fail("The field '" + name + "' must be true or false.");
-    return found != nullptr && *found == true;
-  }
-
-  void fail(std::string message) {
-    if (first_error_.empty())
-      first_error_ = std::move(message);
-  }
-
-  result<void> finish() {
-    if (object_.is_object())
-      for (const auto& field : object_.items())
-        if (consumed_fields_.count(field.key()) == 0)
-          fail("The request has no field '" + field.key().substr(0, 100) + "'.");
-    return first_error_.empty() ? result<void>{} : make_error(errc::invalid_argument, first_error_);
-  }
-
-private:
-  const nlohmann::json* consume_field(const std::string& name) {
-    consumed_fields_.insert(name);
-    const auto found = object_.find(name);
-    return found != object_.end() && !found->is_null() ? &*found : nullptr;
-  }
-
-  nlohmann::json object_;
-  std::set<std::string> consumed_fields_;
-  std::string first_error_;
+struct queue_request {
+  const client& store;
+  const std::string& path;
+  const std::function<bool()>& keep_waiting;
+  field_reader fields;
 };
 
-void set_utf8_or_base64_field(json& object, const std::string& name, const std::string& bytes) {
-  const json text(bytes);
-  // Detect invalid UTF-8 by serializing twice: replacing and ignoring bad bytes give the same text
-  // only if there are none.
-  const bool is_utf8 = written(text) == text.dump(-1, ' ', false, json::error_handler_t::ignore);
-  object[name] = is_utf8 ? text : json(web::to_base64(bytes));
-  object[name + "_encoding"] = is_utf8 ? "utf-8" : "base64";
-}
+/// The JSON text of a response with status 200, or the error.
+using queue_response = result<std::string>;
+
+// -- claims ---------------------------------------------------------------------------------------
 
 /// Identifies a worker's claim on a job. The worker sends all of this back with each request, so
 /// any node can handle the request.
@@ -145,7 +60,7 @@ std::string encode_claim(const queue_claim& claim) {
 }
 
 queue_claim read_claim(field_reader& fields) {
-  const auto text = fields.read_string("claim");
+  const auto text = fields.read_text("claim");
   std::istringstream in{text};
   queue_claim out;
   char dot = 0;
@@ -156,132 +71,321 @@ queue_claim read_claim(field_reader& fields) {
     *part = web::from_base64(*part);
   }
   if (encode_claim(out) != text)
-    fields.fail("The field 'claim' must be the string that /v1/claim has returned.");
+    fields.fail("claim", "must be the string that /v1/claim has returned");
   return out;
+}
+
+error lost_claim_error() {
+  return make_error(errc::precondition_failed,
+                    "The claim no longer exists: the job was cancelled, has timed out or is "
+                    "already recorded, or the claim has expired.");
+}
+
+// -- fields of requests ---------------------------------------------------------------------------
+
+std::chrono::milliseconds read_job_duration(field_reader& fields, const std::string& name,
+                                            std::chrono::milliseconds fallback = {}) {
+  return fields.read_duration(name, fallback, {}, job_duration_max);
+}
+
+std::uint32_t read_retry_limit(field_reader& fields, const std::string& name,
+                               std::uint32_t fallback) {
+  return static_cast<std::uint32_t>(
+    fields.read_integer(name, fallback, 1, std::numeric_limits<std::int32_t>::max()));
 }
 
 work_options read_retry_policy(field_reader& fields) {
   work_options out;
-  out.attempts_max = static_cast<std::uint32_t>(
-    fields.read_integer("attempts", out.attempts_max, 1, std::numeric_limits<std::int32_t>::max()));
-  out.first_pause = fields.read_duration("first_backoff_ms", out.first_pause);
-  out.longest_pause = fields.read_duration("longest_backoff_ms", out.longest_pause);
-  out.failed_retention = fields.read_duration("keep_failed_ms", out.failed_retention);
+  out.attempts_max = read_retry_limit(fields, "attempts", out.attempts_max);
+  out.first_pause = read_job_duration(fields, "first_backoff_ms", out.first_pause);
+  out.longest_pause = read_job_duration(fields, "longest_backoff_ms", out.longest_pause);
+  out.failed_retention = read_job_duration(fields, "keep_failed_ms", out.failed_retention);
   return out;
 }
 
-web::response json_response(const json& body, int status = 200) {
-  return {status, "application/json", written(body), {}};
+std::string read_job_payload(field_reader& fields, const std::string& name) {
+  auto out = fields.read_payload(name, "");
+  if (out.size() > job_payload_bytes_max)
+    fields.fail(name, "has " + std::to_string(out.size()) + " bytes, and the limit is 1 MiB",
+                errc::value_too_large);
+  return out;
 }
 
-web::response error_reply(const error& failure) {
+new_job read_new_job(field_reader& fields) {
+  using priorities = std::numeric_limits<std::int32_t>;
+  new_job out;
+  out.name = fields.read_name("name");
+  if (out.name.empty() || out.name.size() > new_job_name_bytes_max)
+    fields.fail("name", "must have 1 to 255 bytes");
+  out.value = read_job_payload(fields, "value");
+  out.options.priority = static_cast<std::int32_t>(
+    fields.read_integer("priority", 0, priorities::min(), priorities::max()));
+  out.options.delay = read_job_duration(fields, "delay_ms");
+  out.options.timeout = read_job_duration(fields, "timeout_ms");
+  const auto at = fields.read_duration("at_ms", {}, {}, 2 * job_duration_max);
+  // As seconds, these are the years 2001 to 2286. As milliseconds, they are all in 1970.
+  if (at.count() >= 1'000'000'000 && at.count() < 10'000'000'000)
+    fields.fail("at_ms", "seems to be in seconds; multiply it by 1000");
+  if (at.count() != 0)
+    out.options.run_at = std::chrono::system_clock::time_point{at};
+  return out;
+}
+
+result<std::string> read_attempt_outcome(field_reader& fields, bool has_failed) {
+  if (!has_failed)
+    return read_job_payload(fields, "result");
+  const auto code = fields.read_bool("permanent") ? errc::job_rejected : errc::invalid_argument;
+  return make_error(code, fields.read_payload("error"));
+}
+
+/// Calls `read` for each element of the field `jobs`, or else for the request itself. Returns
+/// whether the request is a batch.
+bool read_one_or_batch(field_reader& fields, const std::function<void(field_reader&)>& read) {
+  const bool is_batch = fields.has("jobs");
+  if (is_batch)
+    fields.read_objects("jobs", job_batch_size_max, read);
+  else
+    read(fields);
+  return is_batch;
+}
+
+queue queue_for_batch(const client& store, const std::string& name) {
+  call_limits limits;
+  limits.until = std::chrono::steady_clock::now() + job_batch_timeout;
+  return {store.within(std::move(limits)), name};
+}
+
+// -- responses ------------------------------------------------------------------------------------
+
+int http_status_of(const error& failure) {
   const auto kind = kind_of(failure.code);
-  const int status = failure.code == errc::value_too_large ? 413
-                     : kind == error_kind::misuse          ? 400
-                     : kind == error_kind::unauthorised    ? 403
-                                                           : 503;
-  return {status, "application/json", error_json(failure), {}};
+  return failure.code == errc::value_too_large       ? 413
+         : failure.code == errc::precondition_failed ? 409
+         : kind == error_kind::misuse                ? 400
+         : kind == error_kind::unauthorised          ? 403
+                                                     : 503;
 }
 
-web::response claim_update_response(const result<bool>& still_exists) {
-  if (!still_exists)
-    return error_reply(still_exists.error());
-  if (*still_exists)
-    return json_response(json::object());
-  return {409,
-          "application/json",
-          error_json(409, "The claim no longer exists: the job was cancelled, has timed out or is "
-                          "already recorded, or the claim has expired."),
-          {}};
+/// Serializes a job. With `parse_json`, a value or a result that is JSON text appears as that text
+/// instead of as a string. The text isn't converted, so its numbers stay exact.
+std::string job_json_text(json job, bool parse_json) {
+  const std::string name = job.contains("result") ? "result" : "value";
+  if (!parse_json || job.value(name + "_encoding", "") != "utf-8"
+      || !check_json_text(job[name].get_ref<const std::string&>()))
+    return written(job);
+  const auto member = ",\"" + name + "\":" + job[name].get_ref<const std::string&>();
+  job.erase(name);
+  job[name + "_encoding"] = "json";
+  auto out = written(job);
+  return out.insert(out.size() - 1, member);
 }
 
-// -- the requests ---------------------------------------------------------------------------------
-
-web::response handle_enqueue(const client& store, field_reader& fields) {
-  using limits = std::numeric_limits<std::int32_t>;
-  queue target{store, fields.read_bytes("queue")};
-  const auto name = fields.read_bytes("name");
-  const auto value = fields.read_bytes("value", "");
-  job_options options;
-  options.priority = static_cast<std::int32_t>(
-    fields.read_integer("priority", 0, limits::min(), limits::max()));
-  options.delay = fields.read_duration("delay_ms");
-  options.timeout = fields.read_duration("timeout_ms");
-  if (const auto at = fields.read_duration("at_ms", {}, 2 * duration_ms_max); at.count() != 0)
-    options.run_at = std::chrono::system_clock::time_point{at};
-  if (const auto valid = fields.finish(); !valid)
-    return error_reply(valid.error());
-  const auto added = target.add(name, value, options);
-  return added ? json_response({{"added", *added}}) : error_reply(added.error());
+std::string batch_json_text(const std::vector<std::string>& elements) {
+  std::string out = R"({"jobs":[)";
+  for (const auto& element : elements)
+    out.append(&element == &elements.front() ? "" : ",").append(element);
+  return out + "]}";
 }
 
-web::response handle_claim(const client& store, field_reader& fields,
-                           const std::function<bool()>& is_client_waiting) {
-  const auto name = fields.read_bytes("queue");
-  claim_options options;
-  options.worker = fields.read_string("worker", "http");
-  options.ttl = std::chrono::milliseconds{
-    fields.read_integer("ttl_ms", options.ttl.count(), 1'000, day_ms)};
-  options.wait = fields.read_duration("wait_ms", {}, claim_wait_ms_max);
-  options.crashes_max = static_cast<std::uint32_t>(fields.read_integer(
-    "crashes", options.crashes_max, 1, std::numeric_limits<std::int32_t>::max()));
-  options.keep_waiting = is_client_waiting;
-  if (const auto valid = fields.finish(); !valid)
-    return error_reply(valid.error());
-  const auto claimed = queue{store, name}.claim(options);
-  if (!claimed)
-    return error_reply(claimed.error());
-  if (!*claimed)
-    return json_response({{"job", nullptr}});
-  const auto& content = (*claimed)->content;
+std::string single_job_json_text(const std::string& job) {
+  return R"({"job":)" + job + '}';
+}
+
+json claimed_job_object(const std::string& queue_name, const claimed_job& claimed) {
   json out;
-  set_utf8_or_base64_field(out, "name", content.name);
-  set_utf8_or_base64_field(out, "value", content.value);
-  out["attempt"] = content.attempt;
-  out["token"] = content.token.value;
-  out["timeout_ms"] = content.timeout.count();
-  out["claim"] = encode_claim({name, (*claimed)->handle});
-  return json_response({{"job", std::move(out)}});
+  set_bytes_field(out, "name", claimed.content.name);
+  set_bytes_field(out, "value", claimed.content.value);
+  out["attempt"] = claimed.content.attempt;
+  out["token"] = claimed.content.token.value;
+  out["timeout_ms"] = claimed.content.timeout.count();
+  out["claim"] = encode_claim({queue_name, claimed.handle});
+  return out;
 }
 
-web::response handle_claim_update(const client& store, const std::string& path,
-                                  field_reader& fields) {
-  const auto claim = read_claim(fields);
-  const auto options = read_retry_policy(fields);
-  result<std::string> outcome = std::string{};
-  if (path == "/v1/complete") {
-    outcome = fields.read_bytes("result", "");
-  } else if (path == "/v1/fail") {
-    const auto code = fields.read_bool("permanent") ? errc::job_rejected : errc::invalid_argument;
-    outcome = make_error(code, fields.read_bytes("error"));
-  }
-  if (outcome && outcome->size() > std::size_t{1} << 20)
-    return error_reply(make_error(errc::value_too_large, "A job's result is limited to 1 MiB."));
-  if (const auto valid = fields.finish(); !valid)
-    return error_reply(valid.error());
-  queue target{store, claim.queue};
-  return claim_update_response(path == "/v1/heartbeat"
-                                 ? target.heartbeat(claim.handle, options)
-                                 : target.complete(claim.handle, outcome, options));
+// -- requests of producers ------------------------------------------------------------------------
+
+queue_response handle_enqueue(queue_request& request) {
+  auto target = queue_for_batch(request.store, request.fields.read_name("queue"));
+  std::vector<new_job> jobs;
+  const bool is_batch = read_one_or_batch(
+    request.fields, [&](field_reader& fields) { jobs.push_back(read_new_job(fields)); });
+  if (const auto valid = request.fields.finish(); !valid)
+    return valid.error();
+  const auto added = target.add_batch(jobs);
+  if (!added)
+    return added.error();
+  std::vector<std::string> elements;
+  for (const bool is_added : *added)
+    elements.push_back(written({{"added", is_added}}));
+  return is_batch ? batch_json_text(elements) : elements.front();
 }
+
+queue_response handle_job_status(queue_request& request) {
+  auto& fields = request.fields;
+  queue target{request.store, fields.read_name("queue")};
+  const auto name = fields.read_name("name");
+  const auto until = std::chrono::steady_clock::now()
+                     + fields.read_duration("wait_ms", {}, {}, long_poll_wait_max);
+  const bool parse_json = fields.read_bool("parse_json");
+  if (const auto valid = fields.finish(); !valid)
+    return valid.error();
+  constexpr std::chrono::milliseconds backoff_max{1'000};
+  for (std::chrono::milliseconds backoff{10};; backoff = std::min(2 * backoff, backoff_max)) {
+    const auto found = target.find(name);
+    if (!found)
+      return found.error();
+    if (!*found)
+      return single_job_json_text("null");
+    const auto state = (*found)->state;
+    const auto now = std::chrono::steady_clock::now();
+    if (state == job_state::done || state == job_state::failed || now >= until
+        || !request.keep_waiting()) {
+      auto job = job_object(**found);
+      job["state"] = job_state_name(state);
+      return single_job_json_text(job_json_text(std::move(job), parse_json));
+    }
+    std::this_thread::sleep_until(std::min(until, now + backoff));
+  }
+}
+
+queue_response handle_cancel(queue_request& request) {
+  queue target{request.store, request.fields.read_name("queue")};
+  const auto name = request.fields.read_name("name");
+  if (const auto valid = request.fields.finish(); !valid)
+    return valid.error();
+  const auto cancelled = target.cancel(name);
+  return cancelled ? queue_response{written({{"cancelled", *cancelled}})} : cancelled.error();
+}
+
+// -- requests of workers --------------------------------------------------------------------------
+
+queue_response handle_claim(queue_request& request) {
+  auto& fields = request.fields;
+  const auto name = fields.read_name("queue");
+  claim_options options;
+  options.worker = fields.read_text("worker", "http");
+  options.ttl = fields.read_duration("ttl_ms", options.ttl, std::chrono::seconds{1},
+                                     std::chrono::hours{24});
+  options.wait = fields.read_duration("wait_ms", {}, {}, long_poll_wait_max);
+  options.crashes_max = read_retry_limit(fields, "crashes", options.crashes_max);
+  options.timeout_policy = read_retry_policy(fields);
+  options.keep_waiting = request.keep_waiting;
+  const bool is_batch = fields.has("max_jobs");
+  const auto count_max = fields.read_integer("max_jobs", 1, 1, job_batch_size_max);
+  const bool parse_json = fields.read_bool("parse_json");
+  if (const auto valid = fields.finish(); !valid)
+    return valid.error();
+  const auto claimed = queue{request.store, name}.claim_batch(static_cast<std::size_t>(count_max),
+                                                              options);
+  if (!claimed)
+    return claimed.error();
+  std::vector<std::string> jobs;
+  for (const auto& each : *claimed)
+    jobs.push_back(job_json_text(claimed_job_object(name, each), parse_json));
+  return is_batch ? batch_json_text(jobs)
+                  : single_job_json_text(jobs.empty() ? "null" : jobs.front());
+}
+
+queue_response handle_heartbeat(queue_request& request) {
+  const auto claim = read_claim(request.fields);
+  const auto options = read_retry_policy(request.fields);
+  if (const auto valid = request.fields.finish(); !valid)
+    return valid.error();
+  const auto exists = queue{request.store, claim.queue}.heartbeat(claim.handle, options);
+  if (!exists || !*exists)
+    return exists ? lost_claim_error() : exists.error();
+  return written(json::object());
+}
+
+/// Records the outcomes, and returns for each the body or the error of a single request.
+std::vector<result<json>> record_outcomes(queue target, std::vector<claim_outcome> outcomes,
+                                          work_options options) {
+  std::vector<std::optional<std::string>> completed_names;
+  for (const auto& each : outcomes)
+    completed_names.push_back(each.outcome ? std::optional{each.claim.name} : std::nullopt);
+  bool has_dropped_results = false;
+  options.on_problem = [&](const error& problem) {
+    has_dropped_results = has_dropped_results || problem.code == errc::memory_full;
+  };
+  const auto recorded = target.complete_batch(std::move(outcomes), options);
+  std::vector<result<json>> out;
+  for (std::size_t i = 0; i < recorded.size(); ++i) {
+    if (!recorded[i] || !*recorded[i]) {
+      out.emplace_back(recorded[i] ? lost_claim_error() : recorded[i].error());
+      continue;
+    }
+    auto body = json::object();
+    // The problem doesn't identify its job, so ask which results the store still has.
+    if (has_dropped_results && completed_names[i])
+      if (const auto job = target.find(*completed_names[i]);
+          !job || !*job || (*job)->is_result_dropped)
+        body["is_result_dropped"] = true;
+    out.emplace_back(std::move(body));
+  }
+  return out;
+}
+
+queue_response handle_outcomes(queue_request& request) {
+  std::string queue_name;
+  std::vector<claim_outcome> outcomes;
+  std::set<std::string> seen_claims;
+  const bool is_batch = read_one_or_batch(request.fields, [&](field_reader& fields) {
+    auto claim = read_claim(fields);
+    if (!outcomes.empty() && claim.queue != queue_name)
+      fields.fail("claim", "belongs to another queue than the first claim");
+    if (!seen_claims.insert(encode_claim(claim)).second)
+      fields.fail("claim", "repeats an earlier claim of the batch");
+    queue_name = std::move(claim.queue);
+    outcomes.push_back(
+      {std::move(claim.handle), read_attempt_outcome(fields, request.path == "/v1/fail")});
+  });
+  auto options = read_retry_policy(request.fields);
+  if (const auto valid = request.fields.finish(); !valid)
+    return valid.error();
+  const auto recorded = record_outcomes(queue_for_batch(request.store, queue_name),
+                                        std::move(outcomes), std::move(options));
+  if (!is_batch)
+    return recorded.front() ? queue_response{written(*recorded.front())} : recorded.front().error();
+  const auto is_refused = [](const auto& x) { return !x && http_status_of(x.error()) != 409; };
+  if (!recorded.empty() && std::all_of(recorded.begin(), recorded.end(), is_refused))
+    return recorded.front().error();
+  std::vector<std::string> elements;
+  for (const auto& each : recorded) {
+    json element{{"status", each ? 200 : http_status_of(each.error())}};
+    element.update(each ? *each : json{{"error", error_object(each.error())}});
+    elements.push_back(written(element));
+  }
+  return batch_json_text(elements);
+}
+
+constexpr std::pair<std::string_view, queue_response (*)(queue_request&)> queue_routes[] = {
+  {"/v1/enqueue", handle_enqueue},     {"/v1/job", handle_job_status},
+  {"/v1/cancel", handle_cancel},       {"/v1/claim", handle_claim},
+  {"/v1/heartbeat", handle_heartbeat}, {"/v1/complete", handle_outcomes},
+  {"/v1/fail", handle_outcomes}};
 
 } // namespace
 
+bool is_long_poll_path(const std::string& path) {
+  return path == "/v1/claim" || path == "/v1/job";
+}
+
 web::response handle_queue_request(const client& store, const std::string& path,
                                    const std::string& body,
-                                   const std::function<bool()>& is_client_waiting) {
-  field_reader fields{body};
-  if (path == "/v1/enqueue")
-    return handle_enqueue(store, fields);
-  if (path == "/v1/claim")
-    return handle_claim(store, fields, is_client_waiting);
-  if (path == "/v1/heartbeat" || path == "/v1/complete" || path == "/v1/fail")
-    return handle_claim_update(store, path, fields);
-  return {404,
-          "application/json",
-          error_json(404, "The paths are /v1/enqueue, /v1/claim, /v1/heartbeat, /v1/complete and "
-                          "/v1/fail."),
-          {}};
+                                   const std::function<bool()>& keep_waiting) {
+  std::string other_paths;
+  for (const auto& [route, handle] : queue_routes) {
+    if (route != path) {
+      other_paths.append(other_paths.empty() ? "" : ", ").append(route);
+      continue;
+    }
+    queue_request request{store, path, keep_waiting, field_reader{body}};
+    auto response = handle(request);
+    if (!response)
+      return {http_status_of(response.error()), "application/json", error_json(response.error())};
+    return {200, "application/json", std::move(*response)};
+  }
+  return {404, "application/json", error_json(404, "The paths are " + other_paths + '.')};
 }
 
 } // namespace quorate::service

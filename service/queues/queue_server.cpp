@@ -7,8 +7,6 @@
 #include "web/http_authorizer.hpp"
 #include "web/server.hpp"
 
-#include <quorate/error_kind.hpp>
-
 #include <atomic>
 #include <future>
 #include <list>
@@ -20,16 +18,21 @@ namespace quorate::service {
 
 namespace {
 
-/// The maximum number of concurrent requests, each of which has a thread. Long-polling claim
-/// requests have a lower limit, so that they can't crowd out the heartbeats and results of running
-/// jobs.
+/// The maximum number of concurrent requests, each of which has a thread. Long polls have a lower
+/// limit, so that they can't crowd out the heartbeats and results of running jobs.
 constexpr std::size_t queue_requests_max = 1'024;
-constexpr std::size_t waiting_job_claims_max = 768;
+constexpr std::size_t queue_long_polls_max = 768;
 /// The maximum request body size. It fits a 1 MiB job value even if JSON escapes every byte.
 constexpr std::size_t queue_body_bytes_max = std::size_t{7} << 20;
+/// How long a stopping server waits for its responses to be sent.
+constexpr std::chrono::seconds queue_server_stop_timeout{5};
 
 web::response json_error_response(int status, const std::string& message) {
   return {status, "application/json", error_json(status, message), {}};
+}
+
+web::response unavailable_response(errc code, const std::string& message) {
+  return {503, "application/json", error_json(make_error(code, message)), {}};
 }
 
 } // namespace
@@ -42,7 +45,7 @@ public:
   ~state() {
     is_stopping_ = true;
     if (server_)
-      server_->stop();
+      server_->stop(queue_server_stop_timeout);
     requests_.clear(); // Waits for the threads.
   }
 
@@ -84,29 +87,34 @@ private:
     // can't send this content type.
     if (!web::starts_with_ignoring_case(request.field("Content-Type"), "application/json"))
       return exchange->respond(json_error_response(415, "Send Content-Type: application/json."));
+    if (is_stopping_)
+      return exchange->respond(unavailable_response(errc::shutting_down, "The node is stopping."));
     requests_.remove_if([](const std::future<void>& each) {
       return each.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
     });
     if (requests_.size()
-        >= (request.path == "/v1/claim" ? waiting_job_claims_max : queue_requests_max))
+        >= (is_long_poll_path(request.path) ? queue_long_polls_max : queue_requests_max))
       return exchange->respond(
-        json_error_response(503, "Too many requests are in progress at this node."));
+        unavailable_response(errc::overloaded, "Too many requests are in progress at this node."));
     try {
       requests_.push_back(std::async(std::launch::async, [this, held = exchange]() mutable {
         handle(std::exchange(held, {}));
       }));
     } catch (const std::system_error&) {
-      exchange->respond(json_error_response(503, "The node can't start a thread for the request."));
+      exchange->respond(
+        unavailable_response(errc::overloaded, "The node can't start a thread for the request."));
     }
   }
 
   void handle(const web::exchange_ptr& exchange) {
     const auto& request = exchange->request();
     auto identity = authorizer_.authorize(request, clearance::any_user);
-    if (!identity && kind_of(identity.error().code) != error_kind::unauthorised)
-      return exchange->respond({503, "application/json", error_json(identity.error()), {}});
-    if (!identity)
-      return exchange->respond(web::access_error_response(identity.error()));
+    if (!identity) {
+      auto refusal = web::access_error_response(identity.error());
+      refusal.content_type = "application/json";
+      refusal.body = error_json(identity.error());
+      return exchange->respond(std::move(refusal));
+    }
     const auto is_disconnected = std::make_shared<std::atomic<bool>>(false);
     exchange->on_disconnect([is_disconnected] { *is_disconnected = true; });
     exchange->respond(handle_queue_request(store_.on_behalf_of(std::move(*identity)), request.path,

@@ -31,7 +31,7 @@ public:
 
   queue_server(queue_server&&) noexcept;
   queue_server& operator=(queue_server&&) noexcept;
-  /// Cancels the requests that are waiting for a job, and waits for all requests in progress to
+  /// Answers long polls as if their time were over, and waits for all requests in progress to
   /// finish.
   ~queue_server();
 

@@ -1,0 +1,192 @@
+#include "service/queues/field_reader.hpp"
+
+#include "service/json.hpp"
+#include "service/queues/json_text.hpp"
+#include "web/ascii.hpp"
+#include "web/base64.hpp"
+
+#include <cmath>
+#include <limits>
+#include <utility>
+
+namespace quorate::service {
+
+namespace {
+
+/// Limits the memory for an object's index. No request has nearly as many fields.
+constexpr std::size_t object_fields_max = 100;
+constexpr std::size_t shown_field_name_bytes_max = 100;
+
+bool starts_as_json_number(std::string_view text) {
+  return !text.empty() && (text.front() == '-' || (text.front() >= '0' && text.front() <= '9'));
+}
+
+/// Accepts both alphabets of RFC 4648, whitespace, and missing padding.
+std::optional<std::string> decode_lenient_base64(std::string_view text) {
+  std::string standard;
+  for (const char c : text)
+    if (c != ' ' && c != '\t' && c != '\r' && c != '\n')
+      standard += c == '-' ? '+' : c == '_' ? '/' : c;
+  standard.append((4 - standard.size() % 4) % 4, '=');
+  auto bytes = web::from_base64(standard);
+  return web::to_base64(bytes) == standard ? std::optional{std::move(bytes)} : std::nullopt;
+}
+
+} // namespace
+
+field_reader::field_reader(std::string_view body) {
+  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+  if (body.substr(0, byte_order_mark.size()) == byte_order_mark)
+    body.remove_prefix(byte_order_mark.size());
+  body = body.substr(0, body.find_last_not_of('\0') + 1); // C programs may send the terminator.
+  const auto object = trim_json_text(body);
+  first_error_ = object.substr(0, 1) == "{"
+                   ? check_json_text(body)
+                   : make_error(errc::invalid_argument, "The body must be a JSON object in UTF-8.");
+  if (first_error_)
+    index_fields(object);
+}
+
+field_reader::field_reader(std::string_view object, std::string prefix)
+  : prefix_(std::move(prefix)) {
+  index_fields(object);
+}
+
+void field_reader::index_fields(std::string_view object) {
+  const auto parts = split_json_text(object, 2 * (object_fields_max + 1));
+  for (std::size_t i = 0; i < parts.size(); i += 2) {
+    const auto field = unread_fields_.emplace(decode_json_string(parts[i]), parts[i + 1]).first;
+    if (field->second != parts[i + 1])
+      fail(field->first, "occurs twice, with different values");
+    if (i == 2 * object_fields_max)
+      fail(field->first, "exceeds the limit of " + std::to_string(object_fields_max) + " fields");
+  }
+}
+
+bool field_reader::has(const std::string& name) const {
+  const auto found = unread_fields_.find(name);
+  return found != unread_fields_.end() && found->second != "null";
+}
+
+std::string_view field_reader::take(const std::string& name) {
+  const auto text = has(name) ? unread_fields_.at(name) : std::string_view{};
+  unread_fields_.erase(name);
+  return text;
+}
+
+// -- text -----------------------------------------------------------------------------------------
+
+std::string field_reader::read_text(const std::string& name, const fallback_text& fallback) {
+  const auto text = take(name);
+  if (text.substr(0, 1) == "\"")
+    return decode_json_string(text);
+  if (starts_as_json_number(text))
+    return text_of(text);
+  if (!text.empty() || !fallback)
+    fail(name, text.empty() ? "is missing" : "must be a string");
+  return fallback.value_or("");
+}
+
+std::string field_reader::read_name(const std::string& name, const fallback_text& fallback) {
+  auto text = read_text(name, fallback);
+  return decode(name, std::move(text), read_text(name + "_encoding", "utf-8"));
+}
+
+std::string field_reader::read_payload(const std::string& name, const fallback_text& fallback) {
+  const auto encoding = read_text(name + "_encoding", "utf-8");
+  if (web::equals_ignoring_case(encoding, "json")) {
+    const auto text = take(name);
+    return text.empty() ? "null" : text_of(text);
+  }
+  const bool is_other_json = has(name) && unread_fields_.at(name).front() != '"';
+  return decode(name, is_other_json ? text_of(take(name)) : read_text(name, fallback), encoding);
+}
+
+std::string field_reader::decode(const std::string& name, std::string text,
+                                 const std::string& encoding) {
+  if (web::equals_ignoring_case(encoding, "utf-8") || web::equals_ignoring_case(encoding, "utf8"))
+    return text;
+  if (!web::equals_ignoring_case(encoding, "base64"))
+    fail(name + "_encoding", "must be utf-8 or base64, or json for a value, a result or an error");
+  auto bytes = decode_lenient_base64(text);
+  if (!bytes)
+    fail(name, "isn't valid base64");
+  return std::move(bytes).value_or("");
+}
+
+// -- numbers and booleans -------------------------------------------------------------------------
+
+double field_reader::take_number(const std::string& name, std::int64_t fallback) {
+  auto text = take(name);
+  if (text.empty())
+    return static_cast<double>(fallback);
+  if (text.front() == '"')
+    text = text.substr(1, text.size() - 2);
+  const auto number = starts_as_json_number(text) ? json::parse(text, nullptr, false) : json{};
+  return number.is_number() ? number.get<double>() : std::numeric_limits<double>::quiet_NaN();
+}
+
+std::int64_t field_reader::check_range(const std::string& name, double number, std::int64_t lowest,
+                                       std::int64_t highest, const std::string& kind) {
+  if (number == std::ceil(number) && number >= static_cast<double>(lowest)
+      && number <= static_cast<double>(highest))
+    return static_cast<std::int64_t>(number);
+  fail(name,
+       "must be " + kind + " from " + std::to_string(lowest) + " to " + std::to_string(highest));
+  return lowest;
+}
+
+std::int64_t field_reader::read_integer(const std::string& name, std::int64_t fallback,
+                                        std::int64_t lowest, std::int64_t highest) {
+  return check_range(name, take_number(name, fallback), lowest, highest, "an integer");
+}
+
+std::chrono::milliseconds field_reader::read_duration(const std::string& name,
+                                                      std::chrono::milliseconds fallback,
+                                                      std::chrono::milliseconds shortest,
+                                                      std::chrono::milliseconds longest) {
+  return std::chrono::milliseconds{check_range(name, std::ceil(take_number(name, fallback.count())),
+                                               shortest.count(), longest.count(),
+                                               "a number of milliseconds")};
+}
+
+bool field_reader::read_bool(const std::string& name) {
+  const auto text = take(name);
+  if (!text.empty() && text != "true" && text != "false")
+    fail(name, "must be true or false");
+  return text == "true";
+}
+
+// -- batches and errors ---------------------------------------------------------------------------
+
+void field_reader::read_objects(const std::string& name, std::size_t count_max,
+                                const std::function<void(field_reader&)>& read) {
+  const auto array = take(name);
+  const auto elements = split_json_text(array, count_max + 1);
+  if (array.substr(0, 1) != "[" || elements.size() > count_max)
+    return fail(name, "must be an array of up to " + std::to_string(count_max) + " objects");
+  for (std::size_t i = 0; i < elements.size() && first_error_; ++i) {
+    const auto path = name + '[' + std::to_string(i) + ']';
+    if (elements[i].front() != '{')
+      return fail(path, "must be an object");
+    field_reader element{elements[i], prefix_ + path + '.'};
+    read(element);
+    first_error_ = element.finish();
+  }
+}
+
+void field_reader::fail(const std::string& name, const std::string& problem, errc code) {
+  if (first_error_)
+    first_error_ = make_error(code, "The field '" + prefix_
+                                      + name.substr(0, shown_field_name_bytes_max) + "' " + problem
+                                      + '.');
+}
+
+result<void> field_reader::finish() {
+  for (const auto& field : unread_fields_)
+    if (has(field.first))
+      fail(field.first, "isn't allowed in this request");
+  return first_error_;
+}
+
+} // namespace quorate::service

@@ -1,0 +1,139 @@
+#include "service/queues/json_text.hpp"
+
+#include "service/json.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+namespace quorate::service {
+
+namespace {
+
+constexpr int json_depth_max = 128;
+constexpr std::string_view json_whitespace = " \t\r\n";
+
+/// Calls `visit` with the offset and the nesting depth of each character outside of strings, until
+/// `visit` returns false. A bracket has the depth of its container's content.
+template <class Visit>
+void visit_json_structure(std::string_view text, Visit visit) {
+  int depth = 0;
+  bool is_in_string = false;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    if (c == '"') {
+      is_in_string = !is_in_string;
+    } else if (is_in_string) {
+      i += c == '\\' ? 1 : 0;
+    } else {
+      depth += c == '{' || c == '[' ? 1 : 0;
+      if (!visit(i, depth))
+        return;
+      depth -= c == '}' || c == ']' ? 1 : 0;
+    }
+  }
+}
+
+/// Returns whether `text` has an escape of one of the 1,024 surrogates from `first` at `offset`.
+bool is_surrogate_escape(std::string_view text, std::size_t offset, unsigned first) {
+  if (offset + 6 > text.size() || text.substr(offset, 2) != "\\u")
+    return false;
+  unsigned unit = 0;
+  std::from_chars(text.data() + offset + 2, text.data() + offset + 6, unit, 16);
+  return unit >= first && unit < first + 0x400;
+}
+
+/// Replaces the first hex digit of each lone surrogate, because nlohmann::json refuses them.
+std::string mask_lone_surrogates(std::string_view text, char digit) {
+  std::string out{text};
+  for (auto i = text.find('\\'); i != std::string_view::npos; i = text.find('\\', i + 2)) {
+    const bool is_high = is_surrogate_escape(text, i, 0xD800);
+    if (is_high && is_surrogate_escape(text, i + 6, 0xDC00))
+      i += 6;
+    else if (is_high || is_surrogate_escape(text, i, 0xDC00))
+      out[i + 2] = digit;
+  }
+  return out;
+}
+
+error json_error_at(std::string_view text, std::size_t offset, const std::string& cause) {
+  const auto before = text.substr(0, offset);
+  const auto last_line = before.substr(before.rfind('\n') + 1);
+  const auto column = std::count_if(last_line.begin(), last_line.end(), [](unsigned char c) {
+    return (c & 0xC0U) != 0x80U; // Counts characters, not bytes.
+  });
+  return make_error(errc::invalid_argument,
+                    "Invalid JSON at line "
+                      + std::to_string(std::count(before.begin(), before.end(), '\n') + 1)
+                      + ", column " + std::to_string(column + 1) + ": " + cause + '.');
+}
+
+/// Removes the position and the quoted input from a message of nlohmann::json.
+std::string cause_of_json_error(std::string_view message) {
+  message = message.substr(0, message.find("; last read"));
+  const auto dash = message.find(" - ");
+  return dash == std::string_view::npos ? "a syntax error" : text_of(message.substr(dash + 3));
+}
+
+} // namespace
+
+result<void> check_json_text(std::string_view text) {
+  auto masked = mask_lone_surrogates(text, 'e');
+  result<void> out;
+  visit_json_structure(text, [&](std::size_t i, int depth) {
+    // The library would skip a BOM, stop at a NUL, and quote each line break in eight bytes.
+    if (json_whitespace.find(text[i]) != std::string_view::npos)
+      masked[i] = ' ';
+    else if (text[i] == '\0' || text[i] == '\xEF')
+      masked[i] = '?';
+    if (depth > json_depth_max)
+      out = json_error_at(text, i, "more than " + std::to_string(json_depth_max) + " levels");
+    return depth <= json_depth_max;
+  });
+  if (!out)
+    return out;
+  try {
+    const auto discard = [](int, json::parse_event_t, json&) { return false; };
+    [[maybe_unused]] const auto discarded = json::parse(masked, discard);
+  } catch (const json::parse_error& failure) {
+    return json_error_at(text, failure.byte - 1, cause_of_json_error(failure.what()));
+  } catch (const json::out_of_range&) {
+    return make_error(errc::invalid_argument, "Invalid JSON: a number exceeds 1.8e308.");
+  }
+  return {};
+}
+
+std::string_view trim_json_text(std::string_view text) {
+  text.remove_prefix(std::min(text.size(), text.find_first_not_of(json_whitespace)));
+  return text.substr(0, text.find_last_not_of(json_whitespace) + 1);
+}
+
+std::vector<std::string_view> split_json_text(std::string_view container, std::size_t count_max) {
+  std::vector<std::string_view> out;
+  std::size_t start = 1;
+  visit_json_structure(container, [&](std::size_t i, int depth) {
+    if (depth == 1 && std::string_view{",:]}"}.find(container[i]) != std::string_view::npos) {
+      if (const auto part = trim_json_text(container.substr(start, i - start)); !part.empty())
+        out.push_back(part);
+      start = i + 1;
+    }
+    return out.size() < count_max;
+  });
+  return out;
+}
+
+std::string decode_json_string(std::string_view quoted) {
+  if (quoted.find('\\') == std::string_view::npos)
+    return text_of(quoted.substr(1, quoted.size() - 2));
+  const auto masked = mask_lone_surrogates(quoted, 'e');
+  auto out = json::parse(masked).get<std::string>();
+  if (masked == quoted)
+    return out;
+  // With another mask, the decoded text differs exactly in the first byte of each lone surrogate.
+  const auto other = json::parse(mask_lone_surrogates(quoted, 'f')).get<std::string>();
+  for (std::size_t i = 0; i < out.size(); ++i)
+    if (out[i] != other[i])
+      out[i] = '\xED';
+  return out;
+}
+
+} // namespace quorate::service
