@@ -11,6 +11,11 @@
 
 namespace quorate::calls {
 
+/// The feature level from which a caller reads `wire::closing::received_calls`.
+inline constexpr std::uint16_t closing_handshake_feature_level = 6;
+/// Calls that are nested more deeply count as this deep.
+inline constexpr std::uint32_t depth_max = 16;
+
 /// Dedicates the connection to shard calls. Has no reply.
 struct open_channel {
   /// A random id of the calling process. A new connection with the same id closes the previous one,
@@ -25,7 +30,7 @@ struct request {
   std::uint32_t shard_number = 0;
   revision fencing_token{}; ///< The fencing token of the intended owner.
   /// Preserves call order across retries. The caller increments this number when one of its calls
-  /// to the shard is refused, and the owner refuses the remaining calls that carry the old number.
+  /// to the shard is refused, and the owner refuses the remaining calls that carry an older number.
   std::uint64_t retry_round = 0;
   std::uint64_t timeout_ms = 0; ///< The time remaining until the caller's deadline.
   std::string key;
@@ -35,6 +40,9 @@ struct request {
   std::uint32_t shard_count = 0;
   /// Describes the input to the layer that handles the call. Releases before 0.5.0 ignore it.
   shared_bytes metadata{};
+  /// The number of handlers in the chain of calls that led to this call; a call is nested if its
+  /// depth isn't zero. Releases before 0.5.0 neither send nor read it.
+  std::uint32_t depth = 0;
 };
 
 /// The shard owner's reply.
@@ -62,6 +70,7 @@ template <class Visitor>
 void late_fields(Visitor& f, request& x) {
   f(1, x.shard_count);
   f(2, x.metadata);
+  f(3, x.depth);
 }
 
 template <class Inspector>

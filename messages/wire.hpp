@@ -10,6 +10,7 @@
 #include "messages/store.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <type_traits>
 #include <variant>
@@ -56,6 +57,9 @@ struct heartbeat {};
 /// happened.
 struct closing {
   error why; ///< `none`: it isn't needed any more.
+  /// From the end that accepted the connection: how many shard calls it has read. It reads no more,
+  /// so the later calls never started. Releases before 0.5.0 neither send nor read it.
+  std::optional<std::uint64_t> received_calls{};
 };
 
 /// Tells a caller's request from its others on the same connection, until it is answered.
@@ -124,6 +128,11 @@ inspected<Inspector, heartbeat> inspect(Inspector& f, heartbeat& x) {
 template <class Inspector>
 inspected<Inspector, closing> inspect(Inspector& f, closing& x) {
   return f.object(x).fields(f.field("why", x.why));
+}
+
+template <class Visitor>
+void late_fields(Visitor& f, closing& x) {
+  f(1, x.received_calls);
 }
 
 template <class Inspector, class Content>

@@ -119,6 +119,8 @@ void link::receive_plaintext(std::string_view plain) {
       return close_with_error(next.error());
     if (!*next)
       return;
+    carries_shard_calls_ = carries_shard_calls_ || (*next)->type == kind::calls_opening;
+    received_call_count_ += (*next)->type == kind::shard_request ? 1 : 0;
     if ((*next)->is_refused)
       on_refused_frame(**next);
     else
@@ -168,11 +170,13 @@ void link::tick(std::uint64_t now_ms) {
                   make_error(errc::unreachable, "The handshake timed out."));
     return;
   }
-  if (now_ms >= last_received_ms_ + options_.timeout_ms)
-    return mark_closed(close_cause::timed_out,
-                       make_error(errc::unreachable, "Nothing was received from the peer for "
-                                                       + std::to_string(options_.timeout_ms)
-                                                       + " ms."));
+  if (now_ms >= last_received_ms_ + options_.timeout_ms) {
+    auto reason = make_error(errc::unreachable, "Nothing was received from the peer for "
+                                                  + std::to_string(options_.timeout_ms) + " ms.");
+    if (carries_shard_calls_) // A stalled caller can then resend the calls that it sends too late.
+      write_closing(reason);
+    return mark_closed(close_cause::timed_out, std::move(reason));
+  }
   if (memory_.check_stalled(now_ms))
     return close_with_error(
       make_error(errc::overloaded, "The peer sends or reads too slowly, and the node's memory for "
@@ -216,8 +220,10 @@ void link::on_frame(const frame& incoming) {
     base::read_legacy_counter_rows(status->content);
   if (phase_ == link_phase::handshake)
     return on_handshake(std::move(*parsed));
-  if (auto* last = std::get_if<closing>(&*parsed))
+  if (auto* last = std::get_if<closing>(&*parsed)) {
+    calls_received_by_peer_ = last->received_calls;
     return mark_closed(close_cause::closed_by_peer, std::move(last->why));
+  }
   if (std::holds_alternative<hello>(*parsed) || std::holds_alternative<hello_ack>(*parsed))
     return close_with_error(make_error(errc::malformed, "The peer repeated its handshake."));
   if (auto* from_node = std::get_if<node_mail>(&*parsed)) {
@@ -375,9 +381,15 @@ void link::close_with_error(error reason) {
     if (!options_.dialed)
       write_frame(hello_ack{reason});
   } else {
-    write_frame(closing{reason});
+    write_closing(reason);
   }
   mark_closed(close_cause::closed_locally, std::move(reason));
+}
+
+/// The link must close right afterwards, so that the number of received calls is final.
+void link::write_closing(const error& reason) {
+  write_frame(
+    closing{reason, options_.dialed ? std::nullopt : std::optional{received_call_count_}});
 }
 
 void link::mark_closed(close_cause cause, error reason) {
@@ -439,7 +451,7 @@ void link::close(error reason) {
   if (phase_ == link_phase::closed)
     return;
   if (phase_ == link_phase::open)
-    write_frame(closing{reason});
+    write_closing(reason);
   else if (!options_.dialed)
     write_frame(hello_ack{reason.code != errc::none ? reason : make_error(errc::shutting_down)});
   mark_closed(close_cause::closed_locally, std::move(reason));

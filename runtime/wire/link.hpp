@@ -139,6 +139,10 @@ public:
   const error& close_reason() const noexcept {
     return close_reason_;
   }
+  /// Returns how many shard calls the peer had read when it closed the link, if it reported that.
+  std::optional<std::uint64_t> calls_received_by_peer() const noexcept {
+    return calls_received_by_peer_;
+  }
   /// Returns the number of queued bytes not yet written to the socket.
   std::size_t unwritten_bytes() const noexcept {
     return output_.size() - encrypted_offset_ + ciphertext_.size() + bytes_being_written_;
@@ -170,6 +174,7 @@ private:
   void on_hello(hello remote);
   void complete_handshake(hello remote);
   void close_with_error(error reason);
+  void write_closing(const error& reason);
   void mark_closed(close_cause cause, error reason);
   template <class T>
   void write_frame(const T& x);
@@ -194,6 +199,9 @@ private:
   std::string ciphertext_;              ///< TLS output for the socket.
   std::size_t bytes_being_written_ = 0; ///< Bytes returned by `take_output` and not yet written.
   std::uint64_t unauthorised_frame_count_ = 0;
+  bool carries_shard_calls_ = false;
+  std::uint64_t received_call_count_ = 0; ///< Includes the shard calls that the link refused.
+  std::optional<std::uint64_t> calls_received_by_peer_;
   std::uint64_t handshake_start_ms_;
   std::uint64_t last_received_ms_;
   std::uint64_t last_sent_ms_;

@@ -27,6 +27,23 @@ TEST(a_link, is_open_when_both_have_greeted) {
   EXPECT_EQ(x.answerer.peer().name, "a");
 }
 
+TEST(a_link, reports_how_many_shard_calls_it_has_read_when_it_closes_or_times_out) {
+  for (const bool times_out : {false, true}) {
+    auto x = greeted();
+    ASSERT_TRUE(x.dialer.send(calls::open_channel{}));
+    ASSERT_TRUE(x.dialer.send(call<calls::request>{call_id{7}, {}}));
+    x.settle();
+    if (times_out)
+      x.answerer.tick(x.now_ms + 60'000);
+    else
+      x.answerer.close(make_error(errc::shutting_down));
+    ASSERT_TRUE(x.dialer.send(call<calls::request>{call_id{8}, {}}));
+    x.settle();
+    EXPECT_EQ(x.dialer.calls_received_by_peer(), 1U);
+    EXPECT_EQ(x.answerer.take_messages().size(), 2U) << "the second call is never passed on";
+  }
+}
+
 TEST(a_link, is_open_when_the_greetings_come_byte_by_byte) {
   connection x{node_named("a"), node_named("b")};
   x.settle(1);
