@@ -8,6 +8,7 @@
 #include "messages/calls.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -18,13 +19,20 @@ using caller_id = strong<struct caller_id_tag, std::uint64_t>;
 /// Identifies a started call. Increases in the order in which calls start.
 using started_call_id = strong<struct run_id_tag, std::uint64_t>;
 
+/// The drain of a shard that is handed off.
+struct drain_start {
+  stop_reason reason{};
+  std::uint64_t at_ms = 0;
+};
+
 struct started_call {
   started_call_id id{};
   caller_id caller{};
-  request content;
+  request content; ///< Has the depth of the deepest call that was queued behind this call.
   std::uint64_t deadline_ms = 0;
   /// How many actors have terminated with this call in their mailbox, without handling any message.
   std::uint32_t failed_activations = 0;
+  std::optional<drain_start> drain{}; ///< Set if the call starts in a draining shard.
 };
 
 /// A shard in which no call and no entity runs any more.
@@ -50,6 +58,8 @@ struct entity_output {
   std::vector<started_call> calls_to_requeue;
   /// Calls without a reply whose actor is gone. They must no longer block their key's queue.
   std::vector<started_call_id> calls_to_unblock;
+  /// Draining shards in which no more calls may start; the next owner gets those calls.
+  std::vector<std::uint32_t> shards_to_close;
   std::vector<drained_shard> drained_shards;
 };
 

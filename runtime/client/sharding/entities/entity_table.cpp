@@ -140,7 +140,38 @@ entity_table::entity& entity_table::find_or_add_entity(const calls::started_call
   return added;
 }
 
+/// A hand-off doesn't wait for an actor slot, and starts no actor in addition to an abandoned
+/// actor.
+bool entity_table::may_start_in_drain(const calls::request& content) const {
+  const auto hand_off = draining_shards_.find(content.shard_number);
+  return (hand_off == draining_shards_.end() || hand_off->second.is_graceful)
+         && (entities_by_key_.count({content.shard_number, content.key}) != 0
+             || (has_free_slot() && count_in_phase(phase::waiting_for_slot) == 0));
+}
+
+/// In a hand-off, an entity that waits for its replies still receives the nested calls that the
+/// shard accepts, because those replies may depend on them.
+bool entity_table::accepts_calls(const entity& target) const {
+  return target.state == phase::active
+         || (target.state == phase::draining && target.buffered_calls.empty()
+             && draining_shards_.count(target.shard) != 0);
+}
+
+/// Passivates an entity that was activated for a nested call. Its kill is due with those of the
+/// shard's other entities, so that the hand-off keeps its deadline.
+void entity_table::passivate_within_drain(entity& target, calls::drain_start drain,
+                                          std::uint64_t now_ms) {
+  passivate(target, drain.reason, now_ms);
+  target.last_use_or_passivation_ms = drain.at_ms;
+  if (target.state == phase::stopping)
+    set_phase(target, phase::stopping, target.phase_deadline_ms - (now_ms - drain.at_ms));
+}
+
 void entity_table::route_call(calls::started_call call, std::uint64_t now_ms) {
+  if (call.drain && !may_start_in_drain(call.content)) {
+    effects_.output.shards_to_close.push_back(call.content.shard_number);
+    return effects_.output.calls_to_requeue.push_back(std::move(call));
+  }
   auto& target = find_or_add_entity(call, now_ms);
   const auto id = call.id;
   if (target.state == phase::slot_reserved) {
@@ -148,14 +179,18 @@ void entity_table::route_call(calls::started_call call, std::uint64_t now_ms) {
     effects_.commands.emplace_back(
       target.id, entity_commands::spawn{target.key, target.shard, call.content.fencing_token});
   }
-  if (target.state == phase::slot_reserved || target.state == phase::active) {
+  if (target.state == phase::slot_reserved || accepts_calls(target)) {
     QUORATE_CHECK(target.buffered_calls.empty());
-    mark_recently_used(target, now_ms);
+    if (target.state <= phase::active)
+      mark_recently_used(target, now_ms);
     ++target.delivered_call_count;
     target.latest_call_deadline_ms = std::max(
       target.calls_awaiting_reply.empty() ? 0 : target.latest_call_deadline_ms, call.deadline_ms);
     target.calls_awaiting_reply.push_back(id);
-    effects_.commands.emplace_back(target.id, entity_commands::deliver{id, call.content.input});
+    effects_.commands.emplace_back(
+      target.id, entity_commands::deliver{id, call.content.input, call.content.depth});
+    if (call.drain && target.state == phase::active)
+      passivate_within_drain(target, *call.drain, now_ms);
   } else {
     target.buffered_calls.push_back(id);
     if (target.state == phase::stopping && mutated(mutant::entity_restarts_before_termination))
@@ -171,8 +206,7 @@ void entity_table::request_mailbox_probe(calls::started_call_id id) {
   if (found == calls_.end())
     return;
   auto& tracked = found->second;
-  if (tracked.receiver->state == phase::active
-      && !std::exchange(tracked.is_mailbox_probe_sent, true))
+  if (accepts_calls(*tracked.receiver) && !std::exchange(tracked.is_mailbox_probe_sent, true))
     effects_.commands.emplace_back(tracked.receiver->id, entity_commands::probe_mailbox{id});
 }
 

@@ -73,6 +73,7 @@ struct spawn {
 struct deliver {
   calls::started_call_id call{};
   shared_bytes message;
+  std::uint32_t depth = 0; ///< See `calls::request::depth`.
 };
 /// Tells the host to call `inbound_calls::unblock_key` once the actor has taken this call from its
 /// mailbox and is ready for the next.
@@ -184,6 +185,9 @@ private:
 
   entity& find_or_add_entity(const calls::started_call& call, std::uint64_t now_ms);
   void route_call(calls::started_call call, std::uint64_t now_ms);
+  bool may_start_in_drain(const calls::request& content) const;
+  bool accepts_calls(const entity& target) const;
+  void passivate_within_drain(entity& target, calls::drain_start drain, std::uint64_t now_ms);
   void request_mailbox_probe(calls::started_call_id id);
   void on_call_finished(calls::started_call_id id);
   void requeue_buffered_calls(entity& target);
