@@ -13,6 +13,9 @@ namespace {
 
 /// The busy threads count as blocked if no task finishes for this long.
 constexpr std::chrono::milliseconds stuck_worker_timeout{10};
+/// A blocked pool grows by at least its size divided by this. Shard calls request one thread after
+/// the other, so they would otherwise gain only one thread per `stuck_worker_timeout`.
+constexpr std::size_t growth_divisor = 16;
 /// Time that an idle thread of a transient pool waits before it exits. This avoids starting a
 /// thread for every retry against a stopped node.
 constexpr std::chrono::milliseconds thread_idle_timeout{200};
@@ -104,7 +107,8 @@ void thread_pool::grow_pool_when_stuck() {
       more = 1;
       continue;
     }
-    for (std::size_t i = 0; i < more && calls_pile_up(); ++i)
+    const auto workers_min = calls_pile_up() ? worker_count_ / growth_divisor : 0;
+    for (std::size_t i = 0; i < workers_min || (i < more && calls_pile_up()); ++i)
       start_worker(lock);
     more = std::min(2 * more, worker_count_);
   }
