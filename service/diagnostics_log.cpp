@@ -4,6 +4,7 @@
 
 #include <quorate/errc.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -73,6 +74,7 @@ std::vector<diagnostics_log::line> diagnostics_log::make_lines_for_changes(
   log_member_reachability(diagnostics, now);
   log_waits_and_slow_requests(diagnostics, now);
   log_changed_warnings(diagnostics);
+  log_refused_nested_calls(diagnostics.refused_nested_calls, now);
   log_new_audit_records(diagnostics.audit);
   return std::exchange(pending_lines_, {});
 }
@@ -154,6 +156,20 @@ void diagnostics_log::log_changed_warnings(const node_troubles& diagnostics) {
           {{"event", "calls"}, {"hanging", log_list(diagnostics.hanging_calls)}});
   if (diagnostics.few_files.code != errc::none && !std::exchange(low_file_limit_logged_, true))
     write(log_level::warn, {{"event", "few_files"}, {"why", diagnostics.few_files.message}});
+}
+
+void diagnostics_log::log_refused_nested_calls(std::uint64_t total, clock::time_point now) {
+  // The total falls when the process leaves a shard set.
+  refused_nested_calls_ = std::min(refused_nested_calls_, total);
+  if (total == refused_nested_calls_ || !refused_calls_backoff_.may_write(now))
+    return;
+  refused_calls_backoff_.record_write(now);
+  write(
+    log_level::warn,
+    {{"event", "calls"},
+     {"refused_nested", total - std::exchange(refused_nested_calls_, total)},
+     {"why",
+      "All threads for on_call were waiting for nested calls. Reduce the load, or raise shards_options::handler_threads_max."}});
 }
 
 void diagnostics_log::log_new_audit_records(const std::vector<audit_record>& records) {

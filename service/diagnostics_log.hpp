@@ -39,12 +39,14 @@ private:
   void log_member_reachability(const node_troubles& diagnostics, clock::time_point now);
   void log_waits_and_slow_requests(const node_troubles& diagnostics, clock::time_point now);
   void log_changed_warnings(const node_troubles& diagnostics);
+  void log_refused_nested_calls(std::uint64_t total, clock::time_point now);
   void log_new_audit_records(const std::vector<audit_record>& records);
 
   std::vector<line> pending_lines_;
   wait_log_filter wait_reason_log_filter_;
   slow_request_log_filter slow_request_filter_;
   procedure_log_filter procedure_filter_;
+  log_backoff refused_calls_backoff_{std::chrono::seconds{10}, std::chrono::minutes{10}};
   // The state that was logged last.
   std::map<node_id, clock::time_point> unreachable_since_;
   std::uint64_t last_audit_record_number_ = 0;
@@ -54,6 +56,7 @@ private:
   bool low_file_limit_logged_ = false;
   std::vector<std::string> stuck_shards_;
   std::vector<std::string> stuck_calls_;
+  std::uint64_t refused_nested_calls_ = 0;
 };
 
 } // namespace quorate::service

@@ -200,6 +200,7 @@ result<node_troubles> node::troubles() {
     for (const auto number : counts.stuck_shards)
       out->hanging_shards.push_back(shards + '/' + std::to_string(number));
   out->hanging_calls = state_->sharding()->shard_call_host()->stuck_calls();
+  out->refused_nested_calls = state_->sharding()->shard_call_host()->starved_call_count();
   return out;
 }
 

@@ -197,7 +197,8 @@ result<void> node::state::stop() {
   // Hand off the shards before stopping the node, because the hand-off needs a leader, which may be
   // this node.
   const auto handed_off = sharding_host_->shut_down();
-  network_settings_->shard_call_network->await_late_calls();
+  sharding_host_->refuse_new_work();
+  network_settings_->shard_call_network->disconnect_callers();
   api::reply_promise<void> promise;
   auto future = promise.future();
   // If the node has exited, dropping the message fails the promise.

@@ -44,6 +44,14 @@ result<void> sharding_host::shut_down() {
   return outcome;
 }
 
+void sharding_host::refuse_new_work() {
+  {
+    const std::lock_guard guard{mutex_};
+    refuses_new_work_ = true;
+  }
+  call_host_->refuse_unsent_calls();
+}
+
 void sharding_host::close() {
   {
     const std::lock_guard guard{mutex_};

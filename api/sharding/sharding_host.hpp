@@ -66,6 +66,8 @@ public:
   template <class Message>
   bool send(Message message) {
     const std::lock_guard guard{mutex_};
+    if (refuses_new_work_)
+      return false;
     if (start_actor_)
       actor_ = std::exchange(start_actor_, nullptr)();
     if (actor_)
@@ -136,6 +138,9 @@ public:
   /// error, because the lease expires anyway.
   result<void> shut_down();
 
+  /// Makes `send` and new shard calls fail, because the process's node stops.
+  void refuse_new_work();
+
   /// Releases the actor, prevents it from starting, and fails outgoing shard calls.
   void close();
 
@@ -148,6 +153,7 @@ private:
   std::mutex mutex_; ///< Guards the members below.
   std::function<caf::actor()> start_actor_;
   caf::actor actor_;
+  bool refuses_new_work_ = false;
   mutable std::mutex counts_mutex_; ///< Guards the two maps below.
   std::map<std::string, shard_counts> shard_counts_;
   std::map<std::string, job_counts> job_counts_;

@@ -91,9 +91,9 @@ shards::state::state(std::shared_ptr<client::state> store, const std::string& na
       name, options,
       callbacks_.on_call || has_entities ? client_->sharding().options().address : "")),
     shard_calls_(client_->sharding().shard_call_host()->add_shard_set(
-      {{name, options_.layout(), options_.callback_timeout_ms, options.mailbox_max, has_entities},
+      {{name, options_.layout(), options_.callback_timeout_ms, options.mailbox_max, has_entities,
+        options.handler_threads_max},
        static_cast<std::uint64_t>(client_->sharding().options().lease_ttl.count()),
-       options.handler_threads_max,
        callbacks_.on_call,
        make_reachability_reporter(client_, this)},
       client_->handle().make_callback_queue())) {

@@ -116,8 +116,8 @@ public:
   /// The process's shards are handed off first, which waits for their callbacks for up to
   /// `shards_options::patience`. If a callback or an exit handler fails, here or in an earlier
   /// `shards::drain` or destructor, the node still stops, and the result is `deadline_exceeded`. If
-  /// other processes have been calling its shards, the node then waits 200 ms for them to find the
-  /// new owners.
+  /// other processes have been calling its shards, the node then tells them which calls to resend
+  /// to the new owners, and waits about a second at most for that.
   result<void> stop();
 
   /// What the node says of itself; if it has ended without being asked to, that it halted, and why.

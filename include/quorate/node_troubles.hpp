@@ -122,6 +122,9 @@ struct node_troubles {
   /// Set if this node leads, and the data of a replica differs from its own. The message names the
   /// replicas.
   error divergence{};
+  /// The number of nested shard calls that this process has refused because all threads for
+  /// `on_call` were waiting for other calls (`shards_options::handler_threads_max`).
+  std::uint64_t refused_nested_calls = 0;
 };
 
 } // namespace quorate

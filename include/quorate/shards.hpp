@@ -57,7 +57,9 @@ struct shards_options {
   /// The maximum number of calls or entity messages that wait for one key. More fail with
   /// `overloaded`.
   std::size_t mailbox_max = 65'536;
-  /// The maximum number of threads that run `on_call` at a time. More calls wait.
+  /// The maximum number of threads that run `on_call` at a time. More calls wait. For a nested
+  /// call, which another handler makes, handlers with an outstanding call of their own don't count,
+  /// up to eight times as many threads. If all of those wait, it fails with `overloaded`.
   std::size_t handler_threads_max = 512;
 };
 
@@ -108,8 +110,8 @@ public:
   /// the new owner. A zero `timeout` means the client's request timeout.
   ///
   /// Errors: those that `on_call` replies with; `deadline_exceeded`, `unreachable` and `overloaded`
-  /// if no handler ran; `outcome_unknown` if a handler may have run; `shutting_down`, including
-  /// when called from an `on_call` whose own shard is being released.
+  /// if no handler ran; `outcome_unknown` if a handler may have run; `shutting_down` if this
+  /// process is stopping.
   result<std::string> call(std::string key, std::string input,
                            std::chrono::milliseconds timeout = {}) const;
   std::future<result<std::string>> async_call(std::string key, std::string input,

@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <condition_variable>
 #include <exception>
 #include <map>
 #include <mutex>
@@ -36,8 +37,9 @@ constexpr std::chrono::milliseconds loop_creation_retry_delay{100};
 /// other would keep a million connections open.
 constexpr std::uint64_t call_idle_timeout_ms = 60'000;
 
-/// How far a caller's view of the owners may lag in a healthy cluster, including a slow sync.
-constexpr std::chrono::milliseconds late_call_grace{200};
+/// How long the closing handshake waits for a caller to read the remaining replies. A caller that
+/// is slower still finds everything that the kernel has accepted by then.
+constexpr std::uint64_t closing_timeout_ms = 1'000;
 
 std::uint64_t random_caller_id() {
   std::random_device source;
@@ -101,8 +103,15 @@ public:
     return found != open_connections_.end() ? found->second : nullptr;
   }
 
-  bool has_callers() const noexcept {
-    return has_callers_;
+  void disconnect_callers() {
+    std::unique_lock lock{mutex_};
+    is_disconnecting_callers_ = true;
+    if (!has_callers_ || stopped_)
+      return;
+    boost::asio::post(*loop_, [self = shared_from_this()] { self->close_callers_if_requested(); });
+    // The event loop enforces the timeout, unless a user's callback blocks the loop.
+    callers_changed_.wait_for(lock, std::chrono::milliseconds{2 * closing_timeout_ms},
+                              [this] { return !has_callers_; });
   }
 
   void stop() {
@@ -159,10 +168,10 @@ public:
         remove_accepted_connection(before->second);
       }
     caller_ids_by_process_[incoming->caller_process_id] = id;
-    has_callers_ = true;
     accepted_connections_.emplace(id, accepted_connection{socket, incoming->caller_process_id,
                                                           std::move(incoming->close_requested),
                                                           std::move(incoming->on_closed)});
+    publish_has_callers();
     notify_listener([&](call_event_listener& to) {
       const auto& peer = socket->peer();
       const bool needs_permission = options_.tls != nullptr ? peer.role == wire::peer_role::client
@@ -183,6 +192,7 @@ public:
                        self->remove_accepted_connection(id);
                    }},
                   now);
+    close_callers_if_requested();
     schedule_tick();
   }
 
@@ -348,13 +358,25 @@ private:
     notify_listener([&](call_event_listener& to) { to.on_closed(address, reason); });
   }
 
+  void publish_has_callers() {
+    const std::lock_guard guard{mutex_};
+    has_callers_ = !accepted_connections_.empty();
+    callers_changed_.notify_all();
+  }
+
+  void close_callers_if_requested() {
+    if (is_disconnecting_callers_)
+      for (const auto& [id, x] : accepted_connections_)
+        x.socket->close_gracefully(now_ms(), closing_timeout_ms);
+  }
+
   void remove_accepted_connection(calls::caller_id id) {
     const auto found = accepted_connections_.find(id);
     if (found == accepted_connections_.end())
       return;
     const auto connection = std::move(found->second);
     accepted_connections_.erase(found);
-    has_callers_ = !accepted_connections_.empty();
+    publish_has_callers();
     if (const auto last = caller_ids_by_process_.find(connection.caller_process_id);
         last != caller_ids_by_process_.end() && last->second == id)
       caller_ids_by_process_.erase(last);
@@ -446,7 +468,7 @@ private:
   std::map<calls::caller_id, accepted_connection> accepted_connections_;
   std::unordered_map<std::uint64_t, calls::caller_id> caller_ids_by_process_;
   std::uint64_t last_caller_id_ = 0;
-  std::atomic<bool> has_callers_{false};
+  std::atomic<bool> is_disconnecting_callers_{false};
   platform::task_thread resolver_;
 
   mutable std::mutex mutex_; ///< Guards the members below.
@@ -455,6 +477,8 @@ private:
   std::unordered_map<std::string, std::shared_ptr<call_socket>> open_connections_;
   std::thread thread_;
   bool stopped_ = false;
+  bool has_callers_ = false;
+  std::condition_variable callers_changed_;
 };
 
 call_network::call_network(call_network_options settings)
@@ -484,9 +508,8 @@ void call_network::adopt_connection(handed_off_connection x) {
     kept->on_closed(); // The caller sees the connection close, and reconnects.
 }
 
-void call_network::await_late_calls() const {
-  if (state_->has_callers())
-    std::this_thread::sleep_for(late_call_grace);
+void call_network::disconnect_callers() {
+  state_->disconnect_callers();
 }
 
 void call_network::stop() {

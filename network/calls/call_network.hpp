@@ -58,9 +58,10 @@ public:
 
   void adopt_connection(handed_off_connection x);
 
-  /// Waits briefly after a hand-off, if callers are connected. A caller that hasn't seen the
-  /// hand-off yet can retry a refused call, but not a call whose connection closed.
-  void await_late_calls() const;
+  /// Closes the present and future inbound connections with the closing handshake, which tells each
+  /// caller which of its calls never started. Waits until the callers have confirmed, for about a
+  /// second at most.
+  void disconnect_callers();
 
   /// Closes all connections and stops the thread. Idempotent.
   void stop();

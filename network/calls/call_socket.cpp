@@ -33,6 +33,12 @@ constexpr std::size_t tls_overhead_bytes = 256;
 constexpr int reads_per_iteration_max = 4;
 constexpr int writes_per_iteration_max = 16;
 
+/// A caller of release 0.4.0 or earlier can resend only the calls that are refused. Its connection
+/// stays open for as long as its view of the owners may lag in a healthy cluster.
+constexpr std::uint64_t old_caller_grace_ms = 200;
+/// A longer gap between two ticks means that this process was stalled.
+constexpr std::uint64_t stall_ms_min = 1'000;
+
 std::size_t call_payload_bytes(const wire::call<calls::request>& x) {
   return x.content.input.size() + x.content.key.size();
 }
@@ -120,7 +126,7 @@ bool call_socket::enqueue(const T& message) {
   if (link_.phase() != wire::link_phase::open)
     return false;
   if constexpr (std::is_same_v<T, wire::call<calls::request>>)
-    ++calls_in_flight_;
+    calls_in_flight_.on_sent(message.id);
   // Queue a large message unencoded, so that the sender's thread doesn't have to copy it.
   const bool is_long = call_payload_bytes(message) >= io_piece_bytes;
   if (!is_long && send_queue_.empty() && link_.unwritten_bytes() < encoded_bytes_max
@@ -253,6 +259,20 @@ void call_socket::wait_to_read() {
 }
 
 void call_socket::read_some() {
+  receive();
+  {
+    const std::lock_guard guard{mutex_};
+    // Keep reading while replies are outstanding, however much output is queued. Otherwise both
+    // sides could wait for each other to read.
+    is_reading_ = !calls_in_flight_.empty()
+                  || send_queue_bytes_ + link_.unwritten_bytes() <= call_backlog_bytes_max;
+    if (!is_reading_)
+      return;
+  }
+  wait_to_read();
+}
+
+void call_socket::receive() {
   static thread_local std::array<char, io_piece_bytes> buffer;
   bool is_lost = false;
   for (int i = 0; i < reads_per_iteration_max && !is_closed_; ++i) {
@@ -266,7 +286,11 @@ void call_socket::read_some() {
       const std::lock_guard guard{mutex_};
       link_.on_bytes_received({buffer.data(), static_cast<std::size_t>(got)}, link_clock_ms());
       messages = link_.take_messages();
-      calls_in_flight_ -= std::min(calls_in_flight_, messages.size());
+      for (const auto& each : messages)
+        if (const auto* reply = std::get_if<wire::call<calls::reply>>(&each))
+          calls_in_flight_.on_answered(reply->id);
+        else if (const auto* refusal = std::get_if<wire::call_refused>(&each))
+          calls_in_flight_.on_answered(refusal->id);
     }
     {
       const deferred_flush_scope together;
@@ -280,18 +304,9 @@ void call_socket::read_some() {
   if (is_lost) {
     const std::lock_guard guard{mutex_};
     link_.on_connection_lost();
+    linger_until_ms_ = 0;
   }
   shut_down_if_link_closed();
-  {
-    const std::lock_guard guard{mutex_};
-    // Keep reading while replies are outstanding, however much output is queued. Otherwise both
-    // sides could wait for each other to read.
-    is_reading_ = calls_in_flight_ > 0
-                  || send_queue_bytes_ + link_.unwritten_bytes() <= call_backlog_bytes_max;
-    if (!is_reading_)
-      return;
-  }
-  wait_to_read();
 }
 
 void call_socket::deliver(std::vector<wire::message> messages) {
@@ -311,7 +326,10 @@ void call_socket::deliver(std::vector<wire::message> messages) {
 }
 
 void call_socket::tick(std::uint64_t now_ms) {
-  now_ms_ = now_ms;
+  // Input that arrived during a stall must be read before the link's timeout is checked.
+  if (now_ms >= std::exchange(now_ms_, now_ms) + stall_ms_min)
+    receive();
+  close_link_if_due(now_ms);
   {
     const std::lock_guard guard{mutex_};
     // No heartbeats arrive while reading is paused, but a peer that consumes output is alive.
@@ -337,10 +355,28 @@ void call_socket::close(error reason) {
   shut_down_if_link_closed();
 }
 
+void call_socket::close_gracefully(std::uint64_t now_ms, std::uint64_t timeout_ms) {
+  if (close_link_at_ms_)
+    return;
+  const bool is_old = peer().versions.feature_level < calls::closing_handshake_feature_level;
+  close_link_at_ms_ = now_ms + (is_old ? old_caller_grace_ms : 0);
+  linger_until_ms_ = now_ms + timeout_ms;
+  close_link_if_due(now_ms);
+  flush();
+}
+
+void call_socket::close_link_if_due(std::uint64_t now_ms) {
+  if (!close_link_at_ms_ || now_ms < *close_link_at_ms_)
+    return;
+  const std::lock_guard guard{mutex_};
+  if (send_queue_.empty() || now_ms >= linger_until_ms_)
+    link_.close(make_error(errc::shutting_down));
+}
+
 void call_socket::close_if_idle(std::uint64_t for_ms) {
   {
     const std::lock_guard guard{mutex_};
-    const bool is_idle = calls_in_flight_ == 0 && now_ms_ >= last_used_ms_ + for_ms;
+    const bool is_idle = calls_in_flight_.empty() && now_ms_ >= last_used_ms_ + for_ms;
     if (!is_idle || link_.phase() != wire::link_phase::open)
       return;
     link_.close({});
@@ -361,17 +397,23 @@ void call_socket::shut_down_silently() {
 }
 
 void call_socket::shut_down_if_link_closed() {
-  if (is_closed_)
+  if (is_closed_ || now_ms_ < linger_until_ms_)
     return;
   error reason;
+  std::vector<wire::message> refusals;
   {
     const std::lock_guard guard{mutex_};
     if (link_.phase() != wire::link_phase::closed)
       return;
     reason = link_.close_reason();
+    if (const auto received = link_.calls_received_by_peer())
+      for (auto& each : calls_in_flight_.refuse_unread(*received))
+        refusals.emplace_back(std::move(each));
   }
   const auto owner = std::exchange(callbacks_, {});
   shut_down_silently();
+  if (owner.on_messages && !refusals.empty())
+    owner.on_messages(std::move(refusals));
   if (owner.on_closed)
     owner.on_closed(reason);
 }

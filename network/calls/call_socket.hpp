@@ -4,6 +4,7 @@
 #include "messages/wire.hpp"
 #include "network/calls/call_connection.hpp"
 #include "platform/watched_socket.hpp"
+#include "runtime/client/sharding/calls/sent_calls.hpp"
 #include "runtime/wire/link.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -14,6 +15,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -45,6 +47,10 @@ public:
   /// Sends `reason` to the peer and closes the connection. Pass `errc::none` to close a connection
   /// that is no longer needed.
   void close(error reason);
+  /// Like `close` with `shutting_down`, but first sends all queued replies, and afterwards waits
+  /// for the peer to close its side, because a reset could discard unsent output. Idempotent, and
+  /// runs no callback before it returns.
+  void close_gracefully(std::uint64_t now_ms, std::uint64_t timeout_ms);
   /// Closes the connection if it has been idle for `for_ms` and no call is in flight.
   void close_if_idle(std::uint64_t for_ms);
   /// Shuts the socket down without invoking any more callbacks.
@@ -77,6 +83,8 @@ private:
   void wait_to_read();
   void wait_to_write();
   void read_some();
+  void receive();
+  void close_link_if_due(std::uint64_t now_ms);
   void deliver(std::vector<wire::message> messages);
   void shut_down_if_link_closed();
   /// Returns the current time on the link's clock.
@@ -97,12 +105,16 @@ private:
   std::uint64_t last_used_ms_ = 0; ///< When the last message arrived, not counting heartbeats.
   bool handshake_completed_ = false;
   bool is_closed_ = false;
+  /// The earliest time for the `closing` frame of a graceful close, and the latest time for the
+  /// shutdown of the socket.
+  std::optional<std::uint64_t> close_link_at_ms_;
+  std::uint64_t linger_until_ms_ = 0;
 
   mutable std::mutex mutex_; ///< Guards the members below.
   wire::link link_;
   std::deque<outgoing_message> send_queue_; ///< Messages that wait for buffer space in the link.
   std::size_t send_queue_bytes_ = 0;
-  std::size_t calls_in_flight_ = 0; ///< Sent calls that await a reply.
+  calls::sent_calls calls_in_flight_;
   /// The buffer being written to the socket. The first `output_offset_` bytes have been sent.
   std::string output_;
   std::size_t output_offset_ = 0;

@@ -224,8 +224,8 @@ void callbacks_run_once_and_never_inline() {
     call_all_methods(each);
   outside.reset();
   EXPECT(n->stop());
-  // These two block until the request timeout while the stopped node exists.
-  call_all_methods(processes[0], {"queue work", "shards join"});
+  // This method blocks until the request timeout while the stopped node exists.
+  call_all_methods(processes[0], {"queue work"});
   n.reset();
   cluster.reset();
   processes[0].own_node = nullptr;

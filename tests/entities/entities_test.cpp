@@ -102,7 +102,9 @@ TEST(entities, lose_no_messages_while_shards_move) {
 /// Two entities wait for each other's reply until the request deadline of 30 s.
 TEST(entities, that_deadlock_do_not_block_a_hand_off) {
   entity_test_service app;
-  auto a = std::make_optional(app.join());
+  entities_options options;
+  options.shards.patience = 4s;
+  auto a = std::make_optional(app.join(options));
   const auto sender = app.join(sender_only_options());
   std::thread first{[&] { app.request_and_wait(sender.at("one"), add_other_entitys_sum{"two"}); }};
   std::thread two{[&] { app.request_and_wait(sender.at("two"), add_other_entitys_sum{"one"}); }};
@@ -117,6 +119,48 @@ TEST(entities, that_deadlock_do_not_block_a_hand_off) {
   const auto b = app.join();
   first.join();
   two.join();
+}
+
+TEST(entities, reach_a_neighbour_while_their_shard_drains) {
+  entity_test_service app;
+  std::atomic<bool> is_asked{false};
+  std::atomic<bool> is_draining{false};
+  std::atomic<errc> exit_outcome{errc::none};
+  const auto neighbour = [&](caf::event_based_actor* self, const entity& me) -> caf::behavior {
+    if (me.key() == "idle")
+      self->set_exit_handler([&, self, me](caf::exit_msg&) {
+        actors::request(self, me.at("lobby"), 30s, get_sum{})
+          .then([&, self](int) { is_draining = true, self->quit(); },
+                [&, self](const caf::error& reason) {
+                  exit_outcome = errc_of(reason);
+                  is_draining = true;
+                  self->quit();
+                });
+      });
+    return {[](const get_sum&) { return 7; },
+            [&, self, me](const add_other_entitys_sum& x) -> caf::result<int> {
+              is_asked = true;
+              EXPECT_TRUE(wait_until([&] { return is_draining.load(); }));
+              auto promise = self->make_response_promise();
+              actors::request(self, me.at(x.source_key), 30s, get_sum{})
+                .then([promise](int sum) mutable { promise.deliver(sum); },
+                      [promise](const caf::error& reason) mutable { promise.deliver(reason); });
+              return caf::delegated<int>{};
+            }};
+  };
+  entities_options options;
+  options.shards.count = 1;
+  auto owner = std::make_optional(
+    entities::join(app.store(), app.host(), "game", all_message_types(), neighbour, options)
+      .value());
+  ASSERT_EQ(app.request_and_wait(owner->at("idle"), get_sum{}).value, 7);
+  std::thread player{[&, busy = owner->at("busy")] {
+    EXPECT_EQ(app.request_and_wait(busy, add_other_entitys_sum{"lobby"}).value, 7);
+  }};
+  EXPECT_TRUE(wait_until([&] { return is_asked.load(); }));
+  owner.reset();
+  player.join();
+  EXPECT_EQ(exit_outcome, errc::shutting_down) << "an exit handler is refused, and stalls nothing";
 }
 
 TEST(entities, may_be_function_based_actors) {

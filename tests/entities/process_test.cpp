@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <future>
 
 namespace quorate::entity_tests {
@@ -55,6 +56,45 @@ TEST(a_sharded_process, runs_a_bounded_number_of_handlers) {
   release.set_value();
   EXPECT_TRUE(first.get() && second.get() && set.call("c", ""));
   EXPECT_EQ(entered, 3) << "the expired call never ran";
+}
+
+TEST(a_sharded_process, runs_nested_calls_while_two_processes_wait_for_each_other) {
+  entity_test_service app;
+  std::array<std::optional<shards>, 2> own;
+  std::array<std::optional<shards>, 2> other;
+  std::atomic<int> entered{0};
+  for (const std::size_t i : {0U, 1U}) {
+    shard_callbacks callbacks;
+    callbacks.on_call = [&, i](incoming_call call) {
+      if (call.input().size() == 3) {
+        ++entered;
+        EXPECT_TRUE(wait_until([&] { return entered >= 2; }));
+      }
+      if (call.input().empty())
+        return call.answer(std::string{"done"});
+      const std::string rest{call.input().substr(1)};
+      call.answer(other[i]->async_call(std::string{call.key()} + '.', rest).get());
+    };
+    shards_options options;
+    options.handler_threads_max = 1;
+    const auto process = app.store();
+    own[i] = shards::join(process, std::to_string(i), callbacks, options).value();
+    other[i] = shards::join(process, std::to_string(1 - i), {}, {64, 0}).value();
+  }
+  std::vector<std::future<result<std::string>>> replies;
+  for (std::size_t i = 0; i < 20; ++i)
+    replies.push_back(own[i % 2]->async_call(std::to_string(i), "abc"));
+  for (auto& each : replies)
+    EXPECT_EQ(each.get().value_or("failed"), "done");
+}
+
+TEST(a_sharded_process, fails_joins_and_calls_once_its_node_has_stopped) {
+  auto self = start_single_node();
+  const auto store = self.client();
+  const auto set = shards::join(store, "carts", {}).value();
+  ASSERT_TRUE(self.stop());
+  EXPECT_EQ(set.call("ada", "").error().code, errc::shutting_down);
+  EXPECT_EQ(shards::join(store, "orders", {}).error().code, errc::shutting_down);
 }
 
 TEST(a_sharded_process, is_present_only_while_it_announces_itself) {

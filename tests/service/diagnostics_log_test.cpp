@@ -30,6 +30,17 @@ struct diagnostics_log_test : testing::Test {
   }
 };
 
+TEST_F(diagnostics_log_test, logs_refused_nested_calls_with_a_rate_limit) {
+  diagnostics.refused_nested_calls = 3;
+  EXPECT_THAT(advance_and_collect_lines(),
+              ElementsAre(testing::StartsWith("event=calls refused_nested=3 ")));
+  diagnostics.refused_nested_calls = 7;
+  EXPECT_THAT(advance_and_collect_lines(), IsEmpty());
+  now += std::chrono::seconds{10};
+  EXPECT_THAT(advance_and_collect_lines(),
+              ElementsAre(testing::StartsWith("event=calls refused_nested=4 ")));
+}
+
 TEST_F(diagnostics_log_test, log_a_members_outage_once_even_across_a_lost_quorum) {
   diagnostics.members = {{node_id{4}, "db2", "db2:1", true, true, 2'000}};
   auto& reachable = diagnostics.members[0].reachable;

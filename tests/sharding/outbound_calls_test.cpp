@@ -2,6 +2,7 @@
 #include "runtime/client/sharding/calls/outbound_calls.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/client/sharding/calls/sent_calls.hpp"
 
 #include <gtest/gtest.h>
 
@@ -172,8 +173,10 @@ TEST_F(outbound_calls_test, keeps_order_when_the_first_refused_call_expires) {
   calls_.tick(50);
   const auto third = start_call(1'000, 50);
   EXPECT_TRUE(is_complete(first));
-  EXPECT_TRUE(sent_call_ids().empty()) << "the second one is refused, too, and would come behind";
+  ASSERT_EQ(sent_call_ids(), ids{third});
+  EXPECT_EQ(last_effects_.calls_to_send.front().message.content.retry_round, 0U) << "only a probe";
   calls_.on_refused(second, refusal_error_, 51);
+  calls_.on_refused(third, refusal_error_, 51);
   collect_effects();
   EXPECT_EQ(sent_call_ids(), (ids{second, third}));
 }
@@ -215,22 +218,47 @@ TEST_F(outbound_calls_test, fails_immediately_if_the_owner_accepts_no_calls) {
   EXPECT_EQ(outcomes_.at(start_call()), errc::unreachable);
 }
 
-TEST_F(outbound_calls_test, shortens_the_deadlines_of_a_draining_shard) {
+TEST_F(outbound_calls_test, shortens_the_timeouts_of_a_shard_whose_drain_is_overdue) {
   const calling_shard shard{"carts", 3};
+  const auto advance_to = [this](std::uint64_t now_ms) {
+    calls_.tick(now_ms);
+    collect_effects();
+  };
   const auto early = start_call(60'000, 0, shard);
   const auto other = start_call(60'000, 0, calling_shard{"carts", 4});
-  calls_.shorten_deadlines_for_drain(shard, 100);
-  const auto late = start_call(60'000, 600, shard);
-  calls_.tick(1'100);
-  collect_effects();
+  calls_.on_drain_started(shard, 15'000);
+  EXPECT_EQ(calls_.due_ms(), 15'000U);
+  advance_to(15'000);
+  EXPECT_FALSE(is_complete(early));
+  const auto late = start_call(60'000, 15'600, shard);
+  advance_to(16'000);
   EXPECT_TRUE(is_complete(early));
-  EXPECT_TRUE(is_complete(late)) << "the moment counts from when the shard was to end";
-  EXPECT_FALSE(is_complete(other));
-  calls_.clear_drain_deadline(shard);
-  const auto next_time = start_call(60'000, 2'000, shard);
-  calls_.tick(3'100);
-  collect_effects();
+  EXPECT_FALSE(is_complete(late)) << "each call has a timeout of its own";
+  advance_to(16'600);
+  EXPECT_TRUE(is_complete(late));
+  calls_.on_drain_finished(shard);
+  const auto next_time = start_call(60'000, 17'000, shard);
+  advance_to(19'000);
   EXPECT_FALSE(is_complete(next_time));
+  EXPECT_FALSE(is_complete(other));
+}
+
+TEST_F(outbound_calls_test, resends_the_calls_that_a_closing_owner_never_read) {
+  set_owner_and_connect(owner_n2_);
+  const auto answered = start_call();
+  const auto running = start_call();
+  const auto unread = start_call();
+  sent_calls connection;
+  for (const auto id : {answered, running, unread})
+    connection.on_sent(id);
+  connection.on_answered(answered);
+  calls_.on_reply(answered, {}, 1);
+  for (const auto& each : connection.refuse_unread(2))
+    calls_.on_refused(each.id, each.why, 1);
+  calls_.on_connection_closed(owner_n2_.address, closed_error_, 1);
+  set_owner_and_connect(owner_n3_, 2);
+  EXPECT_EQ(outcomes_.at(running), errc::outcome_unknown);
+  EXPECT_EQ(sent_call_ids(), ids{unread});
 }
 
 TEST_F(outbound_calls_test, fails_all_calls_on_close) {

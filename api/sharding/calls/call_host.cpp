@@ -92,6 +92,13 @@ void call_host::close() {
     each->close_outbound();
 }
 
+void call_host::refuse_unsent_calls() {
+  is_closed_ = true;
+  update_all_sets([](auto& state, std::uint64_t) {
+    state.outbound().set_refusal(make_error(errc::shutting_down));
+  });
+}
+
 std::vector<std::shared_ptr<shard_set_calls>> call_host::joined_sets() const {
   std::vector<std::shared_ptr<shard_set_calls>> out;
   const std::lock_guard guard{mutex_};
@@ -108,6 +115,13 @@ std::vector<std::string> call_host::stuck_calls() const {
       for (const auto& key : state.inbound().keys_of_stuck_calls(now))
         out.push_back(each->options().shard_set_name + '/' + key);
     });
+  return out;
+}
+
+std::uint64_t call_host::starved_call_count() const {
+  std::uint64_t out = 0;
+  update_all_sets(
+    [&](auto& state, std::uint64_t) { out += state.inbound().counts().starved_total; });
   return out;
 }
 

@@ -91,6 +91,8 @@ public:
   void remove_shard_set(const shard_set_calls& set);
   /// Fails all outgoing calls and refuses later ones. Called when the process's actors stop.
   void close();
+  /// Like `close`, but calls that were sent may still get their replies.
+  void refuse_unsent_calls();
   bool is_closed() const noexcept {
     return is_closed_;
   }
@@ -122,6 +124,8 @@ public:
 
   /// Returns the set and key of each call whose handler is stuck, such as `carts/customer/17`.
   std::vector<std::string> stuck_calls() const;
+  /// Returns how many nested calls the joined sets have rejected for lack of a thread.
+  std::uint64_t starved_call_count() const;
 
 private:
   std::shared_ptr<shard_set_calls> find_shard_set(wire::call_id id) const;

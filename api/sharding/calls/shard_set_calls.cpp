@@ -17,25 +17,34 @@ namespace {
 /// With this many calls in flight, flushes are deferred so that messages are sent in batches.
 constexpr std::size_t batching_in_flight_min = 4;
 
-/// The shard whose call this thread is handling, or null.
-thread_local const calls::calling_shard* current_call_origin = nullptr;
-
 /// Passes the reply to the caller's callback, which must not block this shared thread.
 void deliver_reply(shard_set_calls::reply_callback& done, result<shared_bytes> answer) {
+  const call_origin_scope scope{nullptr}; // This thread may be inside an unrelated handler.
   run_completion(std::exchange(done, nullptr),
                  answer ? result<std::string>{std::string{answer->view()}} : answer.error());
 }
 
+/// Records that `origin` waits for a call, and returns the call's callback. Calls that `done` makes
+/// have the same origin, but occupy no handler thread.
+shard_set_calls::reply_callback track_nested_call(call_origin origin,
+                                                  shard_set_calls::reply_callback done) {
+  const auto handler = std::exchange(origin.handler, {});
+  if (const auto set = origin.set.lock())
+    set->update_state_machine([&](auto& state, std::uint64_t) {
+      state.inbound().on_nested_call_started(origin.shard.shard_number, handler);
+    });
+  return [origin = std::move(origin), handler, done = std::move(done)](result<std::string> reply) {
+    if (const auto set = origin.set.lock())
+      set->update_state_machine([&](auto& state, std::uint64_t) {
+        state.inbound().on_nested_call_completed(origin.shard.shard_number, handler);
+      });
+    const call_origin_scope scope{&origin};
+    if (done)
+      done(std::move(reply));
+  };
+}
+
 } // namespace
-
-call_origin_scope::call_origin_scope(const calls::calling_shard& now) noexcept
-  : previous_origin_(std::exchange(current_call_origin, &now)) {
-  // nop
-}
-
-call_origin_scope::~call_origin_scope() {
-  current_call_origin = previous_origin_;
-}
 
 shard make_shard(const std::string& set_name, std::uint32_t number, revision token) {
   const auto key = sharding::shard_keys{set_name}.ownership_key(number);
@@ -67,8 +76,7 @@ void shard_set_calls::perform_effects_and_unlock(std::unique_lock<std::mutex>& l
   const auto& inbound = state_machine_.inbound();
   const bool needs_handler = options().has_entities
                                ? inbound.has_entity_input(entities_await_replies_)
-                               : inbound.has_ready_calls()
-                                   && handler_thread_count_ < settings_.handler_threads_max;
+                               : inbound.has_ready_calls();
   deferred.should_wake_handler = needs_handler && !std::exchange(is_wakeup_pending_, true);
   deferred.should_delay_flush = std::max(pending_calls_.size(), inbound.in_flight_count())
                                 >= batching_in_flight_min;
@@ -172,21 +180,23 @@ void shard_set_calls::start_call(std::string key, std::string input,
       done, make_error(errc::value_too_large,
                        "The call's key and input have " + std::to_string(key.size()) + " and "
                          + std::to_string(input.size()) + " bytes; the limit is 4 MiB together."));
+  calls::call_to_shard request;
+  if (const auto* origin = call_origin_scope::current) {
+    request.set_origin(origin->shard, origin->depth, origin->is_exit_handler);
+    done = track_nested_call(*origin, std::move(done));
+  }
   std::optional<error> refused;
   update_state_machine([&](auto& state, std::uint64_t now) {
     if (is_closed_ || host_->is_closed()) {
       refused = make_error(errc::shutting_down);
       return;
     }
-    calls::call_to_shard request;
     request.shard_number = shard_of(key);
     request.key = std::move(key);
     request.input = std::move(input);
     request.metadata = std::move(metadata);
     request.deadline_ms = now
                           + static_cast<std::uint64_t>(std::max<std::int64_t>(timeout.count(), 0));
-    if (current_call_origin != nullptr)
-      request.origin_shard = *current_call_origin;
     const auto id = state.outbound().start(std::move(request), now);
     if (id)
       pending_calls_.emplace(id->value, pending_call{std::exchange(done, nullptr), since});
@@ -211,22 +221,17 @@ void shard_set_calls::activate_shard(shard owned) {
   });
 }
 
-/// Shortens the deadlines of this shard's outgoing calls in all shard sets, because its handlers
-/// may be waiting for a call to any of them.
+/// Reports the drain to all shard sets, because the shard's handlers may call any of them.
 void shard_set_calls::drain_shard(std::uint32_t number, stop_reason reason,
                                   std::function<void(bool)> then) {
   const calls::calling_shard from{options().shard_set_name, number};
-  bool has_handlers = false;
-  update_state_machine(
-    [&](auto& state, std::uint64_t) { has_handlers = state.inbound().prepare_drain(number); });
-  if (has_handlers)
-    host_->update_all_sets([&](auto& state, std::uint64_t now) {
-      state.outbound().shorten_deadlines_for_drain(from, now);
-    });
+  host_->update_all_sets([&](auto& state, std::uint64_t now) {
+    state.outbound().on_drain_started(from, now + options().drain_grace_ms(reason));
+  });
   update_state_machine([&](auto& state, std::uint64_t now) {
     drain_callbacks_[number] = [this, from, then = std::move(then)](bool is_graceful) {
       host_->update_all_sets(
-        [&](auto& each, std::uint64_t) { each.outbound().clear_drain_deadline(from); });
+        [&](auto& each, std::uint64_t) { each.outbound().on_drain_finished(from); });
       then(is_graceful);
     };
     state.inbound().drain(number, reason, now);
@@ -240,27 +245,24 @@ void shard_set_calls::run_handlers() {
     std::optional<calls::started_call> next;
     shard owned;
     update_state_machine([&](auto& state, std::uint64_t now) {
-      if (previous) {
+      if (previous)
         state.inbound().on_handler_returned(previous);
-      } else {
+      else
         is_wakeup_pending_ = false;
-        ++handler_thread_count_;
-      }
       next = state.inbound().next_call(now);
       if (next)
         owned = shards_.at(next->content.shard_number);
-      else
-        --handler_thread_count_;
     });
     if (!next)
       return;
     previous = next->id;
-    const calls::calling_shard from{options().shard_set_name, owned.number};
+    const call_origin origin{
+      weak_from_this(), {options().shard_set_name, owned.number}, next->content.depth, next->id};
     auto caller = host_->find_caller(next->caller).name;
     incoming_call call{std::make_shared<incoming_call::state>(shared_from_this(), std::move(*next),
                                                               std::move(caller), std::move(owned))};
     callback_queue_->invoke_unless_closed(callback_kind::may_block, [&] {
-      const call_origin_scope scope{from};
+      const call_origin_scope scope{&origin};
       settings_.on_call(std::move(call));
     });
   }

@@ -7,6 +7,7 @@
 #include "actors/lease_signals.hpp"
 #include "api/callbacks/callback_queue.hpp"
 #include "api/callbacks/wait_group.hpp"
+#include "api/sharding/calls/call_origin.hpp"
 #include "network/calls/call_connection.hpp"
 #include "runtime/client/sharding/calls/shard_calls.hpp"
 #include "runtime/client/sharding/entities/entity_table.hpp"
@@ -28,19 +29,6 @@ namespace quorate::api {
 
 class call_host;
 
-/// While this scope exists, outgoing calls from this thread are tagged with the given shard as
-/// their origin. If that shard is handed off, the deadlines of those calls are shortened.
-class call_origin_scope {
-public:
-  explicit call_origin_scope(const calls::calling_shard& now) noexcept;
-  call_origin_scope(const call_origin_scope&) = delete;
-  call_origin_scope& operator=(const call_origin_scope&) = delete;
-  ~call_origin_scope();
-
-private:
-  const calls::calling_shard* const previous_origin_;
-};
-
 /// Builds the public `shard` struct for a shard that this process owns.
 shard make_shard(const std::string& set_name, std::uint32_t number, revision token);
 
@@ -52,7 +40,6 @@ public:
   struct settings {
     calls::inbound_options inbound;
     std::uint64_t lease_ttl_ms = 0;
-    std::size_t handler_threads_max = 1;
     /// The user's handler for incoming calls. Null if entities handle the calls, or if this process
     /// accepts none.
     std::function<void(incoming_call)> on_call;
@@ -168,7 +155,6 @@ private:
   std::unordered_map<std::uint64_t, pending_call> pending_calls_; ///< By call id.
   std::map<std::uint32_t, shard> shards_;
   std::map<std::uint32_t, std::function<void(bool)>> drain_callbacks_;
-  std::size_t handler_thread_count_ = 0;
   /// True if a handler thread or the entity host has been woken and is about to take calls.
   bool is_wakeup_pending_ = false;
   bool entities_await_replies_ = false;

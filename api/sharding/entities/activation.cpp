@@ -183,10 +183,12 @@ activation::~activation() {
   set_entity_context(actor_, nullptr);
 }
 
-void activation::deliver(calls::started_call_id call, std::string_view message,
+void activation::deliver(const sharding::entity_commands::deliver& command,
                          actors::execution_context* worker) {
   const auto& common = *context_->shard_state;
-  auto decoded = actor_ != nullptr ? decode_message(*common.message_types, message)
+  const auto call = command.call;
+  context_->call_depth = command.depth;
+  auto decoded = actor_ != nullptr ? decode_message(*common.message_types, command.message.view())
                                    : *spawn_failure_;
   if (!decoded)
     return common.transport->complete_call(call, decoded.error());

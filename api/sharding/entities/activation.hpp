@@ -8,7 +8,6 @@
 
 #include <memory>
 #include <string>
-#include <string_view>
 #include <thread>
 #include <vector>
 
@@ -28,7 +27,7 @@ public:
   activation& operator=(const activation&) = delete;
   ~activation();
 
-  void deliver(calls::started_call_id call, std::string_view message,
+  void deliver(const sharding::entity_commands::deliver& command,
                actors::execution_context* worker);
   void probe_mailbox(calls::started_call_id call, actors::execution_context* worker);
   void stop(stop_reason reason);

@@ -10,6 +10,7 @@
 #include <caf/actor_addr.hpp>
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
 #include <utility>
 
@@ -20,7 +21,6 @@ namespace api {
 /// The immutable state that the entities of one shard have in common.
 struct shard_context {
   shard owned_shard;
-  calls::calling_shard call_origin;
   std::weak_ptr<entities::state> entity_set;
   std::shared_ptr<shard_set_calls> transport;
   std::shared_ptr<const entity_messages::state> message_types;
@@ -48,6 +48,7 @@ public:
   const std::shared_ptr<const api::shard_context> shard_state;
   const sharding::activation_id id;
   std::atomic<quorate::stop_reason> reason{quorate::stop_reason::none};
+  std::atomic<std::uint32_t> call_depth{0}; ///< The depth of the latest delivered message.
 };
 
 namespace api {

@@ -139,12 +139,19 @@ void entities::state::send(const std::string& key, caf::mailbox_element& envelop
   auto bytes = api::encode_message(*message_types_, envelope.content(), is_request);
   if (!bytes)
     return done(bytes.error());
-  // Tag an entity's request with its shard, so that a hand-off can shorten the request's timeout.
-  // An entity that is already stopping keeps the full timeout.
-  const auto sender = is_request ? api::entity_context_of(envelope.sender) : nullptr;
-  std::optional<api::call_origin_scope> scope;
-  if (sender != nullptr && sender->reason == stop_reason::none)
-    scope.emplace(sender->shard_state->call_origin);
+  // An entity waits for its requests, but not for its one-way messages.
+  std::optional<api::call_origin> origin;
+  if (const auto sender = is_request ? api::entity_context_of(envelope.sender) : nullptr) {
+    const auto& from = *sender->shard_state;
+    origin = {from.transport,
+              {from.transport->options().shard_set_name, from.owned_shard.number},
+              sender->call_depth,
+              {},
+              sender->reason != stop_reason::none};
+  }
+  const api::call_origin_scope scope{origin       ? &*origin
+                                     : is_request ? api::call_origin_scope::current
+                                                  : nullptr};
   shard_set_->call_shard_owner(key, std::move(*bytes), call_timeout_, std::move(done));
 }
 

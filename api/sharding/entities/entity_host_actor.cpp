@@ -100,7 +100,7 @@ void entity_host_actor::perform_command(sharding::activation_id id,
   if (found == activations_.end())
     return;
   if (const auto* message = std::get_if<commands::deliver>(&command))
-    found->second.deliver(message->call, message->message.view(), context());
+    found->second.deliver(*message, context());
   else if (const auto* probe = std::get_if<commands::probe_mailbox>(&command))
     found->second.probe_mailbox(probe->call, context());
   else if (const auto* stop = std::get_if<commands::stop>(&command))
@@ -116,12 +116,9 @@ std::shared_ptr<const shard_context> entity_host_actor::context_of(std::uint32_t
   auto& known = shard_contexts_[shard];
   if (known == nullptr || known->owned_shard.token.value != token.value) {
     const auto& set_name = entity_set_->transport()->options().shard_set_name;
-    known = std::make_shared<const shard_context>(shard_context{make_shard(set_name, shard, token),
-                                                                {set_name, shard},
-                                                                entity_set_,
-                                                                entity_set_->transport(),
-                                                                entity_set_->message_types(),
-                                                                address()});
+    known = std::make_shared<const shard_context>(
+      shard_context{make_shard(set_name, shard, token), entity_set_, entity_set_->transport(),
+                    entity_set_->message_types(), address()});
   }
   return known;
 }

@@ -183,8 +183,7 @@ void draw_additions(std::uint64_t seed, swarm& out) {
 }
 
 /// Keeps the cluster's faults. Most seeds have few nodes and no other load, which makes them cheap.
-void focus_on_durable_entities(base::random draw, swarm& out) {
-  out.is_durable_workload = true;
+void focus_on_workers(base::random draw, swarm& out) {
   out.upgrades = out.ends_with_copies = out.ends_with_a_hung_disk = false;
   out.moves = SIZE_MAX;
   if (draw.chance(2))
@@ -193,10 +192,11 @@ void focus_on_durable_entities(base::random draw, swarm& out) {
   out.late_nodes = std::min<std::size_t>(out.late_nodes, draw.chance(90) ? 0 : 1);
   out.duration = ms(draw.between(4'000, 8'000));
   out.ends_with_the_workers = true;
-  out.has_shard_calls = out.large_values = false;
+  out.has_shard_calls = out.is_calls_workload;
+  out.large_values = false;
   out.clients = out.users = out.holders = out.watchers = out.watch_users = 0;
   out.auth_users = out.limit_clients = out.hasty_callers = 0;
-  if (draw.chance(25))
+  if (out.is_durable_workload && draw.chance(25))
     out.options.memory_limit_bytes = draw.between(50'000, 90'000);
 }
 
@@ -289,7 +289,7 @@ swarm draw_swarm(std::uint64_t seed) {
   if (auto absence = base::random{seed}.fork(159); absence.chance(5))
     out.policy.replace_after_ms = absence.between(100, 400);
   // Clients that erase all there is would take the shards from their holders.
-  if (auto sharing = base::random{seed}.fork(730); sharing.chance(8) || is_durable_seed(seed)) {
+  if (auto sharing = base::random{seed}.fork(730); sharing.chance(8) || seed >= first_calls_seed) {
     out.workers = sharing.between(2, 4);
     out.store_clients = 0;
   }
@@ -300,8 +300,10 @@ swarm draw_swarm(std::uint64_t seed) {
   if (out.store_clients != 0 && base::random{seed}.fork(1'157).chance(25)) // No known seed.
     out.stream_users = 1;
   draw_additions(seed, out);
-  if (is_durable_seed(seed))
-    focus_on_durable_entities(base::random{seed}.fork(2'801), out);
+  out.is_durable_workload = is_durable_seed(seed);
+  out.is_calls_workload = is_calls_seed(seed);
+  if (seed >= first_calls_seed)
+    focus_on_workers(base::random{seed}.fork(2'801), out);
   return out;
 }
 

@@ -47,6 +47,7 @@ struct swarm {
   bool large_values = false; ///< some of which have 400 KiB.
   std::size_t workers = 0;   ///< Processes that share shards; one in twelve seeds has them.
   bool is_durable_workload = false; ///< The workers have durable entities with all their faults.
+  bool is_calls_workload = false;   ///< The workers make many nested calls.
   bool has_shard_calls = true;      ///< The workers call each other.
   bool procedures = false;          ///< Users call them in one of eight seeds;
   std::size_t lacks_procedures = SIZE_MAX; ///< this node has none.
@@ -69,6 +70,17 @@ constexpr bool is_durable_seed(std::uint64_t seed) noexcept {
 
 constexpr std::uint64_t to_durable_seed(std::uint64_t seed) noexcept {
   return is_durable_seed(seed) ? seed : first_durable_seed + seed;
+}
+
+/// The seeds from here to `first_durable_seed` run the calls workload.
+inline constexpr std::uint64_t first_calls_seed = first_durable_seed / 2;
+
+constexpr bool is_calls_seed(std::uint64_t seed) noexcept {
+  return seed >= first_calls_seed && !is_durable_seed(seed);
+}
+
+constexpr std::uint64_t to_calls_seed(std::uint64_t seed) noexcept {
+  return first_calls_seed + seed % first_calls_seed;
 }
 
 swarm draw_swarm(std::uint64_t seed);

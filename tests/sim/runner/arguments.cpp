@@ -90,9 +90,9 @@ result<void> read_mutant(const std::string& text, arguments& out) {
 }
 
 result<void> read_workload(const std::string& text, arguments& out) {
-  if (text != "durable")
+  if (text != "durable" && text != "calls")
     return bad("there is no workload \"" + text + "\".");
-  out.is_durable_workload = true;
+  out.to_workload_seed = text == "durable" ? to_durable_seed : to_calls_seed;
   return {};
 }
 
@@ -156,8 +156,8 @@ bool read_switch(const std::string& word, arguments& out) {
 
 result<void> check(arguments& out, bool counted) {
   out.trace |= out.json;
-  if (out.is_durable_workload)
-    out.farm.first = to_durable_seed(out.farm.first);
+  if (out.to_workload_seed != nullptr)
+    out.farm.first = out.to_workload_seed(out.farm.first);
   if (out.farm.cpu_seconds_max > 0 && !counted)
     out.farm.count = ~std::uint64_t{0} - out.farm.first; // As many as fit into the time.
   if ((out.one_seed() || out.shrink) && out.farm.count != 1)
@@ -199,7 +199,7 @@ result<arguments> parse(const std::vector<std::string>& words) {
 std::string usage() {
   return R"(quorate_sim plays simulated clusters, and says which seed broke a promise.
 
-  quorate_sim --seed S [--seeds N] [--seconds BUDGET] [--jobs N] [--mutant M] [--workload durable]
+  quorate_sim --seed S [--seeds N] [--seconds BUDGET] [--jobs N] [--mutant M] [--workload W]
   quorate_sim --seed S --trace | --trace-json
   quorate_sim --seed S --shrink
 
@@ -209,6 +209,7 @@ std::string usage() {
   --jobs N           processes that share the seeds (1)
   --mutant M         with a planted bug, by name or number
   --workload durable every seed has durable entities; adds 10^18 to a smaller seed
+  --workload calls   every seed has nested shard calls; adds 5 * 10^17 to a smaller seed
   --trace            every line of one seed; a lane for each node
   --trace-json       the same as JSON lines
   --shrink           leaves out of a failing seed whatever it fails without, and prints the command

@@ -16,7 +16,7 @@ struct arguments {
   farm_order farm;
   cuts left;
   std::optional<std::vector<std::size_t>> only_faults;
-  bool is_durable_workload = false;
+  std::uint64_t (*to_workload_seed)(std::uint64_t) = nullptr; ///< Null for the default workload.
   bool help = false;
   bool fresh = false;  ///< The seed is drawn, and printed.
   bool trace = false;  ///< One seed, line by line,

@@ -173,6 +173,10 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(call_begins_at_a_former_holder, "A process that stood still handles calls for what it had before."),
   PLANTED(expired_call_handled, "A call starts after its deadline."),
   PLANTED(silent_call_blocks_hand_off, "A hand-off waits for an unanswered call without a deadline."),
+  PLANTED(nested_call_waits_for_its_caller, "A nested call waits for the thread of the handler that made it."),
+  PLANTED(drain_refuses_nested_calls, "A draining shard refuses the calls that its own handlers wait for."),
+  PLANTED(exit_handler_awaits_hand_off, "An exit handler's request waits for the hand-off that waits for the handler."),
+  PLANTED(unread_call_in_doubt, "A call that a stopping owner never read fails with outcome_unknown."),
   PLANTED(entity_restarts_before_termination, "A key's next actor starts while the previous actor is stopping."),
   PLANTED(entity_mailbox_lost, "The mailbox of an entity that quits is dropped."),
   PLANTED(entity_mailbox_reordered, "An unhandled message is requeued after later messages."),
@@ -294,6 +298,10 @@ std::vector<base::mutant> quickly_found_mutants() {
 bool needs_durable_workload(base::mutant m) {
   return m >= mutant::durable_reply_before_commit
          && m <= mutant::durable_unknown_type_uses_attempts;
+}
+
+bool needs_calls_workload(base::mutant m) {
+  return m >= mutant::nested_call_waits_for_its_caller && m <= mutant::unread_call_in_doubt;
 }
 
 std::optional<base::mutant> find_mutant(const std::string& text) {

@@ -19,6 +19,8 @@ std::vector<base::mutant> quickly_found_mutants();
 
 /// Returns whether the mutant is hunted with seeds of the durable workload.
 bool needs_durable_workload(base::mutant m);
+/// Returns whether the mutant is hunted with seeds of the calls workload.
+bool needs_calls_workload(base::mutant m);
 
 /// Looks up a mutant by number or name.
 std::optional<base::mutant> find_mutant(const std::string& text);

@@ -247,7 +247,7 @@ private:
   }
 
   void start_callers() {
-    const bool keeps_notes = order_.seed % 100 == 0 && !swarm_.is_durable_workload;
+    const bool keeps_notes = order_.seed % 100 == 0 && order_.seed < first_calls_seed;
     workload_.notes = order_.second_opinion.value_or(keeps_notes) ? &notes_ : nullptr;
     workload_.trusting = order_.trusting;
     workload_.keys = swarm_.keys;
@@ -442,9 +442,9 @@ run_result run(const run_order& order) {
   {
     scenario play{order, lines, out};
     try {
-      if (order.seed % founded_together_every == 0 && !is_durable_seed(order.seed))
+      if (order.seed % founded_together_every == 0 && order.seed < first_calls_seed)
         simulate_bootstrap(order.seed, lines, out.situations);
-      if (order.seed % rollout_every == rollout_every / 2 && !is_durable_seed(order.seed))
+      if (order.seed % rollout_every == rollout_every / 2 && order.seed < first_calls_seed)
         simulate_rollout(order.seed, lines, out.situations);
       play.play();
       play.give_second_opinion();

@@ -40,11 +40,7 @@ void call_checks::on_call_completed(call_number id, const result<std::string>& a
                        "a call ends by its deadline", "call", id, "until", tracked.deadline, "now",
                        now);
   const auto outcome = answer ? errc::none : answer.error().code;
-  // A call may fail if it went to a process that had released its shards and exited without reading
-  // the call.
-  const bool owner_exited = outcome == errc::outcome_unknown && tracked.stage == phase::waiting
-                            && tracked.sent_at <= last_process_exit_at_ + ms(100);
-  if (tracked.has_to_succeed && expects_success_ && !owner_exited) {
+  if (tracked.has_to_succeed && expects_success_) {
     require(outcome == errc::none, "calls succeed in a healed cluster", "call", id, "outcome",
             to_string(answer ? error{} : answer.error()));
     sim::require_in_time(now <= tracked.sent_at + success_latency_max,
@@ -66,6 +62,11 @@ void call_checks::on_call_completed(call_number id, const result<std::string>& a
           "a call gets the answer of its handler", "call", id, "answer", *answer);
   require(tracked.owned_shard_at_reply, "an answer comes from whoever holds the shard", "call", id,
           "holder", tracked.owner, "shard", tracked.shard, "token", tracked.token.value);
+}
+
+void call_checks::require_graceful_drain(bool is_graceful, std::uint32_t shard) const {
+  require(is_graceful || !expects_success_, "a hand-off kills no entity in a healed cluster",
+          "shard", shard);
 }
 
 void call_checks::remove_caller(worker_number sender) {
@@ -157,8 +158,7 @@ bool call_checks::has_running_handler(worker_number owner, std::uint32_t shard) 
                      [&](const auto& x) { return calls_.at(x.second).shard == shard; });
 }
 
-void call_checks::on_process_exit(worker_number id, micros now) {
-  last_process_exit_at_ = now;
+void call_checks::on_process_exit(worker_number id) {
   running_handlers_.erase(running_handlers_.lower_bound({id, 0}),
                           running_handlers_.lower_bound({id + 1, 0}));
   remove_caller(id);

@@ -68,7 +68,8 @@ public:
   void on_key_released(call_number id);
   /// Records the handler's reply.
   void on_handler_replied(call_number id, micros now);
-  void on_process_exit(worker_number id, micros now);
+  void on_process_exit(worker_number id);
+  void require_graceful_drain(bool is_graceful, std::uint32_t shard) const;
 
   /// How many calls were made.
   std::size_t sent_call_count() const noexcept {
@@ -105,7 +106,6 @@ private:
   shard_checks& shard_checks_;
   coverage& coverage_;
   bool expects_success_ = false;
-  micros last_process_exit_at_ = 0; ///< When a process last exited.
   std::vector<tracked_call> calls_;
   /// The most recently started call for each caller and key.
   std::map<std::pair<worker_number, std::string>, call_number> last_started_calls_;

@@ -1,5 +1,7 @@
 #include "tests/sim/workers/call_connections.hpp"
 
+#include "tests/sim/checks/violation.hpp"
+
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -74,12 +76,24 @@ void call_connections::accept(const channel_ptr& link) {
   });
 }
 
+void call_connections::refuse_unread_calls(channel& link) {
+  std::set<wire::call_id> refused;
+  for (auto& each : link.unanswered_calls.refuse_unread(link.received_call_count)) {
+    refused.insert(each.id);
+    link.calling_peer->on_refused(std::move(each));
+  }
+  require(refused == link.unread_calls, "a graceful shutdown refuses exactly the unread calls",
+          "refused", refused.size(), "unread", link.unread_calls.size());
+}
+
 void call_connections::close_at_caller(const channel_ptr& link) {
   link->calling_peer->run_when_active([this, link] {
     if (std::exchange(link->closed_at_caller, true))
       return;
     if (link->closed_at_callee)
       channels_.erase(link->id);
+    if (link->has_closing_handshake)
+      refuse_unread_calls(*link);
     link->calling_peer->on_closed(link->callee_address,
                                   make_error(errc::unreachable, "The connection has ended."));
   });
@@ -116,6 +130,12 @@ void call_connections::isolate(const call_peer& peer, micros duration) {
       break_channel(x);
 }
 
+void call_connections::disconnect_callers(const call_peer& callee) {
+  for (const auto& [id, link] : channels_)
+    if (link->called_peer == &callee && !link->is_broken)
+      link->has_closing_handshake = true;
+}
+
 void call_connections::remove_peer(const call_peer& peer) {
   for (auto& [address, each] : peers_by_address_)
     if (each == &peer)
@@ -144,6 +164,8 @@ bool call_connections::send(const call_peer& from, const std::string& address,
   if (found == channels_.rend() || !found->second->is_open || found->second->closed_at_caller)
     return false;
   const auto& link = found->second;
+  link->unanswered_calls.on_sent(message.id);
+  link->unread_calls.insert(message.id);
   if (link->is_broken)
     return true; // The sender has not noticed the break yet.
   link->requests.push_back(std::move(message));
@@ -153,6 +175,8 @@ bool call_connections::send(const call_peer& from, const std::string& address,
         return;
       auto next = std::move(link->requests.front());
       link->requests.pop_front();
+      ++link->received_call_count;
+      link->unread_calls.erase(next.id);
       link->called_peer->on_request(link->id, std::move(next));
     });
   });
@@ -171,6 +195,7 @@ void call_connections::send_reply(calls::caller_id to, reply_or_refusal message)
         return;
       auto next = std::move(link->replies.front());
       link->replies.pop_front();
+      link->unanswered_calls.on_answered(std::visit([](const auto& x) { return x.id; }, next));
       if (auto* reply = std::get_if<wire::call<calls::reply>>(&next))
         link->calling_peer->on_reply(std::move(*reply));
       else

@@ -8,6 +8,7 @@
 #include "messages/wire.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/client/sharding/calls/inbound_calls.hpp"
+#include "runtime/client/sharding/calls/sent_calls.hpp"
 #include "tests/sim/cluster/world.hpp"
 
 #include <cstdint>
@@ -15,6 +16,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <variant>
 
@@ -50,6 +52,8 @@ public:
   /// Reports a process exit. Its sent messages still arrive, and then its peers see the connections
   /// close.
   void remove_peer(const call_peer& peer);
+  /// Sends the closing handshake on the process's inbound connections. `remove_peer` must follow.
+  void disconnect_callers(const call_peer& callee);
   /// Breaks all of the process's connections, and blocks new ones for `duration`.
   void isolate(const call_peer& peer, micros duration);
   void end_isolation(const call_peer& party) {
@@ -77,6 +81,10 @@ private:
     bool closed_at_callee = false; ///< The callee has seen the connection close.
     std::deque<wire::call<calls::request>> requests;
     std::deque<reply_or_refusal> replies;
+    calls::sent_calls unanswered_calls;
+    std::uint64_t received_call_count = 0;
+    std::set<wire::call_id> unread_calls; ///< Known only to the simulator, for its check.
+    bool has_closing_handshake = false;
     micros last_request_arrival = 0; ///< When the most recently sent request arrives at the callee.
     micros last_reply_arrival = 0;
   };
@@ -85,6 +93,7 @@ private:
   bool is_isolated(const call_peer* peer) const;
   void accept(const channel_ptr& link);
   void break_channel(const channel_ptr& link);
+  static void refuse_unread_calls(channel& link);
   void close_at_caller(const channel_ptr& link);
   void close_at_callee(const channel_ptr& link);
   micros next_arrival_time(micros& last);

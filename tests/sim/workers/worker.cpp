@@ -311,8 +311,10 @@ bool worker::advance_shutdown() {
     participant_.close(shard_set_id_, now_ms());
     return true;
   }
-  if (shards == nullptr && participant_.own_process_entry().has_left())
+  if (shards == nullptr && participant_.own_process_entry().has_left()) {
+    shard_calls_.disconnect_callers();
     kill();
+  }
   return false;
 }
 

@@ -26,14 +26,18 @@ worker_calls::worker_calls(world& sim_world, base::random rng, const call_profil
     call_checks_(checks),
     connections_(lines),
     host_(std::move(host)),
-    calls_({host_.shard_set_name, 1, host_.layout.count, host_.lease_ms},
-           {host_.shard_set_name, host_.layout, host_.callback_timeout_ms, profile.mailbox_max,
-            profile.entities.has_value()},
+    inbound_options_{host_.shard_set_name,         host_.layout,
+                     host_.callback_timeout_ms,    profile.mailbox_max,
+                     profile.entities.has_value(), profile.handler_threads_max},
+    calls_({host_.shard_set_name, 1, host_.layout.count, host_.lease_ms}, inbound_options_,
            host_.process_name) {
   if (profile.entities)
     entities_.emplace(
       sim_world, rng_.fork(1), *profile.entities, checks, calls_.inbound(),
-      worker_entities::host_process{host_.incarnation_number, host_.run_when_active});
+      worker_entities::host_process{host_.incarnation_number, host_.run_when_active,
+                                    [this](const nested_caller& from, continuation then) {
+                                      make_nested_call(from, std::move(then));
+                                    }});
 }
 
 void worker_calls::begin() {
@@ -56,7 +60,7 @@ void worker_calls::stop_injecting_faults() {
 }
 
 void worker_calls::on_process_exit() {
-  call_checks_.on_process_exit(host_.incarnation_number, world_.now());
+  call_checks_.on_process_exit(host_.incarnation_number);
   connections_.remove_peer(*this);
 }
 
@@ -64,7 +68,8 @@ void worker_calls::on_process_exit() {
 
 void worker_calls::drain(std::uint32_t shard, stop_reason reason, std::function<void(bool)> then) {
   calls_.inbound().drain(shard, reason, now_ms());
-  calls_.outbound().shorten_deadlines_for_drain({host_.shard_set_name, shard}, now_ms());
+  calls_.outbound().on_drain_started({host_.shard_set_name, shard},
+                                     now_ms() + inbound_options_.drain_grace_ms(reason));
   draining_shards_[shard] = {world_.now(), std::move(then)};
 }
 
@@ -74,7 +79,8 @@ void worker_calls::on_drained(calls::drained_shard shard) {
   else
     require(!call_checks_.has_running_handler(host_.incarnation_number, shard.number),
             "a shard ends after its calls", "shard", shard.number, "at", host_.incarnation_number);
-  calls_.outbound().clear_drain_deadline({host_.shard_set_name, shard.number});
+  call_checks_.require_graceful_drain(shard.is_graceful, shard.number);
+  calls_.outbound().on_drain_finished({host_.shard_set_name, shard.number});
   draining_shards_.extract(shard.number).mapped().on_finished(shard.is_graceful);
 }
 
@@ -140,7 +146,21 @@ void worker_calls::schedule_next_call() {
   });
 }
 
-void worker_calls::start_shard_call(std::uint64_t key, std::optional<calls::calling_shard> from,
+/// Cycles of keys, and nested calls that outlast a hand-off, cause failures. So they are avoided
+/// once the cluster has healed.
+void worker_calls::make_nested_call(const nested_caller& from, continuation then) {
+  const auto key = rng_.below(std::size(call_target_keys));
+  if (faults_stopped_
+      && !(profile_.handoff_awaits_nested_calls && from.key < call_target_keys[key]))
+    return then();
+  calls_.inbound().on_nested_call_started(from.shard, from.handler);
+  start_shard_call(key, from, [this, from, then = std::move(then)] {
+    calls_.inbound().on_nested_call_completed(from.shard, from.handler);
+    then();
+  });
+}
+
+void worker_calls::start_shard_call(std::uint64_t key, std::optional<nested_caller> from,
                                     continuation then) {
   const std::string text = call_target_keys[key];
   const auto at_most_ms = faults_stopped_ ? 10'000 : rng_.between(1, profile_.deadline_ms_max);
@@ -151,12 +171,15 @@ void worker_calls::start_shard_call(std::uint64_t key, std::optional<calls::call
   const auto number = call_checks_.on_call_sent(host_.incarnation_number, text,
                                                 ms(request.deadline_ms), world_.now());
   request.input = std::to_string(number);
-  request.origin_shard = from;
-  const auto target_shard = request.shard_number;
+  if (from)
+    request.set_origin({host_.shard_set_name, from->shard}, from->depth, from->is_exit_handler);
   const auto id = calls_.outbound().start(std::move(request), now_ms());
-  require(static_cast<bool>(id), "a process may make so few calls");
-  outgoing_calls_.emplace(*id,
-                          outgoing_call{number, std::move(then), std::move(from), target_shard});
+  require(id || id.error().code != errc::overloaded, "a process may make so few calls");
+  outgoing_call call{number, std::move(then), std::move(from)};
+  if (id)
+    outgoing_calls_.emplace(*id, std::move(call));
+  else
+    finish_call(call, id.error());
 }
 
 void worker_calls::on_refused(wire::call_refused x) {
@@ -171,21 +194,19 @@ void worker_calls::on_call_completed(const calls::outbound_calls::completed_call
           completed.id.value);
   const auto ended = std::move(found->second);
   outgoing_calls_.erase(found);
+  finish_call(ended, completed.outcome);
+}
+
+void worker_calls::finish_call(const outgoing_call& ended, const result<shared_bytes>& outcome) {
   world_.lines().line(world_.now(), trace::nobody, "call", ended.number, " ends ",
-                      completed.outcome ? "answered" : to_string(completed.outcome.error()));
-  // A draining shard accepts no calls. If a handler of one draining shard calls another draining
-  // shard, that call may therefore time out.
-  if (ended.origin_shard && draining_shards_.count(ended.origin_shard->shard_number) != 0
-      && draining_shards_.count(ended.called_shard) != 0)
+                      outcome ? "answered" : to_string(outcome.error()));
+  const auto code = outcome ? errc::none : outcome.error().code;
+  if ((code == errc::shutting_down && ended.origin && ended.origin->is_exit_handler)
+      || (code == errc::overloaded && profile_.mailbox_max < limits::calls_in_flight_max))
     call_checks_.allow_failure(ended.number);
-  if (!completed.outcome && completed.outcome.error().code == errc::overloaded
-      && profile_.mailbox_max < limits::calls_in_flight_max)
-    call_checks_.allow_failure(ended.number);
-  call_checks_.on_call_completed(ended.number,
-                                 completed.outcome
-                                   ? result<std::string>{std::string{completed.outcome->view()}}
-                                   : completed.outcome.error(),
-                                 host_.paused_until(), world_.now());
+  call_checks_.on_call_completed(
+    ended.number, outcome ? result<std::string>{std::string{outcome->view()}} : outcome.error(),
+    host_.paused_until(), world_.now());
   if (ended.on_completed)
     ended.on_completed();
 }
@@ -224,23 +245,21 @@ void worker_calls::run_call_handler(const calls::started_call& started) {
         calls_.inbound().unblock_key(id);
       });
     });
-  // Nested calls can form a cycle or outlast a hand-off. Both cause failures, so they are avoided
-  // once the cluster has healed.
-  const auto key = rng_.below(std::size(call_target_keys));
-  const bool may_ask = !faults_stopped_
-                       || (profile_.handoff_awaits_nested_calls
-                           && started.content.key < call_target_keys[key]);
-  const bool asks = rng_.chance(profile_.nested_call_percent) && may_ask;
-  world_.time().after(
-    ms(lasts_ms), [this, id = started.id, number, asks, key, shard = started.content.shard_number] {
-      run_when_active([this, id, number, asks, key, shard] {
-        if (asks)
-          start_shard_call(key, calls::calling_shard{host_.shard_set_name, shard},
-                           [this, id, number] { send_reply(id, number); });
-        else
-          send_reply(id, number);
-      });
+  const bool asks = rng_.chance(profile_.nested_call_percent);
+  const nested_caller self{started.content.key, started.content.shard_number, started.content.depth,
+                           started.id};
+  const auto finish = [this, id = started.id, number] {
+    send_reply(id, number);
+    calls_.inbound().on_handler_returned(id);
+  };
+  world_.time().after(ms(lasts_ms), [this, asks, self, finish] {
+    run_when_active([this, asks, self, finish] {
+      if (asks)
+        make_nested_call(self, finish);
+      else
+        finish();
     });
+  });
 }
 
 void worker_calls::send_reply(calls::started_call_id run, call_number number) {

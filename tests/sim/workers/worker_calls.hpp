@@ -35,6 +35,7 @@ struct call_profile {
   /// Maximum number of calls that a user sends for one key at a time.
   std::uint64_t calls_per_burst_max = 1;
   std::size_t mailbox_max = limits::calls_in_flight_max;
+  std::size_t handler_threads_max = SIZE_MAX;
   std::optional<entity_profile> entities; ///< If unset, plain handlers serve the calls.
 };
 
@@ -72,6 +73,9 @@ public:
   }
   /// Called when the process exits.
   void on_process_exit();
+  void disconnect_callers() {
+    connections_.disconnect_callers(*this);
+  }
   void isolate(micros duration) {
     connections_.isolate(*this, duration);
   }
@@ -138,8 +142,7 @@ private:
   struct outgoing_call {
     call_number number = 0;
     continuation on_completed;
-    std::optional<calls::calling_shard> origin_shard; ///< The shard whose handler made the call.
-    std::uint32_t called_shard = 0;                   ///< The shard that is called.
+    std::optional<nested_caller> origin;
   };
 
   struct shard_hand_off {
@@ -148,9 +151,10 @@ private:
   };
 
   void schedule_next_call();
-  void start_shard_call(std::uint64_t key, std::optional<calls::calling_shard> from,
-                        continuation then);
+  void start_shard_call(std::uint64_t key, std::optional<nested_caller> from, continuation then);
+  void make_nested_call(const nested_caller& from, continuation then);
   void on_call_completed(const calls::outbound_calls::completed_call& completed);
+  void finish_call(const outgoing_call& ended, const result<shared_bytes>& outcome);
   void on_drained(calls::drained_shard shard);
   bool start_handlers();
   void run_call_handler(const calls::started_call& started);
@@ -166,6 +170,7 @@ private:
   call_connections& connections_;
   host_process host_;
   std::function<void()> pending_fault_;
+  const calls::inbound_options inbound_options_;
   calls::shard_calls calls_;
   std::map<wire::call_id, outgoing_call> outgoing_calls_;
   /// Shards whose hand-off waits for their running calls to finish.

@@ -128,7 +128,7 @@ void worker_entities::process_mailbox(actor& self) {
     else if (const auto* probe = std::get_if<entity_commands::probe_mailbox>(&next))
       inbound_calls_.unblock_key(probe->call);
     else
-      handle_exit(self);
+      handle_exit(self, std::get<entity_commands::stop>(next).reason);
   }
 }
 
@@ -146,29 +146,51 @@ void worker_entities::handle(actor& self, const entity_commands::deliver& messag
     call_checks_.on_handler_replied(number, world_.now());
     inbound_calls_.complete_call(message.call, {message.message}, now_ms());
   };
-  run_later(self, random_handler_duration(), [this, number, reply](actor& handler) {
-    call_checks_.on_handler_returned(number);
-    if (rng_.chance(profile_.throw_percent))
-      return terminate(handler);
-    if (!rng_.chance(profile_.unresponsive_percent))
-      reply(handler);
-    else if (rng_.chance(50))
-      run_later(handler, rng_.below(seconds(1)), reply);
-    if (rng_.chance(profile_.quit_percent)) {
-      if (rng_.chance(70))
-        return terminate(handler);
-      entity_table_.request_passivation(handler.id, now_ms());
-      entity_table_needs_step_ = true;
-    }
-    handler.is_busy = false;
-    process_mailbox(handler);
-  });
+  const auto& identity = self.spawn_command;
+  const bool asks = profile_.nested_call_percent != 0 && rng_.chance(profile_.nested_call_percent);
+  work(self, asks, {identity.key, identity.shard, message.depth},
+       [this, number, reply](actor& handler) {
+         call_checks_.on_handler_returned(number);
+         if (rng_.chance(profile_.throw_percent))
+           return terminate(handler);
+         if (!rng_.chance(profile_.unresponsive_percent))
+           reply(handler);
+         else if (rng_.chance(50))
+           run_later(handler, rng_.below(seconds(1)), reply);
+         if (rng_.chance(profile_.quit_percent)) {
+           if (rng_.chance(70))
+             return terminate(handler);
+           entity_table_.request_passivation(handler.id, now_ms());
+           entity_table_needs_step_ = true;
+         }
+         handler.is_busy = false;
+         process_mailbox(handler);
+       });
 }
 
-void worker_entities::handle_exit(actor& self) {
+void worker_entities::handle_exit(actor& self, stop_reason reason) {
   self.is_busy = !rng_.chance(profile_.unresponsive_percent);
-  if (self.is_busy)
-    run_later(self, random_handler_duration(), [this](actor& stopping) { terminate(stopping); });
+  if (!self.is_busy)
+    return;
+  const auto& identity = self.spawn_command;
+  const bool asks = (reason == stop_reason::rebalance || reason == stop_reason::shutdown)
+                    && profile_.exit_request_percent != 0
+                    && rng_.chance(profile_.exit_request_percent);
+  work(self, asks, {identity.key, identity.shard, 0, {}, true},
+       [this](actor& stopping) { terminate(stopping); });
+}
+
+void worker_entities::work(const actor& self, bool asks, nested_caller caller,
+                           std::function<void(actor&)> next) {
+  run_later(self, random_handler_duration(),
+            [this, asks, caller = std::move(caller), next = std::move(next)](actor& worked) {
+              if (!asks)
+                return next(worked);
+              host_.make_nested_call(caller, [this, id = worked.id, next] {
+                if (const auto found = actors_.find(id); found != actors_.end())
+                  next(found->second);
+              });
+            });
 }
 
 void worker_entities::fail_unanswered_calls(actor& self) {

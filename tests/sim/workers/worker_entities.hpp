@@ -25,6 +25,9 @@ struct entity_profile {
   std::uint64_t handler_ms_max = 20;
   /// The percentage of handlers that quit or passivate their actor after replying.
   std::uint64_t quit_percent = 0;
+  std::uint64_t nested_call_percent = 0; ///< The percentage of handlers that await a request.
+  /// The percentage of exit handlers that await a request in a hand-off.
+  std::uint64_t exit_request_percent = 0;
   // Faults, which stop when the cluster heals:
   /// The percentage of message and exit handlers that block for up to twice the passivation
   /// timeout.
@@ -36,12 +39,23 @@ struct entity_profile {
   std::uint64_t throw_percent = 0;
 };
 
+/// The handler or entity that makes a nested call.
+struct nested_caller {
+  std::string key;
+  std::uint32_t shard = 0;
+  std::uint32_t depth = 0;          ///< The depth of the call that is being handled.
+  calls::started_call_id handler{}; ///< Zero for an entity.
+  bool is_exit_handler = false;
+};
+
 class worker_entities {
 public:
   using action = std::function<void()>;
   struct host_process {
     worker_number incarnation_number = 0;
     std::function<void(action)> run_when_active;
+    /// Calls another key if that is safe, and then continues.
+    std::function<void(const nested_caller&, action)> make_nested_call;
   };
 
   worker_entities(world& in, base::random rng, const entity_profile& profile, call_checks& checks,
@@ -77,7 +91,10 @@ private:
   void spawn(sharding::activation_id id, const sharding::entity_commands::spawn& identity);
   void process_mailbox(actor& self);
   void handle(actor& self, const sharding::entity_commands::deliver& message);
-  void handle_exit(actor& self);
+  void handle_exit(actor& self, stop_reason reason);
+  /// Continues the actor after a handler's duration and, if `asks` is set, a request to another
+  /// key.
+  void work(const actor& self, bool asks, nested_caller caller, std::function<void(actor&)> next);
   void terminate(actor& self);
   void fail_unanswered_calls(actor& self);
   micros random_handler_duration();

@@ -67,6 +67,23 @@ void randomize_handlers(base::random rng, worker_options& options) {
   entities.throw_percent = percent(40);
 }
 
+/// Many nested calls on few threads. The callback timeout and `actors_max` leave room for a chain
+/// of calls through all keys.
+void focus_on_nested_calls(base::random rng, worker_options& options) {
+  options.shards.callback_timeout_ms = 2'000;
+  options.shards.shard_count = static_cast<std::uint32_t>(rng.between(2, 6));
+  auto& calls = options.calls;
+  calls.handoff_awaits_nested_calls = true;
+  calls.nested_call_percent = rng.between(20, 60);
+  calls.handler_threads_max = rng.between(1, 3);
+  if (!calls.entities)
+    return;
+  calls.entities->table_options.passivation_timeout_ms = options.shards.callback_timeout_ms;
+  calls.entities->table_options.actors_max = 5;
+  calls.entities->nested_call_percent = calls.nested_call_percent;
+  calls.entities->exit_request_percent = rng.chance(50) ? rng.between(1, 100) : 0;
+}
+
 job_profile random_job_profile(base::random rng, bool large_values) {
   job_profile out;
   if (rng.chance(35) && !large_values)
@@ -104,6 +121,11 @@ worker_options random_worker_options(base::random& rng, const swarm& plan) {
   out.calls = random_call_profile(rng, out.process.ttl_ms);
   out.calls.handoff_awaits_nested_calls = out.shards.callback_timeout_ms >= 1'500;
   randomize_handlers(rng.fork(7), out);
+  if (auto nesting = rng.fork(74);
+      plan.is_calls_workload || (!plan.is_durable_workload && nesting.chance(30)))
+    focus_on_nested_calls(nesting.fork(1), out);
+  if (plan.is_calls_workload)
+    return out;
   if (durable_rng.chance(55) || plan.is_durable_workload)
     out.durable = random_durable_workload(durable_rng, out.shards.name, out.shards.shard_count);
   if (plan.is_durable_workload)
@@ -121,6 +143,7 @@ workers::workers(world& sim_world, base::random rng, const swarm& plan)
   : world_(sim_world),
     rng_(rng),
     is_durable_workload_(plan.is_durable_workload),
+    healed_restart_count_(plan.is_calls_workload ? 8 : 1),
     options_(random_worker_options(rng_, plan)),
     environment_{{sim_world.log(),
                   sim_world.situations(),
@@ -359,9 +382,11 @@ void workers::require_convergence() {
   require_in_time(run_until(are_done, seconds(30)), "calls end");
   world_.run_for(seconds(1)); // Let all processes notice broken connections.
   environment_.call_checker.expect_success(true);
-  require_stable_placement();
-  require_minimal_moves_on_join();
-  require_graceful_exit({late_joiner_.current_incarnation});
+  for (int i = 0; i < healed_restart_count_; ++i) {
+    require_stable_placement();
+    require_minimal_moves_on_join();
+    require_graceful_exit({late_joiner_.current_incarnation});
+  }
   environment_.call_checker.expect_success(false); // Soon no process will be left to reply.
   require_exit_of_all();
   require(shard_checks_.owned_shard_count() == 0, "whoever leaves gives back what it has", "held",

@@ -55,7 +55,8 @@ private:
   world& world_;
   base::random rng_;
   const bool is_durable_workload_;
-  worker_options options_; ///< Options common to all workers.
+  const int healed_restart_count_; ///< How often a process joins and leaves the healed cluster.
+  worker_options options_;         ///< Options common to all workers.
   worker_environment environment_;
   shard_checks& shard_checks_ = environment_.shard_checker;
   std::vector<worker_slot> worker_slots_;

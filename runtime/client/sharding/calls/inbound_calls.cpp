@@ -31,22 +31,17 @@ void inbound_calls::activate_shard(std::uint32_t number, revision token) {
     shard->second.is_active = true;
 }
 
-bool inbound_calls::prepare_drain(std::uint32_t number) {
-  stop_accepting_calls(number);
-  return options_.has_entities
-         || std::any_of(running_calls_.begin(), running_calls_.end(),
-                        [number](const auto& x) { return x.second.shard == number; });
-}
-
 void inbound_calls::drain(std::uint32_t number, stop_reason reason, std::uint64_t now_ms) {
   if (reason == stop_reason::shard_lost)
     on_shard_lost(number);
   else
-    stop_accepting_calls(number);
-  auto& shard = draining_shards_[number] = {0, now_ms + (options_.callback_timeout_ms + 1) / 2,
-                                            options_.has_entities, true};
+    refuse_queued_calls(number);
+  auto& shard = draining_shards_[number] = {
+    {reason, now_ms},      {},  now_ms, now_ms + options_.drain_timeout_ms(),
+    options_.has_entities, true};
   for (const auto& [id, running] : running_calls_)
-    shard.running_call_count += running.shard == number ? 1 : 0;
+    if (running.shard == number)
+      shard.running_call_depths.insert(running.depth);
   next_abandon_check_ms_ = std::min(next_abandon_check_ms_, shard.abandon_calls_at_ms);
   if (options_.has_entities)
     entity_input_.shards_to_drain.emplace_back(number, reason);
@@ -55,9 +50,10 @@ void inbound_calls::drain(std::uint32_t number, stop_reason reason, std::uint64_
 
 void inbound_calls::complete_drain_if_idle(std::uint32_t number) {
   const auto& shard = draining_shards_.at(number);
-  if (shard.running_call_count > 0
+  if (!shard.running_call_depths.empty()
       || (shard.awaits_entities && !mutated(mutant::entity_outlives_its_shard)))
     return;
+  stop_accepting_calls(number);
   effects_.drained_shards.push_back({number, shard.is_graceful});
   draining_shards_.erase(number);
 }
@@ -110,14 +106,30 @@ void inbound_calls::remove_running_call(running_call_map::iterator running) {
   if (options_.has_entities)
     entity_input_.finished_calls.push_back(running->first);
   const auto shard = draining_shards_.find(running->second.shard);
+  const auto depth = running->second.depth;
   running_calls_.erase(running);
-  if (shard != draining_shards_.end() && --shard->second.running_call_count == 0)
-    complete_drain_if_idle(shard->first);
+  if (shard == draining_shards_.end())
+    return;
+  auto& depths = shard->second.running_call_depths;
+  depths.erase(depths.find(depth));
+  complete_drain_if_idle(shard->first);
 }
 
 void inbound_calls::unblock_key(started_call_id id) {
   if (const auto running = running_calls_.find(id); running != running_calls_.end())
     unblock_key_queue(running->second);
+}
+
+void inbound_calls::on_nested_call_started(std::uint32_t shard, started_call_id handler) {
+  ++outstanding_calls_by_shard_[shard];
+  if (handler)
+    threads_.on_nested_call_started(handler);
+}
+
+void inbound_calls::on_nested_call_completed(std::uint32_t shard, started_call_id handler) {
+  if (--outstanding_calls_by_shard_[shard] == 0)
+    outstanding_calls_by_shard_.erase(shard);
+  threads_.on_nested_call_completed(handler);
 }
 
 void inbound_calls::complete_call(started_call_id id, reply content, std::uint64_t now_ms) {
@@ -127,10 +139,14 @@ void inbound_calls::complete_call(started_call_id id, reply content, std::uint64
   if (now_ms >= lease_valid_until_ms_)
     fail_for_lost_shard(running->second);
   send_reply(running->second, std::move(content));
+  if (const auto shard = draining_shards_.find(running->second.shard);
+      shard != draining_shards_.end())
+    shard->second.last_progress_ms = now_ms;
   remove_running_call(running);
 }
 
 void inbound_calls::on_handler_returned(started_call_id id) {
+  threads_.on_handler_returned(id);
   if (const auto running = running_calls_.find(id); running != running_calls_.end()) {
     running->second.is_in_handler = false;
     abandon_if_overdue(running);
@@ -179,6 +195,8 @@ void inbound_calls::apply_entity_output(entity_output output, std::uint64_t now_
     rejected_total_ += reason.code == errc::overloaded ? 1 : 0;
     complete_call(id, {std::move(reason)}, now_ms);
   }
+  for (const auto number : output.shards_to_close)
+    stop_accepting_calls(number);
   for (auto call = output.calls_to_requeue.rbegin(); call != output.calls_to_requeue.rend(); ++call)
     requeue(std::move(*call), now_ms);
   for (const auto id : output.calls_to_unblock)
@@ -187,6 +205,7 @@ void inbound_calls::apply_entity_output(entity_output output, std::uint64_t now_
     const auto found = draining_shards_.find(drained.number);
     if (found == draining_shards_.end())
       continue;
+    stop_accepting_calls(drained.number);
     auto& shard = found->second;
     shard.awaits_entities = false;
     shard.is_graceful = drained.is_graceful;
@@ -217,8 +236,10 @@ void inbound_calls::tick(std::uint64_t now_ms) {
     return;
   next_abandon_check_ms_ = never;
   for (auto& [number, shard] : draining_shards_) {
-    if (now_ms >= shard.abandon_calls_at_ms)
+    if (now_ms >= shard.abandon_calls_at_ms) {
       shard.abandon_calls_at_ms = never;
+      stop_accepting_calls(number);
+    }
     next_abandon_check_ms_ = std::min(next_abandon_check_ms_, shard.abandon_calls_at_ms);
   }
   for (auto next = running_calls_.begin(); next != running_calls_.end();)

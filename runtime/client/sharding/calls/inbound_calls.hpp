@@ -11,7 +11,11 @@
 //
 // A call starts only before its deadline, and while this process certainly owns the shard. A reply
 // leaves only while the process owns the shard; otherwise the caller gets `outcome_unknown`. Calls
-// for one key start one at a time, and keys take turns.
+// for one key start one at a time, and keys take turns, those with the deepest nested call first.
+//
+// A draining shard still accepts the nested calls that may be needed to finish a running call:
+// those that are deeper than its shallowest running call. That depth only rises, so the drain ends
+// under any load, and a drain waits only for drains at a greater depth, so drains form no cycle.
 //
 // Thread safety: not thread-safe. Complexity: O(log calls) per event; O(calls) when a connection
 // closes or a shard drains, and once per second while calls are queued.
@@ -24,15 +28,17 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/base/shard_of.hpp"
 #include "runtime/client/sharding/calls/call_budget.hpp"
+#include "runtime/client/sharding/calls/handler_threads.hpp"
 #include "runtime/client/sharding/calls/started_call.hpp"
 #include "runtime/client/sharding/request.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
+#include <functional>
 #include <list>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -49,17 +55,30 @@ struct inbound_options {
   /// True if entities handle the calls, which are then fetched with `take_entity_input` instead of
   /// `next_call`.
   bool has_entities = false;
+  std::size_t handler_threads_max = SIZE_MAX; ///< See `handler_threads`.
+
+  /// How long a drain waits for deferred replies, and accepts nested calls.
+  std::uint64_t drain_timeout_ms() const noexcept {
+    return (callback_timeout_ms + 1) / 2;
+  }
+  /// How long the outgoing calls of a draining shard keep their own timeouts.
+  std::uint64_t drain_grace_ms(stop_reason reason) const noexcept {
+    return reason == stop_reason::shard_lost ? 0 : drain_timeout_ms();
+  }
 };
 
 struct inbound_counts {
   std::uint64_t queued = 0;
   std::uint64_t expired_total = 0;
   std::uint64_t rejected_total = 0;
+  std::uint64_t starved_total = 0; ///< The rejected calls that were nested, and found no thread.
 };
 
 class inbound_calls {
 public:
-  explicit inbound_calls(inbound_options options) : options_(std::move(options)) {
+  explicit inbound_calls(inbound_options options)
+    : options_(std::move(options)),
+      threads_(options_.handler_threads_max) {
     // nop
   }
 
@@ -71,14 +90,12 @@ public:
   /// was lost meanwhile.
   void activate_shard(std::uint32_t number, revision token);
   /// Starts a shard's hand-off: refuses its queued calls, so that callers retry at the next owner,
-  /// and waits for its running calls. After half of the callback timeout, fails the calls whose
-  /// handler has returned without replying.
+  /// and waits for its running calls. After half of the callback timeout, stops accepting nested
+  /// calls, and fails the calls whose handler has returned without replying.
   void drain(std::uint32_t number, stop_reason reason, std::uint64_t now_ms);
   /// Handles a shard that another process may already own: refuses its queued calls, so that
   /// callers retry there, and fails its running calls.
   void on_shard_lost(std::uint32_t number);
-  /// Redirects the queued calls, and returns whether `drain` may have to wait for a handler.
-  bool prepare_drain(std::uint32_t number);
   /// Sets the time until which the process's lease is certainly valid. Zero means that it has
   /// expired, which fails all running calls, even if the process gets a new lease.
   void set_lease_valid_until(std::uint64_t ms);
@@ -93,8 +110,9 @@ public:
 
   // -- handlers -------------------------------------------------------------------------------------
 
+  /// Returns whether a call is ready, and the thread limit lets it start.
   bool has_ready_calls() const noexcept {
-    return !ready_queues_.empty();
+    return !ready_queues_.empty() && threads_.may_start(ready_queues_.begin()->first > 0);
   }
   /// Starts and returns the next ready call, if any. The caller must run its handler immediately,
   /// and then call `on_handler_returned`.
@@ -103,6 +121,10 @@ public:
   void complete_call(started_call_id id, reply content, std::uint64_t now_ms);
   /// Lets the next call for the same key start before this call has a reply.
   void unblock_key(started_call_id id);
+  /// Records that the shard waits for an outgoing call, to any set. `handler` is the running
+  /// handler that makes the call, or zero for an entity or a callback, which occupy no thread.
+  void on_nested_call_started(std::uint32_t shard, started_call_id handler);
+  void on_nested_call_completed(std::uint32_t shard, started_call_id handler);
 
   // -- entities -------------------------------------------------------------------------------------
 
@@ -131,6 +153,7 @@ public:
     std::vector<drained_shard> drained_shards;
   };
   effects take_effects() {
+    reject_starved_calls();
     return std::exchange(effects_, {});
   }
   void tick(std::uint64_t now_ms);
@@ -143,7 +166,7 @@ public:
     return running_calls_.size() + budget_.call_count();
   }
   inbound_counts counts() const noexcept {
-    return {budget_.call_count(), expired_total_, rejected_total_};
+    return {budget_.call_count(), expired_total_, rejected_total_, starved_total_};
   }
 
 private:
@@ -152,17 +175,25 @@ private:
     started_call call;
     call_budget::reservation budget_reservation{};
   };
+  struct key_queue;
+  using key_queue_map = std::map<std::pair<std::uint32_t, std::string>, key_queue>;
+  /// Queues whose first call can start: the deepest first, and otherwise in order of insertion.
+  using ready_queue_map = std::multimap<std::uint32_t, key_queue_map::iterator, std::greater<>>;
   struct key_queue {
     std::list<queued_call> calls;
     started_call_id blocking_call{}; ///< The running call for which the queue waits.
-    bool is_ready = false;           ///< True if the queue is in `ready_queues_`.
+    std::size_t nested_call_count = 0;
+    /// The greatest depth of a call since `nested_call_count` was zero. Earlier calls inherit it,
+    /// because the nested call waits for them.
+    std::uint32_t depth = 0;
+    std::optional<ready_queue_map::iterator> ready_position;
   };
-  using key_queue_map = std::map<std::pair<std::uint32_t, std::string>, key_queue>;
 
   struct running_call {
     caller_id caller{};
     wire::call_id id{};
     std::uint32_t shard = 0;
+    std::uint32_t depth = 0;
     std::string key;
     std::uint64_t started_ms = 0;
     std::optional<key_queue_map::iterator> blocked_queue; ///< The queue that waits for this call.
@@ -176,7 +207,9 @@ private:
     bool is_active = false;
   };
   struct draining_shard {
-    std::size_t running_call_count = 0;
+    drain_start start;
+    std::multiset<std::uint32_t> running_call_depths;
+    std::uint64_t last_progress_ms = 0; ///< When the drain started, or a call last finished.
     /// When to fail the calls that still have no reply. Set to `never` once that time has passed.
     std::uint64_t abandon_calls_at_ms = 0;
     bool awaits_entities = false;
@@ -185,15 +218,22 @@ private:
 
   // -- inbound_queues.cpp
   bool owns_target_shard(const request& content, std::uint64_t now_ms) const;
+  bool is_blocked_by_drain(const request& content, std::uint64_t now_ms) const;
   error check_layout(const request& content) const;
   void refuse_as_not_owner(const queued_call& queued);
   void fail_queued_call(const queued_call& queued, error reason);
+  void on_call_queued(key_queue& queue, const queued_call& queued, std::uint64_t now_ms);
+  void on_call_dequeued(key_queue& queue, const queued_call& queued);
   queued_call pop_queued_call(key_queue& queue);
+  started_call start_call(key_queue_map::iterator queue, queued_call queued, std::uint64_t now_ms);
+  void reject_starved_calls();
   void expire_queued_call(const queued_call& queued);
   template <class Predicate>
-  void remove_queued_calls_if(Predicate should_remove);
+  void remove_queued_calls_if(key_queue_map::iterator queue, Predicate should_remove);
   void mark_queue_ready_or_erase(key_queue_map::iterator queue);
+  void refuse_queued_calls(std::uint32_t number);
   void stop_accepting_calls(std::uint32_t number);
+  void on_lease_overdue(std::uint32_t number);
   void requeue(started_call call, std::uint64_t now_ms);
   void remove_expired_calls(std::uint64_t now_ms);
 
@@ -205,12 +245,14 @@ private:
   void complete_drain_if_idle(std::uint32_t number);
 
   inbound_options options_;
+  handler_threads threads_;
+  std::map<std::uint32_t, std::size_t> outstanding_calls_by_shard_;
   std::map<std::uint32_t, owned_shard> owned_shards_;
   std::map<std::uint32_t, draining_shard> draining_shards_;
   std::uint64_t lease_valid_until_ms_ = 0;
   bool is_closed_ = false;
   key_queue_map queues_;
-  std::deque<key_queue_map::iterator> ready_queues_; ///< Queues whose first call can start.
+  ready_queue_map ready_queues_;
   call_budget budget_;
   running_call_map running_calls_;
   std::uint64_t last_started_call_id_ = 0;
@@ -222,6 +264,7 @@ private:
   std::map<std::pair<caller_id, std::uint32_t>, std::uint64_t> last_refused_retry_round_;
   std::uint64_t expired_total_ = 0;
   std::uint64_t rejected_total_ = 0;
+  std::uint64_t starved_total_ = 0;
   entity_input entity_input_;
   effects effects_;
 };

@@ -9,11 +9,8 @@ namespace quorate::calls {
 
 namespace {
 
-/// Backoff before resending a refused call. It is short, because a moving shard usually has a new
-/// owner within milliseconds.
-constexpr base::backoff refusal_backoff{2, 200};
-/// The timeout for calls made by a draining shard. Ordinary calls finish well within it.
-constexpr std::uint64_t draining_call_timeout_ms = 1'000;
+/// The timeout for the calls of a shard whose drain is overdue.
+constexpr std::uint64_t overdue_drain_call_timeout_ms = 1'000;
 constexpr base::backoff connect_backoff{20, 1'000};
 /// A process is reported as unreachable after the lease's TTL plus this margin. By then, a crashed
 /// process has already left the set.
@@ -34,41 +31,51 @@ error outcome_unknown_error(const std::string& reason) {
 result<wire::call_id> outbound_calls::start(call_to_shard content, std::uint64_t now_ms) {
   if (refusal_.code != errc::none)
     return refusal_;
+  const auto number = content.shard_number;
+  auto& queue = queues_[number];
+  if (now_ms < queue.not_before_ms)
+    if (auto reason = check_exit_handler_may_wait(content, queue, now_ms);
+        reason.code != errc::none)
+      return reason;
   const auto ticket = budget_.acquire(content.key, bytes_of(content));
   if (!ticket)
     return make_error(errc::overloaded,
                       "This process has reached its limit of calls in flight to the shards of '"
                         + options_.shard_set_name + "'.");
   const wire::call_id id{next_id_++};
-  const auto number = content.shard_number;
-  if (content.origin_shard)
-    if (const auto found = drain_deadlines_.find(*content.origin_shard);
-        found != drain_deadlines_.end())
-      content.deadline_ms = std::min(content.deadline_ms, found->second);
   deadlines_.emplace(content.deadline_ms, id);
-  calls_.emplace_hint(calls_.end(), id, pending_call{std::move(content), 0, {}, {}, *ticket});
-  auto& queue = queues_[number];
-  queue.unsent_calls.insert(queue.unsent_calls.end(), id);
+  const auto entry = calls_.emplace_hint(calls_.end(), id,
+                                         pending_call{std::move(content), {}, {}, *ticket});
+  shorten_deadline_if_drain_is_overdue(entry, now_ms);
+  enqueue(entry);
   send_queued_calls(number, queue, now_ms);
   return id;
 }
 
-void outbound_calls::shorten_deadlines_for_drain(const calling_shard& from, std::uint64_t now_ms) {
-  const auto until_ms = now_ms + draining_call_timeout_ms;
-  drain_deadlines_.emplace(from, until_ms);
-  for (auto next = calls_.begin(); next != calls_.end(); ++next)
-    if (const auto& queue = next->second.content.origin_shard;
-        queue && !(*queue < from) && !(from < *queue))
-      shorten_deadline(next, until_ms);
+void outbound_calls::on_drain_started(const calling_shard& shard, std::uint64_t overdue_at_ms) {
+  if (drains_.emplace(shard, overdue_at_ms).second)
+    drain_timers_.emplace(overdue_at_ms, shard);
 }
 
-void outbound_calls::shorten_deadline(pending_call_map::iterator entry, std::uint64_t until_ms) {
-  auto& present = entry->second.content.deadline_ms;
-  if (present <= until_ms)
+void outbound_calls::on_drain_finished(const calling_shard& shard) {
+  if (const auto drain = drains_.extract(shard))
+    drain_timers_.erase({drain.mapped(), shard});
+}
+
+/// An exit handler keeps its timeout, because its entity is killed if it takes too long.
+void outbound_calls::shorten_deadline_if_drain_is_overdue(pending_call_map::iterator entry,
+                                                          std::uint64_t now_ms) {
+  auto& content = entry->second.content;
+  const auto until_ms = now_ms + overdue_drain_call_timeout_ms;
+  if (!content.origin_shard || content.is_from_exit_handler || content.deadline_ms <= until_ms)
     return;
-  deadlines_.erase({present, entry->first});
-  present = until_ms;
-  deadlines_.emplace(present, entry->first);
+  const auto drain = drains_.find(*content.origin_shard);
+  if (drain == drains_.end() || now_ms < drain->second)
+    return;
+  deadlines_.erase({content.deadline_ms, entry->first});
+  content.deadline_ms = until_ms;
+  deadlines_.emplace(until_ms, entry->first);
+  entry->second.has_drain_deadline = true;
 }
 
 void outbound_calls::close(const error& reason) {
@@ -90,8 +97,7 @@ void outbound_calls::change_layout(const sharding::shard_layout& layout) {
     auto& number = call.content.shard_number;
     queues_[number].unsent_calls.erase(id);
     number = layout.shard_of(call.content.key);
-    queues_[number].unsent_calls.insert(id);
-    ++next;
+    enqueue(next++);
   }
 }
 
@@ -134,7 +140,7 @@ void outbound_calls::on_connection_closed(const std::string& address, const erro
     if (current->second.sent_to_address != address)
       continue;
     if (mutated(mutant::call_repeated))
-      requeue(current);
+      enqueue(current);
     else
       complete_call(
         current,
@@ -191,124 +197,6 @@ void outbound_calls::on_reply(wire::call_id id, reply content, std::uint64_t now
   send_queued_calls(number, queues_[number], now_ms);
 }
 
-void outbound_calls::on_refused(wire::call_id id, error reason, std::uint64_t now_ms) {
-  const auto found = calls_.find(id);
-  if (found == calls_.end() || found->second.sent_to_address.empty())
-    return;
-  auto& call = found->second;
-  const auto number = call.content.shard_number;
-  auto& queue = queues_[number];
-  requeue(found);
-  call.last_refusal = std::move(reason);
-  if (call.retry_round == queue.retry_round) {
-    ++queue.retry_round;
-    queue.first_refused_call = id;
-    if (queue.owner && queue.owner->token == queue.owner_token_at_send) {
-      queue.backoff_ms = refusal_backoff.next_delay_ms(queue.backoff_ms);
-      back_off_until(number, queue, now_ms + queue.backoff_ms);
-    }
-  }
-  send_queued_calls(number, queue, now_ms);
-}
-
-void outbound_calls::requeue(pending_call_map::iterator entry) {
-  auto& queue = queues_[entry->second.content.shard_number];
-  queue.calls_in_flight.erase(entry->first);
-  queue.unsent_calls.insert(entry->first);
-  entry->second.sent_to_address.clear();
-}
-
-// -- one shard ------------------------------------------------------------------------------------
-
-/// Sends the shard's queued calls, unless that could reorder them with calls in flight.
-void outbound_calls::send_queued_calls(std::uint32_t number, shard_queue& queue,
-                                       std::uint64_t now_ms) {
-  if (queue.unsent_calls.empty() || !queue.owner || now_ms < queue.not_before_ms)
-    return;
-  if (queue.owner->address.empty()) {
-    const auto reason = make_error(
-      errc::unreachable, queue.owner->process + " owns shard " + std::to_string(number) + " of '"
-                           + options_.shard_set_name + "', but has no call handler.");
-    while (!queue.unsent_calls.empty())
-      complete_call(calls_.find(*queue.unsent_calls.begin()), reason);
-    return;
-  }
-  if ((!queue.calls_in_flight.empty() && queue.owner_token_at_send != queue.owner->token)
-      || !ensure_connected(number, queue, now_ms))
-    return;
-  if (queue.first_refused_call
-      && queue.calls_in_flight.upper_bound(*queue.first_refused_call)
-           != queue.calls_in_flight.end())
-    return;
-  queue.first_refused_call.reset();
-  while (!queue.unsent_calls.empty()
-         && (queue.calls_in_flight.empty()
-             || *queue.calls_in_flight.rbegin() < *queue.unsent_calls.begin())) {
-    const auto next = calls_.find(*queue.unsent_calls.begin());
-    if (next->second.content.deadline_ms <= now_ms) // Expired before `tick` noticed.
-      fail_without_reply(next, errc::deadline_exceeded, timeout_reason(next->second));
-    else
-      send_next_call(number, queue, now_ms);
-  }
-}
-
-void outbound_calls::send_queued_calls_to_address(const std::string& address,
-                                                  std::uint64_t now_ms) {
-  bool is_needed = false;
-  for (auto& [number, x] : queues_)
-    if (x.owner && x.owner->address == address) {
-      is_needed = true;
-      send_queued_calls(number, x, now_ms);
-    }
-  if (!is_needed && !connections_[address].is_open
-      && !connections_[address].is_reported_unreachable)
-    connections_.erase(address);
-}
-
-bool outbound_calls::ensure_connected(std::uint32_t number, shard_queue& queue,
-                                      std::uint64_t now_ms) {
-  auto& link = connections_[queue.owner->address];
-  if (link.is_open)
-    return true;
-  link.process = queue.owner->process;
-  if (link.is_connecting)
-    return false;
-  if (now_ms < link.not_before_ms) {
-    back_off_until(number, queue, link.not_before_ms);
-    return false;
-  }
-  link.is_connecting = true;
-  effects_.connections_to_open.push_back(*queue.owner);
-  return false;
-}
-
-void outbound_calls::back_off_until(std::uint32_t number, shard_queue& x, std::uint64_t until_ms) {
-  x.not_before_ms = until_ms;
-  backoff_timers_.emplace(until_ms, number);
-}
-
-void outbound_calls::send_next_call(std::uint32_t number, shard_queue& queue,
-                                    std::uint64_t now_ms) {
-  const auto id = *queue.unsent_calls.begin();
-  auto& call = calls_.at(id);
-  queue.unsent_calls.erase(queue.unsent_calls.begin());
-  queue.calls_in_flight.insert(queue.calls_in_flight.end(), id);
-  queue.owner_token_at_send = queue.owner->token;
-  call.sent_to_address = queue.owner->address;
-  call.retry_round = queue.retry_round;
-  request out;
-  out.shard_set_name = options_.shard_set_name;
-  out.shard_number = number;
-  out.shard_count = options_.shard_count;
-  out.fencing_token = queue.owner->token;
-  out.retry_round = queue.retry_round;
-  out.timeout_ms = call.content.deadline_ms - std::min(call.content.deadline_ms, now_ms);
-  out.key = call.content.key;
-  out.input = call.content.input;
-  out.metadata = call.content.metadata;
-  effects_.calls_to_send.push_back({call.sent_to_address, {id, std::move(out)}});
-}
-
 // -- completion -----------------------------------------------------------------------------------
 
 outbound_calls::pending_call_map::iterator outbound_calls::complete_call(
@@ -338,6 +226,8 @@ std::string outbound_calls::timeout_reason(const pending_call& call) const {
   const auto shard = "Shard " + std::to_string(call.content.shard_number) + " of '"
                      + options_.shard_set_name + '\'';
   const auto& owner = queues_.at(call.content.shard_number).owner;
+  if (call.has_drain_deadline)
+    return "The timeout was cut short, because the hand-off of the calling handler's shard is overdue.";
   if (!call.sent_to_address.empty())
     return "No reply arrived in time.";
   if (!owner)
@@ -349,6 +239,11 @@ std::string outbound_calls::timeout_reason(const pending_call& call) const {
 }
 
 void outbound_calls::tick(std::uint64_t now_ms) {
+  if (!drain_timers_.empty() && drain_timers_.begin()->first <= now_ms) {
+    drain_timers_.erase(drain_timers_.begin(), drain_timers_.lower_bound({now_ms + 1, {}}));
+    for (auto next = calls_.begin(); next != calls_.end(); ++next)
+      shorten_deadline_if_drain_is_overdue(next, now_ms);
+  }
   while (!deadlines_.empty() && deadlines_.begin()->first <= now_ms) {
     const auto late = calls_.find(deadlines_.begin()->second);
     const auto number = late->second.content.shard_number;
@@ -366,6 +261,7 @@ void outbound_calls::tick(std::uint64_t now_ms) {
 
 std::uint64_t outbound_calls::due_ms() const {
   return std::min({deadlines_.empty() ? never : deadlines_.begin()->first,
+                   drain_timers_.empty() ? never : drain_timers_.begin()->first,
                    backoff_timers_.empty() ? never : backoff_timers_.begin()->first,
                    reconnect_timers_.empty() ? never : reconnect_timers_.begin()->first});
 }

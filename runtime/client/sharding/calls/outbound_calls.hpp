@@ -10,9 +10,10 @@
 // A call completes with a reply, with an error that guarantees it wasn't handled, or with
 // `outcome_unknown`. A call is resent only if it certainly hasn't started.
 //
-// Calls to one shard are sent in order. If the owner refuses a call because the shard has moved, it
-// also refuses the later calls with the same `request::retry_round`, and all are resent in order.
-// Nothing is sent to a new owner while calls to the previous owner are in flight.
+// Calls for one key are sent in order. If the owner refuses a call because the shard is moving, it
+// also refuses the later calls with the same `request::retry_round`, and all are resent in the next
+// round. Nested calls lead that round, because a draining owner may be waiting for them. Nothing is
+// sent to a new owner while calls to the previous owner are in flight.
 //
 // Thread safety: not thread-safe. Complexity: O(log calls) per event; O(calls) when a connection
 // closes.
@@ -26,6 +27,7 @@
 #include "runtime/client/sharding/calls/call_budget.hpp"
 #include "runtime/client/sharding/request.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -80,6 +82,17 @@ struct call_to_shard {
   std::uint64_t deadline_ms = 0;
   std::optional<calling_shard> origin_shard;
   shared_bytes metadata{}; ///< See `request::metadata`.
+  std::uint32_t depth = 0; ///< See `request::depth`.
+  bool is_from_exit_handler = false;
+
+  /// Marks the call as made by the handler of a call of `handled_depth`. The request of an exit
+  /// handler isn't nested, because a draining shard would restart entities for each other's exit
+  /// handlers without end.
+  void set_origin(calling_shard shard, std::uint32_t handled_depth, bool is_exit_handler) {
+    origin_shard = std::move(shard);
+    depth = is_exit_handler ? 0 : std::min(handled_depth + 1, depth_max);
+    is_from_exit_handler = is_exit_handler;
+  }
 };
 
 class outbound_calls {
@@ -94,13 +107,10 @@ public:
 
   /// Starts a call. Returns `overloaded` if the process has too many calls in flight.
   result<wire::call_id> start(call_to_shard content, std::uint64_t now_ms);
-  /// Shortens the deadlines of the calls made by a draining shard's handlers, so that handlers that
-  /// wait for each other can't block the hand-off.
-  void shorten_deadlines_for_drain(const calling_shard& from, std::uint64_t now_ms);
-  /// Stops shortening deadlines for a shard that has finished draining.
-  void clear_drain_deadline(const calling_shard& from) {
-    drain_deadlines_.erase(from);
-  }
+  /// Reports that a shard of this process, in any set, starts to drain. From `overdue_at_ms` on,
+  /// the calls of its handlers get a short timeout, so that a deadlock can't block the hand-off.
+  void on_drain_started(const calling_shard& shard, std::uint64_t overdue_at_ms);
+  void on_drain_finished(const calling_shard& shard);
   /// Fails all calls: unsent calls with `reason`, and sent calls with `outcome_unknown`.
   void close(const error& reason);
 
@@ -155,10 +165,10 @@ public:
 private:
   struct pending_call {
     call_to_shard content;
-    std::uint64_t retry_round = 0;
     std::string sent_to_address; ///< Empty while the call is queued.
     error last_refusal;          ///< The most recent refusal.
     call_budget::reservation budget_reservation;
+    bool has_drain_deadline = false; ///< True if the drain of its origin has shortened its timeout.
   };
   using pending_call_map = std::map<wire::call_id, pending_call>;
 
@@ -169,11 +179,14 @@ private:
     std::set<wire::call_id> calls_in_flight; ///< Calls awaiting a reply or refusal.
     revision owner_token_at_send{};          ///< The owner's fencing token at the last send.
     std::uint64_t retry_round = 1;
-    /// The first call that the owner refused. Resending waits until all calls sent after it have
-    /// been refused too, to preserve their order.
-    std::optional<wire::call_id> first_refused_call;
+    bool is_round_refused = false;   ///< True from a refusal until the next round starts.
+    wire::call_id probe{};           ///< See `try_start_round`.
+    std::uint32_t unsent_depth = 0;  ///< An upper bound for the depth of the unsent calls.
+    std::uint32_t refused_depth = 0; ///< The depth of the first refused call of the last round.
+    std::uint64_t refusing_since_ms = 0;
     std::uint64_t backoff_ms = 0;
-    std::uint64_t not_before_ms = 0; ///< Nothing is sent before this time.
+    std::uint64_t not_before_ms = 0; ///< Until this time, only calls beyond `refused_depth` are
+                                     ///< sent.
   };
 
   struct connection {
@@ -190,15 +203,24 @@ private:
     bool is_reported_unreachable = false;
   };
 
+  // -- outbound_queues.cpp
   void send_queued_calls(std::uint32_t number, shard_queue& queue, std::uint64_t now_ms);
   void send_queued_calls_to_address(const std::string& address, std::uint64_t now_ms);
   bool ensure_connected(std::uint32_t number, shard_queue& queue, std::uint64_t now_ms);
+  void back_off_until(std::uint32_t number, shard_queue& x, std::uint64_t until_ms);
+  void on_round_refused(std::uint32_t number, shard_queue& queue, std::uint32_t depth,
+                        std::uint64_t now_ms);
+  bool try_start_round(shard_queue& queue, std::uint64_t now_ms);
+  static void start_round(shard_queue& queue);
+  void send_nested_calls(shard_queue& queue, std::uint32_t beyond_depth, std::uint64_t now_ms);
+  void send_call(shard_queue& queue, wire::call_id id, std::uint64_t round, std::uint64_t now_ms);
+  void enqueue(pending_call_map::iterator entry);
+  error check_exit_handler_may_wait(const call_to_shard& content, const shard_queue& queue,
+                                    std::uint64_t now_ms) const;
+
   void on_connect_failed(const std::string& address, connection& failed, std::uint64_t now_ms);
   void retry_connection(const std::string& address, std::uint64_t now_ms);
-  void back_off_until(std::uint32_t number, shard_queue& x, std::uint64_t until_ms);
-  void send_next_call(std::uint32_t number, shard_queue& queue, std::uint64_t now_ms);
-  void requeue(pending_call_map::iterator entry);
-  void shorten_deadline(pending_call_map::iterator entry, std::uint64_t until_ms);
+  void shorten_deadline_if_drain_is_overdue(pending_call_map::iterator entry, std::uint64_t now_ms);
   pending_call_map::iterator complete_call(pending_call_map::iterator entry,
                                            result<shared_bytes> answer);
   pending_call_map::iterator fail_without_reply(pending_call_map::iterator entry, errc unsent,
@@ -210,8 +232,8 @@ private:
   std::uint64_t next_id_;
   pending_call_map calls_;
   std::set<std::pair<std::uint64_t, wire::call_id>> deadlines_;
-  /// For each draining shard, the deadline of the calls that its handlers make.
-  std::map<calling_shard, std::uint64_t> drain_deadlines_;
+  std::map<calling_shard, std::uint64_t> drains_; ///< When each draining shard becomes overdue.
+  std::set<std::pair<std::uint64_t, calling_shard>> drain_timers_;
   call_budget budget_;
   std::map<std::uint32_t, shard_queue> queues_;
   std::map<std::string, connection> connections_;
