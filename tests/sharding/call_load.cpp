@@ -13,6 +13,9 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t calls_in_flight_per_key = 4;
+/// The handlers of each chain are short (20 ms), medium (300 ms) or long (2 s).
+constexpr std::array chains{"l", "ss", "ms", "sm", "ls", "sl", "mmm", "sls"};
+constexpr std::size_t chains_in_flight = 3 * chains.size();
 
 struct numbered_call {
   std::string name; ///< Formatted as "KEY CALLER NUMBER".
@@ -39,7 +42,30 @@ bool is_complete(const numbered_call& x) {
 
 } // namespace
 
+/// The input has a letter for each handler that is left in the chain.
+void call_load::handle_chain(quorate::incoming_call call) const {
+  const auto steps = call.input();
+  std::this_thread::sleep_for(steps.front() == 'l' ? 2s : steps.front() == 'm' ? 300ms : 20ms);
+  if (steps.size() == 1)
+    return call.answer(std::string{});
+  while (shard_set_ == nullptr) // A call can arrive before `join` has returned.
+    std::this_thread::yield();
+  call.answer(shard_set_.load()->call(std::string{call.key()} + call.key().back(),
+                                      std::string{steps.substr(1)}));
+}
+
+void call_load::run_chains(const quorate::shards& set, std::size_t lane) const {
+  for (int number = 0; !should_stop_; ++number) {
+    const auto key = "chain/" + caller_ + '/' + std::to_string(lane) + '/'
+                     + std::to_string(number % 10);
+    const auto reply = set.call(key, chains.at(lane % chains.size()));
+    write_line("chain " + (reply ? "ok" : to_string(reply.error())));
+  }
+}
+
 void call_load::handle_call(quorate::incoming_call call) const {
+  if (call.key().substr(0, 6) == "chain/")
+    return handle_chain(std::move(call));
   const std::string name{call.input()};
   write_line("handled " + name + ' ' + std::to_string(call.held().token.value));
   if (const auto* all = shard_set_.load();
@@ -60,15 +86,17 @@ void call_load::handle_call(quorate::incoming_call call) const {
   call.answer(name);
 }
 
-void call_load::start(const quorate::shards& all) {
+void call_load::start(const quorate::shards& all, bool has_chains) {
   shard_set_ = &all;
-  thread_ = std::thread{[this, &all] { run(all); }};
+  threads_.emplace_back([this, &all] { run(all); });
+  for (std::size_t lane = 0; has_chains && lane < chains_in_flight; ++lane)
+    threads_.emplace_back([this, &all, lane] { run_chains(all, lane); });
 }
 
 void call_load::stop() {
   should_stop_ = true;
-  if (thread_.joinable())
-    thread_.join();
+  for (auto& each : std::exchange(threads_, {}))
+    each.join();
 }
 
 void call_load::run(const quorate::shards& set) const {

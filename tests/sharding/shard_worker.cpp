@@ -127,7 +127,7 @@ int run_worker(const quorate::client& store, const std::string& name, const po::
   if (line.count("ask") > 0)
     return call_once(*set, line["ask"].as<std::string>());
   if (has_calls)
-    calls.start(*set);
+    calls.start(*set, line.count("chains") > 0);
   std::atomic<bool> has_to_end{false};
   std::thread writes{[&] { write_with_delayed_tokens(store, owned, has_to_end); }};
   int signal = 0;
@@ -184,6 +184,7 @@ int main(int argc, char** argv) {
   add("patience-ms", po::value<std::uint32_t>()->default_value(30'000), "for callbacks");
   add("weight", po::value<std::uint32_t>()->default_value(1), "of this one's part");
   add("calls", "make calls to the holders of shards; with a node, handle such calls");
+  add("chains", "with --calls: also make slow and nested calls");
   add("ask", po::value<std::string>(), "only make one call, for this key");
   add("dies", "as soon as a shard begins");
   add("hangs", "as soon as a shard begins");
