@@ -88,6 +88,23 @@ protected:
   failed_exits reported_;
 };
 
+TEST_F(passivation_test, lets_an_entity_in_the_stop_queue_answer_a_nested_call) {
+  activate(3 * window);
+  drain(stop_reason::rebalance);
+  calls::entity_input input;
+  auto& call = input.started_calls.emplace_back();
+  call.id = calls::started_call_id{++last_call_};
+  call.content.key = "9"; // The last entity in the order of the keys.
+  call.deadline_ms = now_ms_ + timeout_ms;
+  call.drain = calls::drain_start{stop_reason::rebalance, now_ms_};
+  const auto effects = table_.step(std::move(input), now_ms_);
+  ASSERT_EQ(effects.commands.size(), 1U);
+  EXPECT_TRUE(std::holds_alternative<entity_commands::deliver>(effects.commands[0].second));
+  run_until_idle();
+  EXPECT_EQ(stop_order_.size(), 3 * window);
+  EXPECT_EQ(is_graceful_, true);
+}
+
 TEST_F(passivation_test, of_a_hand_off_is_paced_and_outlasts_the_timeout_without_a_kill) {
   activate(2'000);
   drain(stop_reason::rebalance);

@@ -36,6 +36,11 @@ void entity_table::request_passivation(activation_id id, std::uint64_t now_ms) {
 void entity_table::passivate(entity& target, stop_reason reason, std::uint64_t now_ms) {
   ++counts_.passivated_total;
   target.reason = reason;
+  await_replies_or_stop(target, now_ms);
+}
+
+void entity_table::await_replies_or_stop(entity& target, std::uint64_t now_ms) {
+  const auto reason = target.reason;
   target.last_use_or_passivation_ms = now_ms;
   const auto until_ms = std::min(
     target.latest_call_deadline_ms,

@@ -149,12 +149,12 @@ bool entity_table::may_start_in_drain(const calls::request& content) const {
              || (has_free_slot() && count_in_phase(phase::waiting_for_slot) == 0));
 }
 
-/// In a hand-off, an entity that waits for its replies still receives the nested calls that the
-/// shard accepts, because those replies may depend on them.
+/// In a hand-off, an entity that hasn't been told to exit still receives the nested calls that the
+/// shard accepts, because other entities' replies may depend on them.
 bool entity_table::accepts_calls(const entity& target) const {
   return target.state == phase::active
-         || (target.state == phase::draining && target.buffered_calls.empty()
-             && draining_shards_.count(target.shard) != 0);
+         || (target.state >= phase::draining && target.state < phase::stopping
+             && target.buffered_calls.empty() && draining_shards_.count(target.shard) != 0);
 }
 
 /// Passivates an entity that was activated for a nested call. Its kill is due with those of the
@@ -191,6 +191,8 @@ void entity_table::route_call(calls::started_call call, std::uint64_t now_ms) {
       target.id, entity_commands::deliver{id, call.content.input, call.content.depth});
     if (call.drain && target.state == phase::active)
       passivate_within_drain(target, *call.drain, now_ms);
+    else if (target.state > phase::draining) // The entity leaves the stop queue until it replies.
+      await_replies_or_stop(target, now_ms);
   } else {
     target.buffered_calls.push_back(id);
     if (target.state == phase::stopping && mutated(mutant::entity_restarts_before_termination))

@@ -200,6 +200,7 @@ private:
   std::size_t queued_count() const noexcept;
   bool is_stop_window_full() const noexcept;
   void stop_or_enqueue(entity& target, phase queue = phase::queued);
+  void await_replies_or_stop(entity& target, std::uint64_t now_ms);
   void stop(entity& target);
   std::uint64_t straggler_check_ms() const;
   void stop_queued_entities(std::uint64_t now_ms);
