@@ -13,15 +13,11 @@ int failed(const char* step, const quorate::error& reason) {
   return 1;
 }
 
-/// The write is fenced: it has no effect if another worker has claimed the job meanwhile.
-quorate::result<std::string> welcome(quorate::client& store, const quorate::job& job) {
-  quorate::txn write;
-  write.when = {job.still_claimed};
-  write.then = {quorate::put_request{"welcomed/" + job.value, "yes"}};
-  const auto done = store.run(write);
-  if (!done)
-    return done.error();
-  return "attempt " + std::to_string(job.attempt);
+/// The write commits together with the job's completion, so it applies exactly once.
+quorate::result<quorate::job_completion> welcome(const quorate::job& job) {
+  quorate::job_completion done{"attempt " + std::to_string(job.attempt)};
+  done.writes.then = {quorate::put_request{"welcomed/" + job.value, "yes"}};
+  return done;
 }
 
 } // namespace
@@ -42,16 +38,16 @@ int main() {
     return failed("sign up", stored.error());
 
   quorate::queue mails{store, "mails"};
-  auto workers = mails.work(4, [&store](const quorate::job& job) { return welcome(store, job); });
+  auto workers = mails.work_with_writes(4, welcome);
   if (!workers)
     return failed("work", workers.error());
 
   for (;;) {
-    const auto done = mails.list(quorate::job_state::done);
-    if (!done)
-      return failed("list", done.error());
-    for (const auto& each : done->jobs)
-      return std::cout << each.name << ": " << each.value << '\n', 0;
+    const auto job = mails.find("welcome/17");
+    if (!job)
+      return failed("find", job.error());
+    if (*job && (*job)->state == quorate::job_state::done)
+      return std::cout << (*job)->name << ": " << (*job)->value << '\n', 0;
     std::this_thread::sleep_for(std::chrono::milliseconds{10});
   }
 }

@@ -159,6 +159,12 @@ const std::vector<async_method> async_methods = {
                                                             listener();
                                                             return started.value;
                                                           }))),
+  METHOD("queue work_with_writes",
+         p.keep(queue{p.store, x.name}.work_with_writes(1,
+                                                        [listener](const job&) {
+                                                          listener();
+                                                          return job_completion{};
+                                                        }))),
   METHOD("shards join", p.keep(shards::join(p.store, x.name, {listener, listener}))),
   METHOD("shards call", p.set.holder(0), p.set.call(x.name, x.value, 100ms, done())),
   METHOD("durable request", p.durable.request(x.name, echo{x.value}, {"", 100ms}, done()),
@@ -181,15 +187,13 @@ const std::vector<async_method> async_methods = {
 
 #undef METHOD
 
-void call_all_methods(process_under_test& process, const std::set<std::string>& skipped = {}) {
+void call_all_methods(process_under_test& process) {
   const std::string oversized(5 << 20, 'x');
   const std::vector<arguments> inputs{{true, "n1", "value", lease_id{7}, 5s},
                                       {false, "", "", lease_id{}, -1s},
                                       {false, oversized, "value"},
                                       {false, "n1", oversized}};
   for (const auto& method : async_methods) {
-    if (skipped.count(method.name) != 0)
-      continue;
     std::fprintf(stderr, "calling %s\n", method.name.c_str());
     for (const auto& input : inputs) {
       process.requester.send_request([&] { method.call(process, input); });
@@ -224,8 +228,7 @@ void callbacks_run_once_and_never_inline() {
     call_all_methods(each);
   outside.reset();
   EXPECT(n->stop());
-  // This method blocks until the request timeout while the stopped node exists.
-  call_all_methods(processes[0], {"queue work"});
+  call_all_methods(processes[0]);
   n.reset();
   cluster.reset();
   processes[0].own_node = nullptr;
