@@ -2,18 +2,14 @@
 
 #include "runtime/base/mutants.hpp"
 
-#include <algorithm>
-
 namespace quorate::calls {
 
 std::vector<wire::call_refused> sent_calls::refuse_unread(std::uint64_t received_count) const {
   std::vector<wire::call_refused> out;
   for (const auto& [id, position] : positions_)
     if (position >= received_count && !mutated(mutant::unread_call_in_doubt))
-      out.push_back({wire::call_id{id},
-                     make_error(errc::unreachable,
-                                "The owner closed the connection before it read the call.")});
-  std::sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
+      out.push_back({id, make_error(errc::unreachable,
+                                    "The owner closed the connection before it read the call.")});
   return out;
 }
 

@@ -1,13 +1,13 @@
 // The caller's side of the closing handshake: the unanswered calls of one connection, numbered in
 // the order in which they were sent.
 //
-// Thread safety: not thread-safe. Complexity: O(1) per call.
+// Thread safety: not thread-safe. Complexity: O(log calls) per call.
 #pragma once
 
 #include "messages/wire.hpp"
 
 #include <cstdint>
-#include <unordered_map>
+#include <map>
 #include <vector>
 
 namespace quorate::calls {
@@ -15,11 +15,11 @@ namespace quorate::calls {
 class sent_calls {
 public:
   void on_sent(wire::call_id id) {
-    positions_[id.value] = sent_count_++;
+    positions_.insert_or_assign(positions_.end(), id, sent_count_++);
   }
   /// Records a reply or a refusal.
   void on_answered(wire::call_id id) {
-    positions_.erase(id.value);
+    positions_.erase(id);
   }
   bool empty() const noexcept {
     return positions_.empty();
@@ -29,7 +29,7 @@ public:
   std::vector<wire::call_refused> refuse_unread(std::uint64_t received_count) const;
 
 private:
-  std::unordered_map<std::uint64_t, std::uint64_t> positions_; ///< By call id.
+  std::map<wire::call_id, std::uint64_t> positions_;
   std::uint64_t sent_count_ = 0;
 };
 
