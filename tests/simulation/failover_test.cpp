@@ -79,7 +79,7 @@ private:
     const std::string input{call.input()};
     if (key == "ping" || key == "pong") {
       cycle_handlers[key] = name;
-      return call.answer(set->call(key == "ping" ? "pong" : "ping", "", 20s));
+      return call.answer(set->call(key == "ping" ? "pong" : "ping", "", 1h));
     }
     EXPECT_TRUE(handled_.insert(input).second) << "A call was handled twice.";
     auto& last = last_handled_[{key, std::string{call.caller()}, call.held().token.value}];
@@ -252,13 +252,13 @@ TEST(failover, calls_continue_after_a_crash_a_pause_and_a_cycle) {
     fleet.await_replies({"n1", "n3"});
     fleet.await_replies(three_names);
 
-    // Two handlers wait for each other for 20 s, which must not delay a hand-off.
+    // Two handlers wait for each other for an hour. A hand-off waits for half of `patience`.
     const auto observer = shards::join(world.client(), "set", {}, {12, 0}).value();
-    [[maybe_unused]] const auto cycle = observer.async_call("ping", "", 20s);
+    [[maybe_unused]] const auto cycle = observer.async_call("ping", "", 1h);
     world.eventually([&] { return fleet.cycle_handlers.size() == 2; }, "The cycle doesn't form.");
     const auto before = world.elapsed();
     world.stop(std::string{fleet.cycle_handlers["ping"]});
-    EXPECT_LT(world.elapsed() - before, 8s);
+    EXPECT_LT(world.elapsed() - before, 23s);
   });
 }
 
