@@ -108,6 +108,11 @@ public:
   bool has_durable_work() const {
     return is_alive_ && durable_ && !durable_->is_idle();
   }
+  /// Returns whether the process refuses a shard whose callback has recently failed.
+  bool has_shard_in_cooldown() const {
+    const auto* shards = participant_.find_shard_owner(shard_set_id_);
+    return is_alive_ && shards != nullptr && !shards->stuck_shards().empty();
+  }
   bool is_old_release() const noexcept {
     return durable_ && durable_->is_old_release();
   }

@@ -380,6 +380,12 @@ void workers::require_convergence() {
     return environment_.call_checker.have_first_calls_completed(so_far);
   };
   require_in_time(run_until(are_done, seconds(30)), "calls end");
+  // A shard that is assigned to a process in its cooldown stays without an owner for seconds.
+  const auto has_no_cooldown = [this] {
+    return std::none_of(incarnations_.begin(), incarnations_.end(),
+                        [](const auto& x) { return x->has_shard_in_cooldown(); });
+  };
+  require_in_time(run_until(has_no_cooldown, seconds(30)), "cooldowns end");
   world_.run_for(seconds(1)); // Let all processes notice broken connections.
   environment_.call_checker.expect_success(true);
   for (int i = 0; i < healed_restart_count_; ++i) {
