@@ -7,8 +7,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
-#include <unordered_set>
 #include <vector>
 
 namespace quorate::queues {
@@ -30,7 +30,7 @@ public:
 
 private:
   txn_builder transaction_;
-  std::unordered_set<std::string> names_;
+  std::set<std::string> names_;
   /// The block of each job. Zero for a repeated name, because a transaction may change a key only
   /// once.
   std::vector<std::size_t> block_indexes_;
