@@ -17,6 +17,13 @@ namespace {
 /// With this many calls in flight, flushes are deferred so that messages are sent in batches.
 constexpr std::size_t batching_in_flight_min = 4;
 
+/// Keeps the order of first use. A simulation couldn't replay an order by addresses.
+void add_once(std::vector<std::shared_ptr<network::call_connection>>& connections,
+              std::shared_ptr<network::call_connection> added) {
+  if (std::find(connections.rbegin(), connections.rend(), added) == connections.rend())
+    connections.push_back(std::move(added));
+}
+
 /// Passes the reply to the caller's callback, which must not block this shared thread.
 void deliver_reply(shard_set_calls::reply_callback& done, result<shared_bytes> answer) {
   const call_origin_scope scope{nullptr}; // This thread may be inside an unrelated handler.
@@ -117,21 +124,17 @@ void shard_set_calls::send(calls::outbound_calls::outgoing_call& request,
   if (to == nullptr || !to->send(request.message))
     return state_machine_.outbound().on_refused(
       request.message.id, make_error(errc::unreachable, "The connection was closed."), now_ms);
-  deferred.connections_to_flush.push_back(std::move(to));
+  add_once(deferred.connections_to_flush, std::move(to));
 }
 
 template <class Answer>
 void shard_set_calls::send_reply(calls::caller_id to, const Answer& x, deferred_effects& deferred) {
   auto back = host_->find_caller(to).connection;
   if (back != nullptr && back->send(x))
-    deferred.connections_to_flush.push_back(std::move(back));
+    add_once(deferred.connections_to_flush, std::move(back));
 }
 
 void shard_set_calls::run_deferred(deferred_effects deferred) {
-  std::sort(deferred.connections_to_flush.begin(), deferred.connections_to_flush.end());
-  deferred.connections_to_flush.erase(
-    std::unique(deferred.connections_to_flush.begin(), deferred.connections_to_flush.end()),
-    deferred.connections_to_flush.end());
   for (const auto& each : deferred.connections_to_flush)
     if (deferred.should_delay_flush)
       each->flush_soon();
