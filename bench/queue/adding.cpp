@@ -21,6 +21,7 @@ constexpr std::size_t producer_thread_count = 64;
 void run_on_threads(std::size_t thread_count, std::size_t count,
                     const std::function<result<void>(std::size_t)>& add) {
   std::vector<std::future<void>> producers;
+  producers.reserve(thread_count);
   for (std::size_t i = 0; i < std::min(thread_count, count); ++i)
     producers.push_back(std::async(std::launch::async, [&, i] {
       for (auto number = i; number < count; number += thread_count)

@@ -301,6 +301,7 @@ queue_response handle_heartbeat(queue_request& request) {
 std::vector<result<json>> record_outcomes(queue target, std::vector<claim_outcome> outcomes,
                                           work_options options) {
   std::vector<std::optional<std::string>> completed_names;
+  completed_names.reserve(outcomes.size());
   for (const auto& each : outcomes)
     completed_names.push_back(each.outcome ? std::optional{each.claim.name} : std::nullopt);
   bool has_dropped_results = false;
