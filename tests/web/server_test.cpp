@@ -242,8 +242,8 @@ TEST(web_server, sends_pending_responses_before_it_stops) {
   http_client client{server.address()};
   client.send("GET / HTTP/1.1\r\n\r\n");
   const auto pending = requests.take();
-  const auto stopped = std::async(std::launch::async,
-                                  [&] { server.stop(std::chrono::minutes{1}); });
+  [[maybe_unused]] const auto stopped = std::async(std::launch::async,
+                                                   [&] { server.stop(std::chrono::minutes{1}); });
   const std::string large(std::size_t{8} << 20U, 'x');
   pending->respond({200, "text/plain", large});
   EXPECT_EQ(body_of(client.read_response()).size(), large.size());
