@@ -78,10 +78,14 @@ void focus_on_nested_calls(base::random rng, worker_options& options) {
   calls.handler_threads_max = rng.between(1, 3);
   if (!calls.entities)
     return;
-  calls.entities->table_options.passivation_timeout_ms = options.shards.callback_timeout_ms;
   calls.entities->table_options.actors_max = 5;
   calls.entities->nested_call_percent = calls.nested_call_percent;
   calls.entities->exit_request_percent = rng.chance(50) ? rng.between(1, 100) : 0;
+  // An exit handler's request may wait for a moving shard for 1 s. Calls wait behind that handler,
+  // and a hand-off abandons calls after half of the callback timeout.
+  if (calls.entities->exit_request_percent != 0)
+    options.shards.callback_timeout_ms = 4'000;
+  calls.entities->table_options.passivation_timeout_ms = options.shards.callback_timeout_ms;
 }
 
 job_profile random_job_profile(base::random rng, bool large_values) {
