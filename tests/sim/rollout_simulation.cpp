@@ -289,8 +289,13 @@ private:
     for (const auto& voter : voters)
       fullest = std::max(fullest, ++by_zone[nodes.labels_of(voter.id).zone]);
     const bool rebalances = deployment_.has_zones && policy.warm_spares != 0;
+    // A spare that never returns keeps its old level until `transition_timeout_ms` has passed.
+    const auto learners = nodes.configuration().learners;
+    const bool has_dead_spare = !std::all_of(learners.begin(), learners.end(),
+                                             [this](auto& x) { return is_running(x); });
     return !nodes.is_joint() && voters.size() == policy.target_members
-           && nodes.feature_level() == membership::this_build.feature_level
+           && (nodes.feature_level() == membership::this_build.feature_level
+               || (deployment_.renames && has_dead_spare))
            && std::all_of(voters.begin(), voters.end(), [this](auto& x) { return is_running(x); })
            && (!rebalances || fullest <= (voters.size() + rollout_zones - 1) / rollout_zones);
   }
