@@ -82,6 +82,13 @@ ALL = (
         "64 clients; each transaction looks whether a key is there and writes it, by etcd's protocol",
     ),
     Scenario(
+        "cpu-64",
+        "protocol",
+        (Figure("put_cpu_us", "us per put", LESS), Figure("get_cpu_us", "us per read", LESS)),
+        True,
+        "CPU time of all three servers for one operation of 64 clients, by etcd's protocol",
+    ),
+    Scenario(
         "watch-100",
         "protocol",
         (
@@ -183,6 +190,14 @@ def _watch(system, name, cell):
     return system.watch(int(name.split("-")[1]), cell.seconds, cell.warmup)
 
 
+def _cpu_per_operation(system: LoadedLikeEtcd, name: str, cell: Cell) -> dict[str, float]:
+    clients = int(name.split("-")[1])
+    return {
+        f"{operation}_cpu_us": system.server_cpu_us(operation, clients, cell.seconds)
+        for operation in ("put", "get")
+    }
+
+
 def _pages(system: LoadedLikeEtcd, name: str, cell: Cell) -> dict[str, float]:
     system.fill(LISTED_KEYS, batch=100)
     time.sleep(5)  # Lets the snapshots that the fill has triggered finish.
@@ -211,6 +226,7 @@ def measure(scenario, system, cell):
         "busy-put-1": _beside_busy_loops,
         "busy-get-1": _beside_busy_loops,
         "open-loop": _open_loop,
+        "cpu-64": _cpu_per_operation,
         "watch-100": _watch,
         "pages-64": _pages,
         "failover": lambda system, *_: system.failover(),

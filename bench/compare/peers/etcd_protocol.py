@@ -8,7 +8,7 @@ from typing import Union
 from peers.load import LOAD_NAMES, figures_of, last_object, seconds_allowed
 from peers.quorate import Quorate
 from peers.system import KEYS, VALUE_BYTES, System
-from stage import Failure, Stage, wait_for
+from stage import Failure, Stage, cpu_seconds_of, wait_for
 
 Word = Union[str, float, pathlib.Path]  # A command-line argument.
 
@@ -50,6 +50,13 @@ class LoadedLikeEtcd(System):
         self, operation: str, clients: int, seconds: float, warmup: float, rate: float = 0
     ) -> dict[str, float]:
         return self._load(operation, clients, seconds, warmup, ["--rate", rate], LOAD_NAMES)
+
+    def server_cpu_us(self, operation: str, clients: int, seconds: float) -> float:
+        """Returns the CPU time of all servers per operation, without the load generator's."""
+        pids = [server.pid for server in self.servers if server]
+        before = sum(map(cpu_seconds_of, pids))
+        operations = self.load(operation, clients, seconds, 0)["ops_per_second"] * seconds
+        return 1e6 * (sum(map(cpu_seconds_of, pids)) - before) / operations
 
     def watch(self, watchers: int, seconds: float, warmup: float) -> dict[str, float]:
         """Measures event delivery to `watchers` watchers of all keys while other clients write."""
